@@ -184,10 +184,10 @@ def formatted_time(text: str, time_format: str) -> datetime:
 
     by_numbers, names = re.subn("%[bB]", "%m", time_format)
     numbered = re.sub(r"[^\W\d_]{3,}", as_number, text) if names else text
-    try:
-        return datetime.strptime(numbered, by_numbers)  # noqa: DTZ007 - the caller knows the zone
-    except (ValueError, re.error):  # the second: a code that occurs twice
-        raise ValueError(f"expected a time in the format {found(time_format)}, found {found(text)}") from None
+    for codes, days in ((by_numbers, 0), (by_numbers.replace("%H", "24"), 1)):  # a meter's day may end at 24:00
+        with suppress(ValueError, re.error):  # the second: a code that occurs twice
+            return datetime.strptime(numbered, codes) + timedelta(days)  # noqa: DTZ007 - the caller knows the zone
+    raise ValueError(f"expected a time in the format {found(time_format)}, found {found(text)}")
 
 
 def _year_month_day(text: str, parts: re.Match[str], order: DateOrder | None) -> tuple[int, int, int]:

@@ -153,7 +153,7 @@ class Candidates:
     A column is given by its index, ``at``. Lists of columns have the likeliest first.
     """
 
-    def __init__(self, table: Table, rows: Sequence[Row]) -> None:
+    def __init__(self, table: Table, rows: Sequence[Row], given_times: Sequence[int] = ()) -> None:
         self._table = table
         self.words = [set(words_of(name)) for name in table.header]
         self.cells = [
@@ -164,7 +164,7 @@ class Candidates:
         with_times = [at for at in filled if self._has_times(at)]
         named_as_times = [at for at in filled if self.words[at] & _TIME_WORDS]
         self._times = with_times or named_as_times or filled[:1]
-        others = [at for at in filled if at not in self._times]
+        others = [at for at in filled if at not in self._times and at not in given_times]
         self.numbers = narrowed(others, lambda at: any(_NUMBER.fullmatch(_bare(cell)) for cell in self.cells[at][:3]))
         """The columns that have numbers."""
 

@@ -1,6 +1,7 @@
 """A value of a series with its interval."""
 
 from bisect import bisect_left, bisect_right
+from itertools import pairwise
 from math import fsum, inf
 from typing import NamedTuple
 
@@ -33,3 +34,18 @@ def less(entries: list[Entry], others: list[Entry]) -> list[Entry]:
         energy = fsum(other.value * length_s for other, length_s in zip(meanwhile, shared_s, strict=True))
         result.append(entry._replace(value=round(entry.value - energy / (until_s - entry.from_s), 6)))
     return result
+
+
+def added(parts: list[list[Entry]]) -> list[Entry]:
+    """Return the sum of several series of power, whose intervals may differ. The sum has a gap where all parts have one."""
+    entries = [entry for part in parts for entry in part]
+    edges_s = sorted({edge_s for entry in entries for edge_s in (entry.from_s, entry.until_s)})
+    covering: list[list[Entry]] = [[] for _ in edges_s[1:]]
+    for entry in entries:
+        for at in range(bisect_left(edges_s, entry.from_s), bisect_left(edges_s, entry.until_s)):
+            covering[at].append(entry)
+    return [
+        Entry(from_s, terms[0].line, until_s, fsum(term.value for term in terms))
+        for (from_s, until_s), terms in zip(pairwise(edges_s), covering, strict=True)
+        if terms
+    ]

@@ -6,14 +6,16 @@ from collections.abc import Iterator
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from datetime import tzinfo
+from itertools import islice
 from math import isclose
 from pathlib import Path
 from typing import Any
 
-from nodes.documents.problems import DocumentError
+from nodes.documents.problems import DocumentError, Problem
 from nodes.series.layouts import PRICE, SOLAR, Quantity
 from nodes.series.reading import ContradictionError, Series, read_recognised
 from nodes.series.recognition import Recognition, UncertainFileError
+from nodes.series.remedies import remedies_for
 from nodes.series.series_file import SeriesFile
 from nodes.series.shapes import likely_day_columns
 from nodes.series.sources import table_of
@@ -65,7 +67,8 @@ class Reader:
                 raise self._refusal(file, recognition)
             series = read_recognised(recognition, self.zone, self.quantity)
         except DocumentError as error:
-            raise self._refusal_of_days(file) or self._refusal_of_duplicates(file, error) or error from None
+            advice = self._refusal_of_days(file) or self._refusal_of_duplicates(file, error)
+            raise advice or self._with_remedies(file, error) from None
         if self.quantity is SOLAR and (warning := self.summary(series).not_solar):
             series.notes.append(f"{warning}; check column and time_zone")
         return series
@@ -123,20 +126,37 @@ class Reader:
             read_recognised(recognition, self.zone, self.quantity)
             return DocumentError([problem])
         others = list(self._other_trials(file, recognition))
-        key = self.quantity.key
-        how = (
-            f"paste it as the key {key} of the site"
-            if self.has_site
-            else "pass its keys with --set, or paste it into a site"
-        )
         if self.quantity is not PRICE and (recognition.is_guess or _is_implausible(best, others, recognition)):
-            lines = [f"Choose the reading whose total and peak are right, or correct its column or unit, and {how}:"]
-            lines += (f"  {self._line(trial)}\n  # gives {trial.summary}" for trial in (best, *others))
-        else:
-            lines = [f"Check the total and the peak of this reading, and {how}:", self._line(best)]
-            lines.append(f"# gives {best.summary}")
-            lines += (self._comment(best.keys, other) for other in others)
-        return UncertainFileError([replace(problem, message="\n".join([problem.message, *lines]))])
+            return self._choice(problem, [best, *others])
+        lines = [f"Check the total and the peak of this reading, and {self._how_to_use()}:", self._line(best)]
+        lines.append(f"# gives {best.summary}")
+        lines += (self._comment(best.keys, other) for other in others)
+        return _with_lines(problem, lines)
+
+    def _choice(self, problem: Problem, trials: list[Trial]) -> DocumentError:
+        """Return an error that lists readings, none of which is called the likeliest."""
+        how = self._how_to_use()
+        lines = [f"Choose the reading whose total and peak are right, or correct its column or unit, and {how}:"]
+        lines += (f"  {self._line(trial)}\n  # gives {trial.summary}" for trial in trials)
+        return _with_lines(problem, lines)
+
+    def _how_to_use(self) -> str:
+        if self.has_site:
+            return f"paste it as the key {self.quantity.key} of the site"
+        return "pass its keys with --set, or paste it into a site"
+
+    def _with_remedies(self, file: SeriesFile, error: DocumentError) -> DocumentError:
+        """Add to an error without advice the readings that further keys give, such as each sheet of a workbook."""
+        if isinstance(error, UncertainFileError):
+            return error
+        given = file.model_dump(exclude_unset=True)
+        tried = ((given | keys, self.trial(given | keys)) for keys in islice(remedies_for(file), _TRIALS_MAX))
+        readable = [(SeriesFile(**keys), trial) for keys, trial in tried if trial]
+        trials = []
+        for remedied, trial in readable:
+            others = self._other_trials(remedied, self._recognise(remedied))
+            trials += [trial, *islice(others, _TRIALS_MAX // len(readable) - 1)]
+        return self._choice(error.problems[0], trials) if trials else error
 
     def _refusal_of_days(self, file: SeriesFile) -> DocumentError | None:
         """Return the advice to set ``day_columns``, if a refused file can be read with a day in each row."""
@@ -177,6 +197,10 @@ class Reader:
         return f"{self.quantity.key}: {_yaml(trial.keys | {'file': str(path)})}"
 
 
+def _with_lines(problem: Problem, lines: list[str]) -> DocumentError:
+    return UncertainFileError([replace(problem, message="\n".join([problem.message, *lines]))])
+
+
 def _agree(one: Summary, other: Summary) -> bool:
     """Whether two readings have the same peak, and totals within 1 %."""
     return (one.peak, one.peak_at) == (other.peak, other.peak_at) and isclose(one.total, other.total, rel_tol=0.01)
@@ -186,6 +210,8 @@ def _is_implausible(best: Trial, others: list[Trial], recognition: Recognition) 
     """Whether the result of the likeliest reading speaks against one of the answers that were filled in."""
     open_keys = {doubt.key for doubt in recognition.doubts}
     if not open_keys.isdisjoint(("unit", *_SELECTING)) and best.summary.peak < _PEAK_W_MIN:
+        return True
+    if best.summary.peaks_at_night:
         return True
     if best.summary.peak > _PEAK_W_MAX and not best.series.unit.text.startswith("M"):
         return True

@@ -13,7 +13,7 @@ from typing import NamedTuple
 from nodes.documents.problems import DocumentError, found
 from nodes.documents.tables import Row, Table
 from nodes.series.columns import Numbers, index_of, indices_of
-from nodes.series.entries import HOUR_S, SHORTEST_DAY_S, Entry, less
+from nodes.series.entries import HOUR_S, SHORTEST_DAY_S, Entry, added, less
 from nodes.series.layouts import PRICE, Quantity
 from nodes.series.recognition import Recognition
 from nodes.series.registers import differences
@@ -86,15 +86,25 @@ _Stamped = Sequence[tuple[Row, datetime, float]]
 
 def read_recognised(recognition: Recognition, zone: tzinfo, quantity: Quantity) -> Series:
     """Read a file whose keys are complete, for a site in a time zone. Raises ``DocumentError``."""
+    groups = recognition.rows_by_label(recognition.file.rows or {})
+    parts = [_read_less_minus(recognition, rows, zone, quantity) for rows in groups]
+    if len(parts) == 1:
+        return parts[0]
+    notes = list(dict.fromkeys(note for part in parts for note in part.notes))
+    notes.append(f"the rows of {len(parts)} labels are added; while a label has no value, it counts as 0")
+    return replace(parts[0], entries=added([part.entries for part in parts]), notes=notes)
+
+
+def _read_less_minus(recognition: Recognition, rows: list[Row], zone: tzinfo, quantity: Quantity) -> Series:
     table = recognition.table
     complete = recognition.file
-    series = _read(table, recognition.rows, complete, zone, recognition.notes, is_price=quantity is PRICE)
+    series = _read(table, rows, complete, zone, recognition.notes, is_price=quantity is PRICE)
     if not complete.minus:
         return series
     # The subtracted columns are a series of their own, because the difference of two registers doesn't only rise.
     first, *others = complete.minus
     of_minus = complete.model_copy(update={"column": first, "plus": others, "fees": None})
-    subtracted = _read(table, recognition.rows, of_minus, zone, [], is_price=quantity is PRICE)
+    subtracted = _read(table, rows, of_minus, zone, [], is_price=quantity is PRICE)
     return replace(series, entries=less(series.entries, subtracted.entries))
 
 

@@ -41,10 +41,11 @@ class SeriesFile(BaseModel):
     """Unit of the values: ``W``, ``kW``, ``MW``; ``Wh``, ``kWh``, ``MWh``, ``Ws`` per interval; or such as ``EUR/MWh`` and
     ``ct/kWh``.
     """
-    rows: dict[str, str] | None = None
+    rows: dict[str, str | Annotated[list[str], Field(min_length=1, max_length=200)]] | None = None
     """Filter for rows, such as for a single meter.
 
-    A row is read if its cells in these columns equal or begin with these words.
+    A row is read if its cells in these columns equal or begin with these words. With a list of labels, such as of
+    inverters, the rows of each label are read on their own, and the results are added.
     """
     header_line: Annotated[int, Field(ge=0, le=2_000)] | None = None
     """Number of the line with the columns' names, or 0 if the file has no header."""

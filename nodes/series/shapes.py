@@ -21,7 +21,8 @@ _INTERVALS_PER_DAY = (24, 48, 96, 144, 288)
 _FIRST_ROWS = 20
 
 
-def _is_time(cell: str) -> bool:
+def is_time(cell: str) -> bool:
+    """Whether a cell begins with a date or a time of day, or is a Unix time."""
     return _is_date(cell) or bool(_UNIX_TIME.fullmatch(cell))
 
 
@@ -32,7 +33,7 @@ def _is_date(cell: str) -> bool:
 
 def numbered_header(rows: list[Row]) -> Row | None:
     """Return a header for a table without a header: the columns' numbers, above the first row with a time."""
-    timed = [row for row in rows if len(row.cells) > 1 and any(map(_is_time, row.cells))]
+    timed = [row for row in rows if len(row.cells) > 1 and any(map(is_time, row.cells))]
     if not timed or 3 * len(timed) < sum(any(row.cells) for row in rows):
         return None
     width, _ = Counter(len(row.cells) for row in timed).most_common(1)[0]
@@ -64,7 +65,7 @@ class _DaysTable(Table):
         section = ""
         for row in replace(self.days, header_line=0, titles=()).without_broken_rows().rows():
             date = row.cells[self.date_column]
-            if not _is_time(date):
+            if not is_time(date):
                 section = _text_of(row.cells) if sum(not is_value(cell) for cell in row.cells if cell) > 2 else section
                 continue
             label = (
@@ -141,7 +142,7 @@ def _interval_columns(table: Table, rows: list[Row]) -> range:
     def is_interval(at: int) -> bool:
         name = table.header[at]
         cell = rows[0].cells[at]
-        return bool(CLOCKS.fullmatch(name)) or (name.isdecimal() and is_value(cell) and not _is_time(cell))
+        return bool(CLOCKS.fullmatch(name)) or (name.isdecimal() and is_value(cell) and not is_time(cell))
 
     runs = (list(run) for is_so, run in groupby(range(len(table.header)), is_interval) if is_so)
     longest = max(runs, key=len, default=[])

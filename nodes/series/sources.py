@@ -19,11 +19,11 @@ from nodes.documents.table_cells import is_total, is_value
 from nodes.documents.table_json import JsonTable, is_json, parse_json
 from nodes.documents.tables import Row, Table, parse_table, read_content
 from nodes.documents.validation import value_at
-from nodes.documents.workbooks import is_workbook, parse_workbook
+from nodes.documents.workbooks import is_workbook, parse_workbook, tables_in
 from nodes.series import green_button, nem12
 from nodes.series.layouts import ENTSO_E, LISTS, Layout
 from nodes.series.series_file import SeriesFile
-from nodes.series.shapes import numbered_header, with_row_per_interval
+from nodes.series.shapes import is_time, numbered_header, with_row_per_interval
 from nodes.series.times import CLOCK, CLOCKS, TIME
 
 _Object = dict[str, Any]
@@ -58,6 +58,18 @@ def table_of(file: str | SeriesFile) -> Table:
     ):  # a row that equals a title is skipped, so the readings of an earlier table must not be titles
         table = replace(table, titles=tuple(cells for cells in table.titles if not _is_reading(cells)))
     return with_row_per_interval(table, given)
+
+
+def parts_of(file: SeriesFile) -> list[dict[str, str]]:
+    """Return the key for each of a file's several sheets or lists, unless one is chosen. Raises ``DocumentError``."""
+    content = read_content(file.file, _BYTES_MAX)
+    parts = []
+    if is_workbook(content) and file.sheet is None:
+        parts = [{"sheet": sheet.name} for sheet in tables_in(content, file.file)]
+    elif is_json(content) and file.records is None:
+        _, data = parse_json(content, file.file)
+        parts = [{"records": ".".join(map(str, at))} for at, _ in _lists_in(data, (), lambda _: True)]
+    return parts if parts[1:] else []
 
 
 def _is_reading(cells: list[str]) -> bool:
@@ -232,12 +244,25 @@ def _lists_of_rows(data: object, path: str, records: str | None) -> list[tuple[P
 
 def _lists_in(data: object, at: Path, may_have_rows: Callable[[Path], bool]) -> Iterator[tuple[Path, list[_Object]]]:
     """Yield the lists of objects at any depth of a JSON document, each with its path."""
-    if may_have_rows(at) and isinstance(data, list) and data and all(isinstance(item, dict) for item in data):
-        yield at, data
+    if may_have_rows(at) and (objects := _as_objects(data)):
+        yield at, objects
     elif isinstance(data, dict | list) and len(at) < _DEPTH_MAX:
         children = data.items() if isinstance(data, dict) else enumerate(data)
         for key, value in children:
             yield from _lists_in(value, (*at, key), may_have_rows)
+
+
+def _as_objects(data: object) -> list[_Object]:
+    """Return the rows of a list of objects, of a list of ``[time, value]``, or of an object whose keys are times."""
+    if isinstance(data, dict) and len(data) >= _HOURS and all(map(is_time, data)):
+        data = [[time, value] for time, value in data.items() if not isinstance(value, list)]
+    if not isinstance(data, list):
+        return []
+    if all(
+        isinstance(item, list) and item and not isinstance(item[0], dict) and is_time(str(item[0])) for item in data
+    ):
+        return [{"time": time} | {str(at): value for at, value in enumerate(values, 2)} for time, *values in data]
+    return data if all(isinstance(item, dict) for item in data) else []
 
 
 def _flat(item: _Object, depth: int = 0) -> _Object:

@@ -11,7 +11,7 @@ from nodes.series.times import CLOCK
 _WITH_UNIT = re.compile(r"-?[\d.,]+\s?(?P<unit>[kKM]?W[hH]?)")
 _DATE = re.compile(r"\d{1,4}([-/.])\d\d?\1\d{2,4}|\d\d?\.? [^\W\d]{3,9} \d{4}")
 _SPELLINGS = (
-    (r'="(.*)"', r"\1"),  # keeps a spreadsheet from converting the text
+    (r"(?:=\"|')(.*?)[\"']?", r"\1"),  # keeps a spreadsheet from converting the text
     (r"[^\W\d]{2,12}\.?,? (\d{1,4}[-/.]\d\d?[-/.]\d{2,4})", r"\1"),  # a weekday before a date
     (r"1899-12-3[01] (.+)", r"\1"),  # a spreadsheet's time of day
     (r"(.*:\d\d) Uhr", r"\1"),

@@ -47,7 +47,7 @@ class Summary:
             return f"a mean of {self.mean:.5g} per kWh, with a peak of {self.peak:.5g} at {self.peak_at:%H:%M}"
         text = f"{self.total / 1000:,.3f} kWh, with a peak of {self.peak / 1000:,.3f} kW at {self.peak_at:%H:%M}"
         if self.is_like_solar:
-            return f"{text}; it stops every night, so it may belong under solar"
+            return f"{text}; it stops every night, so it may belong under solar (--as solar)"
         return f"{text}; {self.not_solar}" if self.not_solar else text
 
 

@@ -4,7 +4,7 @@ import sys
 from collections.abc import Iterator
 from pathlib import Path
 from platform import python_version
-from typing import TYPE_CHECKING, Annotated, Any
+from typing import TYPE_CHECKING, Annotated, Any, Literal
 
 import typer
 
@@ -183,6 +183,10 @@ def show(
         bool,
         typer.Option("--keys", help="List the keys that a scenario file can have. Words after --keys search the list."),
     ] = False,
+    site_key: Annotated[
+        Literal["load", "solar", "prices"] | None,
+        typer.Option("--as", help="Read the file as this key of a site does. By default, the columns decide."),
+    ] = None,
 ) -> None:
     """Show how Recarga reads a file: a scenario, charging points, recorded sessions, a time series, or a run's summary."""
     from sim.cli.show_file import show_file
@@ -194,6 +198,10 @@ def show(
             show_keys(str(path or ""), json=json)
         elif path is None:
             raise BadOption("recarga show: expected a file, a scenario's name or a run folder")
+        elif site_key is not None:
+            from sim.cli.shown_series import show_series
+
+            show_series(path, change or [], json=json, site_key=site_key)
         elif not path.is_dir():
             show_file(path, change or [], json=json)
         elif change:

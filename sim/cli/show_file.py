@@ -60,14 +60,12 @@ def show_file(path: Path, changes: list[str], *, json: bool) -> None:
         from sim.cli.shown_series import show_series
 
         show_series(path, changes, json=json)
-    elif kind == "points" and not changes:
-        _show_points(path, json=json)
     else:
-        _show_sessions_or_series(path, changes, json=json)
+        _show_table(path, kind, changes, json=json)
 
 
-def _show_sessions_or_series(path: Path, changes: list[str], *, json: bool) -> None:
-    """Print recorded sessions. A file that has no readable sessions is shown as a series if a site can read it."""
+def _show_table(path: Path, kind: _Kind, changes: list[str], *, json: bool) -> None:
+    """Print points or recorded sessions. A file that has neither is shown as a series if a site can read it."""
     from nodes.documents import DocumentError
     from sim.cli.shown_series import reads_as_series, show_series
     from sim.cli.shown_sessions import show_sessions
@@ -76,7 +74,10 @@ def _show_sessions_or_series(path: Path, changes: list[str], *, json: bool) -> N
         show_series(path, changes, json=json)
         return
     try:
-        show_sessions(path, changes, json=json)
+        if kind == "points" and not changes:
+            _show_points(path, json=json)
+        else:
+            show_sessions(path, changes, json=json)
     except DocumentError:
         if not reads_as_series(path):
             raise

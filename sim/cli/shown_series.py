@@ -3,7 +3,7 @@
 from collections import Counter
 from contextlib import suppress
 from datetime import UTC, datetime
-from itertools import islice, pairwise
+from itertools import islice, pairwise, product
 from math import inf
 from pathlib import Path
 from zoneinfo import ZoneInfo
@@ -19,6 +19,7 @@ from nodes.series.layouts import LAYOUTS, LOAD, PRICE, SOLAR, Layout, Quantity, 
 from nodes.series.reader import DuplicateRowsError, Reader
 from nodes.series.reading import Series
 from nodes.series.recognition import UncertainFileError
+from nodes.series.remedies import remedies_for
 from nodes.series.series_file import SeriesFile
 from nodes.series.shapes import likely_day_columns
 from nodes.series.sources import rows_of, table_of
@@ -27,6 +28,7 @@ from nodes.series.units import stated_unit, words_of
 from sim.cli.terminal import say
 from sim.wording import count, duration, numeral
 
+_QUANTITIES = {quantity.key: quantity for quantity in (LOAD, SOLAR, PRICE)}
 _ROWS_COMPARED = 50
 _OTHER_WORDS = word_set(
     "session station charger point evse evses coordinates connector card vehicle arrival departure ankunft abfahrt duration dauer "
@@ -36,6 +38,7 @@ _OTHER_WORDS = word_set(
 _OF_METERS = word_set("meter metering measuring access delivery")
 """Words that mark a column as a meter's despite ``_OTHER_WORDS``, as in the name "Metering point"."""
 _ORDERED_ROWS_MIN = 10
+_REMEDIES_TRIED = 3
 _DAY_S = 86_400
 _ZONES = ("UTC", "Europe/Berlin", "America/New_York", "Europe/London", "Europe/Helsinki", "Australia/Sydney")
 """Candidate time zones for a file without a site.
@@ -67,8 +70,9 @@ def has_series(table: Table) -> bool:
 
 def reads_as_series(path: Path) -> bool:
     """Whether a site could read a file as load, at once or with advice, and its intervals follow each other evenly."""
-    for name in _ZONES:
-        if trial := Reader(ZoneInfo(name), LOAD, has_site=False).trial({"file": str(path)}):
+    remedies = islice(remedies_for(SeriesFile(file=str(path))), _REMEDIES_TRIED)
+    for keys, name in product([{}, *remedies], _ZONES):
+        if trial := Reader(ZoneInfo(name), LOAD, has_site=False).trial({"file": str(path), **keys}):
             entries = trial.series.entries
             is_gapless = 10 * len(list(trial.series.gaps())) < len(entries)
             is_even = _has_equal_steps([entry.from_s for entry in entries])
@@ -100,14 +104,16 @@ def _has_equal_steps(stamps_s: list[float]) -> bool:
     return any(step_s <= longest_s and number >= max(2, steps.total() / 2) for step_s, number in steps.items())
 
 
-def show_series(path: Path, changes: list[str], *, json: bool) -> None:
+def show_series(path: Path, changes: list[str], *, json: bool, site_key: str = "") -> None:
     """Print how a file is read, and a summary of the values. Raises ``DocumentError``.
 
-    ``changes`` set members of a ``SeriesFile``.
+    ``changes`` set members of a ``SeriesFile``. ``site_key`` names the quantity, which is otherwise recognised.
     """
     members = {"file": str(path)} | dict(map(_member_of, changes))
     file = parse_document("{}", "--set").with_data(members).validate(SeriesFile)
-    quantity = _quantity_of(table_of(file), file)
+    quantity = LOAD
+    with suppress(DocumentError):  # the reader reports the error, with advice
+        quantity = _QUANTITIES.get(site_key) or _quantity_of(table_of(file), file)
     series = _in_fitting_zone(file, quantity)
     entries = series.entries
     reader = Reader(series.zone, quantity, has_site=False)

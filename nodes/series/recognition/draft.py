@@ -1,6 +1,6 @@
 """The state that the steps of a recognition share."""
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress
 from datetime import tzinfo
 from math import isnan
@@ -9,7 +9,7 @@ from typing import Any, NamedTuple
 from nodes.documents.problems import DocumentError, found
 from nodes.documents.table_cells import is_value
 from nodes.documents.tables import Row, Table
-from nodes.series.columns import Candidates, Numbers, index_of, layout_of
+from nodes.series.columns import Candidates, Numbers, index_of, indices_of, layout_of
 from nodes.series.layouts import PRICE, Quantity
 from nodes.series.series_file import Column, SeriesFile
 from nodes.series.sources import rows_of
@@ -59,12 +59,12 @@ class Draft:
         self.currency = ""
         if not self.rows:
             raise self.error(f"the file has no {'prices' if quantity is PRICE else 'values'}")
-        self.keep_rows(given.rows or {})
         if quantity is not PRICE and not given.time_format:
             self.rows = with_usual_spellings(self.rows)
+        self.keep_rows(given.rows or {})
         if self.unit_row is None and quantity is not PRICE:
             self.unit_row, self.rows = split_units(self.rows)
-        self.candidates = Candidates(table, self.rows)
+        self.candidates = Candidates(table, self.rows, indices_of(table, given.time_column or []))
         self.unit_columns = [at for at in range(len(table.header)) if self._has_units(at)]
 
     def answers(self) -> dict[str, Any]:
@@ -101,13 +101,29 @@ class Draft:
             return self.numbers(column, self.rows)
         return [0]
 
-    def keep_rows(self, texts: dict[str, str]) -> None:
+    def keep_rows(self, texts: Mapping[str, str | list[str]]) -> None:
         """Keep the rows whose cells equal or begin with the texts, which are given by column."""
+        self.rows = [row for rows in self.rows_by_label(texts) for row in rows]
+
+    def rows_by_label(self, texts: Mapping[str, str | list[str]]) -> list[list[Row]]:
+        """Return the rows for each of the labels that ``SeriesFile.rows`` lists. No row is returned twice."""
+        groups = [self.rows]
         for name, text in texts.items():
             at = index_of(self.table, name)
-            self.rows = [row for row in self.rows if f"{row.cells[at]} ".startswith(f"{text} ")]
-            if not self.rows:
-                raise self.error(f"rows: no row has {found(text)} in this column", at)
+            longest_first = [text] if isinstance(text, str) else sorted(text, key=len, reverse=True)
+            groups = [part for rows in groups for part in self._split(rows, at, longest_first)]
+        return groups
+
+    def _split(self, rows: list[Row], column: int, labels: list[str]) -> Iterable[list[Row]]:
+        parts: dict[str, list[Row]] = {label: [] for label in labels}
+        for row in rows:
+            label = next((label for label in labels if f"{row.cells[column]} ".startswith(f"{label} ")), None)
+            if label is not None:
+                parts[label].append(row)
+        for label, part in parts.items():
+            if not part:
+                raise self.error(f"rows: no row has {found(label)} in this column", column)
+        return parts.values()
 
     def _has_units(self, at: int) -> bool:
         """Whether a column holds units, judging by the column's name or first cell."""
@@ -136,4 +152,4 @@ class Draft:
 
 def has_no_values(row: Row) -> bool:
     """Whether a row has neither a number nor a time, like a header or a row of units."""
-    return not any(is_value(cell.strip('="')) or TIME.match(cell) for cell in row.cells)
+    return not any(is_value(cell.strip("=\"'")) or TIME.match(cell) for cell in row.cells)

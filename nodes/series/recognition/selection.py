@@ -6,7 +6,7 @@ from itertools import takewhile
 from nodes.documents.problems import DocumentError, found
 from nodes.series.columns import index_of, indices_of, narrowed
 from nodes.series.labels import telling_labels
-from nodes.series.layouts import AREAS, OTHER_MEDIA, PVWATTS, SOLAR
+from nodes.series.layouts import AREAS, OTHER_MEDIA, PRICE, PVWATTS, SOLAR
 from nodes.series.recognition.draft import Draft
 from nodes.series.stacked import rival_tables, without_other_tables
 from nodes.series.sums import namesakes, parts_with, without_double_counting
@@ -134,7 +134,7 @@ def choose_table(draft: Draft, value: int, times: list[int]) -> None:
 
 def choose_rows(draft: Draft, value: int, times: list[int]) -> None:
     """Ask which rows to read if the times repeat, and another column distinguishes the rows."""
-    chosen: dict[str, str] = {}
+    chosen: dict[str, str | list[str]] = {}
     while labels := telling_labels(draft.rows, [time_text(row, times) for row in draft.rows], value):
         name = draft.table.header[labels.column]
         text = (draft.file.rows or {}).get(name)
@@ -146,6 +146,8 @@ def choose_rows(draft: Draft, value: int, times: list[int]) -> None:
         alternatives = [chosen | {name: kind} for kind in labels.kinds]
         likeliest, *equals = labels.fitting(draft.quantity)
         draft.is_guess |= bool(equals)
+        if equals and draft.quantity is not PRICE:  # such as inverters, or a meter's channels
+            alternatives.insert(0, chosen | {name: [likeliest, *equals]})
         chosen = chosen | {name: likeliest}
         doubt = f"each time has several rows, which differ in {found(name)}"
         draft.fill("rows", chosen, doubt, alternatives, labels.column)

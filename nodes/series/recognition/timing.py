@@ -9,18 +9,24 @@ from nodes.documents.problems import DocumentError, found
 from nodes.series.columns import MISSING
 from nodes.series.layouts import PRICE
 from nodes.series.recognition.draft import Draft
+from nodes.series.time_formats import fitting_formats
 from nodes.series.times import TIME, Times, order_of_dates, time_text, zone_in
 
 _SHORTEST_DAY = timedelta(hours=23)
 _ROWS_TIMED = 100
+_SHORT_DATE = re.compile(r"\d\d([-/.])\d\d?\1\d\d?\b")
 
 
 def find_zone_and_order(draft: Draft, times: list[int]) -> None:
     """Fill in the time zone, and the order of day and month."""
-    zone = zone_in(" ".join(draft.table.header[at] for at in times)) or draft.layout.zone
+    _find_leading_year(draft, times)
+    names = " ".join(draft.table.header[at] for at in times)
+    words_of_format = re.sub("%.", " ", draft.file.time_format or "")
+    zone = zone_in(f"{names} {words_of_format}") or draft.layout.zone
     if any(title.endswith(f"Units: {draft.table.header[times[0]]} in UTC") for title in draft.titles):
         zone = "UTC"  # as Renewables.ninja states it
-    if len(times) == 3 and not TIME.match(draft.rows[0].cells[times[0]]):  # a typical year has no summer time
+    has_date = draft.given.time_format or TIME.match(draft.rows[0].cells[times[0]])
+    if len(times) == 3 and not has_date:  # a typical year has no summer time
         winter = datetime(2023, 1, 1, tzinfo=draft.zone)
         standard = (winter.utcoffset() or timedelta()) - (winter.dst() or timedelta())
         zone = f"{'-' if standard < timedelta() else '+'}{datetime.min + abs(standard):%H:%M}"  # noqa: DTZ901 - a duration
@@ -28,12 +34,21 @@ def find_zone_and_order(draft: Draft, times: list[int]) -> None:
 
     texts = [time_text(row, times) for row in draft.rows]
     order = draft.given.date_order or draft.layout.order or order_of_dates(texts)
-    if order is None and not draft.given.time_format and re.match(r"\d\d?([-/])\d\d?\1", texts[0]):
+    if order is None and not draft.file.time_format and re.match(r"\d\d?([-/])\d\d?\1", texts[0]):
         likeliest = "mdy" if texts[0].upper().endswith("M") else "dmy"
         doubt = f"{found(texts[0])} may begin with the day or the month"
         draft.fill("date_order", likeliest, doubt, ["dmy", "mdy"], times[0])
     else:
         draft.fill("date_order", order)
+
+
+def _find_leading_year(draft: Draft, times: list[int]) -> None:
+    """Ask about dates such as ``25-06-15``, if their days follow each other only when the year comes first."""
+    if draft.given.date_order or not _SHORT_DATE.match(draft.rows[0].cells[times[0]]):
+        return
+    formats = fitting_formats([" ".join(row.cells[at] for at in times) for row in draft.rows])
+    if len(formats) == 1 and formats[0].startswith("%y"):
+        draft.fill("time_format", formats[0], "its dates seem to begin with the year", column=times[0])
 
 
 def refuse_days(draft: Draft, times: list[int]) -> None:

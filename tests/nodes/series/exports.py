@@ -45,4 +45,5 @@ def export(header, row, first_hour=0):
 
 def total_and_peak_hour(series):
     peak = max(series.entries, key=lambda entry: entry.value)
-    return sum(entry.value for entry in series.entries) / 1000, datetime.fromtimestamp(peak.from_s, BERLIN).hour
+    total_kwh = sum(entry.value * (entry.until_s - entry.from_s) for entry in series.entries) / 3_600_000
+    return total_kwh, datetime.fromtimestamp(peak.from_s, BERLIN).hour

@@ -108,7 +108,7 @@ def test_hours_may_be_numbered_in_the_header(read):
 
 def test_inverters_that_are_polled_in_turn_are_not_one_series(choose):
     offered = choose(export("time,inverter,kW", "{at:%F %R}:07,INV1,{n}\n{at:%F %R}:14,INV2,{n}0"))
-    assert list(map(total_and_peak_hour, offered)) == [(55, 13), (550, 13)]
+    assert list(map(total_and_peak_hour, offered)) == [(55, 13), (605, 13), (550, 13)]
 
 
 @pytest.mark.parametrize(("second", "labels"), [("00", "AB"), ("07", "AA"), ("07", "12")])

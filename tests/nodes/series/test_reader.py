@@ -72,7 +72,11 @@ def test_row_labels_are_listed_with_their_totals_unless_they_cannot_be_read(read
 
 def test_a_label_that_begins_another_can_be_chosen(choose):
     text = quarters("time;meter;kW", "{a};Hall;{v}\n{a};Hall East;9")
-    assert list(map(values_of, choose(text))) == [[2_000, 3_000, 2_000, 4_000], [9_000] * 4]
+    assert list(map(values_of, choose(text))) == [
+        [2_000, 3_000, 2_000, 4_000],
+        [11_000, 12_000, 11_000, 13_000],
+        [9_000] * 4,
+    ]
 
 
 def test_numbered_columns_get_the_advice_of_day_columns(paste):

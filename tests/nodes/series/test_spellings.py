@@ -95,7 +95,7 @@ def test_a_single_missing_date_is_not_taken_from_the_row_above(read):
 
 def test_a_meters_number_is_no_date_behind_a_weekday(choose):
     offered = choose(export("time,meter,kW", "{at},Meter 12345678,{n}\n{at},Meter 12345679,{n}0"))
-    assert list(map(total_and_peak_hour, offered)) == [(55, 13), (550, 13)]
+    assert list(map(total_and_peak_hour, offered)) == [(55, 13), (605, 13), (550, 13)]
 
 
 def test_watts_in_a_row_of_units_may_have_thousands(read):

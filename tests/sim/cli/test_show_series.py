@@ -46,7 +46,7 @@ def test_a_meter_with_columns_like_those_of_sessions_is_shown_as_a_site_reads_it
     assert recarga("show", path).out.splitlines()[-3:] == [
         "total: 25.000 kWh, with a peak of 2.000 kW at 18:00",
         '# or column: "Export (kWh)"',
-        "#   gives 3.000 kWh, with a peak of 3.000 kW at 12:00; it stops every night, so it may belong under solar",
+        "#   gives 3.000 kWh, with a peak of 3.000 kW at 12:00; it stops every night, so it may belong under solar (--as solar)",
     ]
 
 
@@ -61,3 +61,17 @@ def test_a_zone_can_be_set_for_a_meter_that_looks_like_sessions(tmp_path: Path) 
     rows = (f"Hall;2026-06-15 {hour:02}:00;2" for hour in range(24))
     (path := tmp_path / "meter.csv").write_text("\n".join(["Station;Zeit;kWh", *rows]))
     assert "zone: Europe/Vienna" in recarga("show", path, "--set", "time_zone=Europe/Vienna").out
+
+
+def test_the_user_may_say_which_key_of_a_site_a_file_is_for(tmp_path: Path) -> None:
+    path = tmp_path / "home.csv"
+    path.write_text("\n".join(["Time,PV (kW),Load (kW)", *(f"2026-06-01 {hour}:00,3,1" for hour in range(10, 14))]))
+    events = [recarga("show", path, "--as", key, "--json").events[0] for key in ("load", "solar")]
+    assert [(event["kind"], event["total_kwh"]) for event in events] == [("load", 4), ("solar", 12)]
+
+
+def test_a_meter_with_unknown_times_is_not_taken_for_points(tmp_path: Path) -> None:
+    path = tmp_path / "meter.csv"
+    rows = (f"7,20260615{hour:02}00,2" for hour in range(24))
+    path.write_text("\n".join(["Meter,Stamp,Power (kW)", *rows]))
+    assert "# gives 48.000 kWh" in recarga("show", path).err
