@@ -37,6 +37,7 @@ _WEATHER_WORDS = word_set(
     "temperature temperatur temperatura temperatuur buitentemperatuur irradiance irradiation radiation poa ghi"
 )
 _REACTIVE_WORDS = word_set("react reactive reaktiv reattiva reactiva reativa blindleistung blindarbeit blindenergie")
+_ELECTRICAL_WORDS = word_set("voltage volts spannung tension tensione tensao frequency frequenz soc rated")
 _OTHER_UNIT = re.compile(r"[(\[]([km]?(v|a|va|varh?|\u03a9)|hz|%|°c|\u2103)[)\]]", re.IGNORECASE)
 """Matches the unit of another quantity that inverters and meters log, such as ``(V)``."""
 _ID = re.compile(r"[\d ]{7,}")
@@ -185,10 +186,11 @@ class Candidates:
             self.numbers,
             lambda at: self.words[at].isdisjoint(_WEATHER_WORDS | OTHER_MEDIA),
             lambda at: not self._has_other_unit(at, quantity),
-            lambda at: self.words[at].isdisjoint(_REACTIVE_WORDS),
+            lambda at: self.words[at].isdisjoint(_REACTIVE_WORDS | _ELECTRICAL_WORDS),
             lambda at: self.varies(at) or self.has_unit(at, quantity) or not _ID.fullmatch(self.cells[at][0]),
             lambda at: quantity is PRICE or self.words[at].isdisjoint(MONEY_WORDS),
             lambda at: has_unit or self.words[at] & words or self.has_unit(at, quantity),
+            lambda at: self.is_named(at, r"ac\dp"),  # the power of an inverter's phase
             lambda at: not self.words[at] & (quantity.other_words | REGISTER_WORDS),
             lambda at: quantity is not PRICE or not self.is_fee(at),
             lambda at: self.is_named(at, quantity.own_column),

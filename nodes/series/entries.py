@@ -2,11 +2,13 @@
 
 from bisect import bisect_left, bisect_right
 from itertools import pairwise
-from math import fsum, inf
+from math import fsum, inf, isnan
 from typing import NamedTuple
 
 HOUR_S = 3_600
 SHORTEST_DAY_S = 23 * HOUR_S
+_HELD_S_MAX = 1_800
+"""Longest time between two snapshots of power that is no gap."""
 
 
 class Entry(NamedTuple):
@@ -49,3 +51,16 @@ def added(parts: list[list[Entry]]) -> list[Entry]:
         for (from_s, until_s), terms in zip(pairwise(edges_s), covering, strict=True)
         if terms
     ]
+
+
+def held(snapshots: list[Entry]) -> list[Entry]:
+    """Let each snapshot of power last until the next. A late snapshot, or an empty row of another sensor, is no gap."""
+    starts_s = [entry.from_s for entry in snapshots if not isnan(entry.value)]
+    ends_s = {from_s: next_s for from_s, next_s in pairwise(starts_s) if next_s - from_s <= _HELD_S_MAX}
+    result = []
+    covered_s = -inf
+    for entry in snapshots:
+        if entry.from_s >= covered_s:
+            result.append(entry._replace(until_s=ends_s.get(entry.from_s, inf)))
+            covered_s = ends_s.get(entry.from_s, entry.from_s)
+    return result

@@ -8,13 +8,15 @@ from typing import NamedTuple
 from nodes.documents.table_cells import is_value
 from nodes.documents.tables import Row
 from nodes.series.columns import narrowed
-from nodes.series.layouts import OTHER_MEDIA, PRICE, SOLAR, Quantity
+from nodes.series.layouts import OTHER_MEDIA, PRICE, SOLAR, Quantity, word_set
 from nodes.series.units import is_unit, words_of
 
 _OBIS_IMPORT = re.compile(r"\b1\.(8|9|29)\.\d")
 _OBIS_EXPORT = re.compile(r"\b2\.(8|9|29)\.\d")
 _ODD_SECOND = re.compile(r":\d\d:(?!00|59)\d\d")
 """Matches a time whose second is neither the start nor the end of a minute."""
+_NO_PART_WORDS = word_set("net total reactive kvar kvarh kva kw received")
+"""Words of labels whose rows repeat the other rows, or measure something else."""
 _DEVICES_MAX = 20
 _KINDS_MAX = 200
 _LABEL_WORDS = (1, 2, 3, None)
@@ -35,6 +37,12 @@ class Labels(NamedTuple):
     """The column's distinct texts, or the first words of the texts, in the order of the file."""
     distinct_rows: int
     """Number of different pairs of a time and a label."""
+
+    def addable(self, quantity: Quantity) -> list[str]:
+        """Return the labels whose rows may be parts of a quantity, such as inverters, or a controlled load."""
+        other_words = quantity.other_words | OTHER_MEDIA | _NO_PART_WORDS
+        other_code = _OBIS_IMPORT if quantity is SOLAR else _OBIS_EXPORT
+        return [kind for kind in self.kinds if other_words.isdisjoint(words_of(kind)) and not other_code.search(kind)]
 
     def fitting(self, quantity: Quantity) -> list[str]:
         """Return the labels that fit a quantity best, units first. For a load, "Export" and "m³" name other quantities."""

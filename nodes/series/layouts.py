@@ -38,13 +38,13 @@ _AMOUNT = POWER_WORDS | word_set(
 )
 _TAKEN = word_set(
     "netzlast load last lastgang verbrauch stromverbrauch gesamtverbrauch consumption consumed consumo consommation verbruik usage "
-    "forbrug forbruk forbrukning kulutus"
+    "forbrug forbruk forbrukning kulutus consumptie consommee tarbimine zuzycie spotreba"
 )
 _IMPORTED = word_set("bezug netzbezug restnetzbezug restverbrauch import imported afname levering offtake purchased")
 _GENERATED = word_set(
     "photovoltaik photovoltaic photovoltaics "
     "solar pv erzeugung gesamterzeugung ertrag yield production produktion produced generation generated geracao "
-    "pac produzione produccion producao productie opbrengst produksjon tuotanto"
+    "pac produzione produccion producao productie opbrengst produksjon tuotanto generacion produite solarproduktion"
 )
 _EXPORTED = word_set(
     "einspeisung netzeinspeisung einspeiser export exported feed injectie injection teruglevering returned invoeding"
@@ -75,7 +75,7 @@ OTHER_MEDIA = word_set("gas water wasser agua steam therms m3")
 MONEY_WORDS = PRICE.words | word_set("cost costs kosten charges dollar")
 """Words that name a column which is neither power nor energy."""
 PART_WORDS = word_set(
-    "0 1 2 3 4 t1 t2 t3 t4 f1 f2 f3 l1 l2 l3 a b c ht nt high low normal hoog laag normaal dal piek peak off offpeak shoulder "
+    "0 1 2 3 4 t1 t2 t3 t4 f1 f2 f3 l1 l2 l3 ac1 ac2 ac3 phase1 phase2 phase3 a b c ht nt high low normal hoog laag normaal dal piek peak off offpeak shoulder "
     "day night dag nacht tag ponta cheias vazio hp hc rate tariff tarif tarief phase fase phs total gesamt sum "
     "e1 e2 e3 e4 e5 e6 e7 e8 e9 b1 b2 b3 b4 b5 b6 b7 b8 b9"
 )

@@ -12,8 +12,8 @@ from pathlib import Path
 from typing import Any
 
 from nodes.documents.problems import DocumentError, Problem
-from nodes.series.layouts import PRICE, SOLAR, Quantity
-from nodes.series.reading import ContradictionError, Series, read_recognised
+from nodes.series.layouts import PRICE, Quantity
+from nodes.series.reading import ContradictionError, OverlapError, Series, read_recognised
 from nodes.series.recognition import Recognition, UncertainFileError
 from nodes.series.remedies import remedies_for
 from nodes.series.series_file import SeriesFile
@@ -69,8 +69,11 @@ class Reader:
         except DocumentError as error:
             advice = self._refusal_of_days(file) or self._refusal_of_duplicates(file, error)
             raise advice or self._with_remedies(file, error) from None
-        if self.quantity is SOLAR and (warning := self.summary(series).not_solar):
-            series.notes.append(f"{warning}; check column and time_zone")
+        summary = self.summary(series)
+        if summary.not_solar:
+            series.notes.append(f"{summary.not_solar}; check column and time_zone")
+        if summary.spike:
+            series.notes.append(summary.spike)
         return series
 
     def summary(self, series: Series) -> Summary:
@@ -150,7 +153,9 @@ class Reader:
         if isinstance(error, UncertainFileError):
             return error
         given = file.model_dump(exclude_unset=True)
-        tried = ((given | keys, self.trial(given | keys)) for keys in islice(remedies_for(file), _TRIALS_MAX))
+        has_bad_ends = isinstance(error, OverlapError) and self.quantity is not PRICE
+        remedies = [{"end_column": 0}] if has_bad_ends else remedies_for(file)
+        tried = ((given | keys, self.trial(given | keys)) for keys in islice(remedies, _TRIALS_MAX))
         readable = [(SeriesFile(**keys), trial) for keys, trial in tried if trial]
         trials = []
         for remedied, trial in readable:
@@ -211,15 +216,21 @@ def _is_implausible(best: Trial, others: list[Trial], recognition: Recognition) 
     open_keys = {doubt.key for doubt in recognition.doubts}
     if not open_keys.isdisjoint(("unit", *_SELECTING)) and best.summary.peak < _PEAK_W_MIN:
         return True
-    if best.summary.peaks_at_night:
+    if best.summary.peaks_at_night or best.summary.spike:
         return True
     if best.summary.peak > _PEAK_W_MAX and not best.series.unit.text.startswith("M"):
+        return True
+    if any(_adds_rows(other) for other in others) and "rows" in open_keys:
         return True
     by_other_times = (other for other in others if other.series.columns.time != best.series.columns.time)
     if any(other.summary.peak_at != best.summary.peak_at for other in by_other_times):
         return True
     covers_less = any(len(best.series.entries) < _COVERED_SHARE_MIN * len(other.series.entries) for other in others)
     return not open_keys.isdisjoint(_SELECTING) and (best.summary.is_never_dark or covers_less)
+
+
+def _adds_rows(trial: Trial) -> bool:
+    return any(isinstance(labels, list) for labels in (trial.series.file.rows or {}).values())
 
 
 def read_series(file: str | SeriesFile, zone: tzinfo, quantity: Quantity, currency: str = "") -> Series:

@@ -13,7 +13,7 @@ from typing import NamedTuple
 from nodes.documents.problems import DocumentError, found
 from nodes.documents.tables import Row, Table
 from nodes.series.columns import Numbers, index_of, indices_of
-from nodes.series.entries import HOUR_S, SHORTEST_DAY_S, Entry, added, less
+from nodes.series.entries import HOUR_S, SHORTEST_DAY_S, Entry, added, held, less
 from nodes.series.layouts import PRICE, Quantity
 from nodes.series.recognition import Recognition
 from nodes.series.registers import differences
@@ -33,6 +33,10 @@ Few sites consume or generate more, so a higher peak usually comes from a wrong 
 
 class ContradictionError(DocumentError):
     """Two rows have different values for the same time."""
+
+
+class OverlapError(DocumentError):
+    """An interval ends after the next interval has begun."""
 
 
 class Columns(NamedTuple):
@@ -112,7 +116,7 @@ def _read(table: Table, rows: list[Row], file: SeriesFile, zone: tzinfo, notes: 
     assert file.column is not None
     assert file.time_column is not None
     assert file.unit is not None
-    end = None if file.end_column is None else index_of(table, file.end_column)
+    end = index_of(table, file.end_column) if file.end_column else None
     columns = Columns(indices_of(table, file.time_column), end, index_of(table, file.column))
     unit = given_unit(table, file.unit, is_price=is_price)
     if file.running_total and not unit.is_energy:
@@ -317,7 +321,8 @@ def _by_starts(
                 times.irregular_lines.append(entry.line)
                 continue
             raise _contradiction(table, columns, entry.line, other.line, time_words(entry.from_s, times.zone))
-    return sorted(by_time.values())
+    in_order = sorted(by_time.values())
+    return held(in_order) if are_snapshots and columns.end is None and not is_price else in_order
 
 
 def _contradiction(table: Table, columns: Columns, line: int, other_line: int, when: str) -> DocumentError:
@@ -393,7 +398,7 @@ def _with_ends(
         next_s = entries[at + 1].from_s if at < len(steps) else inf
         if next_s < entry.until_s < inf:
             message = f"{table.place(entry.line)} lasts until {time_words(entry.until_s, zone)}, after this begins; check end_column"
-            raise table.error(entries[at + 1].line, columns.time[0], message)
+            raise OverlapError([table.problem(entries[at + 1].line, columns.time[0], message)])
         until_s = min(entry.until_s, next_s)
         if entry.until_s == inf and is_series:  # a market may change from hours to quarters within the file
             neighbours = steps[max(0, at - 1) : at] + steps[at + 1 : at + 2]

@@ -75,8 +75,8 @@ class SeriesFile(BaseModel):
     """Format of the times in the codes of ``strftime``, such as ``%d/%B/%Y %Hh%M``. ``%B`` is a month's name."""
     time_is: Literal["start", "end"] | None = None
     """Whether the time in ``time_column`` is the start or the end of the interval."""
-    end_column: Column | None = None
-    """The column with the end of each interval, if ``time_column`` has the start."""
+    end_column: Column | Literal[0] | None = None
+    """The column with the end of each interval, if ``time_column`` has the start. With 0, ends are ignored."""
     time_zone: Annotated[str, AfterValidator(_known_zone)] | None = None
     """Time zone of times without an offset. Default: the zone named in the header, otherwise the site's zone."""
     date_order: DateOrder | None = None

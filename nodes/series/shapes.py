@@ -77,6 +77,38 @@ class _DaysTable(Table):
                 yield Row(row.line, [day, clock, row.cells[at], label])
 
 
+@dataclass(frozen=True, slots=True)
+class _SectionsTable(Table):
+    """Presents a table whose rows stand below headings, such as "Phase A", with the heading as a further column."""
+
+    sections: Table | None = None
+
+    def rows(self) -> Iterator[Row]:
+        """Yield the rows without the headings."""
+        assert self.sections is not None
+        heading = ""
+        for row in replace(self.sections, broken=self.broken).rows():
+            if _is_heading(row):
+                heading = row.cells[0]
+            else:
+                yield Row(row.line, [*row.cells, heading])
+
+
+def _is_heading(row: Row) -> bool:
+    return row.cells[0][:1].isalpha() and not is_time(row.cells[0]) and not any(row.cells[1:])
+
+
+def with_section_column(table: Table) -> Table:
+    """Add the column ``section`` to a table that has a heading right below its header."""
+    first = next(table.without_broken_rows().rows(), None)
+    if first is None or not table.separator or not _is_heading(first):
+        return table
+    header = [*table.header, "section"]
+    return _SectionsTable(
+        table.path, header, table.header_line, table.separator, table.encoding, b"", table, titles=table.titles
+    )
+
+
 def _text_of(cells: list[str]) -> str:
     return " ".join(filter(None, cells))
 

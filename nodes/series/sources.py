@@ -20,10 +20,10 @@ from nodes.documents.table_json import JsonTable, is_json, parse_json
 from nodes.documents.tables import Row, Table, parse_table, read_content
 from nodes.documents.validation import value_at
 from nodes.documents.workbooks import is_workbook, parse_workbook, tables_in
-from nodes.series import green_button, nem12
+from nodes.series import green_button, nem12, sdat
 from nodes.series.layouts import ENTSO_E, LISTS, Layout
 from nodes.series.series_file import SeriesFile
-from nodes.series.shapes import is_time, numbered_header, with_row_per_interval
+from nodes.series.shapes import is_time, numbered_header, with_row_per_interval, with_section_column
 from nodes.series.times import CLOCK, CLOCKS, TIME
 
 _Object = dict[str, Any]
@@ -57,7 +57,9 @@ def table_of(file: str | SeriesFile) -> Table:
         given.header_line
     ):  # a row that equals a title is skipped, so the readings of an earlier table must not be titles
         table = replace(table, titles=tuple(cells for cells in table.titles if not _is_reading(cells)))
-    return with_row_per_interval(table, given)
+    table = with_row_per_interval(table, given)
+    has_chosen_table = given.header_line is not None and "section" not in (given.rows or {})
+    return table if has_chosen_table else with_section_column(table)
 
 
 def parts_of(file: SeriesFile) -> list[dict[str, str]]:
@@ -84,7 +86,7 @@ def _parsed(file: SeriesFile) -> Table:
     if is_workbook(content):
         return _from_workbook(content, file)
     beginning = content[:1000].lstrip(b"\xef\xbb\xbf \t\r\n")
-    if beginning.startswith((b"<?xml", b"<Publication_MarketDocument", b"<feed")):
+    if re.match(rb"<\?xml|<(\w+:)?(Publication_MarketDocument|feed|entry|ValidatedMeteredData)", beginning):
         return _as_table(path, b"", (), _from_xml(content, path))
     if re.match(rb"OM(IE|EL) - [^\n]*;Precio ", beginning):
         return _as_table(path, b"", (), _from_omie(content, path))
@@ -274,13 +276,13 @@ def _flat(item: _Object, depth: int = 0) -> _Object:
     return flat
 
 
-def _from_green_button(root: ET.Element, path: str) -> list[_Object]:
+def _meter_rows(readings: Iterator[_Object], source: str, path: str) -> list[_Object]:
     try:
-        rows: list[_Object] = list(green_button.readings_of(root))
+        rows = list(readings)
     except (ValueError, OverflowError, OSError) as error:
-        fail(path, f"expected Green Button's readings with start, duration and value: {one_line(str(error))}")
+        fail(path, f"expected {source}'s readings with start, duration and value: {one_line(str(error))}")
     if not rows:
-        fail(path, "expected Green Button's readings of electrical energy, found none")
+        fail(path, f"expected {source}'s readings of electrical energy, found none")
     return rows
 
 
@@ -291,7 +293,9 @@ def _from_xml(content: bytes, path: str) -> list[_Object]:
     try:
         root = ET.fromstring(content)  # noqa: S314 - without a DOCTYPE there are no entities
         if green_button.has_readings(root):
-            return _from_green_button(root, path)
+            return _meter_rows(green_button.readings_of(root), "Green Button", path)
+        if "ValidatedMeteredData" in root.tag:
+            return _meter_rows(sdat.readings_of(root), "SDAT", path)
         for series in root.iterfind("{*}TimeSeries"):
             shared = {
                 "unit": f"{_text(series, 'currency_Unit.name')}/{_text(series, 'price_Measure_Unit.name')}",

@@ -5,7 +5,7 @@ from datetime import datetime
 from math import fsum, inf
 from operator import attrgetter
 
-from nodes.series.entries import HOUR_S
+from nodes.series.entries import HOUR_S, Entry
 from nodes.series.layouts import LOAD, PRICE, SOLAR, Quantity
 from nodes.series.reading import Series
 
@@ -13,6 +13,7 @@ _DAYLIGHT_HOURS = range(7, 19)
 """The hours in which a solar plant can have its peak, whichever way the plant faces."""
 _BRIGHT_HOURS_MAX = 20
 """Number of the day's hours in which a solar plant can give power, in a northern summer."""
+_SPIKE_FACTOR = 10
 _DARK_SHARE_MAX = 0.05
 """Share of its peak up to which a solar plant counts as dark."""
 
@@ -34,6 +35,8 @@ class Summary:
     """Whether solar power has its peak at night."""
     is_like_solar: bool = False
     """Whether a file that is only shown, and was taken for a load, stops every night."""
+    spike: str = ""
+    """Warning about a peak far above nearly all other values, as after a logger's outage. Empty if there is none."""
 
     @property
     def not_solar(self) -> str:
@@ -46,6 +49,8 @@ class Summary:
         if self.quantity is PRICE:
             return f"a mean of {self.mean:.5g} per kWh, with a peak of {self.peak:.5g} at {self.peak_at:%H:%M}"
         text = f"{self.total / 1000:,.3f} kWh, with a peak of {self.peak / 1000:,.3f} kW at {self.peak_at:%H:%M}"
+        if self.spike:
+            text = f"{text}; {self.spike}"
         if self.is_like_solar:
             return f"{text}; it stops every night, so it may belong under solar (--as solar)"
         return f"{text}; {self.not_solar}" if self.not_solar else text
@@ -77,4 +82,12 @@ def summary_of(series: Series, quantity: Quantity, *, has_site: bool) -> Summary
         is_never_dark=is_day_of_sun and len(bright_hours) > _BRIGHT_HOURS_MAX,
         peaks_at_night=is_day_of_sun and knows_night and peak.value > 0 and peak_at.hour not in _DAYLIGHT_HOURS,
         is_like_solar=is_shown_load and len(active_hours) <= _BRIGHT_HOURS_MAX and peak_at.hour in _DAYLIGHT_HOURS,
+        spike="" if quantity is PRICE else _spike(series, peak),
     )
+
+
+def _spike(series: Series, peak: Entry) -> str:
+    values = sorted(entry.value for entry in series.entries if entry.value > 0)
+    if not values or peak.value <= _SPIKE_FACTOR * values[len(values) * 99 // 100]:
+        return ""
+    return f"check the peak in {series.table.place(peak.line)}, which is over {_SPIKE_FACTOR} times 99 % of the values"

@@ -17,9 +17,6 @@ from nodes.series.spellings import split_units, with_dates, with_usual_spellings
 from nodes.series.times import TIME
 from nodes.series.units import is_unit
 
-ROWS_COMPARED = 3_000
-"""Number of rows by which the size of the numbers and a running total are recognised."""
-
 
 class Doubt(NamedTuple):
     """A key whose value the user has to confirm, the reason, and the column concerned."""

@@ -1,7 +1,7 @@
 """Recognises which columns and rows of a table hold the series."""
 
 import re
-from itertools import takewhile
+from itertools import chain, takewhile
 
 from nodes.documents.problems import DocumentError, found
 from nodes.series.columns import index_of, indices_of, narrowed
@@ -139,15 +139,19 @@ def choose_rows(draft: Draft, value: int, times: list[int]) -> None:
         name = draft.table.header[labels.column]
         text = (draft.file.rows or {}).get(name)
         if text is not None:  # the chosen label is the beginning of another, as in "Hall East"
-            draft.rows = [row for row in draft.rows if row.cells[labels.column] == text] or draft.rows
+            groups = draft.rows_by_label({name: text})
+            whole = [text] if isinstance(text, str) else text
+            exact = ([row for row in rows if row.cells[labels.column] in whole] or rows for rows in groups)
+            draft.rows = list(chain.from_iterable(exact))
             return
         if draft.given.rows is not None:
             return
         alternatives = [chosen | {name: kind} for kind in labels.kinds]
         likeliest, *equals = labels.fitting(draft.quantity)
         draft.is_guess |= bool(equals)
-        if equals and draft.quantity is not PRICE:  # such as inverters, or a meter's channels
-            alternatives.insert(0, chosen | {name: [likeliest, *equals]})
+        parts = labels.addable(draft.quantity)
+        if parts[1:] and draft.quantity is not PRICE:
+            alternatives.insert(0, chosen | {name: parts})
         chosen = chosen | {name: likeliest}
         doubt = f"each time has several rows, which differ in {found(name)}"
         draft.fill("rows", chosen, doubt, alternatives, labels.column)

@@ -6,6 +6,7 @@ from datetime import datetime, time, timedelta
 from itertools import pairwise
 
 from nodes.documents.problems import DocumentError, found
+from nodes.documents.tables import Row
 from nodes.series.columns import MISSING
 from nodes.series.layouts import PRICE
 from nodes.series.recognition.draft import Draft
@@ -87,11 +88,6 @@ def find_start_or_end(draft: Draft, times: list[int], value: int, *, is_energy: 
     reader = Times(draft.table, rows[0], times, draft.file, draft.zone)
     outer = sorted({stamp.replace(tzinfo=None) for row in rows[:2] + rows[-2:] for stamp in reader.written(row)})
     last = reader.written(rows[-1])[0].replace(tzinfo=None)
-    is_rising = rows[2:] and reader.written(rows[0])[0].time() < reader.written(rows[1])[0].time()
-    if is_rising and not reader.typical_days and last == datetime.combine(outer[-1], time()) < outer[-1]:
-        # The last row has the midnight that ends its day, with the date of that day.
-        outer.remove(last)
-        outer.append(last + timedelta(days=1))
     first = outer[0]
     midnight = time()
     begins_after_a_step = False
@@ -105,6 +101,7 @@ def find_start_or_end(draft: Draft, times: list[int], value: int, *, is_energy: 
     # Differences of a register go from midnight to midnight, and the first row has no reading before it.
     lacks_first_value = rows[0].cells[value] in MISSING and all(row.cells[value] not in MISSING for row in rows[1:])
     is_of_whole_days |= lacks_first_value and first < last and first.time() == last.time() == midnight
+    is_of_whole_days |= not reader.typical_days and _ends_day_at_own_midnight(reader, rows)
     is_end = draft.layout.is_stamped_at_end or (is_export and not has_end and is_of_whole_days)
     draft.fill("time_is", "end" if is_end else "start")
     may_be_end = is_energy or (draft.quantity is not PRICE and begins_after_a_step)
@@ -112,3 +109,12 @@ def find_start_or_end(draft: Draft, times: list[int], value: int, *, is_energy: 
         draft.notes.append("each time is read as the end of its interval")
     elif may_be_end and not has_end and first.time() != midnight:
         draft.suggest("time_is", "end", "each time is read as the start of its interval")
+
+
+def _ends_day_at_own_midnight(reader: Times, rows: list[Row]) -> bool:
+    """Whether the row after a day's last hour has the time 00:00, and still the date of that day."""
+    written = [reader.written(row)[0].replace(tzinfo=None) for row in rows[:_ROWS_TIMED]]
+    for at, (before, after) in enumerate(pairwise(written), 1):
+        if after <= before:
+            return before.hour == 23 and after == datetime.combine(before, time()) and after not in written[:at]
+    return False

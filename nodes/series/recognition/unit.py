@@ -7,9 +7,9 @@ from statistics import median
 from nodes.documents.problems import found
 from nodes.series.columns import MISSING
 from nodes.series.layouts import OTHER_MEDIA, POWER_WORDS, PRICE, SOLAR, SUM_WORDS
-from nodes.series.recognition.draft import ROWS_COMPARED, Draft
+from nodes.series.recognition.draft import Draft
 from nodes.series.registers import only_rises
-from nodes.series.units import Stated, given_unit, is_unit, stated_unit, words_of
+from nodes.series.units import Stated, Unit, given_unit, is_unit, stated_unit, words_of
 
 _PER_KWH_MAX = 10.0
 """Highest typical price that a column just called ``price`` is taken to have per kWh, in a currency of low value.
@@ -57,7 +57,7 @@ def find_unit(draft: Draft, value: int) -> None:
         raise draft.error("its unit is one of gas or water; expected electrical power or energy", value)
     if unit is None:
         doubt = doubt or "is it power or energy? The column names no unit"
-        mentioned = stated_unit([*draft.titles, *draft.rows[0].cells], is_price=False).unit
+        mentioned = _only_unit_in([*draft.titles, *draft.rows[0].cells])
         best = _by_size(draft, best, value) if mentioned is None else mentioned.text
         draft.is_guess |= mentioned is None and _is_guess(draft, best, value, is_power=is_power)
     elif not doubt and 0 < peak_w < _PEAK_W_MIN:
@@ -65,9 +65,15 @@ def find_unit(draft: Draft, value: int) -> None:
         best = "kW"
     else:
         best = unit.text
-    is_register = bool(doubt) and only_rises(draft.numbers(value, draft.rows[:ROWS_COMPARED]))
+    is_register = bool(doubt) and not is_power and only_rises(draft.numbers(value, draft.rows))
     others = ["kWh", "Wh", "MWh"] if is_register else ["kWh", "kW", "Wh", "W", "MWh", "MW"]
     draft.fill("unit", best, doubt, others, value)
+
+
+def _only_unit_in(texts: list[str]) -> Unit | None:
+    """Return the unit that titles or cells mention, unless they mention several, as a legend does."""
+    words = {word for text in texts for word in words_of(text) if is_unit(word, is_price=False)}
+    return stated_unit(texts, is_price=False).unit if len(words) == 1 else None
 
 
 def _is_guess(draft: Draft, unit: str, value: int, *, is_power: bool) -> bool:
@@ -77,7 +83,7 @@ def _is_guess(draft: Draft, unit: str, value: int, *, is_power: bool) -> bool:
     log power as often as energy. ``is_power`` says whether the file calls the values a power.
     """
     numbers = draft.numbers(value, draft.rows)
-    if only_rises(numbers[:ROWS_COMPARED]):
+    if not is_power and only_rises(numbers):
         return False
     is_energy = unit.endswith("h") and not draft.candidates.words[value].isdisjoint(_ENERGY_WORDS)
     is_kind_named = is_power or is_energy
@@ -88,7 +94,7 @@ def _is_guess(draft: Draft, unit: str, value: int, *, is_power: bool) -> bool:
 
 def _by_size(draft: Draft, unit: str, value: int) -> str:
     """Return a smaller unit in place of kW or kWh if the numbers would otherwise amount to megawatts."""
-    numbers = draft.numbers(value, draft.rows[:ROWS_COMPARED])
+    numbers = draft.numbers(value, draft.rows)
     is_register = only_rises(numbers)
     if is_register:
         numbers = [after - before for before, after in pairwise(numbers)]

@@ -6,7 +6,7 @@ from itertools import pairwise
 from nodes.documents.problems import found
 from nodes.series.columns import MISSING
 from nodes.series.layouts import PRICE, REGISTER_WORDS
-from nodes.series.recognition.draft import ROWS_COMPARED, Draft, has_no_values
+from nodes.series.recognition.draft import Draft, has_no_values
 from nodes.series.registers import only_rises
 from nodes.series.units import words_of
 
@@ -41,7 +41,7 @@ def find_running_total(draft: Draft, value: int) -> None:
     """Ask whether the energy is a meter's running total, if the name or the numbers suggest that."""
     if draft.given.running_total is not None:
         return
-    numbers = draft.numbers(value, [row for row in draft.rows if row.cells[value] not in MISSING][:ROWS_COMPARED])
+    numbers = draft.numbers(value, draft.rows)
     rises = only_rises(numbers) or only_rises(numbers[::-1])
     steps = {round(abs(after - before), 9) for before, after in pairwise(numbers)}
     is_ramp = len(steps) == 1 and min(numbers) < 100 * min(steps)  # as in invented files

@@ -1,0 +1,105 @@
+"""Invented files with several channels, with snapshots of power, and with numbers that mislead."""
+
+import pytest
+
+from nodes.documents import DocumentError
+from nodes.series.layouts import LOAD, PRICE, SOLAR
+from tests.nodes.series.exports import QUARTERS, export, quarters, spans_of, total_and_peak_hour, values_of
+
+
+def test_no_advice_drops_a_controlled_load(choose):
+    rows = "{at};Consumption;{n}\n{at};Controlled Load;1\n{at};Generation;2\n{at};Net;3"
+    totals = [total_and_peak_hour(series)[0] for series in choose(export("time;kind;kWh", rows))]
+    assert totals == [55, 55 + 47, 47, 94, 141]
+
+
+def test_headings_label_the_rows_below(choose, read):
+    sections = {"Phase A": "{n}", "Phase B": "1", "Phase A Returned": "2"}
+    text = "\n".join(["Time,kWh", *(export(f"{name},", f"{{at}},{value}") for name, value in sections.items())])
+    assert [total_and_peak_hour(series)[0] for series in choose(text)] == [55, 55 + 47, 47, 94]
+    assert total_and_peak_hour(read(text, header_line=1, rows={"section": "Phase B"}))[0] == 47
+
+
+def test_a_legend_of_units_names_no_unit(read):
+    text = quarters("U[V], P[W], E[kWh]\nZeit;DC1 U;AC1 P;AC2 P", "{s};3{n}0;{v}000;{v}000")
+    with pytest.raises(DocumentError, match=r'(?s)Choose.*plus: \["AC2 P"\], unit: W}\n  # gives 5\.500 kWh'):
+        read(text, SOLAR)
+
+
+def test_a_load_that_ends_high_is_no_register(read):
+    values = [1, 2] * 30 + [90]
+    assert values_of(read(quarters("time;kWh", "{a};{v}", values))) == [4_000 * value for value in values]
+
+
+def test_a_mornings_rising_power_is_offered_in_watts(choose):
+    offered = choose(quarters("time;power", "{a};{v}", range(0, 1_500, 50)))
+    assert "W" in [series.unit.text for series in offered]
+
+
+@pytest.mark.parametrize(("first", "peak_hour"), [(1, 12), (0, 13)])
+def test_a_day_may_end_with_its_own_date(read, first, peak_hour):
+    hours = [(15, hour % 24) for hour in range(first, 25)] + [(16, 1), (16, 2)]
+    rows = (f"2026-06-{day} {hour:02}:00;{1 + (hour == 13)}" for day, hour in hours)
+    assert total_and_peak_hour(read("\n".join(["time;kWh", *rows]))) == (27, peak_hour)
+
+
+def test_ends_that_overlap_may_be_ignored_except_in_prices(choose, read):
+    assert spans_of(choose(quarters("start;end;kWh", "{a};{b}:10;{v}"))[0]) == QUARTERS
+    with pytest.raises(DocumentError, match=r"check end_column$"):
+        read(quarters("start;end;EUR/kWh", "{a};{b}:10;{v}"), PRICE)
+
+
+@pytest.mark.parametrize(("empty_rows", "gaps"), [(1, 0), (2, 1)])
+def test_a_snapshot_of_power_lasts_for_up_to_half_an_hour(read, empty_rows, gaps):
+    series = read(quarters("time;kW", "{a}:07;{v}", [2, 3, *[""] * empty_rows, 2, 4]))
+    assert len(list(series.gaps())) == gaps
+
+
+@pytest.mark.parametrize(
+    ("header", "row", "quantity"),
+    [
+        ("time;kW", "{a};{v}", LOAD),
+        ("start;end;kW", "{a}:07;{b}:07;{v}", LOAD),
+        ("time;price", "{a}:07;{v}", PRICE),
+    ],
+)
+def test_other_values_are_not_held(read, header, row, quantity):
+    assert len(list(read(quarters(header, row, [1, 1, "", 1, 1]), quantity).gaps())) == 1
+
+
+@pytest.mark.parametrize(("peak", "is_spike"), [(20, False), (21, True)])
+def test_a_lone_peak_is_named_with_its_line(read, peak, is_spike):
+    series = read(quarters("time;kW", "{a};{v}", [2, peak, *[1, 2] * 100]))
+    assert ("check the peak in line 3" in str(series.notes)) is is_spike
+
+
+def test_a_reading_with_a_lone_peak_is_not_advised(choose):
+    assert choose(quarters("time;usage", "{a};{v}", [2, 99, *[1, 2] * 100]))[0].unit.text == "kWh"
+
+
+def test_solar_power_that_peaks_at_night_is_not_advised(read):
+    with pytest.raises(DocumentError, match=r"(?s)Choose the reading.*peaks at night"):
+        read(export("time;power", "{at}-10:00;{n}"), SOLAR)
+
+
+def sdat(resolution_unit="MIN"):
+    def series(point, volumes):
+        observations = "".join(
+            f"<Observation><Position><Sequence>{at}</Sequence></Position><Volume>{volume}</Volume></Observation>"
+            for at, volume in enumerate(volumes, 1)
+        )
+        return (
+            "<MeteringData><Interval><StartDateTime>2026-05-31T22:00:00Z</StartDateTime></Interval>"
+            f"<Resolution><Resolution>15</Resolution><Unit>{resolution_unit}</Unit></Resolution><{point}MeteringPoint/>"
+            f"<Product><MeasureUnit>KWH</MeasureUnit></Product>{observations}</MeteringData>"
+        )
+
+    content = series("Consumption", [2, 3, 2, 4]) + series("Production", [1] * 4)
+    return f'<r:ValidatedMeteredData_12 xmlns:r="urn:example">{content}</r:ValidatedMeteredData_12>'
+
+
+def test_swiss_metered_data_has_import_and_export(read, paste):
+    assert spans_of(paste(sdat(), LOAD, "flow")) == QUARTERS
+    assert values_of(paste(sdat(), SOLAR, "flow")) == [4_000] * 4
+    with pytest.raises(DocumentError, match="isn't in minutes"):
+        read(sdat("DAY"))
