@@ -220,7 +220,7 @@ def _is_implausible(best: Trial, others: list[Trial], recognition: Recognition) 
         return True
     if best.summary.peak > _PEAK_W_MAX and not best.series.unit.text.startswith("M"):
         return True
-    if any(_adds_rows(other) for other in others) and "rows" in open_keys:
+    if "rows" in open_keys and any(map(_adds_rows, others)):
         return True
     by_other_times = (other for other in others if other.series.columns.time != best.series.columns.time)
     if any(other.summary.peak_at != best.summary.peak_at for other in by_other_times):

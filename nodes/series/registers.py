@@ -33,8 +33,8 @@ def only_rises(numbers: list[float]) -> bool:
     if rises and not falls and min(numbers) > 100 * max(rises):  # even in a few rows
         return True
     fallen = sum(before - after for before, after in falls)
-    is_gradual = len(rises) >= 20 and 4 * max(rises) < sum(rises)  # unlike a load that ends with a heater on
-    if is_gradual and sum(rises) > 2 * fallen:  # a jittery total
+    # The largest rise doesn't count, because a load may end with a heater on.
+    if len(rises) >= 20 and sum(rises) - max(rises) > 2 * fallen:  # a jittery total
         return True
     are_resets = all(after <= before / 10 for before, after in falls)
     rises_per_fall = 4 if are_resets else 10

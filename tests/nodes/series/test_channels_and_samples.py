@@ -103,3 +103,19 @@ def test_swiss_metered_data_has_import_and_export(read, paste):
     assert values_of(paste(sdat(), SOLAR, "flow")) == [4_000] * 4
     with pytest.raises(DocumentError, match="isn't in minutes"):
         read(sdat("DAY"))
+
+
+def test_a_unit_is_advised_for_rows_that_the_user_adds(paste):
+    text = export("time;kind;usage", "{at};A;{n}\n{at};B;1")
+    series = paste(text, LOAD, "paste it as the key load", rows={"kind": ["A", "B"]})
+    assert total_and_peak_hour(series) == (55 + 47, 13)
+
+
+def test_a_time_without_a_value_is_no_heading(read):
+    series = read(quarters("time;kW", "{t:%b %d, %Y %R};{v}", ["", 1, 2, 3]))
+    assert series.table.header == ["time", "kW"]
+
+
+def test_a_midnight_among_unsorted_rows_begins_its_day(read):
+    rows = (f"2026-06-15 0{hour}:00;1" for hour in (2, 0, 1, 3))
+    assert read("\n".join(["time;kWh", *rows])).file.time_is == "start"

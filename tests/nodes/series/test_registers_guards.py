@@ -17,6 +17,7 @@ from nodes.series.registers import differences, only_rises
         pytest.param([900, 901, 900], False, id="a fall"),
         pytest.param([1, 2, 3], False, id="a few large rises"),
         pytest.param(list(accumulate([3, -1] * 30)), True, id="jitter"),
+        pytest.param(list(accumulate([3, -1] * 30 + [500])), True, id="jitter and a long gap"),
         pytest.param([5, 6] * 30, False, id="as many falls as rises"),
     ],
 )

@@ -10,6 +10,7 @@ from nodes.documents import DocumentError
 from nodes.series.layouts import LOAD, SOLAR
 from nodes.series.reader import read_series
 from nodes.series.recognition import UncertainFileError
+from nodes.series.time_formats import fitting_formats
 from tests.nodes.series.exports import BERLIN, START, export, quarters, spans_of, total_and_peak_hour, values_of
 
 JUNE_15_S = (START + timedelta(days=14)).timestamp()
@@ -117,3 +118,40 @@ def test_added_rows_keep_a_common_gap(read):
 def test_chosen_rows_get_the_date_of_a_row_that_is_left_out(read):
     text = quarters("date;time;meter;kW", ";{t:%R};A;9\n;{t:%R};B;{v}").replace("\n;", "\n01.06.2026;", 1)
     assert read(text, rows={"meter": "B"}).entries[0].from_s == START.timestamp()
+
+
+@pytest.mark.parametrize(
+    "texts",
+    [
+        pytest.param([f"2026-06-{day} 12" for day in range(13, 20)], id="days"),
+        pytest.param([f"2026-06-15 {meter}" for meter in range(1, 5)], id="numbers of meters"),
+        pytest.param([f"2026-06-15 12:{minute}0-12:{minute}9" for minute in range(6)], id="ranges"),
+    ],
+)
+def test_no_format_fits_other_texts_than_a_meters_times(texts):
+    assert fitting_formats(texts) == []
+
+
+def test_a_long_year_is_preferred():
+    assert fitting_formats([f"20120612{hour:02}00" for hour in range(24)]) == ["%Y%m%d%H%M"]
+
+
+def test_a_formatted_time_in_three_columns_has_summer_time(read):
+    text = export("D;G;M;kW", "{at:%Y%m%d;%H;%M};{n}")
+    assert read(text, time_column=[1, 2, 3], time_format="%Y%m%d %H %M").entries[0].from_s == JUNE_15_S
+
+
+def test_a_given_order_of_dates_is_not_questioned(read):
+    assert read(export("time;kW", "{at:%y-%m-%d %R};{n}"), date_order="dmy").file.time_format is None
+
+
+def test_a_short_year_without_separators_is_only_offered(choose):
+    assert choose(export("time;kW", "{at:%y%m%d_%H%M};{n}"))[0].entries[0].from_s == JUNE_15_S
+
+
+def test_a_heading_in_a_workbook_adds_no_column(tmp_path):
+    book = Workbook()
+    for line in export("time;kWh\nHall", "{at};{n}").splitlines():
+        book.active.append(line.split(";"))
+    book.save(path := tmp_path / "site.xlsx")
+    assert read_series(str(path), BERLIN, LOAD).table.place(3) == "row 3"
