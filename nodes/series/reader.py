@@ -35,8 +35,8 @@ _SELECTING = ("column", "rows", "header_line")
 """Keys that select other values, whose unit and kind have to be recognised anew."""
 
 
-class DuplicateRowsError(UncertainFileError):
-    """A file needs the key ``duplicates``, unless its repeated times are the end of summer time in another zone."""
+class ClashingRowsError(UncertainFileError):
+    """A file needs further keys, unless its repeated or overlapping times are a clock change in another zone."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -161,7 +161,10 @@ class Reader:
         for remedied, trial in readable:
             others = self._other_trials(remedied, self._recognise(remedied))
             trials += [trial, *islice(others, _TRIALS_MAX // len(readable) - 1)]
-        return self._choice(error.problems[0], trials) if trials else error
+        if not trials:
+            return error
+        choice = self._choice(error.problems[0], trials)
+        return ClashingRowsError(choice.problems) if isinstance(error, ContradictionError | OverlapError) else choice
 
     def _refusal_of_days(self, file: SeriesFile) -> DocumentError | None:
         """Return the advice to set ``day_columns``, if a refused file can be read with a day in each row."""
@@ -187,7 +190,7 @@ class Reader:
             return None
         contradiction = error.problems[0]
         reason = f"beside {recognition.table.place(contradiction.line)}, {contradiction.message}"
-        return DuplicateRowsError(self._refusal(by_last, recognition, reason).problems)
+        return ClashingRowsError(self._refusal(by_last, recognition, reason).problems)
 
     def _comment(self, keys: dict[str, Any], other: Trial) -> str:
         """Return a comment with another reading: the one key that differs from ``keys``, or else the whole line."""

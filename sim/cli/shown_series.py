@@ -16,7 +16,7 @@ from nodes.documents.table_cells import is_value
 from nodes.documents.tables import Row, Table
 from nodes.series.columns import Candidates, indices_of, layout_of
 from nodes.series.layouts import LAYOUTS, LOAD, PRICE, SOLAR, Layout, Quantity, word_set
-from nodes.series.reader import DuplicateRowsError, Reader
+from nodes.series.reader import ClashingRowsError, Reader
 from nodes.series.reading import Series
 from nodes.series.recognition import UncertainFileError
 from nodes.series.remedies import remedies_for
@@ -225,7 +225,7 @@ def _in_fitting_zone(file: SeriesFile, quantity: Quantity) -> Series:
         try:
             series = Reader(ZoneInfo(name), quantity, has_site=False).read(file)
         except DocumentError as error:
-            if isinstance(error, UncertainFileError) and not isinstance(error, DuplicateRowsError):
+            if isinstance(error, UncertainFileError) and not isinstance(error, ClashingRowsError):
                 raise
             errors.append(error)
             continue

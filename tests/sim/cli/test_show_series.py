@@ -2,6 +2,8 @@
 
 from pathlib import Path
 
+from openpyxl import Workbook
+
 from tests.sim.cli.commands import recarga
 
 
@@ -75,3 +77,14 @@ def test_a_meter_with_unknown_times_is_not_taken_for_points(tmp_path: Path) -> N
     rows = (f"7,20260615{hour:02}00,2" for hour in range(24))
     path.write_text("\n".join(["Meter,Stamp,Power (kW)", *rows]))
     assert "# gives 48.000 kWh" in recarga("show", path).err
+
+
+def test_other_zones_are_tried_before_another_sheet_is_offered(tmp_path: Path) -> None:
+    book = Workbook()
+    for line in ["Zeit;kWh", *(f"25.10.2026 0{hour}:00;{at % 2 + 1}" for at, hour in enumerate((0, 1, 2, 2, 3, 4)))]:
+        book.active.append(line.split(";"))
+    peaks = book.create_sheet("Peaks")
+    for line in ("Zeit;kW", "25.10.2026 01:00;2", "26.10.2026 01:00;3"):
+        peaks.append(line.split(";"))
+    book.save(path := tmp_path / "meter.xlsx")
+    assert "total: 9.000 kWh" in recarga("show", path).out
