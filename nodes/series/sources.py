@@ -20,7 +20,7 @@ from nodes.documents.table_json import JsonTable, is_json, parse_json
 from nodes.documents.tables import Row, Table, parse_table, read_content
 from nodes.documents.validation import value_at
 from nodes.documents.workbooks import is_workbook, parse_workbook, tables_in
-from nodes.series import green_button, nem12, sdat
+from nodes.series import green_button, inverters, nem12, sdat
 from nodes.series.layouts import ENTSO_E, LISTS, Layout
 from nodes.series.series_file import SeriesFile
 from nodes.series.shapes import is_time, numbered_header, with_row_per_interval, with_section_column
@@ -39,6 +39,7 @@ Each row takes about 1 kB of memory.
 """
 _FIRST_ROWS = 2_000
 _HOURS = 24
+_NUMBER = re.compile(r"-?\d+([.,]\d+)?")
 _NUMBERED_HOURS = " ".join(map(str, range(1, _HOURS)))
 _CLOCKS_IN_TITLES_MAX = 3
 """Number of different times of day that a sheet of days or months may have, such as the time of the export."""
@@ -90,6 +91,9 @@ def _parsed(file: SeriesFile) -> Table:
         return _as_table(path, b"", (), _from_xml(content, path))
     if re.match(rb"OM(IE|EL) - [^\n]*;Precio ", beginning):
         return _as_table(path, b"", (), _from_omie(content, path))
+    if beginning.startswith(inverters.SOLAR_LOG_BEGINNING):
+        readings = inverters.solar_log_readings(content.decode("utf-8-sig", "replace"))
+        return _as_table(path, b"", (), _meter_rows(readings, "Solar-Log", path))
     is_read_as_days = file.rows or file.day_columns or file.column == "value"  # keys that name the plain table
     if beginning.startswith(b"100,NEM12") and not is_read_as_days:
         try:
@@ -212,12 +216,17 @@ def _as_table(path: str, content: bytes, at: Path, objects: list[_Object]) -> Ta
 def _from_json(content: bytes, path: str, records: str | None) -> Table:
     text, data = parse_json(content, path)
     members = data if isinstance(data, dict) else {}
+    if "Body" in members and inverters.FRONIUS_ENERGY in text:
+        return _as_table(path, b"", (), _meter_rows(inverters.fronius_readings(data), "Fronius", path))
     lists = _lists_of_rows(data, path, records)
-    objects = [item for _, items in lists for item in items]
+    objects = [item for _, items in lists for item in _unnested(items)]
     if not lists:  # Energy-Charts has a list for each column
         columns = {key: value for key, value in members.items() if isinstance(value, list)}
         if len(set(map(len, columns.values()))) != 1:
-            fail(path, "expected a list of objects with a time and a value, or two lists of equal length")
+            fail(
+                path,
+                "expected a list of objects with a time and a value, or two lists of equal length; or export the values as CSV",
+            )
         objects = [dict(zip(columns, row, strict=True)) for row in zip(*columns.values(), strict=True)]
     if len(objects) > _ROWS_MAX:
         fail(path, f"expected at most {_ROWS_MAX:,} rows")
@@ -265,6 +274,30 @@ def _as_objects(data: object) -> list[_Object]:
     ):
         return [{"time": time} | {str(at): value for at, value in enumerate(values, 2)} for time, *values in data]
     return data if all(isinstance(item, dict) for item in data) else []
+
+
+def _unnested(items: list[_Object]) -> list[_Object]:
+    """Return the rows of meters or days that each have a list of readings, with the texts of the meter or day.
+
+    Other lists are returned unchanged.
+    """
+    key = next((key for key, value in items[0].items() if _has_readings(value)), None)
+    is_reading = _has_time(items[0]) and any(_NUMBER.fullmatch(str(value)) for value in _flat(items[0]).values())
+    if key is None or is_reading:
+        return items
+    rows = []
+    for item in items:
+        labels = {name: value for name, value in item.items() if isinstance(value, str)}
+        rows += [labels | reading for reading in _as_objects(item.get(key))]
+    return rows
+
+
+def _has_readings(data: object) -> bool:
+    return any(map(_has_time, _as_objects(data)[:1]))
+
+
+def _has_time(item: _Object) -> bool:
+    return any(is_time(str(value)) for value in item.values() if isinstance(value, str | int))
 
 
 def _flat(item: _Object, depth: int = 0) -> _Object:

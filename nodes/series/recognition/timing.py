@@ -6,7 +6,7 @@ from datetime import datetime, time, timedelta
 from itertools import pairwise
 
 from nodes.documents.problems import DocumentError, found
-from nodes.documents.tables import Row
+from nodes.documents.tables import DateOrder, Row
 from nodes.series.columns import MISSING
 from nodes.series.layouts import PRICE
 from nodes.series.recognition.draft import Draft
@@ -34,13 +34,22 @@ def find_zone_and_order(draft: Draft, times: list[int]) -> None:
     draft.fill("time_zone", zone or None)
 
     texts = [time_text(row, times) for row in draft.rows]
-    order = draft.given.date_order or draft.layout.order or order_of_dates(texts)
+    order = draft.given.date_order or draft.layout.order or order_of_dates(texts) or _stated_order(draft, times[0])
     if order is None and not draft.file.time_format and re.match(r"\d\d?([-/])\d\d?\1", texts[0]):
         likeliest = "mdy" if texts[0].upper().endswith("M") else "dmy"
         doubt = f"{found(texts[0])} may begin with the day or the month"
         draft.fill("date_order", likeliest, doubt, ["dmy", "mdy"], times[0])
     else:
         draft.fill("date_order", order)
+
+
+def _stated_order(draft: Draft, column: int) -> DateOrder | None:
+    """Return the order of a format such as ``dd/MM/yyyy`` in a column's name or below the name."""
+    below = "" if draft.unit_row is None else draft.unit_row.cells[column]
+    stated = re.search(r"\b(dd|mm)\W(dd|mm)\Wyy", f"{draft.table.header[column]} {below}".lower())
+    if stated is None:
+        return None
+    return "dmy" if stated[1] == "dd" else "mdy"
 
 
 def _find_leading_year(draft: Draft, times: list[int]) -> None:
@@ -102,7 +111,8 @@ def find_start_or_end(draft: Draft, times: list[int], value: int, *, is_energy: 
     lacks_first_value = rows[0].cells[value] in MISSING and all(row.cells[value] not in MISSING for row in rows[1:])
     is_of_whole_days |= lacks_first_value and first < last and first.time() == last.time() == midnight
     is_of_whole_days |= not reader.typical_days and _ends_day_at_own_midnight(reader, rows)
-    is_end = draft.layout.is_stamped_at_end or (is_export and not has_end and is_of_whole_days)
+    is_of_sunny_explorer = any("|Tool SE|" in title for title in draft.titles)
+    is_end = draft.layout.is_stamped_at_end or is_of_sunny_explorer or (is_export and not has_end and is_of_whole_days)
     draft.fill("time_is", "end" if is_end else "start")
     may_be_end = is_energy or (draft.quantity is not PRICE and begins_after_a_step)
     if is_end:
