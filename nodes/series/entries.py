@@ -3,6 +3,7 @@
 from bisect import bisect_left, bisect_right
 from itertools import pairwise
 from math import fsum, inf, isnan
+from statistics import median_low
 from typing import NamedTuple
 
 HOUR_S = 3_600
@@ -64,3 +65,27 @@ def held(snapshots: list[Entry]) -> list[Entry]:
             result.append(entry._replace(until_s=ends_s.get(entry.from_s, inf)))
             covered_s = ends_s.get(entry.from_s, entry.from_s)
     return result
+
+
+def with_pauses(entries: list[Entry], step_s: float, *, is_at_end: bool) -> list[Entry]:
+    """Limit entries to their usual interval, because a channel such as a controlled load has no rows while it is off.
+
+    ``step_s`` is the interval if no two entries are within an hour. ``is_at_end`` says whether the file's times are ends.
+    """
+    stamps_s = [entry.until_s if is_at_end else entry.from_s for entry in entries]
+    steps_s = [after - before for before, after in pairwise(stamps_s)]
+    usual_s = median_low([length_s for length_s in steps_s if length_s <= HOUR_S] or [step_s])
+    result = []
+    for entry, room_s in zip(entries, [inf, *steps_s] if is_at_end else [*steps_s, inf], strict=True):
+        if room_s <= max(HOUR_S, 1.5 * usual_s):
+            result.append(entry)
+        elif is_at_end:
+            result.append(entry._replace(from_s=max(entry.from_s, entry.until_s - usual_s)))
+        else:
+            result.append(entry._replace(until_s=entry.from_s + usual_s))
+    return result
+
+
+def hours_of(entries: list[Entry]) -> float:
+    """Return the time that entries cover, without an entry that has no end."""
+    return fsum(entry.until_s - entry.from_s for entry in entries if entry.until_s < inf) / HOUR_S

@@ -17,6 +17,7 @@ _ODD_SECOND = re.compile(r":\d\d:(?!00|59)\d\d")
 """Matches a time whose second is neither the start nor the end of a minute."""
 _NO_PART_WORDS = word_set("net total reactive kvar kvarh kva kw received")
 """Words of labels whose rows repeat the other rows, or measure something else."""
+_FRACTION = re.compile(r"0[.,]0*[1-9]\d*")
 _DEVICES_MAX = 20
 _KINDS_MAX = 200
 _LABEL_WORDS = (1, 2, 3, None)
@@ -92,6 +93,8 @@ def _all_labels(rows: Sequence[Row], times: Sequence[str], value: int) -> Iterat
     for at in range(len(rows[0].cells)):
         cells = [row.cells[at] for row in rows]
         distinct = set(cells)
+        if any(map(_FRACTION.fullmatch, distinct)):  # a measurement, such as an export that is mostly 0
+            continue
         for words in _LABEL_WORDS:
             beginnings = {cell: " ".join(cell.split(" ")[:words]) for cell in distinct}
             labels = [beginnings[cell] for cell in cells]

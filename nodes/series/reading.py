@@ -13,7 +13,7 @@ from typing import NamedTuple
 from nodes.documents.problems import DocumentError, found
 from nodes.documents.tables import Row, Table
 from nodes.series.columns import Numbers, index_of, indices_of
-from nodes.series.entries import HOUR_S, SHORTEST_DAY_S, Entry, added, held, less
+from nodes.series.entries import HOUR_S, SHORTEST_DAY_S, Entry, added, held, hours_of, less, with_pauses
 from nodes.series.layouts import PRICE, Quantity
 from nodes.series.recognition import Recognition
 from nodes.series.registers import differences
@@ -90,29 +90,48 @@ _Stamped = Sequence[tuple[Row, datetime, float]]
 
 def read_recognised(recognition: Recognition, zone: tzinfo, quantity: Quantity) -> Series:
     """Read a file whose keys are complete, for a site in a time zone. Raises ``DocumentError``."""
-    groups = recognition.rows_by_label(recognition.file.rows or {})
-    parts = [_read_less_minus(recognition, rows, zone, quantity) for rows in groups]
-    if len(parts) == 1:
-        return parts[0]
+    longest, *others = recognition.rows_of_labels()
+    if not others:
+        return _read_less_minus(recognition, longest, zone, quantity, None)
+    main = _read_less_minus(recognition, longest, zone, quantity, inf)
+    step_s = median_low(entry.until_s - entry.from_s for entry in main.entries)
+    parts = [main, *(_read_less_minus(recognition, rows, zone, quantity, step_s) for rows in others)]
+    entries = added([part.entries for part in parts])
     notes = list(dict.fromkeys(note for part in parts for note in part.notes))
-    notes.append(f"the rows of {len(parts)} labels are added; while a label has no value, it counts as 0")
-    return replace(parts[0], entries=added([part.entries for part in parts]), notes=notes)
+    notes.append(f"the rows of {len(parts)} labels are added")
+    for part in parts:
+        if (missing_hours := hours_of(entries) - hours_of(part.entries)) >= 1:
+            place = part.table.place(part.entries[0].line)
+            notes.append(f"the label in {place} has no value for {missing_hours:,.0f} h, and then counts as 0")
+    return replace(main, entries=entries, notes=notes)
 
 
-def _read_less_minus(recognition: Recognition, rows: list[Row], zone: tzinfo, quantity: Quantity) -> Series:
+def _read_less_minus(
+    recognition: Recognition, rows: list[Row], zone: tzinfo, quantity: Quantity, step_s: float | None
+) -> Series:
+    """Read some rows. If the rows are one of several labels, ``step_s`` is the interval of the other labels."""
     table = recognition.table
     complete = recognition.file
-    series = _read(table, rows, complete, zone, recognition.notes, is_price=quantity is PRICE)
+    series = _read(table, rows, complete, zone, recognition.notes, step_s, is_price=quantity is PRICE)
     if not complete.minus:
         return series
     # The subtracted columns are a series of their own, because the difference of two registers doesn't only rise.
     first, *others = complete.minus
     of_minus = complete.model_copy(update={"column": first, "plus": others, "fees": None})
-    subtracted = _read(table, rows, of_minus, zone, [], is_price=quantity is PRICE)
+    subtracted = _read(table, rows, of_minus, zone, [], step_s, is_price=quantity is PRICE)
     return replace(series, entries=less(series.entries, subtracted.entries))
 
 
-def _read(table: Table, rows: list[Row], file: SeriesFile, zone: tzinfo, notes: list[str], *, is_price: bool) -> Series:
+def _read(
+    table: Table,
+    rows: list[Row],
+    file: SeriesFile,
+    zone: tzinfo,
+    notes: list[str],
+    step_s: float | None,
+    *,
+    is_price: bool,
+) -> Series:
     assert file.column is not None
     assert file.time_column is not None
     assert file.unit is not None
@@ -140,6 +159,8 @@ def _read(table: Table, rows: list[Row], file: SeriesFile, zone: tzinfo, notes: 
         entries = _by_starts(table, columns, times, stamped, notes, is_energy=unit.is_energy, is_price=is_price)
     if file.running_total:
         entries = differences(entries, notes, is_at_end=file.time_is == "end" or end is not None)
+    elif step_s is not None and end is None:
+        entries = with_pauses(entries, step_s, is_at_end=file.time_is == "end")
     entries = _with_ends(table, columns, entries, zone, is_typical=bool(times.typical_days), is_price=is_price)
     entries = [entry for entry in entries if not isnan(entry.value)]
     if not entries:
@@ -300,7 +321,7 @@ def _by_starts(
         if columns.end is not None and row.cells[columns.end] and not is_at_change and not times.typical_days:
             written_end = times.written(row, [columns.end])[0]
             until_s = _exclusive_end_s(from_s, times.end_s(written_end, from_s))
-        entries.append(Entry(from_s, row.line, until_s, value))
+        entries.append(Entry(from_s, row.line, inf if until_s == from_s else until_s, value))
 
     # Some meters add a row with each day's sum, which would overlap the day's other rows.
     within_days = [entry for entry in entries if not SHORTEST_DAY_S <= entry.until_s - entry.from_s < inf]

@@ -14,22 +14,21 @@ from xml.etree import ElementTree as ET
 from zoneinfo import ZoneInfo
 
 from nodes.documents.parsing import Mark, fail
-from nodes.documents.problems import DocumentError, Path, found, one_line
+from nodes.documents.problems import DocumentError, Path, one_line
 from nodes.documents.table_cells import is_total, is_value
 from nodes.documents.table_json import JsonTable, is_json, parse_json
 from nodes.documents.tables import Row, Table, parse_table, read_content
 from nodes.documents.validation import value_at
 from nodes.documents.workbooks import is_workbook, parse_workbook, tables_in
-from nodes.series import green_button, inverters, nem12, sdat
-from nodes.series.layouts import ENTSO_E, LISTS, Layout
+from nodes.series import green_button, inverters, json_rows, nem12, sdat
+from nodes.series.layouts import ENTSO_E, Layout
 from nodes.series.series_file import SeriesFile
-from nodes.series.shapes import is_time, numbered_header, with_row_per_interval, with_section_column
+from nodes.series.shapes import numbered_header, with_row_per_interval, with_section_column
 from nodes.series.times import CLOCK, CLOCKS, TIME
 
 _Object = dict[str, Any]
 _FindHeader = Callable[[list[Row]], Row | None]
 _FOR_ALL_ROWS = ("unit", "currency")
-_DEPTH_MAX = 10
 _BYTES_MAX = 32 * 1024 * 1024
 """Maximum unpacked size of a file of prices, load or solar power. Reading takes up to 37 times the size in memory."""
 _ROWS_MAX = 600_000
@@ -39,11 +38,9 @@ Each row takes about 1 kB of memory.
 """
 _FIRST_ROWS = 2_000
 _HOURS = 24
-_NUMBER = re.compile(r"-?\d+([.,]\d+)?")
 _NUMBERED_HOURS = " ".join(map(str, range(1, _HOURS)))
 _CLOCKS_IN_TITLES_MAX = 3
 """Number of different times of day that a sheet of days or months may have, such as the time of the export."""
-_LISTS_SHOWN = 10
 _METER_ID_CHARS_MIN = 22
 """Number of characters from which a number counts as a column's name, such as a meter's id. No value is so long."""
 _TIME_FORMAT = re.compile(r"\W*($|dd|yy|mm\W|tt\W|hh|[\w/]+ \([-+]\d\d:\d\d\)$)", re.IGNORECASE)
@@ -71,7 +68,7 @@ def parts_of(file: SeriesFile) -> list[dict[str, str]]:
         parts = [{"sheet": sheet.name} for sheet in tables_in(content, file.file)]
     elif is_json(content) and file.records is None:
         _, data = parse_json(content, file.file)
-        parts = [{"records": ".".join(map(str, at))} for at, _ in _lists_in(data, (), lambda _: True)]
+        parts = [{"records": ".".join(map(str, at))} for at, _ in json_rows.lists_in(data, (), lambda _: True)]
     return parts if parts[1:] else []
 
 
@@ -218,8 +215,8 @@ def _from_json(content: bytes, path: str, records: str | None) -> Table:
     members = data if isinstance(data, dict) else {}
     if "Body" in members and inverters.FRONIUS_ENERGY in text:
         return _as_table(path, b"", (), _meter_rows(inverters.fronius_readings(data), "Fronius", path))
-    lists = _lists_of_rows(data, path, records)
-    objects = [item for _, items in lists for item in _unnested(items)]
+    lists = json_rows.lists_of_rows(data, path, records)
+    objects = [item for _, items in lists for item in json_rows.unnested(items)]
     if not lists:  # Energy-Charts has a list for each column
         columns = {key: value for key, value in members.items() if isinstance(value, list)}
         if len(set(map(len, columns.values()))) != 1:
@@ -235,78 +232,11 @@ def _from_json(content: bytes, path: str, records: str | None) -> Table:
     shared = {
         key: parent[key] for parent in parents for key in _FOR_ALL_ROWS if isinstance(parent, dict) and key in parent
     }
-    table = _as_table(path, text.encode(), rows_at, [shared | _flat(item) for item in objects])
+    table = _as_table(path, text.encode(), rows_at, [shared | json_rows.flattened(item) for item in objects])
+    if len({at[:-1] for at, _ in lists}) > 1:  # unlike today and tomorrow, these may be different meters
+        table = replace(table, warnings=(f"its {len(lists)} lists are joined; records chooses one",))
     size = re.search(r'"peak_power": *([\d.]+)', text[:10_000])  # of PVGIS
     return table if size is None else replace(table, titles=(["(kWp)", size[1]],))
-
-
-def _lists_of_rows(data: object, path: str, records: str | None) -> list[tuple[Path, list[_Object]]]:
-    """Return the list at ``records``; by default the lists with a usual name, or else the only list. Raises ``DocumentError``."""
-    usual = list(_lists_in(data, (), lambda at: not at or at[-1] in LISTS))
-    if usual and records is None:
-        return usual
-    lists = list(_lists_in(data, (), lambda _: True))
-    chosen = [(at, items) for at, items in lists if records in (None, ".".join(map(str, at)))]
-    if len(chosen) > 1 or (records is not None and not chosen):
-        there = ", ".join(found(".".join(map(str, at))) for at, _ in lists[:_LISTS_SHOWN]) or "none"
-        fail(path, f"set records beside file to the path of the list with the rows; there are {there}")
-    return chosen
-
-
-def _lists_in(data: object, at: Path, may_have_rows: Callable[[Path], bool]) -> Iterator[tuple[Path, list[_Object]]]:
-    """Yield the lists of objects at any depth of a JSON document, each with its path."""
-    if may_have_rows(at) and (objects := _as_objects(data)):
-        yield at, objects
-    elif isinstance(data, dict | list) and len(at) < _DEPTH_MAX:
-        children = data.items() if isinstance(data, dict) else enumerate(data)
-        for key, value in children:
-            yield from _lists_in(value, (*at, key), may_have_rows)
-
-
-def _as_objects(data: object) -> list[_Object]:
-    """Return the rows of a list of objects, of a list of ``[time, value]``, or of an object whose keys are times."""
-    if isinstance(data, dict) and len(data) >= _HOURS and all(map(is_time, data)):
-        data = [[time, value] for time, value in data.items() if not isinstance(value, list)]
-    if not isinstance(data, list):
-        return []
-    if all(
-        isinstance(item, list) and item and not isinstance(item[0], dict) and is_time(str(item[0])) for item in data
-    ):
-        return [{"time": time} | {str(at): value for at, value in enumerate(values, 2)} for time, *values in data]
-    return data if all(isinstance(item, dict) for item in data) else []
-
-
-def _unnested(items: list[_Object]) -> list[_Object]:
-    """Return the rows of meters or days that each have a list of readings, with the texts of the meter or day.
-
-    Other lists are returned unchanged.
-    """
-    key = next((key for key, value in items[0].items() if _has_readings(value)), None)
-    is_reading = _has_time(items[0]) and any(_NUMBER.fullmatch(str(value)) for value in _flat(items[0]).values())
-    if key is None or is_reading:
-        return items
-    rows = []
-    for item in items:
-        labels = {name: value for name, value in item.items() if isinstance(value, str)}
-        rows += [labels | reading for reading in _as_objects(item.get(key))]
-    return rows
-
-
-def _has_readings(data: object) -> bool:
-    return any(map(_has_time, _as_objects(data)[:1]))
-
-
-def _has_time(item: _Object) -> bool:
-    return any(is_time(str(value)) for value in item.values() if isinstance(value, str | int))
-
-
-def _flat(item: _Object, depth: int = 0) -> _Object:
-    """Flatten an object: nested members get dotted names, such as ``entryPerArea.SE3``."""
-    flat = dict(item)
-    for key, value in item.items():
-        if isinstance(value, dict) and depth < _DEPTH_MAX:
-            flat |= {f"{key}.{name}": member for name, member in _flat(value, depth + 1).items()}
-    return flat
 
 
 def _meter_rows(readings: Iterator[_Object], source: str, path: str) -> list[_Object]:

@@ -125,7 +125,7 @@ class Times:
                 self.has_local = True
                 midnight = _written(row.cells[columns[0]], self._order).replace(tzinfo=self.zone)
                 return [midnight.astimezone(UTC) + int(row.cells[columns[1]]) * self._period]
-            return [_written(text, self._order)]
+            return [_rounded(_written(text, self._order))]
         except (ValueError, OverflowError) as error:
             raise self._table.error(row.line, columns[0], f"{error}; see time_format and time_column") from None
 
@@ -203,6 +203,11 @@ def time_text(row: Row, columns: list[int]) -> str:
         return f"{cells[0]} {cells[1]}:00"
     text = _WEEKDAY_BEFORE_DATE.sub("", " ".join(cells))
     return _BETWEEN_DATE_AND_CLOCK.sub(lambda parts: f"{parts[1]} ", text)
+
+
+def _rounded(time: datetime) -> datetime:
+    """Round up a time such as 00:14:59.999, which spreadsheets make of 00:15."""
+    return time.replace(microsecond=0) + _SECOND if time.microsecond >= 999_000 else time
 
 
 def _written(text: str, order: DateOrder | None) -> datetime:

@@ -111,6 +111,10 @@ class Draft:
             groups = [part for rows in groups for part in self._split(rows, at, longest_first)]
         return groups
 
+    def rows_of_labels(self) -> list[list[Row]]:
+        """Return the rows of each label that is read, the label with the most rows first."""
+        return sorted(self.rows_by_label(self.file.rows or {}), key=len, reverse=True)
+
     def _split(self, rows: list[Row], column: int, labels: list[str]) -> Iterable[list[Row]]:
         parts: dict[str, list[Row]] = {label: [] for label in labels}
         for row in rows:

@@ -128,6 +128,8 @@ def choose_table(draft: Draft, value: int, times: list[int]) -> None:
     listed = ", ".join(f"{total:,.1f} below {draft.table.place(line)}" for line, total in totals.items())
     doubt = f"it has several tables for the same times, which add up to {listed}"
     draft.fill("header_line", chosen, doubt, list(tables))
+    may_be_phases = len(set(totals.values())) > 2
+    draft.is_guess |= may_be_phases and draft.given.header_line is None
     draft.rows = tables[chosen]
     draft.notes.append(f"of its tables for the same times, the one below {draft.table.place(chosen)} is read")
 

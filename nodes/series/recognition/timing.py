@@ -59,6 +59,8 @@ def _find_leading_year(draft: Draft, times: list[int]) -> None:
     formats = fitting_formats([" ".join(row.cells[at] for at in times) for row in draft.rows])
     if len(formats) == 1 and formats[0].startswith("%y"):
         draft.fill("time_format", formats[0], "its dates seem to begin with the year", column=times[0])
+    elif not draft.given.time_format and (year_first := [codes for codes in formats if codes.startswith("%y-")]):
+        draft.suggest("time_format", year_first[0], "its dates are read with the year last")
 
 
 def refuse_days(draft: Draft, times: list[int]) -> None:
@@ -93,7 +95,7 @@ def find_start_or_end(draft: Draft, times: list[int], value: int, *, is_energy: 
         return
 
     # No name tells it. But a meter's export that begins at 00:15 is stamped at the ends.
-    rows = draft.rows
+    rows = draft.rows_of_labels()[0]
     reader = Times(draft.table, rows[0], times, draft.file, draft.zone)
     outer = sorted({stamp.replace(tzinfo=None) for row in rows[:2] + rows[-2:] for stamp in reader.written(row)})
     last = reader.written(rows[-1])[0].replace(tzinfo=None)

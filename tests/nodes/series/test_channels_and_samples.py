@@ -119,3 +119,46 @@ def test_a_time_without_a_value_is_no_heading(read):
 def test_a_midnight_among_unsorted_rows_begins_its_day(read):
     rows = (f"2026-06-15 0{hour}:00;1" for hour in (2, 0, 1, 3))
     assert read("\n".join(["time;kWh", *rows])).file.time_is == "start"
+
+
+@pytest.mark.parametrize("unit", ["kW", "kWh"])
+@pytest.mark.parametrize("hours", [(2,), (2, 3)])
+@pytest.mark.parametrize("ends", [0, 1])
+def test_a_controlled_load_is_off_between_its_rows(read, unit, hours, ends):
+    rows = [f"time;kind;{unit}"]
+    for day in (15, 16):
+        rows += [f"2026-06-{day} {hour + ends}:00;General;{1 + 4 * (hour == 13)}" for hour in range(24)]
+        rows += [f"2026-06-{day} {hour + ends}:00;Controlled;3" for hour in hours]
+    series = read("\n".join(rows), rows={"kind": ["General", "Controlled"]})
+    assert total_and_peak_hour(series) == (56 + 6 * len(hours), 13)
+    assert series.notes[-1] == f"the label in line 26 has no value for {48 - 2 * len(hours)} h, and then counts as 0"
+
+
+def test_added_rows_keep_their_stated_ends(read):
+    text = quarters("start;end;kind;kW", "{a};{b};A;4") + "\n01.06.2026 00:00;01.06.2026 01:00;B;2"
+    assert values_of(read(text, rows={"kind": ["A", "B"]})) == [6_000] * 4
+
+
+def test_an_end_that_equals_its_start_is_ignored(read):
+    assert spans_of(read(quarters("start;end;kWh", "{a};{a};{v}"))) == QUARTERS
+
+
+def test_a_spreadsheets_last_millisecond_is_rounded(read):
+    assert spans_of(read(quarters("time;kWh", "{t:%FT%T};{v}").replace("15:00", "14:59.999"))) == QUARTERS
+
+
+def test_none_of_three_tables_is_advised(choose, paste):
+    text = "\n".join(export("time;usage", f"{{at}};{phase}") for phase in (1, 2, 3))
+    assert [total_and_peak_hour(series)[0] for series in choose(text)[:3]] == [141, 47, 94]
+    assert total_and_peak_hour(paste(text, LOAD, "Check the total", header_line=1))[0] == 47
+
+
+@pytest.mark.parametrize("keys", [{}, {"time_format": "%y-%m-%d %H:%M"}])
+def test_the_short_year_of_a_single_day_gets_a_warning(read, keys):
+    text = "\n".join(["time;kW", *(f"26-06-15 {hour:02}:00;1" for hour in range(24))])
+    assert ("with the year last" in str(read(text, **keys).notes)) is not bool(keys)
+
+
+def test_a_measurement_is_no_label(read):
+    text = quarters("time;Import (kWh);Export (kWh)", "{a};{v};0\n{a};9;0.5")
+    assert spans_of(read(text, duplicates="first")) == QUARTERS

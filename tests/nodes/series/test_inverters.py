@@ -62,3 +62,16 @@ def test_the_readings_of_several_days_are_joined(read):
 
 def test_sunny_explorer_stamps_the_end(read):
     assert total_and_peak_hour(read(export("Version CSV1|Tool SE|Precision 3\ntime;kW", "{at};{n}"))) == (55, 12)
+
+
+@pytest.mark.parametrize(("other", "total", "is_joined"), [("gas", 28, False), ("later", 55, True)])
+def test_lists_are_joined_with_a_warning_but_never_with_gas(read, other, total, is_joined):
+    rows = readings("{n}", "kWh")
+    series = read(json.dumps({"electricity": {"data": rows[:24]}, other: {"data": rows[24:]}}))
+    assert total_and_peak_hour(series)[0] == total
+    assert ("2 lists are joined" in str(series.notes)) is is_joined
+
+
+def test_a_list_may_begin_with_an_empty_reading(read):
+    rows = [{"date": "2026-06-14 23:00", "kW": None}, *readings("{n}", "kW")]
+    assert total_and_peak_hour(read(json.dumps(rows))) == (55, 13)
