@@ -1,4 +1,4 @@
-"""The readings in the files that inverters' loggers serve: Fronius's archive, and Solar-Log's minutes of a day."""
+"""The readings in the files that inverters' loggers serve: Fronius's GetArchiveData, and Solar-Log's min_day.js."""
 
 import re
 from collections.abc import Iterator
