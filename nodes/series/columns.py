@@ -37,7 +37,8 @@ _WEATHER_WORDS = word_set(
     "temperature temperatur temperatura temperatuur buitentemperatuur irradiance irradiation radiation poa ghi"
 )
 _REACTIVE_WORDS = word_set("react reactive reaktiv reattiva reactiva reativa blindleistung blindarbeit blindenergie")
-_ELECTRICAL_WORDS = word_set("voltage volts spannung tension tensione tensao frequency frequenz soc rated")
+_DIAGNOSTIC_WORDS = word_set("voltage volts spannung tension tensione tensao frequency frequenz soc")
+"""Words for what inverters log besides power. They don't count beside a unit, as in "Medium voltage (kW)"."""
 _OTHER_UNIT = re.compile(r"[(\[]([km]?(v|a|va|varh?|\u03a9)|hz|%|°c|\u2103)[)\]]", re.IGNORECASE)
 """Matches the unit of another quantity that inverters and meters log, such as ``(V)``."""
 _ID = re.compile(r"[\d ]{7,}")
@@ -186,7 +187,8 @@ class Candidates:
             self.numbers,
             lambda at: self.words[at].isdisjoint(_WEATHER_WORDS | OTHER_MEDIA),
             lambda at: not self._has_other_unit(at, quantity),
-            lambda at: self.words[at].isdisjoint(_REACTIVE_WORDS | _ELECTRICAL_WORDS),
+            lambda at: self.words[at].isdisjoint(_REACTIVE_WORDS | {"rated"}),
+            lambda at: self.words[at].isdisjoint(_DIAGNOSTIC_WORDS) or self.has_unit(at, quantity),
             lambda at: self.varies(at) or self.has_unit(at, quantity) or not _ID.fullmatch(self.cells[at][0]),
             lambda at: quantity is PRICE or self.words[at].isdisjoint(MONEY_WORDS),
             lambda at: has_unit or self.words[at] & words or self.has_unit(at, quantity),

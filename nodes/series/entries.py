@@ -1,4 +1,4 @@
-"""A value of a series with its interval."""
+"""A value of a series with its interval, and operations on lists of such values."""
 
 from bisect import bisect_left, bisect_right
 from itertools import pairwise
@@ -8,6 +8,8 @@ from typing import NamedTuple
 
 HOUR_S = 3_600
 SHORTEST_DAY_S = 23 * HOUR_S
+_PAUSE_FACTOR = 1.5
+"""Multiple of the usual interval above which a row is missing, and not only late."""
 _HELD_S_MAX = 1_800
 """Longest time between two snapshots of power that is no gap."""
 
@@ -76,8 +78,12 @@ def with_pauses(entries: list[Entry], step_s: float, *, is_at_end: bool) -> list
     steps_s = [after - before for before, after in pairwise(stamps_s)]
     usual_s = median_low([length_s for length_s in steps_s if length_s <= HOUR_S] or [step_s])
     result = []
-    for entry, room_s in zip(entries, [inf, *steps_s] if is_at_end else [*steps_s, inf], strict=True):
-        if room_s <= max(HOUR_S, 1.5 * usual_s):
+    distances_s = [inf, *steps_s] if is_at_end else [*steps_s, inf]
+    for at, (entry, distance_s) in enumerate(zip(entries, distances_s, strict=True)):
+        is_repeated = distances_s[max(0, at - 1) : at + 2].count(distance_s) > 1
+        is_longer_interval = is_repeated and distance_s <= HOUR_S
+        is_held_snapshot = not is_at_end and entry.until_s < inf
+        if distance_s <= _PAUSE_FACTOR * usual_s or is_longer_interval or is_held_snapshot:
             result.append(entry)
         elif is_at_end:
             result.append(entry._replace(from_s=max(entry.from_s, entry.until_s - usual_s)))

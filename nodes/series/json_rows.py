@@ -21,7 +21,7 @@ def lists_of_rows(data: object, path: str, records: str | None) -> list[tuple[Pa
     """Return the list at ``records``; by default the lists with a usual name, or else the only list. Raises ``DocumentError``."""
     usual = list(lists_in(data, (), lambda at: not at or at[-1] in LISTS))
     if usual and records is None:
-        return [(at, items) for at, items in usual if OTHER_MEDIA.isdisjoint(map(str.lower, map(str, at)))] or usual
+        return [(at, items) for at, items in usual if not _names_other_medium(at)] or usual
     lists = list(lists_in(data, (), lambda _: True))
     chosen = [(at, items) for at, items in lists if records in (None, ".".join(map(str, at)))]
     if len(chosen) > 1 or (records is not None and not chosen):
@@ -46,11 +46,20 @@ def _as_objects(data: object) -> list[_Object]:
         data = [[time, value] for time, value in data.items() if not isinstance(value, list)]
     if not isinstance(data, list):
         return []
-    if all(
-        isinstance(item, list) and item and not isinstance(item[0], dict) and is_time(str(item[0])) for item in data
-    ):
+    if all(map(_is_list_with_time, data)):
         return [{"time": time} | {str(at): value for at, value in enumerate(values, 2)} for time, *values in data]
     return data if all(isinstance(item, dict) for item in data) else []
+
+
+def _is_list_with_time(item: object) -> bool:
+    match item:
+        case [str() | int() as first, *_]:
+            return is_time(str(first))
+    return False
+
+
+def _names_other_medium(path: Path) -> bool:
+    return any(str(key).lower() in OTHER_MEDIA for key in path)
 
 
 def unnested(items: list[_Object]) -> list[_Object]:

@@ -92,10 +92,12 @@ def read_recognised(recognition: Recognition, zone: tzinfo, quantity: Quantity) 
     """Read a file whose keys are complete, for a site in a time zone. Raises ``DocumentError``."""
     longest, *others = recognition.rows_of_labels()
     if not others:
-        return _read_less_minus(recognition, longest, zone, quantity, None)
-    main = _read_less_minus(recognition, longest, zone, quantity, inf)
+        return _read_net(recognition, longest, zone, quantity, None)
+    if quantity is PRICE:  # a missing price must never count as 0
+        raise recognition.error("rows: expected one label for prices; only load and solar power are added")
+    main = _read_net(recognition, longest, zone, quantity, inf)
     step_s = median_low(entry.until_s - entry.from_s for entry in main.entries)
-    parts = [main, *(_read_less_minus(recognition, rows, zone, quantity, step_s) for rows in others)]
+    parts = [main, *(_read_net(recognition, rows, zone, quantity, step_s) for rows in others)]
     entries = added([part.entries for part in parts])
     notes = list(dict.fromkeys(note for part in parts for note in part.notes))
     notes.append(f"the rows of {len(parts)} labels are added")
@@ -106,10 +108,14 @@ def read_recognised(recognition: Recognition, zone: tzinfo, quantity: Quantity) 
     return replace(main, entries=entries, notes=notes)
 
 
-def _read_less_minus(
+def _read_net(
     recognition: Recognition, rows: list[Row], zone: tzinfo, quantity: Quantity, step_s: float | None
 ) -> Series:
-    """Read some rows. If the rows are one of several labels, ``step_s`` is the interval of the other labels."""
+    """Read the rows of one label, and subtract the columns in ``minus``.
+
+    ``step_s`` is the interval of the label with the most rows: ``inf`` for that label itself, and None if no labels
+    are added.
+    """
     table = recognition.table
     complete = recognition.file
     series = _read(table, rows, complete, zone, recognition.notes, step_s, is_price=quantity is PRICE)

@@ -241,7 +241,7 @@ def _from_json(content: bytes, path: str, records: str | None) -> Table:
 
 def _meter_rows(readings: Iterator[_Object], source: str, path: str) -> list[_Object]:
     try:
-        rows = list(readings)
+        rows = list(islice(readings, _ROWS_MAX + 1))  # rows_of refuses a longer file
     except (ValueError, OverflowError, OSError) as error:
         fail(path, f"expected {source}'s readings with start, duration and value: {one_line(str(error))}")
     if not rows:

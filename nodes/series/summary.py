@@ -90,4 +90,4 @@ def _spike(series: Series, peak: Entry) -> str:
     values = sorted(entry.value for entry in series.entries if entry.value > 0)
     if not values or peak.value <= _SPIKE_FACTOR * values[len(values) * 99 // 100]:
         return ""
-    return f"check the peak in {series.table.place(peak.line)}, which is over {_SPIKE_FACTOR} times 99 % of the values"
+    return f"check the peak in {series.table.place(peak.line)}, which is over {_SPIKE_FACTOR} times the 99th percentile"

@@ -70,18 +70,18 @@ def fitting_formats(texts: list[str]) -> list[str]:
             if "%p" in time_format:
                 time_format = time_format.replace("%H", "%I")
             times = sorted({formatted_time(text, time_format) for text in sample})
-            if _are_of_meter(times):
+            if _are_plausible(times):
                 has_short_year = "y" in order  # 201206150000 is in 2012, not in December 2020
                 ranks[time_format] = (has_short_year, times[-1] - times[0])
     return [time_format for time_format, rank in ranks.items() if rank == min(ranks.values())]
 
 
-def _are_of_meter(times: list[datetime]) -> bool:
-    """Whether sorted times are plausible. Raises ``ValueError`` for a single time."""
+def _are_plausible(times: list[datetime]) -> bool:
+    """Whether sorted times can be the times of a meter. Raises ``ValueError`` for a single time."""
     usual_step = median_low(after - before for before, after in pairwise(times))
-    has_hours = any(time.hour == _NOON for time in times)  # and not the numbers of a few meters
-    has_offsets = len({time.utcoffset() for time in times}) <= 2  # and not the ends of ranges such as 00:30-01:00
-    return usual_step <= timedelta(hours=1) and times[0].year in _YEARS and has_hours and has_offsets
+    has_noon = any(time.hour == _NOON for time in times)  # and not the numbers of a few meters
+    has_few_offsets = len({time.utcoffset() for time in times}) <= 2  # and not the ends of ranges such as 00:30-01:00
+    return usual_step <= timedelta(hours=1) and times[0].year in _YEARS and has_noon and has_few_offsets
 
 
 def _codes(text: str, order: list[str]) -> Iterator[str]:

@@ -6,7 +6,7 @@ from datetime import datetime, time, timedelta
 from itertools import pairwise
 
 from nodes.documents.problems import DocumentError, found
-from nodes.documents.tables import DateOrder, Row
+from nodes.documents.tables import DateOrder, Row, time_zone
 from nodes.series.columns import MISSING
 from nodes.series.layouts import PRICE
 from nodes.series.recognition.draft import Draft
@@ -23,7 +23,7 @@ def find_zone_and_order(draft: Draft, times: list[int]) -> None:
     _find_leading_year(draft, times)
     names = " ".join(draft.table.header[at] for at in times)
     words_of_format = re.sub("%.", " ", draft.file.time_format or "")
-    zone = zone_in(f"{names} {words_of_format}") or draft.layout.zone
+    zone = zone_in(f"{names} {words_of_format}") or _abbreviated_zone(words_of_format) or draft.layout.zone
     if any(title.endswith(f"Units: {draft.table.header[times[0]]} in UTC") for title in draft.titles):
         zone = "UTC"  # as Renewables.ninja states it
     has_date = draft.given.time_format or TIME.match(draft.rows[0].cells[times[0]])
@@ -41,6 +41,15 @@ def find_zone_and_order(draft: Draft, times: list[int]) -> None:
         draft.fill("date_order", likeliest, doubt, ["dmy", "mdy"], times[0])
     else:
         draft.fill("date_order", order)
+
+
+def _abbreviated_zone(text: str) -> str | None:
+    """Return the first abbreviation of a known time zone in a text, such as ``EST``."""
+    for word in re.findall(r"\b[A-Z]{3,4}\b", text):
+        with suppress(ValueError):
+            time_zone(word)
+            return str(word)
+    return None
 
 
 def _stated_order(draft: Draft, column: int) -> DateOrder | None:

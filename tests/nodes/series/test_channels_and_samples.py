@@ -162,3 +162,30 @@ def test_the_short_year_of_a_single_day_gets_a_warning(read, keys):
 def test_a_measurement_is_no_label(read):
     text = quarters("time;Import (kWh);Export (kWh)", "{a};{v};0\n{a};9;0.5")
     assert spans_of(read(text, duplicates="first")) == QUARTERS
+
+
+def test_the_prices_of_several_labels_are_not_added(read):
+    text = quarters("time;area;EUR/kWh", "{a};DK1;1\n{a};DK2;2")
+    assert values_of(read(text, PRICE, rows={"area": "DK2"})) == [2] * 4
+    with pytest.raises(DocumentError, match="one label for prices"):
+        read(text, PRICE, rows={"area": ["DK1", "DK2"]})
+
+
+def test_a_power_that_is_named_after_its_voltage_is_offered(choose):
+    offered = choose(quarters("time;Medium voltage (kW);Office (kW)", "{a};{v}00;{v}"))
+    assert values_of(offered[0])[0] == 200_000
+
+
+@pytest.mark.parametrize(
+    ("clocks", "energy_kwh"),
+    [
+        pytest.param(["00:00", "00:15", "01:00", "01:15"], 4, id="a short pause"),
+        pytest.param(["00:00", "00:15", "00:30", "00:45", "01:00", "02:00", "03:00"], 13, id="a longer interval"),
+        pytest.param(["00:00:07", "00:15:07", "00:45:07", "01:00:07"], 5, id="a late snapshot"),
+        pytest.param(["00:00", "02:00", "04:00"], 3, id="regular pauses"),
+    ],
+)
+def test_a_label_counts_as_zero_only_in_its_pauses(read, clocks, energy_kwh):
+    general = quarters("time;kind;kW", "{a};A;0", [0] * 24)
+    text = "\n".join([general, *(f"01.06.2026 {clock};B;4" for clock in clocks)])
+    assert total_and_peak_hour(read(text, rows={"kind": ["A", "B"]}))[0] == energy_kwh

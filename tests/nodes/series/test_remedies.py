@@ -27,6 +27,8 @@ JUNE_15_S = (START + timedelta(days=14)).timestamp()
         ("t", "%B %d, %Y at %I:%M %p", 0),
         ("t", "%Y%m%d%H%M UTC", 2),
         ("t", "%Y%m%d%H%MZ", 2),
+        ("t", "%Y%m%d%H%M EST", 7),
+        ("t", "%Y%m%d%H%M HRS", 0),
         ("t", "%d%b%Y:%T -0100", 3),
         ("Dato;Kl", "%d/%m/%Y;%H.%M", 0),
         ("Rok;Miesiac;Dzien;G", "%Y;%m;%d;%H", 0),
