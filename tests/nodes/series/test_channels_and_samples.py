@@ -189,3 +189,23 @@ def test_a_label_counts_as_zero_only_in_its_pauses(read, clocks, energy_kwh):
     general = quarters("time;kind;kW", "{a};A;0", [0] * 24)
     text = "\n".join([general, *(f"01.06.2026 {clock};B;4" for clock in clocks)])
     assert total_and_peak_hour(read(text, rows={"kind": ["A", "B"]}))[0] == energy_kwh
+
+
+@pytest.mark.parametrize("name", ["Hour ending", "endtime"])
+def test_the_name_of_a_time_may_say_that_it_is_an_end(read, name):
+    assert total_and_peak_hour(read(export(f"{name};kWh", "{at};{n}"))) == (55, 12)
+
+
+def test_a_date_may_be_a_number_beside_the_time_of_day(read):
+    assert spans_of(read(quarters("date;time;kWh", "{t:%Y%m%d;%R};{v}"))) == QUARTERS
+
+
+def test_a_green_button_register_after_the_intervals_is_left_out(read):
+    spans = [(int(from_s), 900, watts // 4) for from_s, _, watts in QUARTERS] + [(int(QUARTERS[-1][1]), 0, 900_000)]
+    readings = "".join(
+        f"<IntervalReading><timePeriod><start>{start}</start><duration>{length}</duration></timePeriod>"
+        f"<value>{value}</value></IntervalReading>"
+        for start, length, value in spans
+    )
+    kind = "<entry><ReadingType><uom>72</uom></ReadingType></entry>"
+    assert spans_of(read(f"<feed>{kind}<entry><IntervalBlock>{readings}</IntervalBlock></entry></feed>")) == QUARTERS
