@@ -1,4 +1,4 @@
-"""The version in ``pyproject.toml`` is also that of the image and of the changelog's first section."""
+"""The version in ``pyproject.toml`` is also that of the image, the chart, the manual and the changelog."""
 
 import re
 import tomllib
@@ -10,10 +10,22 @@ ROOT = Path(__file__).parents[1]
 VERSION = Version(tomllib.loads((ROOT / "pyproject.toml").read_text())["project"]["version"])
 
 
+def test_the_version_is_that_of_a_release():
+    assert str(VERSION) == VERSION.base_version
+
+
 def test_the_image_is_labelled_with_the_version():
     assert f"\nARG VERSION={VERSION}\n" in (ROOT / "docker/Dockerfile").read_text()
 
 
+def test_the_chart_has_the_version():
+    assert f"\nversion: {VERSION}\n" in (ROOT / "docker/chart/Chart.yaml").read_text()
+
+
+def test_the_manual_names_the_version():
+    assert f"This is `{VERSION}`." in (ROOT / "docs/reference/compatibility.md").read_text()
+
+
 def test_the_changelog_begins_with_the_version():
     heading = re.findall(r"^## (.*)$", (ROOT / "CHANGELOG.md").read_text(), re.MULTILINE)[0]
-    assert heading == VERSION.base_version + (" (unreleased)" if VERSION.is_devrelease else "")
+    assert heading == str(VERSION)

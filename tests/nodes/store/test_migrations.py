@@ -37,7 +37,8 @@ from tests.nodes.store.older_databases import (
     write_older,
 )
 
-NOW = 1_798_200_000_000
+NOW = 1_798_770_000_000
+"""Shortly after the newest dump was written. A node that starts a day away from its stored time doubts its clock."""
 
 
 @pytest.fixture(scope="module", params=["sqlite", "postgresql"])
