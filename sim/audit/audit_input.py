@@ -10,6 +10,7 @@ from sim.audit.companies import Companies, read_companies, without_searches
 from sim.audit.databases import Database, node_of, read_databases
 from sim.audit.erasures import with_names
 from sim.audit.history import History, OnLine, Operation, read_operations
+from sim.audit.key_expiry import outlived_keys
 from sim.audit.ocpi import OcpiEvidence, read_ocpi
 from sim.audit.point_model import PointLog, point_logs
 from sim.audit.requests import Callers, Request, requests_of, under_clients_keys
@@ -52,7 +53,8 @@ class AuditInput:
     """Cached results of ``callers_of``, by the event's point and ``ver``: several checks need the results."""
 
     def __post_init__(self) -> None:
-        self.requests = requests_of(self.history.operations, self.history.metadata.copied)
+        outlived = outlived_keys(self.history, self.databases)
+        self.requests = requests_of(self.history.operations, self.history.metadata.copied, outlived)
         databases = self.databases.values()
         self.logs = {name: log for found in databases for name, log in point_logs(found.own_events()).items()}
         self._logs_by_node = defaultdict(list)

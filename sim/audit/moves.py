@@ -33,7 +33,8 @@ def check_moves(audit_input: AuditInput, findings: Findings) -> None:
                     findings.violated("move-gave-up", log.point_id, message, operations=asked, events=[event])
                 continue
             made[name, event.data["end_ms"]] += 1
-            if made[name, event.data["end_ms"]] > len(callers):
+            may_repeat = any(request.is_outlived for request in callers)
+            if made[name, event.data["end_ms"]] > len(callers) and not may_repeat:
                 message = f"{name} was moved, but each request for that window was refused or had taken effect before"
                 findings.violated("move-unasked", log.point_id, message, operations=asked, events=[event])
 

@@ -10,7 +10,10 @@ from sim.audit.history import Operation
 from sim.audit.verdicts import Findings
 
 _WAITED_NS = 400_000_000
-"""Minimum time for which an owner delays its response if neither of a driver's directory nodes is reachable."""
+"""Minimum time for which an owner delays its response if neither of a driver's directory nodes is reachable.
+
+A shorter ``home_wait_ms`` takes its place.
+"""
 _RETRIED_NS = 25_000_000_000
 """Longest time that an owner needs to notify a reachable directory node.
 
@@ -61,4 +64,5 @@ def _may_be_unregistered(audit_input: AuditInput, booking: Operation, owner: str
     begun = sum(fault.state == "broken" and fault.time_ns < read.time_ns for fault in faults)
     ended = sum(fault.state == "mended" and fault.time_ns < since_ns for fault in faults)
     is_still_cut = acknowledged_ns > since_ns or begun > ended
-    return acknowledged_ns - booking.time_ns >= _WAITED_NS and is_still_cut and not has_seen_it
+    waited_ns = min(_WAITED_NS, audit_input.history.metadata.limits.home_wait_ms * 1_000_000)
+    return acknowledged_ns - booking.time_ns >= waited_ns and is_still_cut and not has_seen_it

@@ -3,12 +3,15 @@
 The stored response equals the returned response. A key makes at most one reservation, with the requested point, driver
 and end, even if the response was lost. A refused request makes no reservation.
 
+All this holds for the run's ``answer_retention_s``. A later repetition may be executed anew (``sim.audit.key_expiry``).
+
 A reservation has one session, and neither changes after its end. The exception is a session that ended without a
 reading: one reading within a day completes the bill.
 """
 
 from collections import defaultdict
 from collections.abc import Mapping, Sequence
+from itertools import pairwise
 from typing import Any
 
 import orjson
@@ -16,9 +19,10 @@ import orjson
 from sim.audit.audit_input import AuditInput
 from sim.audit.databases import Database, node_of
 from sim.audit.history import Operation
+from sim.audit.key_expiry import is_within_retention, keepers, retention_ms
 from sim.audit.moves import check_moves
 from sim.audit.p3_trips import CONFIRMED
-from sim.audit.requests import IN_LINE, Request
+from sim.audit.requests import IN_LINE, Request, is_decision
 from sim.audit.rows import AnswerRow, ReservationRow, TripRow
 from sim.audit.verdicts import Findings
 from sim.audit.violation_story import members_text, version_text
@@ -95,7 +99,7 @@ def check_kept_answers(audit_input: AuditInput, made: Mapping[str, list[Reservat
             findings.checked += 1
             request = audit_input.callers.by_key.get(kept.key)
             _check_kept(audit_input, database, kept, request, findings)
-            if kept.status >= 400 and made.get(kept.key):
+            if kept.status >= 400 and made.get(kept.key) and not (request and request.is_outlived):
                 row = made[kept.key][0]
                 message = (
                     f"the response stored for key {kept.key} is a refusal ({kept.status}), but the key made {row.id}"
@@ -226,8 +230,9 @@ def check_idempotency(audit_input: AuditInput, findings: Findings) -> None:
     made = _made_under_keys(audit_input)
     for request in audit_input.callers.by_key.values():
         findings.checked += 1
-        _check_answers(request, findings)
-        _check_made(audit_input, request, made.get(request.key or "", []), findings)
+        _check_answers(audit_input, request, findings)
+        if not request.is_outlived:
+            _check_made(audit_input, request, made.get(request.key or "", []), findings)
     _check_keys(audit_input, made, "reservations", findings)
     _check_repeated_effects(audit_input, findings)
     check_kept_answers(audit_input, made, findings)
@@ -245,10 +250,19 @@ def _made_under_keys(audit_input: AuditInput) -> dict[str, list[ReservationRow]]
     return made
 
 
-def _check_answers(request: Request, findings: Findings) -> None:
-    """Check that all responses under the same key are equal."""
-    for decision in request.decisions[1:]:
-        first = request.decisions[0]
+def _check_answers(audit_input: AuditInput, request: Request, findings: Findings) -> None:
+    """Check that all responses under the same key are equal, as far as they came within the key's retention."""
+    decisions = request.decisions
+    if request.is_outlived:
+        asked = request.attempts[0]
+        node_ids = keepers(asked, audit_input.databases)
+        decisions = [
+            attempt
+            for attempt in filter(is_decision, request.attempts)
+            if is_within_retention(audit_input.history.metadata, asked, attempt.end_ns or 0, node_ids)
+        ]
+    for decision in decisions[1:]:
+        first = decisions[0]
         if _answer(decision) != _answer(first):
             message = f"key {request.key} got two responses: {_text(first)}, then {_text(decision)}"
             findings.violated("two-answers", decision.point, message, operations=[first, decision])
@@ -313,16 +327,25 @@ def _not_as_asked(audit_input: AuditInput, request: Request, row: ReservationRow
 def _check_keys(
     audit_input: AuditInput, made: Mapping[str, Sequence[ReservationRow | TripRow]], what: str, findings: Findings
 ) -> None:
-    """Check that no key made two reservations or trips, acknowledged or not."""
+    """Check that no key made two reservations or trips within its retention, acknowledged or not."""
     for key, rows in made.items():
         findings.checked += 1
-        if len(rows) > 1:
-            request = audit_input.callers.by_key.get(key)
+        request = audit_input.callers.by_key.get(key)
+        if len(rows) > 1 and not (request and request.is_outlived and _are_a_retention_apart(audit_input, rows)):
             message = f"key {key} made {len(rows)} {what}: {', '.join(row.id for row in rows)}"
             attempts = [] if request is None else request.attempts
             findings.violated(
                 "two-effects", getattr(rows[0], "point_id", None), message, operations=attempts, rows=rows
             )
+
+
+def _are_a_retention_apart(audit_input: AuditInput, rows: Sequence[ReservationRow | TripRow]) -> bool:
+    """Whether each of a key's effects came after the response to the previous effect may have expired."""
+    metadata = audit_input.history.metadata
+    return all(
+        later.created_ms - earlier.created_ms >= retention_ms(metadata, node_of(later.id), metadata.end_ns)
+        for earlier, later in pairwise(sorted(rows, key=lambda row: row.created_ms))
+    )
 
 
 def _check_repeated_effects(audit_input: AuditInput, findings: Findings) -> None:

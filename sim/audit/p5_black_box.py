@@ -77,7 +77,7 @@ def overlap_groups(audit_input: AuditInput) -> Iterator[Group]:
         first = request.attempts[0]
         if request.is_reuse or request.first_index in trespasses:
             continue  # it must have no effect, which other checks verify
-        if first.lets_node_choose:
+        if first.lets_node_choose or request.is_outlived:
             continue  # its reservation counts as one of a client outside the run
         if first.f in ("reserve", "cancel") and first.point is not None:
             by_point[first.point].append(request)
@@ -173,7 +173,8 @@ def _take_row(audit_input: AuditInput, events: _CausedEvents, group: Group, row:
 
 def _are(callers: list[Request], f: str) -> bool:
     firsts = [request.attempts[0] for request in callers]
-    return bool(firsts) and all(first.f == f and not first.lets_node_choose for first in firsts)
+    is_any_outlived = any(request.is_outlived for request in callers)
+    return bool(firsts) and not is_any_outlived and all(first.f == f and not first.lets_node_choose for first in firsts)
 
 
 def _is_unknowable(request: Request) -> bool:

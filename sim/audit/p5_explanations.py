@@ -388,7 +388,7 @@ def objection_to_repeat(
     is_with_state = last.type == "session.state" and last.data["state"] == asked.get("state")
     if is_with_state and last.seq == state.seq == earlier.seq + 1:
         return None  # a reading with a state has two events, and the version of the second
-    others = [caller for caller in audit_input.callers_of(earlier) if caller is not request]
+    others = [caller for caller in audit_input.callers_of(earlier) if caller is not request or request.is_outlived]
     is_own = earlier.type in {"session.started", "session.metered", SETTLED} or earlier.data.get("reason") == "driver"
     if is_own and not others:
         return f"its event has version {version_text(earlier.witness)}, and no other request can have caused it"

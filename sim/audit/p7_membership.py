@@ -9,17 +9,17 @@ from typing import NamedTuple
 from sim.audit.audit_input import AuditInput
 from sim.audit.history import Operation
 from sim.audit.p6_ownership import owner_of
-from sim.audit.run_metadata import Fault
+from sim.audit.run_metadata import Fault, NodeLimits
 from sim.audit.verdicts import Findings
 from sim.wording import times
 
-_ROUND_S = 11.0
-"""Duration of a ping round per other node (interval and jitter). A round pings every other node once."""
-_ANSWER_S = 9.0
-"""Longest duration of a ping, directly and through others."""
+_JITTER = 1.1
+"""Largest factor on the interval between two pings."""
+_TIMEOUTS = 3
+"""Longest duration of a ping in timeouts: one directly, and two through other nodes."""
 _NODES_MAX = 15
-_AGREED_S = 180.0
-"""Allowed time after the last fault: a full round of ``_NODES_MAX`` nodes, and restarts."""
+_RESTART_S = 17.0
+"""Time for restarts after the last fault. Then nodes have to agree within a round of ``_NODES_MAX`` nodes."""
 _S = 1_000_000_000
 
 
@@ -31,9 +31,9 @@ class _Down(NamedTuple):
     until_line: int
 
 
-def two_ping_rounds_s(nodes: int) -> float:
-    """Return the time in which a node certainly pings each of the others twice, in a network of that size."""
-    return 2 * (_ROUND_S * (nodes - 1) + _ANSWER_S)
+def ping_round_s(nodes: int, limits: NodeLimits) -> float:
+    """Return the time in which a node certainly pings each of the others once, in a network of that size."""
+    return round(limits.probe_interval_ms * _JITTER * (nodes - 1) + _TIMEOUTS * limits.probe_timeout_ms) / 1000
 
 
 def check_membership(audit_input: AuditInput, findings: Findings) -> None:
@@ -67,9 +67,10 @@ def _check_in_the_end(audit_input: AuditInput, findings: Findings) -> None:
     if not told:
         return
     heal_ns = metadata.heal_ns
-    if heal_ns is None or len(told) > _NODES_MAX or any(members.time_ns < heal_ns + _AGREED_S * _S for members in told):
+    agreed_s = _RESTART_S + ping_round_s(_NODES_MAX, metadata.limits)
+    if heal_ns is None or len(told) > _NODES_MAX or any(members.time_ns < heal_ns + agreed_s * _S for members in told):
         findings.notes.append(
-            f"membership was not compared: that needs {_AGREED_S:.0f} s after the last fault, and at most {_NODES_MAX} nodes"
+            f"membership was not compared: that needs {agreed_s:.0f} s after the last fault, and at most {_NODES_MAX} nodes"
         )
         return
     epochs = {members.node: members.epoch for members in told}
@@ -90,7 +91,7 @@ def _check_of_the_dead(audit_input: AuditInput, findings: Findings) -> None:
     metadata = audit_input.history.metadata
     if "gossip_forge" in metadata.kinds():
         return  # a forged message counts as a sign of life of its supposed sender
-    bound_ns = two_ping_rounds_s(len(audit_input.databases)) * _S
+    bound_ns = 2 * ping_round_s(len(audit_input.databases), metadata.limits) * _S
     views = [view for view in audit_input.history.views if view.is_ok and view.node is not None]
     for down in _downs(metadata.faults):
         for view in views:

@@ -13,13 +13,13 @@ from collections.abc import Iterator, Mapping, Sequence
 from sim.audit.audit_input import AuditInput
 from sim.audit.history import Operation
 from sim.audit.p6_ownership import owner_of
-from sim.audit.p7_membership import two_ping_rounds_s
+from sim.audit.p7_membership import ping_round_s
 from sim.audit.run_metadata import Fault
 from sim.audit.verdicts import Findings
 from sim.audit.violation_story import version_text
 
-_REPAIR_S = 120.0
-"""Further time for a repair: twice the longest pause between two questions to an owner."""
+_REPAIR_S_MIN = 20.0
+"""Least time for a repair: however short the pauses are, the questions to an owner take time too."""
 _GOSSIP_FAULTS = ("broker_crash", "broker_pause", "gossip_loss", "gossip_repeat")
 _STOPPING_FAULTS = ("pause", "takeover", "move")
 """Faults in which a process stands still, and answers from its old memory when it wakes."""
@@ -33,12 +33,15 @@ def check_view_ages(audit_input: AuditInput, ends: Mapping[str, Sequence[int]], 
     faults = audit_input.history.metadata.faults
     misled_from = min((fault.line for fault in faults if fault.kind in _MISLEADING_FAULTS), default=None)
     acknowledged = _newest_versions(audit_input)
-    marked_within_s = two_ping_rounds_s(len(audit_input.databases))
+    limits = audit_input.history.metadata.limits
+    marked_within_s = 2 * ping_round_s(len(audit_input.databases), limits)
+    longest_pause_s = max(limits.anti_entropy_ms, limits.anti_entropy_retry_ms_max) / 1000
+    repair_s = max(_REPAIR_S_MIN, 2 * longest_pause_s)
     for view in audit_input.history.views:
         if not view.is_ok or view.witness is None or (misled_from is not None and (view.end_index or 0) > misled_from):
             continue
         is_marked = bool(view.told.get("stale"))
-        allowed_s = marked_within_s + _REPAIR_S if is_marked else marked_within_s
+        allowed_s = marked_within_s + repair_s if is_marked else marked_within_s
         changes = acknowledged.get(view.point or "", [])
         old_enough = bisect_left(changes, view.time_ns - allowed_s * _S, key=lambda change: change.end_ns or 0)
         if not old_enough:
@@ -88,7 +91,7 @@ def _faults_between(faults: Sequence[Fault], first_line: int, last_line: int) ->
     active: Counter[Fault] = Counter()
     for fault in faults:
         if fault.line < first_line:
-            alike = fault._replace(line=0, time_ns=0, state=None)
+            alike = fault._replace(line=0, time_ns=0, state=None, clock_error_s=0.0)
             active[alike] += (fault.state == "broken") - (fault.state == "mended")
         elif fault.line <= last_line:
             yield fault

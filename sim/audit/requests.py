@@ -95,11 +95,13 @@ class Request:
     """Whether the key was used for another request before."""
     is_copied: bool = False
     """Whether the network duplicated an attempt. The response to the copy is unknown."""
+    is_outlived: bool = False
+    """Whether the key was in use beyond its retention, so that the request may have been executed several times."""
     decisions: list[Operation] = field(default_factory=list)
-    """The attempts with a decision, in order of completion."""
+    """The attempts with a decision, in order of completion. Empty if the key is outlived: no decision is final then."""
 
     def __post_init__(self) -> None:
-        decided = [attempt for attempt in self.attempts if is_decision(attempt)]
+        decided = [attempt for attempt in self.attempts if is_decision(attempt) and not self.is_outlived]
         self.decisions = sorted(decided, key=lambda attempt: attempt.end_index or 0) if len(decided) > 1 else decided
 
     @property
@@ -113,11 +115,13 @@ class Request:
         return self.is_copied or any(attempt.may_have_acted for attempt in self.attempts)
 
 
-def requests_of(operations: Iterable[Operation], copied: Container[str] = ()) -> list[Request]:
+def requests_of(
+    operations: Iterable[Operation], copied: Container[str] = (), outlived: Container[str] = ()
+) -> list[Request]:
     """Group attempts by key and content, in the order of the first ones.
 
-    ``copied`` are keys of duplicated requests. A request whose key was used for another one before is separate, a
-    ``reuse``.
+    ``copied`` are keys of duplicated requests, and ``outlived`` are keys in use beyond their retention. A request whose
+    key was used for another one before is separate, a ``reuse``.
     """
     groups: dict[str, list[list[Operation]]] = defaultdict(list)
     found: list[tuple[str | None, list[Operation], bool]] = []
@@ -130,7 +134,7 @@ def requests_of(operations: Iterable[Operation], copied: Container[str] = ()) ->
         attempts = [operation]
         found.append((operation.key, attempts, bool(known)))
         known.append(attempts)
-    return [Request(key, attempts, is_reuse, key in copied) for key, attempts, is_reuse in found]
+    return [Request(key, attempts, is_reuse, key in copied, key in outlived) for key, attempts, is_reuse in found]
 
 
 def _asks_the_same(one: Operation, other: Operation) -> bool:

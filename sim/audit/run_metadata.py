@@ -7,6 +7,9 @@ from typing import Any, NamedTuple
 from sim.errors import AuditError
 from sim.history import HistoryError, Json, read_history
 
+_BELIEVED_JUMP_S = 3_600.0
+"""Largest jump of its clock that a node believes."""
+
 
 class Fault(NamedTuple):
     """The beginning or end of a fault."""
@@ -20,6 +23,23 @@ class Fault(NamedTuple):
     """``broken``, ``mending`` or ``mended``."""
     cuts_only_broker: bool = False
     """Whether the fault is a partition that leaves all links intact except some to or from the broker."""
+    clock_error_s: float = 0.0
+    """Largest error of the node's clock that the fault causes; only in the record of its beginning."""
+
+
+class NodeLimits(NamedTuple):
+    """The nodes' limits from which the audit's bounds follow, named as in ``nodes.config``.
+
+    The defaults are the audit's own copies: a history records only the limits that differ.
+    """
+
+    answer_retention_s: float = 86_400
+    probe_interval_ms: float = 10_000
+    probe_timeout_ms: float = 3_000
+    anti_entropy_ms: float = 5_000
+    anti_entropy_retry_ms_max: float = 60_000
+    small_network_nodes: float = 8
+    home_wait_ms: float = 1_000
 
 
 class Restart(NamedTuple):
@@ -71,6 +91,7 @@ class RunMetadata:
     civil_start_ms: int | None = None
     scale: float = 1.0
     """Seconds of civil time per second of the history."""
+    limits: NodeLimits = field(default_factory=NodeLimits)
     faults: list[Fault] = field(default_factory=list)
     gauges: list[Gauge] = field(default_factory=list)
     late_views: list[LateView] = field(default_factory=list)
@@ -125,10 +146,7 @@ class RunMetadata:
         process = line["process"]
         f = line["f"]
         if process == "nemesis":
-            state = _value(line).get("state")
-            known = state if isinstance(state, str) else None
-            node = _text(path, line, "node")
-            self.faults.append(Fault(line["index"], line["time_ns"], f, node, known, _cuts_only_broker(_value(line))))
+            self.faults.append(_fault(path, line))
         elif f == "begin":
             self._begin(path, line)
         elif f == "heal":
@@ -177,6 +195,10 @@ class RunMetadata:
             raise _error(path, line, f"civil_start_ms {civil_start_ms!r} is not a number")
         if not _is_number(scale) or scale <= 0:
             raise _error(path, line, f"scale {scale!r} is not a positive number")
+        limits = value.get("limits", {})
+        if not isinstance(limits, dict) or not all(map(_is_number, limits.values())):
+            raise _error(path, line, f"limits {limits!r}; expected a number for each limit")
+        self.limits = NodeLimits(**{name: limits[name] for name in NodeLimits._fields if name in limits})
         self.mode = mode
         self.has_retry_after = mode == "virtual" or value.get("has_retry_after") is True
         self.civil_start_ms = civil_start_ms
@@ -197,6 +219,20 @@ def mode_of(path: Path) -> str | None:
     except HistoryError:
         return None
     return _value(first).get("mode")
+
+
+def _fault(path: Path, line: Json) -> Fault:
+    value = _value(line)
+    state = value.get("state")
+    known_state = state if isinstance(state, str) else None
+    node = _text(path, line, "node")
+    error_s = _clock_error_s(value) if state == "broken" else 0.0
+    return Fault(line["index"], line["time_ns"], line["f"], node, known_state, _cuts_only_broker(value), error_s)
+
+
+def _clock_error_s(fault: Json) -> float:
+    by_s, ppm, for_s = (abs(fault[name]) if _is_number(fault.get(name)) else 0 for name in ("by_s", "ppm", "for_s"))
+    return min(by_s, _BELIEVED_JUMP_S) + ppm / 1e6 * for_s
 
 
 def _restart(path: Path, line: Json) -> Restart:

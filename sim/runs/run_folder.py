@@ -35,6 +35,7 @@ from ruamel.yaml import YAML
 from ruamel.yaml.representer import RoundTripRepresenter
 from simpy import Event
 
+from nodes.config import Limits
 from nodes.documents import Plain
 from nodes.version import VERSION
 from sim.fleet.client import FleetClient
@@ -236,7 +237,7 @@ class RunRecord:
         self._client = client
 
     def begin(self, mode: str, command: str, scale: float, **more: Any) -> None:
-        """Record the start of the run, with the scenario's identity and the software's versions."""
+        """Record the start of the run, with the scenario's identity, the software's versions and changed limits."""
         value = {
             "name": self._scenario.name,
             "seed": self._scenario.seed,
@@ -252,6 +253,10 @@ class RunRecord:
             "versions": VERSIONS,
             "warnings": self._fleet.city.warnings,
         }
+        if mode == "virtual":
+            defaults = Limits()
+            limits = self._scenario.virtual.limits
+            value["limits"] = {name: limit for name, limit in limits.items() if limit != getattr(defaults, name)}
         self._client.history.write(0, "run", "info", "begin", value=value | more)
 
     def fault(self, fault: Fault, state: str, civil_s: float) -> None:

@@ -34,3 +34,18 @@ def test_a_view_that_lacks_a_change(tmp_path, age_s, is_marked, fault, expected)
     run.add_view("server2", A, [run.nodes["server1"][NODE][0]["epoch"], run.row(POINT, A)["seq"]], stale=is_marked)
     violations = run.audit_in(tmp_path).promises["P7"].violations
     assert [violation.check for violation in violations] == expected
+
+
+@pytest.mark.parametrize(
+    ("age_s", "is_marked", "expected"),
+    [(8, False, []), (9, False, ["view-old"]), (28, True, []), (29, True, ["view-frozen"])],
+)
+def test_the_allowed_age_follows_from_the_limits_of_the_run(tmp_path, age_s, is_marked, expected):
+    run = scripted_run().copy().run
+    limits = {"probe_interval_ms": 1_000, "probe_timeout_ms": 1_000, "anti_entropy_retry_ms_max": 5_000}
+    run.lines[0]["value"] = {"limits": limits}
+    run.acknowledge(run.rows("reservation")[0] | {"point_id": A, "epoch": 9})
+    run.lines[-1]["time_ns"] += age_s * 1_000_000_000
+    run.add_view("server2", A, [run.nodes["server1"][NODE][0]["epoch"], run.row(POINT, A)["seq"]], stale=is_marked)
+    violations = run.audit_in(tmp_path).promises["P7"].violations
+    assert [violation.check for violation in violations] == expected
