@@ -11,14 +11,17 @@ never invokes again; the vehicle continues under a new process number.
                     itself, ``"nemesis"`` for faults
 ``type``            ``invoke``, ``ok``, ``fail``, ``info``
 ``f``               ``reserve cancel start meter stop trip cancel_trip operate read move leave``; of the run ``begin
-                    heal gauges copy fate members agreement calm restart workers resources end``; of faults their
-                    kind
+                    heal gauges copy fate members agreement calm restart workers resources sent end``; of faults
+                    their kind
 ``value``           parameters of the request, or content of the response
 ``error``           problem type (``window-taken``), ``timeout``, ``disconnected``, or ``in-line`` for a waiting entry
 ``status``          HTTP status of a completion
 ``node``            the node that received the request
 ``point``           the point that the request is about; absent for trips, sites and waiting entries
 ``witness``         version of the response: ``[epoch, seq]``
+``on_disk``         of a completion in a virtual run: ``[point or trip, reported seq or status, durable seq, whether the
+                    response was durable under its key]`` when the owner sent the response. The record ``sent`` lists the
+                    same for messages that reached no client
 ``key``             idempotency key
 ``trip``            trip id: of a trip that is cancelled or read, and of the trip in a response to ``trip``
 ``intended_ns``     of an invoke: when the request should have been sent. Latency counts from here, so that a slow client

@@ -16,7 +16,7 @@ from pathlib import Path
 from typing import Any
 
 from sim.audit.rows import Witness
-from sim.audit.run_metadata import RunMetadata
+from sim.audit.run_metadata import OnDisk, RunMetadata, read_on_disk
 from sim.errors import AuditError
 from sim.history import FUNCTIONS, HistoryError, Json, read_history
 
@@ -58,6 +58,8 @@ class Operation:
     trip: str | None = None
     retry_after_s: Any = None
     """``Retry-After`` of the response, unchecked."""
+    on_disk: OnDisk | None = None
+    """What was durable when the owner sent the response; only in virtual runs."""
     worker: int | None = None
     """The load generator's worker that sent the request; None: the main process."""
     overlaps_until: int = 0
@@ -220,6 +222,8 @@ class Pairing:
         operation.witness = self._witness(line)
         if "trip" in line:
             operation.trip = operation.trip or self._text(line, "trip")
+        if "on_disk" in line:
+            operation.on_disk = read_on_disk(self._path, line, line["on_disk"])
         operation.retry_after_s = line.get("retry_after_s")
         operation.status = status = line.get("status")
         if status is not None and type(status) is not int:

@@ -10,6 +10,7 @@ from collections.abc import Callable
 from sim.audit.audit_input import AuditInput
 from sim.audit.history import TOLD, Operation
 from sim.audit.p2_lists import check_lists
+from sim.audit.p2_on_disk import check_on_disk
 from sim.audit.p2_tables import check_journal_order, check_tables_agree
 from sim.audit.p5_explanations import EVENT_OF
 from sim.audit.rows import Event, ReservationRow, SessionRow
@@ -32,6 +33,7 @@ def check_durability(audit_input: AuditInput, findings: Findings) -> None:
         if operation.outcome == "ok" and operation.f in TOLD:
             findings.checked += 1
             kept.check(operation)
+    check_on_disk(audit_input, findings)
 
 
 class _Kept:

@@ -42,6 +42,18 @@ class NodeLimits(NamedTuple):
     home_wait_ms: float = 1_000
 
 
+class OnDisk(NamedTuple):
+    """What a node's message reported, and what was durable when the node sent the message."""
+
+    subject: str
+    """The point or trip."""
+    reported: int | str
+    """The point's ``seq``, or the trip's status."""
+    durable_seq: int
+    is_key_durable: bool | None
+    """Whether the response was durable under its idempotency key; None: nodes don't store such a response."""
+
+
 class Restart(NamedTuple):
     """A node's restart that the run has observed, but not caused. It lies between two lines of the history."""
 
@@ -115,6 +127,8 @@ class RunMetadata:
     superseded_acts: list[tuple[int, str, str]] = field(default_factory=list)
     """Actions of processes after a standby had taken over the lock: time, node and description."""
     restarts: list[Restart] = field(default_factory=list)
+    undelivered: list[OnDisk] = field(default_factory=list)
+    """The records of messages that reached no client: those between nodes, and lost responses."""
     has_retry_after: bool = False
     """Whether the history has the ``Retry-After`` of responses. Real runs of version 0.6.0 and older don't."""
     is_calm: bool = False
@@ -143,11 +157,14 @@ class RunMetadata:
 
     def take(self, path: Path, line: Json) -> None:
         """Process a line of ``run`` or ``nemesis``. Raises ``AuditError`` naming file and line."""
-        process = line["process"]
-        f = line["f"]
-        if process == "nemesis":
+        if line["process"] == "nemesis":
             self.faults.append(_fault(path, line))
-        elif f == "begin":
+        else:
+            self._take_record(path, line)
+
+    def _take_record(self, path: Path, line: Json) -> None:
+        f = line["f"]
+        if f == "begin":
             self._begin(path, line)
         elif f == "heal":
             self.heal_ns = line["time_ns"]
@@ -168,6 +185,8 @@ class RunMetadata:
         elif f == "superseded":
             act = line["time_ns"], _text(path, line, "node") or "", str(_value(line).get("what"))
             self.superseded_acts.append(act)
+        elif f == "sent":
+            self.undelivered += [read_on_disk(path, line, record) for record in _value(line).get("on_disk") or ()]
         elif f == "copy":
             self.copied[_text(path, line, "key") or ""] = None
         elif f == "end":
@@ -219,6 +238,14 @@ def mode_of(path: Path) -> str | None:
     except HistoryError:
         return None
     return _value(first).get("mode")
+
+
+def read_on_disk(path: Path, line: Json, record: Any) -> OnDisk:
+    """Return one of a line's records of what was durable. Raises ``AuditError``."""
+    match record:
+        case [str(), int() | str(), int(), bool() | None]:
+            return OnDisk(*record)
+    raise _error(path, line, f"on_disk {record!r}; expected a point or trip, a seq or status, a seq and a boolean")
 
 
 def _fault(path: Path, line: Json) -> Fault:

@@ -176,6 +176,8 @@ class FleetClient:
     """Points at which a driver has started by app and waits for the previous car to leave, once per driver."""
     watch: "Callable[[str, list[str]], AbstractContextManager[None]] | None" = field(default=None, kw_only=True)
     """Lets a node receive some points' events for a tab, within the context. Only in virtual time."""
+    on_disk: Callable[[Request, Answer], object] | None = field(default=None, kw_only=True)
+    """Returns what was durable when the owner sent an answer, for the history. Only in virtual time."""
 
     is_queue_told_all: bool = field(default=False, init=False)
     """Whether points become free only when vehicles leave, so that waiting drivers need not search again."""
@@ -393,6 +395,8 @@ class FleetClient:
             self.counts[f"error.{outcome.error}"] += 1
         line = {"index": 0, "time_ns": self.bridge.elapsed_ns(), "process": process, "type": outcome.kind, "f": f}
         _add_completion(line, invoke, outcome, answer)
+        if self.on_disk and request and answer and (on_disk := self.on_disk(request, answer)):
+            line["on_disk"] = on_disk
         line["vehicle"] = caller.vehicle
         line["class"] = caller.class_name
         line["node"] = node_id

@@ -308,6 +308,10 @@ class RunRecord:
         """Record that the network delivered a request more than once."""
         self._write("run", "copy", key=key)
 
+    def undelivered(self, records: list[Any]) -> None:
+        """Record what was durable when nodes sent the messages that reached no client."""
+        self._write("run", "sent", value={"on_disk": records})
+
     def end(self, **more: Any) -> None:
         """Record how the run ended."""
         lateness = self._client.lateness

@@ -25,6 +25,7 @@ from nodes.store.sqlite.file import FLEETING
 from sim.engine.loop import VirtualLoop
 from sim.scenario.virtual import Virtual
 from sim.worlds.virtual.cpu import Cpu, complete
+from sim.worlds.virtual.disk_contents import DiskContents
 
 _SECTOR = 512
 """Bytes that a disk writes atomically. The sectors of one write may reach the disk in any order."""
@@ -162,6 +163,7 @@ class VirtualDisk:
         self.on_commit: Callable[[float], None] = lambda _: None
         """Called at the beginning of a commit with its duration in seconds."""
         self.database = SqliteDatabase(folder, node_id, answer_retention_s=answer_retention_s, settings=FLEETING)
+        self.contents = DiskContents(node_id)
         self._node_id = node_id
         self._retention_ms = answer_retention_s * 1000
         self._loop = loop
@@ -292,6 +294,7 @@ class VirtualDisk:
             self.cpu.run(0.0, complete, done)
 
     def _add_durable(self, batch: Batch) -> None:
+        self.contents.add(batch)
         self._durable.events += batch.events
         self._durable.answers += batch.answers
         self._durable.registered |= batch.registered

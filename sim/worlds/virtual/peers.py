@@ -25,6 +25,15 @@ class Peer(Listener, Protocol):
         """The adapter through which requests reach the listening node."""
 
 
+async def _serve(
+    connections: Connections, peer: Peer, request: Request, timeout_ms: int, forwarded_by: str | None
+) -> Answer:
+    """Execute a request at a node, and report the answer that the node is about to send."""
+    answer = await peer.adapter.ask(request, deadline_ms(timeout_ms), forwarded_by)
+    connections.on_served(peer.machine, request, answer)
+    return answer
+
+
 class VirtualPeers:
     """The ``Peers`` port. ``find`` returns the host at a URL."""
 
@@ -64,6 +73,7 @@ class VirtualPeers:
             raise PeerUnreachable(node_id, f"no host has the address {url}")
         self._serial += 1
         self.on_request(node_id, request)
+        self._connections.on_peer_request(self._machine, request)
         label = request.key or f"{type(request.action).__name__} {request.point_id} {self._serial}"
         passed_on = request if self._proxy is None else self._proxy.request(request)
         # Pings are not limited, as in nodes.cluster.peers.http_peers.
@@ -76,7 +86,7 @@ class VirtualPeers:
                     self._machine,
                     peer,
                     label,
-                    lambda: peer.adapter.ask(passed_on, deadline_ms(timeout_ms), self._node_id),
+                    lambda: _serve(self._connections, peer, passed_on, timeout_ms, self._node_id),
                     timeout_ms / 1000,
                     request.action,
                 )
@@ -119,7 +129,7 @@ class VirtualTarget:
         label = request.key or self._label(request.point_id)
 
         def serve() -> Coroutine[Any, Any, Answer]:
-            return host.adapter.ask(request, deadline_ms(timeout_ms), None)
+            return _serve(self._connections, host, request, timeout_ms, None)
 
         if request.key is not None and self.repeat_share and self._chance.of(label).random() < self.repeat_share:
             self._connections.on_copy(label)

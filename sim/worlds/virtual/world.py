@@ -19,6 +19,7 @@ from sim.scenario.schema import Scenario
 from sim.worlds.virtual.broker import VirtualBroker
 from sim.worlds.virtual.connections import Connections
 from sim.worlds.virtual.convergence import NotReadyError
+from sim.worlds.virtual.disk_contents import SentAnswers
 from sim.worlds.virtual.fault_injector import FaultInjector, InjectedFaults
 from sim.worlds.virtual.forger import Forger
 from sim.worlds.virtual.host import Host, SharedServices
@@ -95,6 +96,9 @@ class VirtualWorld:
         add_meters(city, scenario)
         self.machines = Machines(scenario, city, folder, self._shared, self._on_commit)
         self.hosts = self.machines.hosts
+        self.sent_answers = SentAnswers(lambda machine: self.machines.all[machine].disk.contents)
+        self._connections.on_served = self.sent_answers.on_answer
+        self._connections.on_peer_request = self.sent_answers.on_request
         self.target = VirtualTarget(
             self.hosts, self._connections, Chance(scenario.seed, "repeats"), repeat_share=virtual.repeat_share
         )
@@ -233,7 +237,7 @@ class VirtualWorld:
         disks: Counter[str] = sum((host.disk.counts for host in self.machines.all.values()), Counter())
         counted = self.counts + self.network.counts + disks + Counter(messages=self.network.messages)
         starts = sum(host.starts for host in self.machines.all.values())
-        counted.update(self.stations.figures())
+        counted.update(self.stations.figures(), acknowledged_change=len(self.sent_answers.changes))
         if self.partners is not None:
             counted.update(self.partners.figures())
         if self.parties is not None:

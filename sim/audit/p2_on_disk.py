@@ -1,0 +1,37 @@
+"""P2, continued: no node reports anything that isn't on its disk yet, whether or not a crash follows.
+
+A virtual run records what was durable at the moment when the owner sent each answer. Reported as ``not-on-disk``.
+"""
+
+from sim.audit.audit_input import AuditInput
+from sim.audit.run_metadata import OnDisk
+from sim.audit.verdicts import Findings
+
+_SEQ_OF_STATUS = {"PENDING": 1, "CONFIRMED": 2, "ABORTED": 2}
+"""Number of a trip's event that gives the trip each status. A cancelled trip has got its status by its last event."""
+
+
+def check_on_disk(audit_input: AuditInput, findings: Findings) -> None:
+    """Check the answers that clients got, and the messages that reached no client."""
+    for operation in audit_input.history.operations:
+        if operation.on_disk is not None and (text := _objection(audit_input, operation.on_disk, findings)):
+            findings.violated("not-on-disk", operation.point, f"the response {text}", operations=[operation])
+    for record in audit_input.history.metadata.undelivered:
+        if text := _objection(audit_input, record, findings):
+            message = f"a message that reached no client {text}"
+            findings.violated("not-on-disk", record.subject, message, facts=[f"the history's line 'sent' has {record}"])
+
+
+def _objection(audit_input: AuditInput, record: OnDisk, findings: Findings) -> str | None:
+    """Return what a message reported too early, or None."""
+    findings.checked += 1
+    if isinstance(record.reported, int):
+        seq = record.reported
+    else:
+        trip = audit_input.trips.get(record.subject)
+        seq = _SEQ_OF_STATUS.get(record.reported, 1 if trip is None else trip.seq)
+    if seq > record.durable_seq:
+        return f"reported event {seq} of {record.subject}, but was sent when only {record.durable_seq} were on disk"
+    if record.is_key_durable is False:
+        return f"about {record.subject} was sent before it was on disk under its idempotency key"
+    return None
