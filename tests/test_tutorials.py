@@ -66,7 +66,8 @@ def test_the_readmes_scenario_passes_with_races_and_a_crash() -> None:
     [scenario] = [text for kind, text in blocks("../../README.md") if kind == "yaml"]
     Path("rush.yaml").write_text(scenario)
     printed = follow(
-        "recarga run rush.yaml", "P1 No double booking PASS 9 races\nP2 Acknowledged means durable PASS 1 crash"
+        "recarga run rush.yaml",
+        "P1 No double booking PASS 9 races\nP2 Acknowledged means durable PASS 300 acknowledged changes",
     )
     assert "WARNING" not in printed
 

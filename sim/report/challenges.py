@@ -3,8 +3,14 @@
 Without such an event, a ``PASS`` says little.
 """
 
-from sim.measure.columns import Operations
+from bisect import bisect_right
+from collections.abc import Sequence
+
+from nodes.domain.ids import owner_of
+from sim.measure.columns import Operations, Outcome
+from sim.measure.databases import NodeDatabase
 from sim.measure.exchanges import BUSY
+from sim.measure.faults import Fault
 from sim.measure.race_count import Races
 from sim.measure.recording import Recording
 from sim.measure.run_metadata import NO_DATA, VIRTUAL
@@ -15,46 +21,94 @@ from sim.scenario.modes import is_ignored
 
 _KILLS = ("crash", "takeover", "failover", "restore", "restart")
 """Kinds of fault that end a node's process."""
+_JUST_BEFORE_S = 1.0
+"""Time after an acknowledgement in which a crash may reveal that the node answered before its commit."""
+_HARMLESS_TO_VIEWS = ("disk_slow", "clock_jump", "clock_drift")
+"""Kinds of fault that neither lose nor reorder gossip, so that no view needs a repair."""
 _OVERLOAD_ERRORS = ("node-busy", "too-many-requests", "deadline-passed")
 
 
-def with_challenges(report: Report, recording: Recording, strategy: str) -> dict[str, Promise]:
+def with_challenges(
+    report: Report, recording: Recording, databases: Sequence[NodeDatabase], strategy: str
+) -> dict[str, Promise]:
     """Return the report's promises, with the challenge added to each promise that was checked."""
-    challenges = _challenges(report, recording, strategy)
+    challenges = _challenges(report, recording, databases, strategy)
     return {
         name: promise if promise.verdict == NO_DATA else promise.model_copy(update={"challenge": challenges[name]})
         for name, promise in report.promises.items()
     }
 
 
-def _challenges(report: Report, recording: Recording, strategy: str) -> dict[str, Challenge]:
+def _challenges(
+    report: Report, recording: Recording, databases: Sequence[NodeDatabase], strategy: str
+) -> dict[str, Challenge]:
     operations = recording.operations
-    injected_kills = sum(report.run.figures.get(name, 0) for name in ("crash_at_commit", "crash_at_answer"))
-    kills = injected_kills + sum(fault.kind in _KILLS for fault in report.faults)
+    has_peers = len(report.nodes) > 1
+    sessions = sum(node.sessions for node in report.nodes)
+    lost_connections = report.stations.lost if report.stations is not None and sessions else 0
     races = _races(report.races or Races())
     tight_sites = sum(
-        site.lowest_limit_w < site.installed_w for site in report.power if site.lowest_limit_w is not None
+        site.lowest_limit_w < site.installed_w
+        for site in report.power
+        if site.lowest_limit_w is not None and site.energy_wh
     )
     roaming = sum(pair.charges for pair in report.companies if pair.home != pair.owner)
     lies = sum(report.run.figures.get(name, 0) for name in ("untrue_bill", "false_reply"))
     return {
         "P1": races,
-        "P2": Challenge("crash", kills, "faults"),
-        "P3": Challenge("aborted trip", report.trips.offered - report.trips.accepted, "faults"),
+        "P2": _durability(report, operations),
+        "P3": Challenge("released stop", sum(database.released_stops for database in databases), "faults"),
         "P4": Challenge("repeated request", recording.repeats, "virtual.repeat_share"),
         "P5": races,
-        "P6": Challenge("forwarded request", _forwarded(operations), "network.nodes"),
-        "P7": Challenge("fault", injected_kills + len(report.faults), "faults"),
+        "P6": Challenge("forwarded request", _forwarded(operations) if has_peers else 0, "network.nodes"),
+        "P7": _disturbances(report) if has_peers else Challenge("second node", 0, "network.nodes"),
         "P8": Challenge("absent driver", report.drivers.outcomes.get("no_show", 0), "fleet.classes.0.no_show_share"),
-        "P9": Challenge("session", sum(node.sessions for node in report.nodes), "fleet.vehicles"),
+        "P9": Challenge("session", sessions, "fleet.vehicles"),
         "P10": Challenge("overload", _overloads(operations, strategy), "virtual.limits.requests_max=1"),
-        "P11": Challenge("lost connection", 0 if report.stations is None else report.stations.lost, "faults"),
+        "P11": Challenge("lost connection", lost_connections, "faults"),
         "P12": Challenge("inspected message", report.promises["P12"].checked, "fleet.vehicles"),
         "P13": Challenge("limited site", tight_sites, "network.power"),
         "P14": _lies(lies, roaming),
         "P15": Challenge("line booking", sum(line.booked for line in report.lines), "fleet.classes.0.asks_for=line"),
         "P16": Challenge("party fault", report.run.figures.get("party_fault", 0), "network.parties.0.faults_per_hour"),
     }
+
+
+def _durability(report: Report, operations: Operations) -> Challenge:
+    """Return the challenge of P2: the changes whose answers were compared with the disk, or else the crashes that count."""
+    if (changes := report.run.figures.get("acknowledged_change")) is not None:
+        return Challenge("acknowledged change", changes, "fleet.vehicles")
+    kills = [fault for fault in report.faults if fault.kind in _KILLS]
+    if not kills:
+        return Challenge("crash", _injected_kills(report), "faults")
+    count = _injected_kills(report) + sum(_hits_a_change(kill, operations) for kill in kills)
+    return Challenge("crash", count, "faults") if count else Challenge("crash near a write", 0, "fleet.vehicles")
+
+
+def _hits_a_change(kill: Fault, operations: Operations) -> bool:
+    """Whether a node was writing, or had just acknowledged a change, when its process ended."""
+    killed_ns = kill.broken.at_s * 1e9
+    functions = list(operations.functions)
+    points = list(operations.points)
+    nodes = list(operations.nodes)
+    for row in range(bisect_right(operations.sent_ns, killed_ns)):
+        done_ns = operations.done_ns[row]
+        if 0 <= done_ns < killed_ns - _JUST_BEFORE_S * 1e9 or operations.outcome[row] == Outcome.UNAVAILABLE:
+            continue
+        writer = owner_of(points[operations.point[row]]) or nodes[operations.node[row]]
+        if functions[operations.function[row]] != "read" and kill.node in (None, writer):
+            return True
+    return False
+
+
+def _disturbances(report: Report) -> Challenge:
+    """Return the challenge of faults after which views need a repair."""
+    count = _injected_kills(report) + sum(fault.kind not in _HARMLESS_TO_VIEWS for fault in report.faults)
+    return Challenge("fault" if count or not report.faults else "fault that disturbs views", count, "faults")
+
+
+def _injected_kills(report: Report) -> int:
+    return sum(report.run.figures.get(name, 0) for name in ("crash_at_commit", "crash_at_answer"))
 
 
 def _races(races: Races) -> Challenge:

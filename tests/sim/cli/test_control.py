@@ -80,10 +80,10 @@ def test_a_run_without_a_race_says_so_and_its_control_warns():
     assert (said.code, report["races"]["count"], report["control"]["double_bookings"]) == (0, 0, 0)
     assert re.findall(r"(P\d+) .* not tested +no race: set fleet.crowds_per_hour", said.out) == ["P1", "P5"]
     assert "WARNING: The control run has no double booking" in said.out
-    assert "Not tested: P1, P2, P4, P5" in said.out.splitlines()[-1]
+    assert "Not tested: P1, P4, P5" in said.out.splitlines()[-1]
     page = Path("r/report.html").read_text()
     assert "no race: set fleet.crowds_per_hour" in page
-    assert "nothing acknowledged was lost" not in page
+    assert "no charger was booked twice" not in page
     assert report["promises"]["P1"]["verdict"] == "PASS", "programs read the same verdict as before"
     assert f": {said.out.count('  PASS  ')} promises were kept" in said.out.splitlines()[-1]
 
@@ -92,7 +92,7 @@ def test_a_run_without_a_race_says_so_and_its_control_warns():
     ("more", "promises"),
     [
         (CROWDS, ["P1", "P5"]),
-        ("faults: [{at_s: 30, kind: crash, node: server1, for_s: 5}]", ["P2", "P7"]),
+        ("faults: [{at_s: 30, kind: crash, node: server1, for_s: 5}]", ["P7"]),
         ("virtual: {repeat_share: 1}", ["P4"]),
         ("virtual: {crowds_per_hour: 120, limits: {requests_max: 1}}", ["P10"]),
     ],

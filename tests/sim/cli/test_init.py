@@ -67,7 +67,7 @@ def test_the_contention_scenario_is_short_and_passes_with_races_and_a_crash(fold
     assert said.code == 0, said.out
     promises = json.loads((folder / "run/report.json").read_text())["promises"]
     assert promises["P1"]["challenge"]["count"] >= 10
-    assert promises["P2"]["challenge"]["count"] == 1
+    assert promises["P7"]["challenge"]["count"] == 1
 
 
 @pytest.mark.slow
