@@ -30,7 +30,8 @@ def _check_gauges(audit_input: AuditInput, findings: Findings) -> None:
 def _check_retry_after(audit_input: AuditInput, findings: Findings) -> None:
     """Check that every 429 and 503 of a node has a ``Retry-After``. A proxy's own responses have no problem type."""
     for operation in (*audit_input.history.operations, *audit_input.history.views):
-        if operation.status in _OVERLOADED and operation.error != "no-problem":
+        may_be_of_proxy = operation.error == "no-problem" and audit_input.history.metadata.may_have_proxy
+        if operation.status in _OVERLOADED and not may_be_of_proxy:
             findings.checked += 1
             told_s = operation.retry_after_s
             if not (isinstance(told_s, int | float) and told_s >= _RETRY_MIN_S):

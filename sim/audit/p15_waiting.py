@@ -15,6 +15,7 @@ from collections.abc import Iterator
 
 from sim.audit.audit_input import AuditInput
 from sim.audit.databases import Database
+from sim.audit.downtimes import Downtimes
 from sim.audit.p15_limits import check_site_limits
 from sim.audit.p15_relocations import check_relocations
 from sim.audit.requests import IN_LINE
@@ -25,7 +26,7 @@ from sim.audit.waiting_model import Pair, WaitingModel
 
 SERVED_WITHIN_MS = 5_000
 _RECOVERY_MS = 90_000
-"""Time after the last fault from which a node counts as serving: see ``sim.audit.p8_leaks``."""
+"""Time after its own last fault from which a node counts as serving: see ``sim.audit.p8_leaks``."""
 _BOOKED = ("reservation.reserved", "reservation.prepared", "reservation.moved")
 
 
@@ -89,7 +90,7 @@ class _Replay:
 
     A point serves the line in the transaction that makes an entry fit. So an entry that fits after a change of the
     point, or on creation, must not wait at any node. An entry that comes to fit by time alone may wait while the node
-    is down, so this case is judged only where no fault is near. The entry of a relocated reservation is made by one point and
+    is down, so this case is judged only where no fault of this node is near. The entry of a relocated reservation is made by one point and
     served by another, in a further transaction. Near a fault, such an entry's wait counts if the node has worked meanwhile.
     """
 
@@ -101,12 +102,8 @@ class _Replay:
         self._allowed_ms = int(SERVED_WITHIN_MS * max(1.0, metadata.scale))
         self._fits_since: dict[Pair, int] = {}
         self._ended_ms = metadata.clocks_ms.get(database.node.id) if metadata.ended else None
-        self._calm_from_ms = metadata.civil_start_ms if metadata.mode == "virtual" else None
-        """Time from which the node certainly serves; None: unknown."""
-        if metadata.faults or database.node.epoch > 1:
-            healed_ms = None if metadata.heal_ns is None else metadata.civil_ms(metadata.heal_ns)
-            is_known = healed_ms is not None and database.node.id not in metadata.bent_clocks()
-            self._calm_from_ms = (healed_ms or 0) + _RECOVERY_MS if is_known else None
+        self._metadata = metadata
+        self._downtimes = Downtimes(audit_input.history)
 
     def run(self) -> None:
         """Replay all events and entries."""
@@ -192,7 +189,7 @@ class _Replay:
     def _could_serve(self, pair: Pair, since_ms: int, at_ms: int) -> bool:
         """Whether the node certainly had the chance to serve an entry that has fitted for a period."""
         is_just_relocated = pair.entry.replaces is not None and since_ms <= pair.entry.created_ms
-        if not is_just_relocated or (self._calm_from_ms is not None and since_ms >= self._calm_from_ms):
+        if not is_just_relocated or self._has_served(since_ms, since_ms + self._allowed_ms):
             return True
         meanwhile_ms = range(since_ms + self._allowed_ms, at_ms - self._allowed_ms)
         return any(event.at_ms in meanwhile_ms for event in self._database.own_events())
@@ -203,10 +200,26 @@ class _Replay:
         """
         last_ms = min(at_ms, pair.entry.wait_until_ms - 1)
         since_ms = last_ms - self._allowed_ms - 1
-        if self._calm_from_ms is None or since_ms < max(self._calm_from_ms, self._model.unchanged_since(pair)):
+        if since_ms < self._model.unchanged_since(pair):
             return None
         has_fitted = all(self._model.fitting_window(pair, time_ms) for time_ms in (since_ms, last_ms))
-        return since_ms if has_fitted else None
+        return since_ms if has_fitted and self._has_served(since_ms, last_ms) else None
+
+    def _has_served(self, since_ms: int, until_ms: int) -> bool:
+        """Whether the node certainly served during a period of its own clock. Only a virtual run tells."""
+        metadata = self._metadata
+        node_id = self._database.node.id
+        if metadata.mode != "virtual" or self._ended_ms is None:
+            return False
+        # A wrong clock hides when the period was, by as much as the clock's error.
+        own_faults = [fault for fault in metadata.faults if fault.node == node_id]
+        unsure_ms = 1000 * sum(fault.clock_error_s for fault in own_faults)
+        from_ns = metadata.end_ns - (self._ended_ms - since_ms + unsure_ms + _RECOVERY_MS) * 1_000_000
+        until_ns = metadata.end_ns - (self._ended_ms - until_ms - unsure_ms) * 1_000_000
+        if metadata.heal_ns is not None and from_ns >= metadata.heal_ns:
+            return True
+        has_fault = any(fault.node == node_id for fault in metadata.faults_during(from_ns, until_ns))
+        return not has_fault and not self._downtimes.overlaps(node_id, from_ns, until_ns)
 
 
 def _is_reported_charge(event: Event, following: Event | None) -> bool:

@@ -12,7 +12,7 @@ from sim.audit.p5_explanations import objection_to_read
 from sim.audit.p6_ownership import owner_of
 from sim.audit.p7_membership import check_membership
 from sim.audit.p7_searches import check_searches
-from sim.audit.p7_view_age import check_view_ages
+from sim.audit.p7_view_age import ViewAges
 from sim.audit.point_model import PointLog
 from sim.audit.rows import Witness
 from sim.audit.verdicts import Findings
@@ -32,8 +32,9 @@ def check_convergence(audit_input: AuditInput, findings: Findings) -> None:
     if not views:
         findings.notes.append("no view was read in this run")
         return
-    _check_order(audit_input, findings)
-    check_view_ages(audit_input, _process_ends(audit_input), findings)
+    ages = ViewAges(audit_input)
+    _check_order(audit_input, ages, findings)
+    ages.check(findings)
     last = [view for view in views if view.asked.get("last") is True]
     if last and metadata.heal_ns is None and not metadata.is_calm:
         findings.notes.append("the history has no record 'heal', the end of all faults: final views were not compared")
@@ -124,12 +125,13 @@ def _has_just_changed(audit_input: AuditInput, view: Operation) -> bool:
     return now_ms is not None and any(abs(event.at_ms - now_ms) < moment_ms for event in events)
 
 
-def _check_order(audit_input: AuditInput, findings: Findings) -> None:
-    """Check that no view returns to an older version within one process of the viewing node."""
+def _check_order(audit_input: AuditInput, ages: ViewAges, findings: Findings) -> None:
+    """Check that no view returns to an older version, or vanishes, within one process of the viewing node."""
     ends = _process_ends(audit_input)
     by_view: dict[tuple[str, str], list[Operation]] = defaultdict(list)
     for view in audit_input.history.views:
-        if view.is_ok and view.witness is not None and view.node is not None and view.point is not None:
+        has_version = view.is_ok and view.witness is not None
+        if (has_version or ages.lacks_point(view)) and view.node is not None and view.point is not None:
             by_view[view.node, view.point].append(view)
     forged = _ForgedGossip(audit_input)
     for (node, point_id), views in by_view.items():
@@ -209,7 +211,7 @@ def _check_one_view(
             earlier = by_response[at]
             at += 1
             process = _process(earlier, ends)
-            if process is None:
+            if process is None or not earlier.is_ok:
                 continue
             is_higher = process not in highest or _version(earlier) > _version(highest[process])
             if is_higher and not forged.may_explain(earlier):
@@ -231,5 +233,5 @@ def _process(view: Operation, ends: list[int]) -> int | None:
 
 
 def _version(view: Operation) -> Witness:
-    assert view.witness is not None
-    return view.witness
+    """Return a view's version. A missing view is older than any version."""
+    return view.witness or (0, 0)

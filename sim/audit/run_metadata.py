@@ -1,5 +1,6 @@
 """Reads a run's metadata from the history: mode and time scale, faults, memberships, gauges."""
 
+from collections import Counter
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, NamedTuple
@@ -92,6 +93,8 @@ class Gauge(NamedTuple):
     name: str
     value: float
     bound: float
+    time_ns: int = 0
+    """When the process ended."""
 
 
 @dataclass(slots=True)
@@ -131,6 +134,8 @@ class RunMetadata:
     """The records of messages that reached no client: those between nodes, and lost responses."""
     has_retry_after: bool = False
     """Whether the history has the ``Retry-After`` of responses. Real runs of version 0.6.0 and older don't."""
+    may_have_proxy: bool = False
+    """Whether a proxy may have answered in place of a node. Real runs of version 0.7.0 and older don't say."""
     is_calm: bool = False
     """Whether a real run has given the views time to converge after the last fault."""
 
@@ -154,6 +159,18 @@ class RunMetadata:
         begun = sum(fault.state == "broken" and fault.time_ns <= until_s * 1e9 for fault in faults)
         over = sum(fault.state == "mended" and fault.time_ns < from_s * 1e9 for fault in faults)
         return begun == over
+
+    def faults_during(self, from_ns: float, until_ns: float) -> list[Fault]:
+        """Return a record of each fault that was active at some time of a period."""
+        active: Counter[Fault] = Counter()
+        within = []
+        for fault in self.faults:
+            if fault.time_ns < from_ns:
+                alike = fault._replace(line=0, time_ns=0, state=None, clock_error_s=0.0)
+                active[alike] += (fault.state == "broken") - (fault.state == "mended")
+            elif fault.time_ns <= until_ns:
+                within.append(fault)
+        return [*within, *+active]
 
     def take(self, path: Path, line: Json) -> None:
         """Process a line of ``run`` or ``nemesis``. Raises ``AuditError`` naming file and line."""
@@ -220,6 +237,7 @@ class RunMetadata:
         self.limits = NodeLimits(**{name: limits[name] for name in NodeLimits._fields if name in limits})
         self.mode = mode
         self.has_retry_after = mode == "virtual" or value.get("has_retry_after") is True
+        self.may_have_proxy = mode == "remote" or value.get("has_proxy", mode != "virtual") is True
         self.civil_start_ms = civil_start_ms
         self.scale = scale
 
@@ -281,7 +299,7 @@ def _gauges(path: Path, line: Json) -> list[Gauge]:
         whole = isinstance(gauge, dict) and isinstance(gauge.get("name"), str)
         if not whole or not (_is_number(gauge.get("value")) and _is_number(gauge.get("bound"))):
             raise _error(path, line, f"gauges: expected name, value and bound; found {gauge!r}")
-        found.append(Gauge(line["index"], node, gauge["name"], gauge["value"], gauge["bound"]))
+        found.append(Gauge(line["index"], node, gauge["name"], gauge["value"], gauge["bound"], line["time_ns"]))
     return found
 
 

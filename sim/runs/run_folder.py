@@ -257,6 +257,8 @@ class RunRecord:
             defaults = Limits()
             limits = self._scenario.virtual.limits
             value["limits"] = {name: limit for name, limit in limits.items() if limit != getattr(defaults, name)}
+        else:
+            value["has_proxy"] = self._scenario.has_standbys
         self._client.history.write(0, "run", "info", "begin", value=value | more)
 
     def fault(self, fault: Fault, state: str, civil_s: float) -> None:

@@ -71,3 +71,21 @@ def test_gauges_that_cannot_be_read(tmp_path: Path, value: object):
     with pytest.raises(AuditError) as caught:
         run.audit_in(tmp_path)
     assert str(caught.value).startswith(f"{tmp_path}/history.jsonl:{len(run.lines) - 1}: gauges: expected ")
+
+
+@pytest.mark.parametrize(
+    ("begin", "is_excused"),
+    [
+        ({"mode": "virtual"}, False),
+        ({"mode": "local", "has_proxy": False}, False),
+        ({"mode": "local", "has_proxy": True}, True),
+        ({"mode": "local"}, True),
+        ({"mode": "remote", "has_proxy": False}, True),
+    ],
+)
+def test_only_a_proxy_may_refuse_without_a_problem_type(tmp_path: Path, begin: dict[str, Any], is_excused: bool):
+    run = virtual()
+    run.lines[0]["value"] |= begin | {"has_retry_after": True}
+    turned_away(run, 503)
+    run.lines[-2]["error"] = "no-problem"
+    assert run.audit_in(tmp_path).promises["P10"].violation_count == (0 if is_excused else 1)

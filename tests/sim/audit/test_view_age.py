@@ -17,6 +17,7 @@ PARTITION = ("partition", {"groups": [["server1", "broker"], ["server2"]]})
         (41, False, PARTITION, ["view-old"]),
         (41, False, ("pause", {}), []),
         (41, False, ("gossip_forge", {}), []),
+        (41, False, ("restore", {}), []),
         (159, True, LOST_BROKER, []),
         (161, True, LOST_BROKER, ["view-frozen"]),
         (161, True, ("partition", {"groups": [["server1", "server2"], ["broker"]]}), ["view-frozen"]),
@@ -49,3 +50,81 @@ def test_the_allowed_age_follows_from_the_limits_of_the_run(tmp_path, age_s, is_
     run.add_view("server2", A, [run.nodes["server1"][NODE][0]["epoch"], run.row(POINT, A)["seq"]], stale=is_marked)
     violations = run.audit_in(tmp_path).promises["P7"].violations
     assert [violation.check for violation in violations] == expected
+
+
+def after_fault(kind, node, calm_s):
+    """Return a run in which a change was acknowledged, then a fault lasted 100 s, and then some time has passed."""
+    run = scripted_run().copy().run
+    run.acknowledge(run.rows("reservation")[0] | {"point_id": A, "epoch": 9})
+    for state, then_s in (("broken", 100), ("mended", calm_s)):
+        run.add_line("nemesis", kind, node=node, value={"state": state})
+        run.lines[-1]["time_ns"] += then_s * 1_000_000_000
+    return run
+
+
+def checks_of(run, folder):
+    return [violation.check for violation in run.audit_in(folder).promises["P7"].violations]
+
+
+def add_failed_read(run, status=404, error="unknown-point"):
+    run.add_operation("read", A, {"what": "view"}, "fail", asked_node="server2", status=status, error=error)
+
+
+@pytest.mark.parametrize(
+    ("kind", "node", "calm_s", "expected"),
+    [
+        ("gossip_forge", None, 159, []),
+        ("gossip_forge", None, 161, ["view-frozen"]),
+        ("restore", "server1", 159, []),
+        ("restore", "server1", 161, ["view-frozen"]),
+        ("partition", None, 161, ["view-frozen"]),
+        ("crash", "server3", 61, ["view-frozen"]),
+    ],
+)
+def test_a_fault_excuses_its_nodes_until_a_repair_has_had_its_time(tmp_path, kind, node, calm_s, expected):
+    run = after_fault(kind, node, calm_s)
+    run.add_view("server2", A, [1, 1], stale=True)
+    assert checks_of(run, tmp_path) == expected
+
+
+@pytest.mark.parametrize(
+    ("kind", "node", "calm_s", "small_network_nodes", "expected"),
+    [
+        ("crash", "server2", 119, 8, []),
+        ("crash", "server2", 121, 8, ["view-missing"]),
+        ("crash", "server2", 121, 1, []),
+        ("crash", "server1", 159, 8, []),
+        ("partition", None, 159, 8, []),
+        ("partition", None, 161, 8, ["view-missing"]),
+    ],
+)
+def test_a_404_for_a_point_that_exists(tmp_path, kind, node, calm_s, small_network_nodes, expected):
+    run = after_fault(kind, node, calm_s)
+    run.lines[0]["value"] = {"limits": {"small_network_nodes": small_network_nodes}}
+    add_failed_read(run)
+    assert checks_of(run, tmp_path) == expected
+
+
+def test_a_view_that_vanishes_has_gone_back(tmp_path):
+    run = after_fault("partition", None, 0)
+    run.add_view("server2", A, [9, 99])
+    add_failed_read(run)
+    assert checks_of(run, tmp_path) == ["view-went-back"]
+
+
+@pytest.mark.parametrize(("status", "calm_s", "expected"), [(500, 1, ["view-unreadable"]), (500, 0, []), (503, 1, [])])
+def test_a_read_fails_only_for_a_reason(tmp_path, status, calm_s, expected):
+    run = after_fault("disk_full", "server2", calm_s)
+    add_failed_read(run, status, "store-failed")
+    assert checks_of(run, tmp_path) == expected
+
+
+@pytest.mark.parametrize(("is_back", "expected"), [(False, []), (True, ["view-frozen"])])
+def test_an_owner_whose_process_has_ended_is_excused_until_it_answers(tmp_path, is_back, expected):
+    run = after_fault("partition", None, 0)
+    run.add_line("run", "gauges", node="server1", value={"gauges": [{"name": "points", "value": 1, "bound": 1}]})
+    if is_back:
+        run.add_operation("read", A, {"what": "points"}, "ok", status=200)
+    run.lines[-1]["time_ns"] += 161 * 1_000_000_000
+    run.add_view("server2", A, [1, 1], stale=True)
+    assert checks_of(run, tmp_path) == expected

@@ -7,6 +7,10 @@ import pytest
 
 from nodes.documents import DocumentError
 from sim.audit import audit
+from sim.audit.audit_input import read_audit_input
+from sim.audit.p15_waiting import _Replay
+from sim.audit.run_metadata import Fault
+from sim.audit.verdicts import Findings
 from sim.explore.task import Task
 from sim.explore.workers import Interpreter, Workers
 from sim.planted_bugs import find
@@ -63,6 +67,22 @@ def test_nobody_is_passed_over_and_the_report_says_who_waited(run):
 def test_a_changed_database_is_found(run, script, checks):
     execute(run, "server1", script)
     assert checks <= violations(run)
+
+
+@pytest.mark.parametrize(("node_id", "is_excused"), [("server1", True), ("server2", False), (None, False)])
+def test_only_a_fault_of_its_own_node_excuses_an_entry_that_fits_by_time(run, node_id, is_excused):
+    audit_input = read_audit_input(run)
+    metadata = audit_input.history.metadata
+    metadata.faults += [
+        Fault(0, 300 * 10**9, "pause", node_id, "broken"),
+        Fault(1, 400 * 10**9, "pause", node_id, "mended"),
+    ]
+    replay = _Replay(audit_input, audit_input.databases["server1"], Findings("P15"))
+    served = [
+        replay._has_served(metadata.civil_ms(at_s * 10**9), metadata.civil_ms((at_s + 5) * 10**9))
+        for at_s in (200, 350, 480, 500)
+    ]
+    assert served == [True, not is_excused, not is_excused, True]
 
 
 def test_a_cancellation_within_the_limits_is_found(run):
