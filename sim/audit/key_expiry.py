@@ -59,7 +59,8 @@ def _executions(metadata: RunMetadata, database: Database) -> Iterator[tuple[str
     ended_ms = metadata.clocks_ms.get(database.node.id)
     if ended_ms is None:
         return
-    created_ms = [(row.key, row.created_ms) for row in database.answers]
-    bookings = (*database.reservations.values(), *database.trips.values())
-    for key, at_ms in (*created_ms, *((row.idempotency_key, row.created_ms) for row in bookings)):
+    answers = [(row.key, row.created_ms) for row in database.answers]
+    reservations = [(row.idempotency_key, row.created_ms) for row in database.reservations.values()]
+    trips = [(row.idempotency_key, row.created_ms) for row in database.trips.values()]
+    for key, at_ms in (*answers, *reservations, *trips):
         yield key, metadata.end_ns - int((ended_ms - at_ms) * 1_000_000 / metadata.scale)
