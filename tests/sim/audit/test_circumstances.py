@@ -33,7 +33,7 @@ def test_metadata_of_a_virtual_run(tmp_path: Path):
         (1, "crash", "n1"),
         (4, "partition", None),
     ]
-    assert [tuple(gauge) for gauge in found.gauges] == [(2, "n1", "depth", 3, 4)]
+    assert [tuple(gauge) for gauge in found.gauges] == [(2, "n1", "depth", 3, 4, 2)]
     assert found.kinds() == {"crash", "partition"}
     assert (found.clocks_ms, list(found.copied)) == ({"n1": 7}, ["k1"])
     assert found.civil_ms(found.end_ns) == 5_000 + 4_000

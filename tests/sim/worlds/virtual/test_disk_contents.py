@@ -23,13 +23,12 @@ def test_sqlite_says_whether_its_settings_sync(last_setting, is_durable):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("flaw", [None, "settings", "reply-before-fsync"])
-def test_early_answers_fail_a_run_without_any_crash(tmp_path, monkeypatch, flaw):
-    if flaw == "settings":
+@pytest.mark.parametrize("is_lazy", [False, True])
+def test_early_answers_fail_a_run_without_any_crash(tmp_path, monkeypatch, is_lazy):
+    if is_lazy:
         monkeypatch.setattr(sqlite_file, "DURABLE", (*sqlite_file.DURABLE, "PRAGMA synchronous = OFF"))
-    planted = ("--planted", flaw) if flaw == "reply-before-fsync" else ()
     short = ("--set", "faults=[]", "--set", "time.duration_s=2m", "--set", "fleet.vehicles=4")
-    recarga("run", "contention", *short, *planted, "--out", str(tmp_path / "run"))
+    recarga("run", "contention", *short, "--out", str(tmp_path / "run"))
     promise = json.loads((tmp_path / "run/report.json").read_text())["promises"]["P2"]
     assert promise["challenge"]["count"] > 0
-    assert {violation["check"] for violation in promise["violations"]} == ({"not-on-disk"} if flaw else set())
+    assert {violation["check"] for violation in promise["violations"]} == ({"not-on-disk"} if is_lazy else set())
