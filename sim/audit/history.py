@@ -58,8 +58,6 @@ class Operation:
     trip: str | None = None
     retry_after_s: Any = None
     """``Retry-After`` of the response, unchecked."""
-    on_disk: OnDisk | None = None
-    """What was durable when the owner sent the response; only in virtual runs."""
     worker: int | None = None
     """The load generator's worker that sent the request; None: the main process."""
     overlaps_until: int = 0
@@ -67,6 +65,8 @@ class Operation:
 
     The doubt comes from the uncertainty of workers' clocks.
     """
+    on_disk: OnDisk | None = None
+    """What was durable when the owner sent the response; only in virtual runs."""
 
     @property
     def latest_index(self) -> int | None:

@@ -95,10 +95,10 @@ class Request:
     """Whether the key was used for another request before."""
     is_copied: bool = False
     """Whether the network duplicated an attempt. The response to the copy is unknown."""
-    is_outlived: bool = False
-    """Whether the key was in use beyond its retention, so that the request may have been executed several times."""
     decisions: list[Operation] = field(default_factory=list)
     """The attempts with a decision, in order of completion. Empty if the key is outlived: no decision is final then."""
+    is_outlived: bool = False
+    """Whether the key was in use beyond its retention, so that the request may have been executed several times."""
 
     def __post_init__(self) -> None:
         decided = [attempt for attempt in self.attempts if is_decision(attempt) and not self.is_outlived]
@@ -134,7 +134,10 @@ def requests_of(
         attempts = [operation]
         found.append((operation.key, attempts, bool(known)))
         known.append(attempts)
-    return [Request(key, attempts, is_reuse, key in copied, key in outlived) for key, attempts, is_reuse in found]
+    return [
+        Request(key, attempts, is_reuse, key in copied, is_outlived=key in outlived)
+        for key, attempts, is_reuse in found
+    ]
 
 
 def _asks_the_same(one: Operation, other: Operation) -> bool:

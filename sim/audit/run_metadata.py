@@ -106,7 +106,6 @@ class RunMetadata:
     civil_start_ms: int | None = None
     scale: float = 1.0
     """Seconds of civil time per second of the history."""
-    limits: NodeLimits = field(default_factory=NodeLimits)
     faults: list[Fault] = field(default_factory=list)
     gauges: list[Gauge] = field(default_factory=list)
     late_views: list[LateView] = field(default_factory=list)
@@ -130,14 +129,15 @@ class RunMetadata:
     superseded_acts: list[tuple[int, str, str]] = field(default_factory=list)
     """Actions of processes after a standby had taken over the lock: time, node and description."""
     restarts: list[Restart] = field(default_factory=list)
-    undelivered: list[OnDisk] = field(default_factory=list)
-    """The records of messages that reached no client: those between nodes, and lost responses."""
     has_retry_after: bool = False
     """Whether the history has the ``Retry-After`` of responses. Real runs of version 0.6.0 and older don't."""
-    may_have_proxy: bool = False
-    """Whether a proxy may have answered in place of a node. Real runs of version 0.7.0 and older don't say."""
     is_calm: bool = False
     """Whether a real run has given the views time to converge after the last fault."""
+    limits: NodeLimits = field(default_factory=NodeLimits)
+    undelivered: list[OnDisk] = field(default_factory=list)
+    """The records of messages that reached no client: those between nodes, and lost responses."""
+    may_have_proxy: bool = False
+    """Whether a proxy may have answered in place of a node. Real runs of version 0.7.0 and older don't say."""
 
     def civil_ms(self, time_ns: int) -> int | None:
         """Return the scenario's time at a time of the history, if known."""
