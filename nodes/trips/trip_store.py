@@ -199,9 +199,15 @@ class TripStore:
         self.active_trips.pop(active.trip.id, None)
 
     async def durable(self, active: ActiveTrip) -> None:
-        """Wait until all recorded events of a trip are on disk. Raises ``StoreError``."""
+        """Wait until all recorded events of a trip are on disk, also those that are recorded meanwhile.
+
+        So the caller may show the trip as it is in memory. Raises ``StoreError``.
+        """
         with active.timing.waiting(Part.WRITE):
-            await self._node_actor.journal.flushed(active.segment)
+            awaited = None
+            while awaited != active.segment:
+                awaited = active.segment
+                await self._node_actor.journal.flushed(awaited)
 
     def _timing(self) -> TripTiming:
         return TripTiming(self._clock, self._node_actor.config.node_id)
