@@ -8,7 +8,7 @@ from typing import Annotated, Any, NamedTuple
 
 from pydantic import Field, TypeAdapter
 
-from nodes.domain.cells import AREA_CELLS_MAX, CELL_MAX
+from nodes.domain.cells import AREA_CELLS_MAX, CELL_MAX, Area
 from nodes.domain.ids import owner_of
 from nodes.point_search.index import Filters
 from nodes.point_search.places import HALF_CIRCLE_M, Coordinates, Near, squared_chord
@@ -75,6 +75,8 @@ class Results:
         self.has_more = False
         self.has_asked_rival = False
         """Whether another company's node was asked as the holder of a cell."""
+        self.loaded_area: Area | None = None
+        """The area that this node had fully loaded when the points that it holds were added, or None."""
         self._is_rival = is_rival
         self._node_id = node_id
         self._found: dict[object, _Hit] = {}

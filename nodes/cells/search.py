@@ -122,7 +122,7 @@ class NetworkSearch:
         else:
             sources = self._cells(placement, near, after_at)
         results = Results(search, self._node_id, self._is_rival)
-        results.add(*self._index.page(filters, after, limit, after_at), self._node_id)
+        self._add_held(results)
         asked, has_unasked = await self._ask_in_batches(sources, results)
         await self._node_actor.flushed()
 
@@ -142,6 +142,12 @@ class NetworkSearch:
     def is_of_company(self, point_id: str) -> bool:
         """Whether a point belongs to this node's company."""
         return not self._is_rival(owner_of(point_id))
+
+    def _add_held(self, results: Results) -> None:
+        """Add the points that this node owns or holds now."""
+        search = results.search
+        results.loaded_area = self._view.loaded_area
+        results.add(*self._index.page(search.filters, search.after, search.limit, search.after_at), self._node_id)
 
     async def _ask_in_batches(self, sources: Iterator[_Source], results: Results) -> tuple[list[_Source], bool]:
         """Query sources until the next can't change the page. Returns the queried sources, and whether any is left."""
@@ -276,6 +282,8 @@ class NetworkSearch:
     ) -> list[str] | Answer:
         """Add a node's points to the results. Returns the owners whose points the node lacks, or the node's problem."""
         if node_id == self._node_id:
+            if results.loaded_area is not self._view.area:  # points may have arrived since the search began
+                self._add_held(results)
             lacks = self._view.lacking(cells)
             return _NOT_HELD if lacks is None else lacks
         if left_ms < 1 or self._view.nodes[node_id].state in (NodeState.DEAD, NodeState.LEFT, NodeState.REMOVED):

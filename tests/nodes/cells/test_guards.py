@@ -1,5 +1,6 @@
 """Feeds, held areas and searches, at a node whose points and peers are played by the test."""
 
+import asyncio
 from types import SimpleNamespace
 
 import orjson
@@ -214,7 +215,8 @@ class Searcher:
         self.asked = []
         self.searches = []
         self._clock = ManualClock()
-        index = SimpleNamespace(page=lambda *_: ([], None))
+        self.held = []
+        index = SimpleNamespace(page=lambda *_: (list(self.held), None))
         holding = SimpleNamespace(placement=placement, former=[])
         self.search = NetworkSearch(self.actor, index, self.view, holding, self._clock, self._ask)
 
@@ -233,6 +235,22 @@ def test_a_search_asks_others_while_there_is_a_placement_or_a_part_of_the_map_is
     assert not searcher.search.is_needed
     searcher.view.area = EAST
     assert searcher.search.is_needed
+
+
+async def test_points_that_a_holder_loads_during_its_own_search_are_listed():
+    """The holder would otherwise omit the points, and say that nothing is missing."""
+    owner = alive("a", loaded=NOWHERE)
+    searcher = Searcher(owner, placement=Placement(((ME, SAMPLE),)))
+
+    def load():
+        searcher.held.append(found_point("a.p"))
+        owner.loaded = WORLD
+        owner.synced = (1, 1)
+
+    asyncio.get_running_loop().call_soon(load)
+    found = await searcher.search.find(Filters(near=HERE), "", 10)
+    assert [point["id"] for point in found.items] == ["a.p"]
+    assert found.missing == []
 
 
 async def test_results_are_shown_only_when_they_are_on_disk():
