@@ -25,6 +25,13 @@ def test_the_hash_depends_on_the_claims_only(claims: list[Claim]) -> None:
     assert one.text == (other.text if claims else "")
 
 
+def test_the_claims_that_come_first_are_sent_even_beyond_the_limit() -> None:
+    digest = MembershipDigest()
+    for name in ("a", "b"):
+        digest.put(Claim(name, NodeState.ALIVE, 1, 0))
+    assert [claim.node for claim in digest.news(("a", "b"), "me", 1)] == ["a", "b"]
+
+
 def test_the_selection_is_bounded_and_covers_all_claims_in_the_end() -> None:
     """P10."""
     digest = MembershipDigest()
