@@ -33,6 +33,9 @@ def check_durability(audit_input: AuditInput, findings: Findings) -> None:
         if operation.outcome == "ok" and operation.f in TOLD:
             findings.checked += 1
             kept.check(operation)
+        elif operation.outcome == "ok" and operation.f == "operate":
+            findings.checked += 1
+            kept.operated(operation)
     check_on_disk(audit_input, findings)
 
 
@@ -139,6 +142,13 @@ class _Kept:
             self._compare("stop-differs", operation, row, "energy_wh", "cost_minor", "ended_ms")
         if settled is None or settled.data["energy_wh"] != told["energy_wh"]:
             self._event(operation, "session.stopped", told["id"], energy_wh=told["energy_wh"], end_ms=told["ended_ms"])
+
+    def operated(self, operation: Operation) -> None:
+        """Check that the journal has the version of the point that an operator's change was acknowledged with."""
+        log = self._audit_input.logs.get(operation.point or "")
+        if log is not None and operation.witness is not None and (reason := log.state_exists(operation.witness)):
+            message = f"an operator's change of {operation.point} was acknowledged, but {reason}"
+            self._findings.violated("event-lost", operation.point, message, operations=[operation])
 
     def _compare(self, check: str, operation: Operation, row: ReservationRow | SessionRow, *columns: str) -> None:
         """Check that the row has the acknowledged values in ``columns``."""

@@ -46,6 +46,15 @@ class Operated:
         return run
 
 
+def test_an_acknowledged_change_that_the_journal_lacks_is_not_durable(tmp_path: Path) -> None:
+    """So a node that has served from an old backup breaks P2, even if only an operator has used the node."""
+    operated = Operated()
+    operated.act({"price_per_kwh_minor": 250}, price_per_kwh_minor=250)
+    asked, told, (epoch, seq) = operated.acts[-1]
+    operated.acts[-1] = (asked, told, [epoch, seq + 1])
+    expect(operated.finish(), tmp_path, "P2", "event-lost")
+
+
 def test_a_change_that_is_there_passes(tmp_path: Path) -> None:
     """The export has it as a write of the point."""
     operated = Operated()
