@@ -18,6 +18,7 @@ _BASELINE: Json = {
     "crash_at_commit_share": 0.0,
     "archive_fault_share": 0.0,
     "repeat_share": 0.0,
+    "late_repeats_per_hour": 0.0,
     "crowds_per_hour": 0.0,
     "operator_acts_per_hour": 0.0,
     "retirements_per_hour": 0.0,

@@ -14,7 +14,7 @@ from sim.engine.randomness import Randomness
 from sim.scenario.distribution import Distribution
 from sim.scenario.faults import Fault
 from sim.scenario.quantities import NOT_NODES
-from sim.scenario.random_faults import MoveRate, NodeRate, Rate, TakeoverRate
+from sim.scenario.random_faults import AimedRate, JumpRate, MoveRate, NodeRate, Rate, SlowRate, TakeoverRate
 from sim.scenario.schema import Scenario
 
 _SINGLE_HOST_SHARE = 0.5
@@ -25,10 +25,26 @@ Such partitions are the most common in practice, and isolate a point's owner or 
 
 _DRAWN_DECIMALS = {"share": 4, "old_s": 3, "factor": 2, "by_s": 3, "ppm": 1, "per_s": 3}
 """Parameters that are drawn from a distribution of the same name, with the number of decimals to round to."""
+_RATE_OF_AIMED: dict[str, type[Rate]] = {
+    "crash": NodeRate,
+    "pause": NodeRate,
+    "partition": Rate,
+    "one_way": Rate,
+    "broker_crash": Rate,
+    "disk_slow": SlowRate,
+    "disk_full": NodeRate,
+    "clock_jump": JumpRate,
+    "takeover": TakeoverRate,
+}
+"""The class of rate that has the parameters of each kind of aimed fault."""
+_OTHER_NODE_SHARE = 0.25
+"""Share of the aimed faults of a node whose moment comes at any node, as when a coordinator dies while an owner votes."""
 
 
 def draw_parameters(kind: str, rate: Rate, node_ids: Sequence[str], rng: Random) -> dict[str, Any]:
     """Draw the parameters of a fault other than the times, named as in ``sim.scenario.faults``."""
+    if isinstance(rate, AimedRate):
+        return _draw_aimed(rate, node_ids, rng)
     drawn: dict[str, Any] = {}
     if isinstance(rate, NodeRate):
         drawn["node"] = rng.choice(rate.nodes or node_ids)
@@ -47,6 +63,20 @@ def draw_parameters(kind: str, rate: Rate, node_ids: Sequence[str], rng: Random)
             drawn[name] = round(distribution.draw(rng), decimals)
     if hasattr(rate, "delay_ms"):
         drawn["delay_ms"] = rate.delay_ms
+    return drawn
+
+
+def _draw_aimed(rate: AimedRate, node_ids: Sequence[str], rng: Random) -> dict[str, Any]:
+    """Draw the kind, the moment and the parameters of an aimed fault."""
+    kind = rng.choice(rate.kinds)
+    rate_class = _RATE_OF_AIMED[kind]
+    shared_members = {name: value for name, value in rate if name in rate_class.model_fields}
+    drawn = draw_parameters(kind, rate_class.model_construct(**shared_members), node_ids, rng)
+    drawn |= {"kind": kind, "moment": rng.choice(rate.moments)}
+    if "node" not in drawn or rng.random() < _OTHER_NODE_SHARE:
+        second_group = (drawn.get("groups") or [drawn.get("to", [])])[-1]
+        cut_off = [host for host in second_group if host in node_ids]
+        drawn["moment_node"] = rng.choice(cut_off or node_ids)
     return drawn
 
 

@@ -48,6 +48,8 @@ overload            in a tenth of the seeds mailboxes and batches hold one or tw
 API                 in a tenth of the seeds requests pass through the HTTP API, which doubles the run's duration
 ==================  ==================================================================================================
 
+A scenario with ``random_faults.aimed`` first gets the settings of ``sim.faults.short_seeds``.
+
 Each setting has a separate random stream, so that a new fault point or limit changes no other draw.
 """
 
@@ -58,7 +60,9 @@ from typing import Any, get_args
 
 from nodes.util.fault_points import FAULT_POINTS
 from sim.engine.randomness import Randomness
+from sim.faults.drawn_limits import TINY, draw_limits
 from sim.faults.plan import plan_faults
+from sim.faults.short_seeds import with_short_seed_settings
 from sim.scenario.companies import Lie
 from sim.scenario.faults import STANDBY_KINDS, plain_fault
 from sim.scenario.fleet import CROWD_KEYS
@@ -80,7 +84,6 @@ fencing.
 """
 _FOR_S = (1, 10, 60)
 _FAULT_POINT_SHARE = 0.25
-_LIMIT_SHARE = 0.25
 _LINKS_SHARE = 0.3
 _THROUGH_API_SHARE = 0.1
 
@@ -155,37 +158,11 @@ _LEAP_FOR_S = (30.0, 900.0)
 _OLD_BACKUP_SHARE = 0.04
 _OLD_BACKUP_AT_S = (600.0, 2_400.0)
 _OLD_BACKUP_AGE_S = (900.0, 1_800.0)
+_LONG_SEED_S = 4_200.0
+"""Duration into which every old backup fits. A short seed has the same times in proportion."""
 _OVERLOAD_SHARE = 0.1
 _OVERLOAD_SIZES = (1, 2)
 _OVERLOAD_FSYNC_MS: Json = {"exponential": 400, "at_most": 2_000}
-
-TINY: dict[str, tuple[int, ...]] = {
-    "mailbox_capacity": (1, 2, 4),
-    "mailbox_burst": (1, 2),
-    "requests_max": (4, 8, 16),
-    "segment_records": (1, 2, 5),
-    "request_timeout_ms": (200, 1_000),
-    "answers_recent": (1, 4, 32),
-    "keys_known": (1, 10, 100),
-    "alarms_burst": (1, 2),
-    "gossip_flush_ms": (10, 1_000),
-    "digest_ms": (100, 5_000),
-    "point_gossip_ms": (10, 5_000),
-    "gossip_items_max": (1, 3),
-    "busy_windows_max": (1, 2),
-    "peer_requests_max": (1, 3),
-    "trips_max": (2, 5),
-    "trip_decide_ms": (5_000,),
-    "trip_candidates_max": (1, 2),
-    "in_doubt_after_ms": (100, 1_000),
-    "in_doubt_at_once": (1, 2),
-    "breaker_failures": (1, 2),
-    "pull_items": (1, 2),
-    "pull_events_max": (1, 10),
-    "attest_events": (1, 5),
-}
-"""Limits so small that runs reach them. Limits on which audited guarantees depend are left out, such as the time that
-idempotency keys are kept, and the number of points in a view."""
 
 
 def swarm(data: Json, seed: int) -> Json:
@@ -196,17 +173,15 @@ def swarm(data: Json, seed: int) -> Json:
     of faults in place of rates, so that the shrinker can remove single faults.
     """
     randomness = Randomness(seed)
+    given_rates = data.get("random_faults") or {}
+    is_unrestricted = not (data.get("virtual") or data.get("faults") or given_rates.keys() - {"aimed"})
+    if given_rates.get("aimed"):
+        data = with_short_seed_settings(data, randomness)
     virtual = dict(data.get("virtual") or {})
     rates = _rates(randomness, dict(data.get("random_faults") or {}))
     drawn: Json = data | {"seed": seed, "virtual": virtual, "random_faults": rates, "client": _client(randomness, data)}
-    if (network := data.get("network") or {}).get("stations"):
-        stations = {"stations": _stations(randomness, network["stations"])}
-        power = _shared_power(randomness, network, virtual) if network.get("power") else {}
-        drawn["network"] = network | stations | power
-    if network.get("companies"):
-        drawn["network"] = drawn["network"] | {"companies": _companies(randomness, network["companies"])}
-    if parties := network.get("parties"):
-        drawn["network"] = drawn["network"] | {"parties": [_party(randomness, party) for party in parties]}
+    if network := data.get("network"):
+        drawn["network"] = _network(randomness, network, virtual)
     scenario = Scenario.model_validate_json(json.dumps(drawn))
     world = _world(randomness, scenario.network.node_ids)
     if scenario.tariffs:
@@ -228,7 +203,6 @@ def swarm(data: Json, seed: int) -> Json:
     if scenario.virtual.cores is None:
         virtual.setdefault("cpu", "none")  # tiny limits fill the queues, and the planted bugs' budgets rely on them
     faults = [plain_fault(fault) for fault in plan_faults(scenario)]
-    is_unrestricted = not (data.get("virtual") or data.get("random_faults") or scenario.faults)
     groups = [company.nodes for company in scenario.network.companies] or [scenario.network.node_ids]
     # Only its own company's nodes tell a node that its database is an old copy.
     with_peers = [node_id for group in groups if len(group) > 1 for node_id in group]
@@ -239,6 +213,19 @@ def swarm(data: Json, seed: int) -> Json:
         with_leap = [*with_crashes, *_clock_leap(randomness, scenario)]
         faults = sorted(with_leap, key=lambda fault: (fault["at_s"], fault["kind"], fault.get("node", "")))
     return {name: value for name, value in drawn.items() if name != "random_faults"} | {"faults": faults}
+
+
+def _network(randomness: Randomness, given: Json, virtual: Json) -> Json:
+    """Return the network with the drawn settings of its stations, companies and parties, and adjust ``virtual`` to match."""
+    network = dict(given)
+    if given.get("stations"):
+        network["stations"] = _stations(randomness, given["stations"])
+        network |= _shared_power(randomness, given, virtual) if given.get("power") else {}
+    if given.get("companies"):
+        network["companies"] = _companies(randomness, given["companies"])
+    if given.get("parties"):
+        network["parties"] = [_party(randomness, party) for party in given["parties"]]
+    return network
 
 
 def _companies(randomness: Randomness, given: list[Json]) -> list[Json]:
@@ -268,8 +255,9 @@ def _old_backup(randomness: Randomness, scenario: Scenario, virtual: Json, node_
     """
     rng = randomness.stream("swarm", "old_backup")
     end_s = scenario.time.duration_s
-    at_s = rng.uniform(*_OLD_BACKUP_AT_S)
-    age_s = rng.uniform(*_OLD_BACKUP_AGE_S)
+    shortening = end_s / _LONG_SEED_S if scenario.random_faults.aimed else 1
+    at_s = rng.uniform(*_OLD_BACKUP_AT_S) * shortening
+    age_s = rng.uniform(*_OLD_BACKUP_AGE_S) * shortening
     node = rng.choice(node_ids)
     if at_s + age_s > end_s:
         return []
@@ -337,11 +325,7 @@ def _world(randomness: Randomness, node_ids: list[str]) -> Json:
         "clock_skew_ms": rng("skew").choice(_SKEWS_MS),
         "shuffle": True,
         "buggify": [place for place in FAULT_POINTS if rng(f"buggify.{place}").random() < _FAULT_POINT_SHARE],
-        "limits": {
-            name: rng(f"size.{name}").choice(values)
-            for name, values in TINY.items()
-            if rng(f"limit.{name}").random() < _LIMIT_SHARE
-        },
+        "limits": draw_limits(randomness, TINY),
         "through_api": rng("through_api").random() < _THROUGH_API_SHARE,
         "crash_at_commit_share": rng("crash_at_commit").choice(_CRASH_SHARES),
         "repeat_share": rng("repeat").choice(_REPEAT_SHARES),
@@ -419,6 +403,6 @@ def _rates(randomness: Randomness, given: Json) -> Json:
         exists = rng.random() < _KIND_SHARE
         per_hour = math.exp(rng.uniform(*map(math.log, _PER_HOUR_OF.get(kind, _PER_HOUR))))
         for_s = rng.choice(_FOR_S)
-        if kind not in (*rates, *STANDBY_KINDS) and exists and not has_none:
+        if kind not in (*rates, *STANDBY_KINDS, "aimed") and exists and not has_none:
             rates[kind] = {"per_hour": round(per_hour, 2), "for_s": {"lognormal": [for_s, 1]}}
     return rates

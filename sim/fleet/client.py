@@ -77,6 +77,7 @@ class SingleUseIdentities:
         "station": -6_000_000,
         "greedy": -7_000_000,
         "hoarder": -8_000_000,
+        "repeater": -9_000_000,
     }
     """Process numbers count down from here, by class. Vehicles and read-only clients use higher numbers."""
 
@@ -178,6 +179,8 @@ class FleetClient:
     """Lets a node receive some points' events for a tab, within the context. Only in virtual time."""
     on_disk: Callable[[Request, Answer], object] | None = field(default=None, kw_only=True)
     """Returns what was durable when the owner sent an answer, for the history. Only in virtual time."""
+    on_decided: Callable[[str, Request, Json], None] | None = field(default=None, kw_only=True)
+    """Called with ``f``, the request and ``value`` when a request with an idempotency key has got a decision."""
 
     is_queue_told_all: bool = field(default=False, init=False)
     """Whether points become free only when vehicles leave, so that waiting drivers need not search again."""
@@ -414,8 +417,10 @@ class FleetClient:
         assert request.key is not None
         if outcome.kind == "info":
             self.unknown[request.key] = UnknownOutcome(caller.vehicle, caller.class_name, f, request, value)
-        elif self.unknown and not outcome.may_be_retried:
+        elif not outcome.may_be_retried:
             self.unknown.pop(request.key, None)
+            if self.on_decided is not None:
+                self.on_decided(f, request, value)
 
 
 def _invoke_members(request: Request, value: Json, seen: ObservedVersion | None) -> Json:

@@ -42,8 +42,7 @@ def has_fixed_latency(scenario: Scenario, *, has_cpu: bool | None = None) -> boo
     virtual = scenario.virtual
     if virtual.cpu != "none" if has_cpu is None else has_cpu:
         return False
-    kinds: set[str] = {fault.kind for fault in scenario.faults}
-    kinds |= {kind for kind, rate in scenario.random_faults.rates() if rate.per_hour}
+    kinds = scenario.fault_kinds
     kinds |= {"crash"} if virtual.crash_at_commit_share or virtual.archive_fault_share else set()
     plans_trips = any(vehicle_class.trip_share > 0 for vehicle_class in scenario.fleet.classes)
     harmless = _HARMLESS_FAULTS - _CRASHES if plans_trips else _HARMLESS_FAULTS

@@ -40,12 +40,13 @@ class LivenessPhase:
         self._client = client
         self._rng = rng
         self._identities = SingleUseIdentities("aftermath")
+        self._restores = 0
 
     async def resolve_unknown(self) -> None:
         """Repeat every request of unknown outcome until decided; then reserve and cancel on every node with points."""
         unknown = list(self._client.unknown.values())
         await self._run_limited([self._resolve(unknown_request) for unknown_request in unknown])
-        await self._run_limited([self._reserve_and_cancel(owner) for owner in self._client.city.owners])
+        await self._run_limited([self._reserve_and_cancel(owner, "aftermath") for owner in self._client.city.owners])
 
     async def read_all_points(self) -> None:
         """Read every point, including stations' points, from every node; in a large network only from the owner."""
@@ -62,18 +63,28 @@ class LivenessPhase:
             ]
         )
 
+    async def book_at_restored(self, node_id: str) -> None:
+        """Reserve and cancel at a node that is restarting from an old backup, from which the node must not serve."""
+        self._restores += 1
+        if node_id in self._client.city.owners:
+            await asyncio.sleep(_PAUSE_S[0])
+            await self._reserve_and_cancel(node_id, f"restore{self._restores}")
+
     async def _resolve(self, unknown: UnknownOutcome) -> None:
         await self._until_answered(unknown.f, self._shuffled_nodes(), unknown.request, unknown.value, unknown)
 
-    async def _reserve_and_cancel(self, owner: str) -> None:
-        """Reserve and then cancel a window on a point of ``owner``, each through a randomly chosen node."""
+    async def _reserve_and_cancel(self, owner: str, occasion: str) -> None:
+        """Reserve and then cancel a window on a point of ``owner``, each through a randomly chosen node.
+
+        ``occasion`` makes the driver's name and the idempotency keys unique.
+        """
         client = self._client
         city = self._client.city
         point_id = self._rng.choice(city.by_owner[owner])
         start_ms = client.civil_ms() + _AHEAD_MS
         end_ms = start_ms + client.scenario.network.terms.terms().min_window_s * 1000
-        driver_id = f"aftermath-{owner}"
-        key = f"{client.run_id}-aftermath-{owner}"
+        driver_id = f"{occasion}-{owner}"
+        key = f"{client.run_id}-{driver_id}"
         value = {"driver_id": driver_id, "start_ms": start_ms, "end_ms": end_ms}
         reserve = Request(point_id, Reserve(driver_id, start_ms, end_ms), f"{key}-reserve")
         outcome = await self._until_answered("reserve", self._shuffled_nodes(), reserve, value)

@@ -7,12 +7,35 @@ play ``crash``, ``pause``, ``broker_crash``, ``broker_pause`` and ``partition``.
 """
 
 from collections.abc import Iterator
-from typing import Annotated, Any, Literal, TypeAlias
+from typing import Annotated, Any, Literal, NamedTuple, TypeAlias
 
 from pydantic import Field, model_validator
 
 from sim.scenario.distribution import DurationMs
 from sim.scenario.quantities import YEAR_S, Hosts, NodeId, ScenarioModel, Seconds, Share
+
+Moment = Literal[
+    "change",
+    "commit",
+    "answer",
+    "trip_prepared",
+    "trip_decided",
+    "trip_confirmed",
+    "trip_cancelling",
+    "snapshot",
+    "timer",
+]
+"""The moments in a node's work at which a fault can be aimed. ``BaseFault.moment`` describes them."""
+_MOMENT_WAIT_S = 30.0
+_COMMIT_WAIT_S = 10.0
+
+
+class Aim(NamedTuple):
+    """The moment at a node for which a fault waits after its ``at_s``."""
+
+    node: str
+    moment: Moment
+    wait_s: float
 
 
 class BaseFault(ScenarioModel):
@@ -22,6 +45,31 @@ class BaseFault(ScenarioModel):
     """Start, in seconds of civil time after the scenario's start."""
     for_s: Annotated[float, Field(gt=0, le=YEAR_S, allow_inf_nan=False)] = 60
     """Duration, in seconds of civil time."""
+    moment: Moment | None = None
+    """A moment in a node's work for which the fault waits, up to 30 s after ``at_s``. Virtual runs only.
+
+    ``change``: a change is in memory, and its commit hasn't begun. ``commit``: a commit has begun. ``answer``: a commit has ended,
+    and its responses aren't sent yet. ``trip_prepared``: a stop is on its owner's disk, and the coordinator doesn't know.
+    ``trip_decided``: the coordinator has confirmed a trip in memory. ``trip_confirmed`` and ``trip_cancelling``: the confirmation
+    or cancellation is on the coordinator's disk, and no owner knows. ``snapshot``: another node is reading the node's points.
+    ``timer``: a point's timer is due within 0.2 s.
+    """
+    moment_node: NodeId | None = None
+    """The node at which ``moment`` is awaited. Default: the fault's ``node``."""
+
+    @model_validator(mode="after")
+    def _has_a_node_for_the_moment(self) -> "BaseFault":
+        if self.moment is None and self.moment_node is not None:
+            raise ValueError("moment_node: has no effect without moment")
+        if self.moment is not None and (self.moment_node or self.on_node) is None:
+            raise ValueError("moment: this kind of fault has no node, so moment_node must name one")
+        return self
+
+    @property
+    def aim(self) -> Aim | None:
+        """The moment for which the fault waits, or None if the fault begins at ``at_s``."""
+        node = self.moment_node or self.on_node
+        return None if self.moment is None or node is None else Aim(node, self.moment, _MOMENT_WAIT_S)
 
     @property
     def on_node(self) -> str | None:
@@ -69,6 +117,11 @@ class Crash(NodeFault):
 
     Virtual runs only.
     """
+
+    @property
+    def aim(self) -> Aim | None:
+        """The moment for which the crash waits, by ``moment`` or else by ``during_commit``."""
+        return super().aim or (Aim(self.node, "commit", _COMMIT_WAIT_S) if self.during_commit else None)
 
 
 class Pause(NodeFault):

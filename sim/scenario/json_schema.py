@@ -115,7 +115,7 @@ def _describe_sections(schema: dict[str, Any]) -> None:
         if "const" in model.get("properties", {}).get("kind", {})
     }
     for kind, rate in models[RandomFaults.__name__]["properties"].items():
-        rate["description"] = " ".join(filter(None, (faults[kind], rate.get("description"))))
+        rate["description"] = " ".join(filter(None, (faults.get(kind), rate.get("description"))))
     for model in (schema, *models.values()):
         for key in properties_of(model).values():
             if "default" in key:

@@ -49,7 +49,9 @@
     - {at_s: 3600, kind: clock_jump, node: north, by_s: -30}
     - {at_s: 3600, kind: clock_drift, node: south, ppm: 200}
     - {at_s: 4800, kind: gossip_forge, per_s: 0.5}
+    - {at_s: 5400, kind: crash, node: north, moment: trip_prepared, moment_node: south}
   random_faults:
+    aimed: {per_hour: 60, kinds: [crash, disk_slow], moments: [answer, timer], factor: 500}
     crash: {per_hour: 4, for_s: {uniform: [10, 60]}, nodes: [north]}
     pause: {per_hour: 2}
     broker_crash: {per_hour: 0.5}

@@ -85,7 +85,7 @@ _PLAYED_IN: dict[str, frozenset[str]] = {
         "virtual", "meter_values_per_hour grid_limits_per_hour billing_acts_per_hour retirements_per_hour", _VIRTUAL
     ),
     **_each("virtual", "hoarding_per_hour relocations_per_hour archive_fault_share agreement_ends_per_hour", _VIRTUAL),
-    **_each("virtual", "point_reads_per_hour settle_s cpu cores broker_us", _VIRTUAL),
+    **_each("virtual", "late_repeats_per_hour point_reads_per_hour settle_s cpu cores broker_us", _VIRTUAL),
     **_each("client", "timeout_ms retries_max follows_owner tab_share", _WITH_NODES),
     **_each("client", "connections_max", _REAL),
     **_each("generator", "late_ms_p99_max begun_share_max", _REAL),
@@ -284,7 +284,19 @@ def _strategy_problems(loaded: LoadedScenario) -> list[Problem]:
 
 def _real_time_problems(loaded: LoadedScenario) -> list[Problem]:
     """Return the problems that all modes with real nodes have."""
-    return [*_stations_problems(loaded), *_outage_problems(loaded), *_ocpp_problems(loaded), *_greedy_problems(loaded)]
+    return [
+        *_stations_problems(loaded),
+        *_outage_problems(loaded),
+        *_ocpp_problems(loaded),
+        *_greedy_problems(loaded),
+        *_moment_problems(loaded),
+    ]
+
+
+def _moment_problems(loaded: LoadedScenario) -> Iterator[Problem]:
+    for at, fault in enumerate(loaded.scenario.faults):
+        if fault.moment is not None:
+            yield loaded.problem(("faults", at, "moment"), f"a fault at a moment {_ONLY_VIRTUAL}; remove this key")
 
 
 def _standby_problems(loaded: LoadedScenario) -> Iterator[Problem]:

@@ -1,12 +1,12 @@
 """Random faults of a scenario: rate, duration and severity of each kind. ``sim.faults.plan`` draws them."""
 
 from collections.abc import Iterator
-from typing import Annotated, Literal
+from typing import Annotated, Literal, get_args
 
 from pydantic import Field
 
 from sim.scenario.distribution import Distribution, DurationMs, DurationS, ShareDrawn, Within
-from sim.scenario.faults import JUMP_S_MAX
+from sim.scenario.faults import JUMP_S_MAX, Moment
 from sim.scenario.quantities import NodeId, PerHour, ScenarioModel, Share
 
 Factor = Annotated[Distribution, Within(1, 1_000_000)]
@@ -100,6 +100,20 @@ class ForgeRate(Rate):
     """Forged messages per second of civil time, drawn for each fault."""
 
 
+AimedKind = Literal[
+    "crash", "pause", "partition", "one_way", "broker_crash", "disk_slow", "disk_full", "clock_jump", "takeover"
+]
+
+
+class AimedRate(SlowRate):
+    """Rate of faults that are aimed at moments in a node's work. Each draws a kind and a ``moment``."""
+
+    kinds: Annotated[list[AimedKind], Field(min_length=1)] = ["crash", "pause", "partition"]
+    """Kinds of fault that may be drawn. Their parameters have the defaults of that kind's rate."""
+    moments: Annotated[list[Moment], Field(min_length=1)] = list(get_args(Moment))
+    """Moments that may be drawn."""
+
+
 class RandomFaults(ScenarioModel):
     """Rates by kind of fault. A kind that is left out happens only where ``faults`` schedules it."""
 
@@ -128,6 +142,8 @@ class RandomFaults(ScenarioModel):
     gossip_forge: ForgeRate | None = None
     takeover: TakeoverRate | None = None
     failover: Rate | None = None
+    aimed: AimedRate | None = None
+    """Faults that are aimed at moments. With this rate, an exploration draws the settings of short seeds."""
 
     def rates(self) -> Iterator[tuple[str, Rate]]:
         """Yield ``(kind, rate)`` of the given kinds, in the order above."""

@@ -19,7 +19,7 @@ from sim.scenario.power import Power
 from sim.scenario.quantities import NOT_NODES, Name, ScenarioModel, Share, Slug
 from sim.scenario.race import RaceSettings
 from sim.scenario.ramp import steps_of_ramp
-from sim.scenario.random_faults import RandomFaults
+from sim.scenario.random_faults import AimedRate, RandomFaults
 from sim.scenario.replay import ColumnName, ColumnNames, Replay, ReplayColumns
 from sim.scenario.site_limits import OF_POWER, name_among
 from sim.scenario.sites import Site, TariffRef
@@ -215,8 +215,16 @@ class Scenario(ScenarioModel):
     @property
     def has_standbys(self) -> bool:
         """Whether nodes run as pairs of processes on PostgreSQL, as takeovers and failovers require."""
-        drawn = (kind for kind, rate in self.random_faults.rates() if rate.per_hour)
-        return any(kind in STANDBY_KINDS for kind in (*drawn, *(fault.kind for fault in self.faults)))
+        return not self.fault_kinds.isdisjoint(STANDBY_KINDS)
+
+    @property
+    def fault_kinds(self) -> set[str]:
+        """The kinds of fault that are listed, or that may be drawn."""
+        kinds: set[str] = {fault.kind for fault in self.faults}
+        for kind, rate in self.random_faults.rates():
+            if rate.per_hour:
+                kinds.update(rate.kinds if isinstance(rate, AimedRate) else [kind])
+        return kinds
 
     @property
     def asking_classes(self) -> list[tuple[str, str, int]]:
@@ -362,6 +370,8 @@ class Scenario(ScenarioModel):
         for number, fault in enumerate(self.faults):
             for path, host in fault.named_hosts():
                 yield f"faults[{number}].{path}", host, path != "node"
+            if fault.moment_node is not None:
+                yield f"faults[{number}].moment_node", fault.moment_node, False
         for path, node in self.random_faults.named_nodes():
             yield f"random_faults.{path}", node, False
         for number, link in enumerate(self.virtual.links):

@@ -86,6 +86,8 @@ class Virtual(ScenarioModel):
     """
     repeat_share: Share = 0.0
     """Share of the vehicles' requests that are sent twice at once, as if duplicated by the network."""
+    late_repeats_per_hour: PerHour = 0
+    """How often a client sends one of the last 50 requests again, under its idempotency key, long after the response."""
     crowds_per_hour: PerHour = 0
     """Another name of ``fleet.crowds_per_hour``. If a file has both keys, this key counts."""
     crowd_size: CrowdSize = 8

@@ -5,7 +5,7 @@ time.
 import asyncio
 from collections import Counter
 from collections.abc import Awaitable, Callable, Iterator
-from contextlib import ExitStack, contextmanager, suppress
+from contextlib import ExitStack, contextmanager
 from pathlib import Path
 from typing import Any
 
@@ -91,8 +91,6 @@ class VirtualWorld:
         self._commit_rng = randomness.stream("crash_at_commit")
         self._answer_rng = randomness.stream("crash_at_answer")
         self._crash_share = virtual.crash_at_commit_share
-        self._awaited_commits: dict[str, asyncio.Event] = {}
-        """The events on which ``until_commit`` waits, by node."""
         add_meters(city, scenario)
         self.machines = Machines(scenario, city, folder, self._shared, self._on_commit)
         self.hosts = self.machines.hosts
@@ -161,7 +159,9 @@ class VirtualWorld:
             await asyncio.gather(*(host.spawn(node.directory.prepare()) for host, node in running))
 
     async def inject(self, fault: Fault, hold: Callable[[], Awaitable[None]]) -> None:
-        """Begin a fault, wait for ``hold``, and end the fault."""
+        """Wait for the moment at which a fault is aimed, if any; begin the fault, wait for ``hold``, and end the fault."""
+        if (aim := fault.aim) is not None and await self._shared.moments.wait_for(*aim):
+            self.counts["aimed"] += 1
         self.counts[fault.kind] += 1
         mend = self.fault_injector.begin(fault)
         await hold()
@@ -244,15 +244,9 @@ class VirtualWorld:
             counted.update(party_fault=self.parties.counts["fault"])
         return {**dict(sorted(counted.items())), "starts": starts, "buggified": self.injected_faults.counts.total()}
 
-    async def until_commit(self, node_id: str, at_most_s: float) -> None:
-        """Wait until a node begins its next commit."""
-        with suppress(TimeoutError):
-            await asyncio.wait_for(self._awaited_commits.setdefault(node_id, asyncio.Event()).wait(), at_most_s)
-
     def _on_commit(self, host: Host, takes_s: float) -> None:
         """Kill a node, with some probability, during or right after a commit, before the node can answer."""
-        if host.id in self._awaited_commits:
-            self._awaited_commits.pop(host.id).set()
+        self._shared.moments.report(host, "commit")
         if self._crash_share and self._commit_rng.random() < self._crash_share:
             self.counts["crash_at_commit"] += 1
             delay_s = self._commit_rng.uniform(0, 1.2) * takes_s

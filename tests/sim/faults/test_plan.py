@@ -26,7 +26,7 @@ def plain(faults: list[Fault]) -> list[dict[str, object]]:
 def test_every_kind_is_drawn_and_can_be_listed_in_a_scenario() -> None:
     """Explorations list the drawn faults, so that the shrinker can remove single ones."""
     faults = plan_faults(scenario(EVERYTHING))
-    assert {fault.kind for fault in faults} == set(RandomFaults.model_fields)
+    assert {fault.kind for fault in faults} == set(RandomFaults.model_fields) - {"aimed"}
     explicit = scenario(HOUR).model_dump(mode="json", by_alias=True, exclude_none=True) | {"faults": plain(faults)}
     again = Scenario.model_validate_json(json.dumps(explicit))
     assert plan_faults(again) == faults

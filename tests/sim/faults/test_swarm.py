@@ -61,7 +61,9 @@ def test_each_feature_occurs_in_some_seeds_and_not_in_others(worlds: list[Json])
     """That is the idea of swarm testing: features mask one another."""
     kinds = Counter(kind for world in worlds for kind in {fault["kind"] for fault in world["faults"]})
     assert 0 < kinds.pop("restore") < 0.1 * len(worlds), "a world in which nothing else breaks"
-    assert set(kinds) == set(RandomFaults.model_fields) - {"takeover", "failover"}, "these need rates of the scenario"
+    assert set(kinds) == set(RandomFaults.model_fields) - {"takeover", "failover", "aimed"}, (
+        "these need rates of the scenario"
+    )
     places = Counter(place for world in worlds for place in world["virtual"]["buggify"])
     assert set(places) == set(FAULT_POINTS)
     limits = Counter(name for world in worlds for name in world["virtual"]["limits"])

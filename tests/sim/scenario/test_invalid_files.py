@@ -98,7 +98,7 @@ def test_an_unreadable_file_is_reported_in_the_same_form(tmp_path: Path, name: s
         ("faults: [{at_s: 1, kind: explode}]", "3:26: faults[0].kind: expected one of 'crash', 'pause', 'takeover', 'failover', 'broker_crash', 'broker_pause', 'partition',"),
         ("faults: [{at_s: 1}]", "3:10: faults[0]: the key 'kind' is required, but missing"),
         ("faults: [{at_s: 1, kind: crash}]", "3:10: faults[0].node: required, but missing"),
-        ("faults: [{at_s: 1, kind: broker_crash, node: server1}]", "3:40: faults[0].node: unknown key 'node'; known keys: at_s, for_s, member, kind"),
+        ("faults: [{at_s: 1, kind: broker_crash, node: server1}]", "3:40: faults[0].node: unknown key 'node'; known keys: at_s, for_s, moment, moment_node, member, kind"),
         ("faults: [{at_s: 1, kind: crash, node: server9}]", "3:39: faults[0].node: there is no node server9; there are server1, server2, server3"),
         ("faults: [{at_s: 1, kind: crash, node: broker}]", "3:39: faults[0].node: there is no node broker; there are server1, server2, server3"),
         ("faults: [{at_s: -1, kind: broker_crash}]", "3:17: faults[0].at_s: expected at least 0, found -1"),

@@ -1,0 +1,121 @@
+"""The settings of a short seed, which packs aimed faults and rare situations into a few simulated minutes.
+
+``sim.faults.swarm`` draws its rates for runs of an hour or more, so a run of minutes would have hardly any fault. For a scenario
+with ``random_faults.aimed``, this module draws first, and the swarm draws what is left:
+
+==============  ======================================================================================================
+aimed faults    a few of the kinds and a few of the moments, so that each combination gets several tries
+other faults    each kind in a sixth of the seeds, 1 to 4 times, for about 0.5, 4 or 20 s
+disk            a profile, with a factor by which a slow disk lets deadlines pass during a commit
+limits          also those of ``TINY_IN_SHORT_SEEDS``. Half of the seeds count as a large network, with cells and a directory
+strategy        ``row_lock`` and ``optimistic`` in a tenth of the seeds each
+API             in a twentieth of the seeds requests pass through the HTTP API
+other clients   crowds, late repeats, the operator, the misbehaving client and readers, several times a minute or not at all
+==============  ======================================================================================================
+"""
+
+from random import Random
+from typing import Any, get_args
+
+from sim.engine.randomness import Randomness
+from sim.faults.drawn_limits import TINY, TINY_IN_SHORT_SEEDS, draw_limits
+from sim.scenario.faults import STANDBY_KINDS, Moment
+from sim.scenario.random_faults import RandomFaults
+
+Json = dict[str, Any]
+
+_AIMED_KINDS = {
+    "crash": 0.8,
+    "pause": 0.3,
+    "partition": 0.4,
+    "one_way": 0.2,
+    "broker_crash": 0.2,
+    "disk_slow": 0.4,
+    "disk_full": 0.15,
+    "clock_jump": 0.1,
+    "takeover": 0.1,
+}
+"""The share of seeds that aim each kind of fault."""
+_MOMENT_SHARE = 0.4
+_KIND_SHARE = 1 / 6
+_TIMES_PER_SEED = (1, 4)
+_FOR_S = (0.5, 4, 20)
+_LARGE_NETWORK_SHARE = 0.5
+_THROUGH_API_SHARE = 0.05
+_STRATEGIES = (*["mailbox"] * 8, "row_lock", "optimistic")
+_DISKS: tuple[tuple[Json, Json, float], ...] = (
+    ({"uniform": [0.3, 3]}, {"uniform": [0.02, 0.3]}, 2_500),
+    ({"uniform": [2, 20]}, {"uniform": [0.5, 20]}, 300),
+    ({"uniform": [20, 200]}, {"uniform": [0.02, 0.3]}, 30),
+    ({"uniform": [2, 20]}, {"exponential": 100, "at_most": 500}, 50),
+    ({"exponential": 400, "at_most": 2_000}, {"uniform": [0.5, 20]}, 5),
+)
+"""Profiles of a disk: the duration of a commit, the duration of a read, and the factor of a slow phase."""
+_CLIENTS_PER_HOUR = {
+    "crowds_per_hour": (0.0, 60.0, 180.0),
+    "late_repeats_per_hour": (0.0, 600.0, 1_200.0),
+    "operator_acts_per_hour": (0.0, 0.0, 120.0),
+    "retirements_per_hour": (0.0, 0.0, 0.0, 30.0),
+    "relocations_per_hour": (0.0, 0.0, 0.0, 60.0),
+    "nuisance_per_hour": (0.0, 120.0),
+    "point_reads_per_hour": (0.0, 600.0),
+    "view_reads_per_hour": (300.0, 600.0),
+}
+_SETTLE_S = 45
+"""Time without requests in which views must agree: twice as long as two rounds of anti-entropy."""
+
+
+def with_short_seed_settings(data: Json, randomness: Randomness) -> Json:
+    """Return a scenario, as plain data, with the drawn settings of a short seed where the scenario gives none."""
+
+    def rng(name: str) -> Random:
+        return randomness.stream("short_seed", name)
+
+    fsync_ms, read_ms, slow_factor = rng("disk").choice(_DISKS)
+    given = data.get("virtual") or {}
+    limits = draw_limits(randomness, {**TINY, **TINY_IN_SHORT_SEEDS})
+    if "answer_retention_s" in limits:  # a response in memory would hide what the store has kept
+        limits["answers_recent"] = 1
+    is_large = rng("large_network").random() < _LARGE_NETWORK_SHARE
+    if is_large:
+        limits["small_network_nodes"] = 2
+    virtual: Json = {name: rng(name).choice(rates) for name, rates in _CLIENTS_PER_HOUR.items()}
+    virtual["through_api"] = rng("through_api").random() < _THROUGH_API_SHARE
+    virtual |= {
+        "fsync_ms": fsync_ms,
+        "read_ms": read_ms,
+        "settle_s": _SETTLE_S,
+        **given,
+        "limits": limits | given.get("limits", {}),
+    }
+    rates = _other_rates(randomness, data["time"]["duration_s"]) | data["random_faults"]
+    rates["aimed"] = _aimed_rate(rng("aimed"), slow_factor) | rates["aimed"]
+    if is_large:  # a node that has heard of no other since its start takes the network for a small one
+        rates["move"] = {"per_hour": 0, "kept_share": 1} | rates.get("move", {})
+    network = {"strategy": rng("strategy").choice(_STRATEGIES), **(data.get("network") or {})}
+    return data | {"network": network, "virtual": virtual, "random_faults": rates}
+
+
+def _aimed_rate(rng: Random, slow_factor: float) -> Json:
+    """Draw the kinds, the moments and the duration of a seed's aimed faults."""
+    kinds = [kind for kind, share in _AIMED_KINDS.items() if rng.random() < share]
+    moments = [moment for moment in get_args(Moment) if rng.random() < _MOMENT_SHARE]
+    if "disk_slow" in kinds:  # only a disk that is slow before a commit begins lets a deadline pass during the commit
+        moments.append("change")
+    return {
+        "kinds": kinds or ["crash"],
+        "moments": moments or ["answer"],
+        "for_s": {"lognormal": [rng.choice(_FOR_S), 1]},
+        "factor": slow_factor,
+    }
+
+
+def _other_rates(randomness: Randomness, duration_s: float) -> Json:
+    """Draw the rates of the faults that come at random times."""
+    rates: Json = {}
+    for kind in RandomFaults.model_fields:
+        rng = randomness.stream("short_seed", f"fault.{kind}")
+        if kind not in (*STANDBY_KINDS, "aimed") and rng.random() < _KIND_SHARE:
+            per_hour = rng.uniform(*_TIMES_PER_SEED) * 3_600 / duration_s
+            rates[kind] = {"per_hour": round(per_hour, 2), "for_s": {"lognormal": [rng.choice(_FOR_S), 1]}}
+    return rates

@@ -1,0 +1,99 @@
+"""Watches the nodes for the moments at which faults are aimed (``faults[].moment``).
+
+Most moments last for one turn of the event loop, so a fault at a random time would hardly ever meet one. When an awaited moment
+comes, the node's process is held until the fault begins, at the same virtual instant.
+"""
+
+import asyncio
+from collections.abc import Mapping, Sequence
+from contextlib import suppress
+from typing import TYPE_CHECKING
+
+from nodes.domain.events import ReservationPrepared
+from nodes.domain.trips.trip import TripCancelAsked, TripConfirmed
+from nodes.node import Node
+from nodes.ports import JournalEvent
+from nodes.requests.request import ReadSnapshot, Request
+from sim.scenario.faults import Moment
+
+if TYPE_CHECKING:
+    from sim.worlds.virtual.host import Host
+
+_WHEN_DURABLE: dict[type, Moment] = {
+    ReservationPrepared: "trip_prepared",
+    TripConfirmed: "trip_confirmed",
+    TripCancelAsked: "trip_cancelling",
+}
+"""The moment that comes when an event of each type has reached the disk."""
+_BEFORE_TIMER_MS = 200
+"""Longest time by which the moment ``timer`` precedes the timer."""
+
+
+class Moments:
+    """Lets faults wait for a moment at a node. ``hosts`` has the host on which each node runs now."""
+
+    def __init__(self, hosts: Mapping[str, "Host"]) -> None:
+        self._hosts = hosts
+        self._waiting: dict[tuple[str, Moment], list[asyncio.Future[Host]]] = {}
+
+    async def wait_for(self, node_id: str, moment: Moment, at_most_s: float) -> bool:
+        """Wait for a moment at a node, and return whether the moment came.
+
+        The node does nothing between the moment and the caller's next ``await``.
+        """
+        with suppress(TimeoutError):
+            async with asyncio.timeout(at_most_s):
+                await (self._until_timer(node_id) if moment == "timer" else self._until_reported(node_id, moment))
+            return True
+        return False
+
+    def watch(self, host: "Host", node: Node) -> None:
+        """Observe the journal of a host's new process."""
+
+        def on_records(records: Sequence[object]) -> None:
+            if any(isinstance(record, TripConfirmed) for record in records):
+                self.report(host, "trip_decided")
+            self.report(host, "change")
+
+        def on_durable(events: Sequence[JournalEvent]) -> None:
+            for journal_event in events:
+                if (moment := _WHEN_DURABLE.get(type(journal_event.event))) is not None:
+                    self.report(host, moment)
+            self.report(host, "answer")
+
+        node.actor.journal.on_records.append(on_records)
+        node.events.durable.append(on_durable)
+
+    def on_peer_request(self, node_id: str, request: Request) -> None:
+        """Report a request for a page of a node's snapshot. Of several pages, the first is too early."""
+        if isinstance(request.action, ReadSnapshot) and (host := self._hosts.get(node_id)) is not None:
+            has_one_page = len(host.entries) <= request.action.limit
+            if request.action.after or has_one_page:
+                self.report(host, "snapshot")
+
+    def report(self, host: "Host", moment: Moment) -> None:
+        """Hold a host's process for the first fault that waits for this moment, if any."""
+        waiting = self._waiting.get((host.id, moment))
+        if waiting and not waiting[0].done() and host is self._hosts[host.id] and host.hold():
+            waiting[0].set_result(host)
+
+    async def _until_reported(self, node_id: str, moment: Moment) -> None:
+        held: asyncio.Future[Host] = asyncio.get_running_loop().create_future()
+        waiting = self._waiting.setdefault((node_id, moment), [])
+        waiting.append(held)
+        try:
+            await held
+        finally:
+            waiting.remove(held)
+            if not held.cancelled():
+                held.result().resume()
+
+    async def _until_timer(self, node_id: str) -> None:
+        while not self._is_timer_near(self._hosts[node_id]):  # noqa: ASYNC110 - waiting costs no time
+            await asyncio.sleep(_BEFORE_TIMER_MS / 1000)
+
+    def _is_timer_near(self, host: "Host") -> bool:
+        if host.node is None:
+            return False
+        soon_ms = host.clock.now_ms() + _BEFORE_TIMER_MS
+        return any(actor.is_due(soon_ms) for actor in host.node.actor.actors.values())
