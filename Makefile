@@ -24,7 +24,7 @@ export RECARGA_REVISION ?= $(shell git rev-parse HEAD 2>/dev/null || echo unknow
 INTERACTIVE = $(TRIO) run --rm --service-ports --use-aliases
 
 .PHONY: run network explore nightly test test-all test-slow test-long test-containers test-web test-rest test-nightly test-lowest test-newest \
-	mutants check check-web bench soak rough schemas docs lock clean help \
+	mutants reach check check-web bench soak rough schemas docs lock clean help \
 	build-client build-server build sbom run-client run-server1 run-server2 run-server3 run-servers up up-build token invite down
 
 help: ## list the targets
@@ -114,6 +114,9 @@ PARALLEL = -n $(WORKERS) --dist loadfile --no-loadscope-reorder
 mutants: $(VENV)/.dev ## remove guards one at a time (or those in MUTANTS=path), and list those that no quick test misses
 	$(BIN)/python -m tests.mutants $(MUTANTS)
 
+reach: $(VENV)/.dev ## list the branches of the nodes' core that 200 seeds of the explorations (or SEEDS=A..B) don't take
+	$(BIN)/python -m tests.reach $(or $(SEEDS),1..200)
+
 check: $(VENV)/.dev ## run ruff, mypy and the import rules; look for outdated generated documents and known vulnerabilities
 	@$(MAKE) --no-print-directory -j2 .check-code .check-documents
 
@@ -164,6 +167,7 @@ nightly: $(VENV)/.dev ## run 'make test-nightly', 'make test-lowest', 'make test
 	$(MAKE) test-newest NEWEST_PYTHON=$(LATER_PYTHON)
 	$(MAKE) mutants
 	$(BIN)/recarga explore scenarios/exploration.yaml $(SEED_OPTION)
+	$(BIN)/recarga explore scenarios/core_exploration.yaml $(SEED_OPTION)
 	$(BIN)/recarga explore scenarios/trips_exploration.yaml $(SEED_OPTION)
 	$(BIN)/recarga explore scenarios/stations.yaml $(SEED_OPTION)
 	$(BIN)/recarga explore scenarios/power_exploration.yaml $(SEED_OPTION)
