@@ -20,7 +20,7 @@ network:
     - {share: 1, max_power_w: 120000, connector: IEC_62196_T2_COMBO, price_per_kwh_minor: 250}
   terms:
     {no_show_s: 15, early_start_s: 15, late_stop_s: 10, cancel_until_s: 0, min_window_s: 10, max_window_s: 600,
-    max_reservations: 3}
+    max_reservations: 2}
   area: {radius_m: 2000}
 fleet:
   vehicles: 17

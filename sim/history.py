@@ -11,8 +11,8 @@ never invokes again; the vehicle continues under a new process number.
                     itself, ``"nemesis"`` for faults
 ``type``            ``invoke``, ``ok``, ``fail``, ``info``
 ``f``               ``reserve cancel start meter stop trip cancel_trip operate read move leave``; of the run ``begin
-                    heal gauges copy fate members agreement calm restart workers resources sent end``; of faults
-                    their kind
+                    heal gauges copy fate members agreement calm restart workers resources sent crashed setback
+                    end``; of faults their kind
 ``value``           parameters of the request, or content of the response
 ``error``           problem type (``window-taken``), ``timeout``, ``disconnected``, or ``in-line`` for a waiting entry
 ``status``          HTTP status of a completion

@@ -15,6 +15,7 @@ FAULT_POINTS = {
     "point.expire": "A request's deadline passes in the mailbox: 503, it was not begun.",
     "alarms.early": "A timer fires early, as clocks may do. The callback checks the clock and sets it again.",
     "alarms.late": "A timer fires up to a second late, as in a busy loop. Commands first apply what is due.",
+    "alarms.compact": "The heap of timers is rebuilt without its replaced entries, as when there are many of them.",
     "gossip.skip": "A flush is skipped; its changes go with the next one. Gossip has no guaranteed cadence.",
     "gossip.no_digest": "A digest is sent later. Its content doesn't depend on time.",
     "gossip.again": "A node publishes all its points again, as after a reconnect. Views ignore known versions.",

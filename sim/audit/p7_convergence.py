@@ -5,6 +5,7 @@ Views are read during the run, and at the end from every node for every other no
 
 from bisect import bisect_right
 from collections import defaultdict
+from math import inf
 
 from sim.audit.audit_input import AuditInput
 from sim.audit.history import Operation
@@ -12,7 +13,7 @@ from sim.audit.p5_explanations import objection_to_read
 from sim.audit.p6_ownership import owner_of
 from sim.audit.p7_membership import check_membership
 from sim.audit.p7_searches import check_searches
-from sim.audit.p7_view_age import ViewAges
+from sim.audit.p7_view_age import MISLEADING_FAULTS, ViewAges
 from sim.audit.point_model import PointLog
 from sim.audit.rows import Witness
 from sim.audit.verdicts import Findings
@@ -27,6 +28,7 @@ def check_convergence(audit_input: AuditInput, findings: Findings) -> None:
     """Check promise P7."""
     check_membership(audit_input, findings)
     check_searches(audit_input, findings)
+    _check_setbacks(audit_input, findings)
     views = audit_input.history.views
     metadata = audit_input.history.metadata
     if not views:
@@ -41,6 +43,18 @@ def check_convergence(audit_input: AuditInput, findings: Findings) -> None:
     else:
         _check_last(audit_input, last, findings)
         _check_in_time(audit_input, last, findings)
+
+
+def _check_setbacks(audit_input: AuditInput, findings: Findings) -> None:
+    """Report the views that a virtual run has seen go back. After forged gossip or a restore, only reads are judged."""
+    metadata = audit_input.history.metadata
+    misled_from = min((fault.line for fault in metadata.faults if fault.kind in MISLEADING_FAULTS), default=inf)
+    for seen in metadata.observations["setback"]:
+        if seen.line < misled_from and audit_input.companies is None:  # another company's node may lie
+            point_id = seen.value.get("point")
+            versions = f"{version_text(seen.value.get('from'))} to {version_text(seen.value.get('to'))}"
+            message = f"the view of {point_id} on {seen.node} went back from version {versions}"
+            findings.violated("view-went-back", point_id, message, facts=[f"history {seen.line}: {seen.value}"])
 
 
 def _check_last(audit_input: AuditInput, last: list[Operation], findings: Findings) -> None:

@@ -4,6 +4,7 @@ At the end every live node lists every other one as alive, at its present epoch.
 find out and mark its points as stale. Each start of a node has its own epoch.
 """
 
+from math import log10
 from typing import NamedTuple
 
 from sim.audit.audit_input import AuditInput
@@ -20,6 +21,8 @@ _TIMEOUTS = 3
 _NODES_MAX = 15
 _RESTART_S = 17.0
 """Time for restarts after the last fault. Then nodes have to agree within a round of ``_NODES_MAX`` nodes."""
+_REVIVING_FAULTS = ("gossip_forge", "move", "takeover")
+"""Faults in which a message or another process may speak for a node that is down."""
 _S = 1_000_000_000
 
 
@@ -40,6 +43,7 @@ def check_membership(audit_input: AuditInput, findings: Findings) -> None:
     """Check what nodes list about each other."""
     _check_in_the_end(audit_input, findings)
     _check_of_the_dead(audit_input, findings)
+    _check_deaths(audit_input, findings)
     _check_epochs(audit_input, findings)
 
 
@@ -104,6 +108,31 @@ def _check_of_the_dead(audit_input: AuditInput, findings: Findings) -> None:
                 seconds = (view.time_ns - down.from_ns) / _S
                 message = f"{view.node} does not mark {view.point} as stale, although its owner has been down for {seconds:.0f} s"
                 findings.violated("dead-vouched-for", view.point, message, operations=[view])
+
+
+def _check_deaths(audit_input: AuditInput, findings: Findings) -> None:
+    """Check that an undisturbed node declares a crashed node dead, after two rounds of pings and the longest suspicion."""
+    metadata = audit_input.history.metadata
+    limits = metadata.limits
+    nodes = len(audit_input.databases)
+    suspicion_ms = limits.suspicion_mult * limits.suspicion_max_mult * max(1, log10(nodes)) * limits.probe_interval_ms
+    bound_ns = (2 * ping_round_s(nodes, limits) + suspicion_ms / 1000) * _S
+    for seen in metadata.observations["crashed"]:
+        since_ns = seen.time_ns - bound_ns
+        downs = (down for down in _downs(metadata.faults) if down.node == seen.node)
+        if not any(down.from_ns < since_ns and seen.line < down.until_line for down in downs):
+            continue
+        faults = metadata.faults_during(since_ns, seen.time_ns)
+        if any(fault.kind in _REVIVING_FAULTS for fault in faults):
+            continue
+        restarted = {gauge.node for gauge in metadata.gauges if since_ns <= gauge.time_ns <= seen.time_ns}
+        for observer, state in seen.value.items():
+            if observer in restarted or any(fault.node == observer for fault in faults):
+                continue
+            findings.checked += 1
+            if state in ("ALIVE", "SUSPECT"):
+                message = f"{observer} lists {seen.node} as {state}, which has been down for over {bound_ns / _S:.0f} s"
+                findings.violated("never-dead", None, message, facts=[f"history {seen.line}: {seen.value}"])
 
 
 def _downs(faults: list[Fault]) -> list[_Down]:

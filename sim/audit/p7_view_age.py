@@ -25,7 +25,7 @@ _REPAIR_S_MIN = 20.0
 _GOSSIP_FAULTS = ("broker_crash", "broker_pause", "gossip_loss", "gossip_repeat")
 _STOPPING_FAULTS = ("pause", "takeover", "move")
 """Faults in which a process stands still, and answers from its old memory when it wakes."""
-_MISLEADING_FAULTS = ("gossip_forge", "restore")
+MISLEADING_FAULTS = ("gossip_forge", "restore")
 """Faults after which a version doesn't tell a view's age, until the view has been repaired."""
 _UNKNOWN_POINT = "unknown-point"
 _OVERLOADED = (429, 503)
@@ -108,7 +108,7 @@ class ViewAges:
             _report(view, change, is_marked, findings)
 
     def _may_be_misled(self, view: Operation) -> bool:
-        return any(fault.kind in _MISLEADING_FAULTS for fault in self._faults_before(view, self._repaired_s))
+        return any(fault.kind in MISLEADING_FAULTS for fault in self._faults_before(view, self._repaired_s))
 
     def _faults_before(self, view: Operation, period_s: float) -> list[Fault]:
         """Return the faults of the reading node, the owner, the broker or the network in a period before a read."""

@@ -7,6 +7,7 @@ A node may be down when something is due; it must be done soon after the last fa
 - No no-show is left at a node that was running when it was due. Two events show that: one within 5 minutes, and one
   after more than 10. Nodes with wrong clocks are exempt.
 - No event has a time from a leap of the clock (``leap-believed``), so no booking ends and no fee is due by such a time.
+- In a virtual run, a node without faults ends a booking within 30 s of its time (``ended-late``).
 - From 90 s after the last fault, no no-show, session or stop in doubt is overdue.
 - From 60 s after it, five requests get at least one decision (``never-answered``, ``never-resolved``). "Busy",
   "unreachable" and no response aren't decisions.
@@ -17,6 +18,7 @@ from collections.abc import Iterator
 
 from sim.audit.audit_input import AuditInput
 from sim.audit.databases import Database
+from sim.audit.downtimes import Downtimes
 from sim.audit.history import Operation
 from sim.audit.moves import check_driver_limits
 from sim.audit.p8_leaps import check_leaps
@@ -146,7 +148,8 @@ def _undecided(asked: list[Operation]) -> str:
 _LEAK_GRACE_MS = 90_000
 """Allowed delay after something is due and after the last fault. A node checks its clock at least every minute, because jumps
 of the clock fire no timer, and needs time to start."""
-
+_TIMER_GRACE_MS = 30_000
+"""Allowed delay of a timer at a node without faults: its tick may wait in a mailbox behind a crowd and a slow disk."""
 
 _BY_TIME = frozenset({"no-show", "not-taken", "window-over"})
 """Release reasons that depend on time alone."""
@@ -158,6 +161,7 @@ def check_leaks(audit_input: AuditInput, findings: Findings) -> None:
     check_leaps(audit_input, findings)
     check_progress(audit_input, findings)
     check_driver_limits(audit_input, findings)
+    _check_timers(audit_input, findings)
     metadata = audit_input.history.metadata
     healed_ms = None if metadata.heal_ns is None else metadata.civil_ms(metadata.heal_ns)
     ended_ms = metadata.civil_ms(metadata.end_ns)
@@ -174,6 +178,28 @@ def check_leaks(audit_input: AuditInput, findings: Findings) -> None:
         _check_late(audit_input, database, healed_ms, findings)
         for log in audit_input.logs_of(database):
             _check_point(audit_input, database, log, until_ms, findings)
+
+
+def _check_timers(audit_input: AuditInput, findings: Findings) -> None:
+    """Check, in a virtual run, that a node without faults makes time-driven changes when they are due."""
+    metadata = audit_input.history.metadata
+    downtimes = Downtimes(audit_input.history)
+    for node_id, ended_ms in metadata.clocks_ms.items() if metadata.mode == "virtual" else ():
+        if node_id in metadata.bent_clocks() or node_id not in audit_input.databases:
+            continue
+        confirmed_ms: dict[str, int] = {}  # a stop in doubt doesn't end by time
+        for event in audit_input.databases[node_id].own_events():
+            name = event.data.get("reservation_id", "")
+            if event.type == "reservation.confirmed":
+                confirmed_ms[name] = event.at_ms
+            due_ms = _due_by_time(event)
+            if due_ms is None or event.at_ms <= max(due_ms, confirmed_ms.get(name, 0)) + _TIMER_GRACE_MS:
+                continue
+            until_ns = metadata.end_ns - (ended_ms - event.at_ms) * 1_000_000
+            since_ns = until_ns - _TIMER_GRACE_MS * 1_000_000
+            has_fault = any(fault.node == node_id for fault in metadata.faults_during(since_ns, until_ns))
+            if not has_fault and not downtimes.overlaps(node_id, since_ns, until_ns):
+                _report_late(audit_input, event, due_ms, findings)
 
 
 def _check_doubts(audit_input: AuditInput, database: Database, until_ms: int, findings: Findings) -> None:
@@ -201,15 +227,24 @@ def _check_undecided(audit_input: AuditInput, database: Database, until_ms: int,
 def _check_late(audit_input: AuditInput, database: Database, healed_ms: int, findings: Findings) -> None:
     """Check that time-driven changes after the last fault were made when due, without waiting for a request."""
     for event in _after_healing(audit_input, database, healed_ms):
-        due_ms = event.data.get("released_ms", event.data.get("end_ms"))
-        if event.data.get("reason") not in _BY_TIME or due_ms is None:
+        due_ms = _due_by_time(event)
+        if due_ms is None:
             continue
         findings.checked += 1
         if event.at_ms > max(due_ms, healed_ms) + _LEAK_GRACE_MS:
-            name = event.data["reservation_id"]
-            message = f"{name} should have ended ({event.data['reason']}) at {civil(due_ms)}, but ended at {civil(event.at_ms)}"
-            asked = audit_input.askers(name)
-            findings.violated("ended-late", event.point_id, message, operations=asked, events=[event])
+            _report_late(audit_input, event, due_ms, findings)
+
+
+def _due_by_time(event: Event) -> int | None:
+    """Return when an event was due, if time alone has caused the event."""
+    due_ms: int | None = event.data.get("released_ms", event.data.get("end_ms"))
+    return due_ms if event.data.get("reason") in _BY_TIME else None
+
+
+def _report_late(audit_input: AuditInput, event: Event, due_ms: int, findings: Findings) -> None:
+    name = event.data["reservation_id"]
+    message = f"{name} should have ended ({event.data['reason']}) at {civil(due_ms)}, but ended at {civil(event.at_ms)}"
+    findings.violated("ended-late", event.point_id, message, operations=audit_input.askers(name), events=[event])
 
 
 def _after_healing(audit_input: AuditInput, database: Database, healed_ms: int) -> Iterator[Event]:

@@ -41,6 +41,17 @@ class NodeLimits(NamedTuple):
     anti_entropy_retry_ms_max: float = 60_000
     small_network_nodes: float = 8
     home_wait_ms: float = 1_000
+    suspicion_mult: float = 3
+    suspicion_max_mult: float = 4
+
+
+class Observation(NamedTuple):
+    """Something that a virtual run has seen in a node's memory."""
+
+    line: int
+    time_ns: int
+    node: str
+    value: Json
 
 
 class OnDisk(NamedTuple):
@@ -138,6 +149,8 @@ class RunMetadata:
     """The records of messages that reached no client: those between nodes, and lost responses."""
     may_have_proxy: bool = False
     """Whether a proxy may have answered in place of a node. Real runs of version 0.7.0 and older don't say."""
+    observations: dict[str, list[Observation]] = field(default_factory=lambda: {"crashed": [], "setback": []})
+    """The records ``crashed`` (how others list a node at the end of its crash) and ``setback`` (a view has gone back)."""
 
     def civil_ms(self, time_ns: int) -> int | None:
         """Return the scenario's time at a time of the history, if known."""
@@ -176,6 +189,9 @@ class RunMetadata:
         """Process a line of ``run`` or ``nemesis``. Raises ``AuditError`` naming file and line."""
         if line["process"] == "nemesis":
             self.faults.append(_fault(path, line))
+        elif line["f"] in self.observations:
+            seen = Observation(line["index"], line["time_ns"], _text(path, line, "node") or "", _value(line))
+            self.observations[line["f"]].append(seen)
         else:
             self._take_record(path, line)
 

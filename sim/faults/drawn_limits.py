@@ -55,6 +55,7 @@ TINY_IN_SHORT_SEEDS: dict[str, tuple[float, ...]] = {
     "breaker_patience_ms": (100,),
     "breaker_pause_ms": (100,),
     "breaker_pause_ms_max": (1_000,),
+    "page_size": (1, 2),
     "list_ms": (200,),
     "list_peers_at_once": (1, 2),
     "lists_max": (1, 2),

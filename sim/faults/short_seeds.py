@@ -10,7 +10,7 @@ disk            a profile, with a factor by which a slow disk lets deadlines pas
 limits          also those of ``TINY_IN_SHORT_SEEDS``. Half of the seeds count as a large network, with cells and a directory
 strategy        ``row_lock`` and ``optimistic`` in a tenth of the seeds each
 API             in a twentieth of the seeds requests pass through the HTTP API
-other clients   crowds, late repeats, the operator, the misbehaving client and readers, several times a minute or not at all
+other clients   crowds, late repeats, a hoarder, the operator, the misbehaving client and readers, several times a minute or not at all
 ==============  ======================================================================================================
 """
 
@@ -57,6 +57,7 @@ _CLIENTS_PER_HOUR = {
     "operator_acts_per_hour": (0.0, 0.0, 120.0),
     "retirements_per_hour": (0.0, 0.0, 0.0, 30.0),
     "relocations_per_hour": (0.0, 0.0, 0.0, 60.0),
+    "hoarding_per_hour": (0.0, 0.0, 600.0),
     "nuisance_per_hour": (0.0, 120.0),
     "point_reads_per_hour": (0.0, 600.0),
     "view_reads_per_hour": (300.0, 600.0),
@@ -76,8 +77,7 @@ def with_short_seed_settings(data: Json, randomness: Randomness) -> Json:
     limits = draw_limits(randomness, {**TINY, **TINY_IN_SHORT_SEEDS})
     if "answer_retention_s" in limits:  # a response in memory would hide what the store has kept
         limits["answers_recent"] = 1
-    is_large = rng("large_network").random() < _LARGE_NETWORK_SHARE
-    if is_large:
+    if rng("large_network").random() < _LARGE_NETWORK_SHARE:
         limits["small_network_nodes"] = 2
     virtual: Json = {name: rng(name).choice(rates) for name, rates in _CLIENTS_PER_HOUR.items()}
     virtual["through_api"] = rng("through_api").random() < _THROUGH_API_SHARE
@@ -90,8 +90,8 @@ def with_short_seed_settings(data: Json, randomness: Randomness) -> Json:
     }
     rates = _other_rates(randomness, data["time"]["duration_s"]) | data["random_faults"]
     rates["aimed"] = _aimed_rate(rng("aimed"), slow_factor) | rates["aimed"]
-    if is_large:  # a node that has heard of no other since its start takes the network for a small one
-        rates["move"] = {"per_hour": 0, "kept_share": 1} | rates.get("move", {})
+    # Nodes are configured with each other's addresses: a node that starts without the broker can't miss an unknown node.
+    rates["move"] = {"per_hour": 0, "kept_share": 1} | rates.get("move", {})
     network = {"strategy": rng("strategy").choice(_STRATEGIES), **(data.get("network") or {})}
     return data | {"network": network, "virtual": virtual, "random_faults": rates}
 

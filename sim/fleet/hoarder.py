@@ -1,4 +1,4 @@
-"""A driver who keeps trying to get more reservations than a site's limits allow."""
+"""A driver who keeps trying to get more reservations than the limits of a site or a node allow."""
 
 from collections.abc import Generator
 from itertools import count
@@ -19,7 +19,10 @@ _CANCEL_SHARE = 0.05
 
 
 class Hoarder(BackgroundClient):
-    """Asks a site's points for the same time on the next days. A point's failure lets such a request pass the limits."""
+    """Asks the sites' points, or all points if there is no site, for the same time on the next days.
+
+    A point's failure or a node's restart may let such a request pass the limits.
+    """
 
     class_name: ClassVar = "hoarder"
 
@@ -33,13 +36,13 @@ class Hoarder(BackgroundClient):
     def _act(self) -> Generator[Event, Any, None]:
         """Ask for a point, or now and then cancel the oldest reservation."""
         client = self._client
-        if client.closing.triggered or not client.city.site_ids:
+        if client.closing.triggered:
             return
         if self._held and self._rng.random() < _CANCEL_SHARE:
             oldest = self._held.pop(0)
             yield self._send("cancel", point_of(oldest), Cancel(oldest, self.class_name), {"id": oldest})
             return
-        point = client.city.by_id[self._rng.choice(list(client.city.site_ids))]
+        point = client.city.by_id[self._rng.choice(list(client.city.site_ids or client.city.by_id))]
         start_ms = client.start_ms + self._rng.randint(1, _DAYS) * _DAY_MS
         asked: Json = {
             "driver_id": self.class_name,

@@ -6,13 +6,13 @@ from typing import Any
 
 from simpy.events import Event
 
+from nodes.config import Limits
 from nodes.requests.request import BookingKind, ReadBookings, Request
 from sim.fleet.client import FleetClient, Identity
 from sim.fleet.plan import Plan
 from sim.fleet.target import ALL_NODES
 
 _REFRESH_S = 60.0
-_PAGE = 100
 _FIRST_PROCESS = 10**12
 """First process number of tabs, beyond the numbers of vehicles, which may have a request open at the same time."""
 
@@ -62,11 +62,12 @@ class Tab:
 
     def _run(self) -> Generator[Event, Any, None]:
         client = self._client
+        page_size = int(client.scenario.virtual.limits.get("page_size", Limits().page_size))
         while self._is_outdated or (self._is_open and not client.closing.triggered):
             self._is_outdated = False
             self._woken = client.environment.event()
             for kind in (BookingKind.RESERVATIONS, BookingKind.SESSIONS):
-                request = Request(ALL_NODES, ReadBookings(kind, _PAGE, self._driver_id))
+                request = Request(ALL_NODES, ReadBookings(kind, page_size, self._driver_id))
                 value = {"what": kind.value, "driver_id": self._driver_id}
                 outcome = yield client.request(self._identity, "read", self._node_id, request, value)
                 if outcome.needs_another_node:

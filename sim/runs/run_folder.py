@@ -302,6 +302,14 @@ class RunRecord:
         nodes = {item["id"]: [item["state"], item["epoch"]] for item in listed if not item["self"]}
         self._write("run", "members", node=node_id, value={"epoch": epoch, "nodes": nodes})
 
+    def states_of_crashed(self, node_id: str, states: dict[str, str]) -> None:
+        """Record the membership state that each other node gives a node at the end of its crash."""
+        self._write("run", "crashed", node=node_id, value=states)
+
+    def view_setback(self, node_id: str, point_id: str, former: tuple[int, int], older: tuple[int, int]) -> None:
+        """Record that a node's view of a point has returned to an older version."""
+        self._write("run", "setback", node=node_id, value={"point": point_id, "from": former, "to": older})
+
     def superseded_act(self, node_id: str, what: str) -> None:
         """Record an action that a process took although a standby had taken over the process's lock."""
         self._write("run", "superseded", node=node_id, value={"what": what})

@@ -95,7 +95,7 @@ class Virtual(ScenarioModel):
     operator_acts_per_hour: PerHour = 0
     """How often the operator changes a price, or takes a point out of service for a while."""
     hoarding_per_hour: PerHour = 0
-    """How often one driver asks a site's point for one more reservation on the next days.
+    """How often one driver asks for one more reservation on the next days, at a site's point if there are sites.
 
     Each site then allows a driver one reservation at a time, and two days a week.
     """

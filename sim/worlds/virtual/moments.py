@@ -7,7 +7,7 @@ comes, the node's process is held until the fault begins, at the same virtual in
 import asyncio
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
-from typing import TYPE_CHECKING
+from typing import Protocol
 
 from nodes.domain.events import ReservationPrepared
 from nodes.domain.trips.trip import TripCancelAsked, TripConfirmed
@@ -15,9 +15,7 @@ from nodes.node import Node
 from nodes.ports import JournalEvent
 from nodes.requests.request import ReadSnapshot, Request
 from sim.scenario.faults import Moment
-
-if TYPE_CHECKING:
-    from sim.worlds.virtual.host import Host
+from sim.worlds.virtual.clock import VirtualClock
 
 _WHEN_DURABLE: dict[type, Moment] = {
     ReservationPrepared: "trip_prepared",
@@ -29,10 +27,24 @@ _BEFORE_TIMER_MS = 200
 """Longest time by which the moment ``timer`` precedes the timer."""
 
 
+class Host(Protocol):
+    """A machine whose node's process can be held."""
+
+    id: str
+    node: Node | None
+    clock: VirtualClock
+
+    def hold(self) -> bool:
+        """Suspend the process. Returns False if no process is running freely."""
+
+    def resume(self) -> None:
+        """Continue the process."""
+
+
 class Moments:
     """Lets faults wait for a moment at a node. ``hosts`` has the host on which each node runs now."""
 
-    def __init__(self, hosts: Mapping[str, "Host"]) -> None:
+    def __init__(self, hosts: Mapping[str, Host]) -> None:
         self._hosts = hosts
         self._waiting: dict[tuple[str, Moment], list[asyncio.Future[Host]]] = {}
 
@@ -47,7 +59,7 @@ class Moments:
             return True
         return False
 
-    def watch(self, host: "Host", node: Node) -> None:
+    def watch(self, host: Host, node: Node) -> None:
         """Observe the journal of a host's new process."""
 
         def on_records(records: Sequence[object]) -> None:
@@ -66,12 +78,15 @@ class Moments:
 
     def on_peer_request(self, node_id: str, request: Request) -> None:
         """Report a request for a page of a node's snapshot. Of several pages, the first is too early."""
-        if isinstance(request.action, ReadSnapshot) and (host := self._hosts.get(node_id)) is not None:
-            has_one_page = len(host.entries) <= request.action.limit
+        if not isinstance(request.action, ReadSnapshot):
+            return
+        host = self._hosts.get(node_id)
+        if host is not None and host.node is not None:
+            has_one_page = len(host.node.actor.actors) <= request.action.limit
             if request.action.after or has_one_page:
                 self.report(host, "snapshot")
 
-    def report(self, host: "Host", moment: Moment) -> None:
+    def report(self, host: Host, moment: Moment) -> None:
         """Hold a host's process for the first fault that waits for this moment, if any."""
         waiting = self._waiting.get((host.id, moment))
         if waiting and not waiting[0].done() and host is self._hosts[host.id] and host.hold():
@@ -92,7 +107,7 @@ class Moments:
         while not self._is_timer_near(self._hosts[node_id]):  # noqa: ASYNC110 - waiting costs no time
             await asyncio.sleep(_BEFORE_TIMER_MS / 1000)
 
-    def _is_timer_near(self, host: "Host") -> bool:
+    def _is_timer_near(self, host: Host) -> bool:
         if host.node is None:
             return False
         soon_ms = host.clock.now_ms() + _BEFORE_TIMER_MS

@@ -33,6 +33,7 @@ from sim.worlds.virtual.received import ReceivedLog
 from sim.worlds.virtual.site_world import add_meters
 from sim.worlds.virtual.stations import VirtualStations
 from sim.worlds.virtual.unserialised import Unserialised
+from sim.worlds.virtual.view_setbacks import OnSetback
 
 _POLL_S = 0.1
 _CRASH_AT_ANSWER_FACTOR = 5
@@ -117,6 +118,10 @@ class VirtualWorld:
         """
         self._shared.on_superseded_act = on_act
 
+    def record_view_setbacks(self, on_setback: OnSetback) -> None:
+        """Set the callback for views that return to an older version."""
+        self._shared.on_view_setback = on_setback
+
     def record_received(self, log: ReceivedLog) -> None:
         """Record all responses to the fleet, MQTT messages, event streams and calls between nodes.
 
@@ -196,10 +201,27 @@ class VirtualWorld:
                 raise NotReadyError(f"{', '.join(missing)} did not restart within {within_s:.0f} s")
             await asyncio.sleep(_POLL_S)
 
+    async def wait_until_cells_stay(self) -> None:
+        """Wait until no node of a large network holds former cells. Giving these up marks views as stale for a moment."""
+        hosts = self.hosts.values()
+        deadline_s = self.loop.time() + max(host.limits.cell_overlap_ms for host in hosts) / 1000
+        while self.loop.time() <= deadline_s:
+            if all(host.node is None or not host.node.cells.holding.former for host in hosts):
+                return
+            await asyncio.sleep(1)
+
     async def members(self) -> list[tuple[str, list[dict[str, Any]]]]:
         """Return the membership list of every running node."""
         running = [host for host in self.hosts.values() if host.is_listening]
         return [(host.id, (await host.adapter.nodes()).json()["items"]) for host in running]
+
+    def states_of(self, node_id: str) -> dict[str, str]:
+        """Return the membership state that each serving node gives a node."""
+        return {
+            host.id: node.view.nodes[node_id].state.value
+            for host in self.hosts.values()
+            if (node := host.node) is not None and host.is_listening and node_id in node.view.nodes
+        }
 
     async def visit_as_stranger(self, log: ReceivedLog) -> None:
         """Try to learn of other drivers at every running node."""

@@ -2,6 +2,8 @@
 
 from pathlib import Path
 
+import pytest
+
 from sim.audit import Verdict
 from tests.sim.audit.mutation import expect
 from tests.sim.audit.run_folder import RunFolder
@@ -57,6 +59,7 @@ def test_a_stop_in_doubt_that_is_left(tmp_path: Path):
 def test_due_times_are_compared_with_the_nodes_own_clocks(tmp_path: Path):
     """If the history has these at its end."""
     run = healed(107, 122)
+    run.lines[0]["value"] |= {"mode": "local"}  # the script's nodes end their bookings minutes late
     run.lines[-1]["value"] = {"clocks_ms": {"server1": at(121), "server2": at(121)}}
     assert run.audit_in(tmp_path).promises["P8"].verdict is Verdict.PASS
     run.lines[-1]["value"] = {"clocks_ms": {"server1": at(122), "server2": at(122)}}
@@ -126,3 +129,18 @@ def test_a_trip_that_stays_undecided(tmp_path: Path):
     run = healed(107, 121)
     run.add_trip("server1.trip.t1-1", "k", at(106), "PENDING", [])
     expect(run, tmp_path, "P8", "trip-leaked")
+
+
+@pytest.mark.parametrize(
+    ("minute", "paused", "expected"), [(120.4, None, []), (121, None, ["ended-late"]), (121, "server2", [])]
+)
+def test_in_virtual_time_a_node_without_faults_keeps_its_timers(tmp_path, minute, paused, expected):
+    run = healed(125, 130)
+    run.lines[0]["value"] |= {"mode": "virtual"}
+    run.lines[-1]["value"] = {"clocks_ms": {"server2": at(130)}}
+    released_at(run, scripted_run().ids["elsewhere"], minute)
+    run.add_line("nemesis", "pause", node=paused or "server1", value={"state": "broken"})
+    run.lines[-2]["time_ns"] = nanoseconds(119)
+    run.lines.insert(-2, run.lines.pop(-2))
+    violations = run.audit_in(tmp_path).promises["P8"].violations
+    assert [violation.check for violation in violations if violation.point == C] == expected

@@ -111,3 +111,26 @@ def test_a_node_that_was_started_more_often_than_it_has_epochs(tmp_path: Path):
     assert audited(run, tmp_path / "as often").violation_count == 0
     run.add_line("run", "gauges", node="server1", value={"gauges": [{"name": "x", "value": 0, "bound": 1}]})
     assert [each.check for each in audited(run, tmp_path / "more often").violations] == ["epoch-reused"]
+
+
+@pytest.mark.parametrize(
+    ("down_s", "state", "other_fault", "expected"),
+    [
+        (161, "SUSPECT", None, ["never-dead"]),
+        (161, "ALIVE", ("partition", None), ["never-dead"]),
+        (161, "DEAD", None, []),
+        (159, "SUSPECT", None, []),
+        (161, "SUSPECT", ("pause", "server1"), []),
+        (161, "ALIVE", ("gossip_forge", None), []),
+    ],
+)
+def test_a_crashed_node_is_declared_dead_in_time(tmp_path, down_s, state, other_fault, expected):
+    """With two nodes, two rounds of pings take 40 s, and the longest suspicion 120 s."""
+    run = scripted_run().copy().run
+    run.add_line("nemesis", "crash", node="server2", value={"state": "broken"})
+    if other_fault is not None:
+        run.add_line("nemesis", other_fault[0], node=other_fault[1], value={"state": "broken"})
+    later(run, down_s)
+    run.add_line("run", "crashed", node="server2", value={"server1": state})
+    run.add_line("nemesis", "crash", node="server2", value={"state": "mending"})
+    assert [violation.check for violation in audited(run, tmp_path).violations] == expected

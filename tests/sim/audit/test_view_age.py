@@ -128,3 +128,10 @@ def test_an_owner_whose_process_has_ended_is_excused_until_it_answers(tmp_path, 
     run.lines[-1]["time_ns"] += 161 * 1_000_000_000
     run.add_view("server2", A, [1, 1], stale=True)
     assert checks_of(run, tmp_path) == expected
+
+
+@pytest.mark.parametrize(("kind", "expected"), [("partition", ["view-went-back"]), ("gossip_forge", [])])
+def test_a_view_that_went_back_without_being_read(tmp_path, kind, expected):
+    run = after_fault(kind, None, 0)
+    run.add_line("run", "setback", node="server2", value={"point": A, "from": [1, 3], "to": [1, 2]})
+    assert checks_of(run, tmp_path) == expected

@@ -19,9 +19,7 @@ EXEMPT = {
     "No simulated client opens an event stream over HTTP, exports a database, or removes a node.": (
         "export_s streams_max streams_driver_max streams_caller_max stream_backlog clearing_timeout_s"
     ),
-    "Simulated clients name their page size. The pages between nodes are drawn as pull_items.": (
-        "page_size page_size_max"
-    ),
+    "The pages that clients and nodes ask for are drawn as page_size and pull_items.": "page_size_max",
     "Beyond these sizes a node drops points, nodes or messages by design, and promises no complete view.": (
         "points_max view_points_max peers_max gossip_backlog_points gossip_bytes_max pull_pages_max"
     ),

@@ -1,0 +1,28 @@
+"""Notices each time that a node's view of a point returns to an older version.
+
+A setback may be repaired within milliseconds, so a client's reads would hardly ever show one.
+"""
+
+from collections.abc import Callable
+
+from nodes.node import Node
+from nodes.responses.answer import Witness
+
+OnSetback = Callable[[str, str, Witness, Witness], None]
+"""Called with the viewing node's id, the point's id, the former version and the older version that has replaced it."""
+
+
+def watch_view(node: Node, on_setback: OnSetback) -> None:
+    """Observe the view of a new process."""
+    versions: dict[str, Witness] = {}
+    points = node.view.points
+
+    def on_point(point_id: str) -> None:
+        former = versions.pop(point_id, None)
+        if (known := points.get(point_id)) is None:
+            return
+        versions[point_id] = known.witness
+        if former is not None and known.witness < former:
+            on_setback(node.config.node_id, point_id, former, known.witness)
+
+    node.view.on_point.add(on_point)
