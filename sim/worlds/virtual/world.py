@@ -120,7 +120,7 @@ class VirtualWorld:
 
     def record_view_setbacks(self, on_setback: OnSetback) -> None:
         """Set the callback for views that return to an older version."""
-        self._shared.on_view_setback = on_setback
+        self._shared.view_setback.add(on_setback)
 
     def record_received(self, log: ReceivedLog) -> None:
         """Record all responses to the fleet, MQTT messages, event streams and calls between nodes.
