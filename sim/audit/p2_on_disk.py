@@ -6,6 +6,7 @@ A virtual run records what was durable at the moment when the owner sent each an
 from sim.audit.audit_input import AuditInput
 from sim.audit.run_metadata import OnDisk
 from sim.audit.verdicts import Findings
+from sim.wording import count
 
 _SEQ_OF_STATUS = {"PENDING": 1, "CONFIRMED": 2, "ABORTED": 2}
 """Number of a trip's event that gives the trip each status. A cancelled trip has got its status by its last event."""
@@ -31,7 +32,7 @@ def _objection(audit_input: AuditInput, record: OnDisk, findings: Findings) -> s
         trip = audit_input.trips.get(record.subject)
         seq = _SEQ_OF_STATUS.get(record.reported, 1 if trip is None else trip.seq)
     if seq > record.durable_seq:
-        return f"reported event {seq} of {record.subject}, but was sent when only {record.durable_seq} were on disk"
+        return f"reported event {seq} of {record.subject}, but was sent when the disk had only {count(record.durable_seq, 'event')}"
     if record.is_key_durable is False:
         return f"about {record.subject} was sent before it was on disk under its idempotency key"
     return None

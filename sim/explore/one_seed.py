@@ -48,6 +48,7 @@ def play(task: Task, planted: str | None = None) -> SeedOutcome:
         history_hash = _history_hash(folder.history)
     gc.collect()  # frees reference cycles, so that thousands of runs in one process don't accumulate them
     promises = {} if found is None else found.promises
+    need_peers = ("P6", "P7") if len(loaded.scenario.network.node_ids) == 1 else ()
     return SeedOutcome(
         seed=task.seed,
         verdict="MISTAKE" if mistake is not None or found is None else found.verdict.value,
@@ -61,7 +62,7 @@ def play(task: Task, planted: str | None = None) -> SeedOutcome:
         virtual_s=0.0 if result is None else result.virtual_s,
         cpu_s=time.process_time() - started_s,
         audit_cpu_s=audit_cpu_s,
-        unchecked=[name for name, promise in promises.items() if promise.verdict == "NO DATA"],
+        unchecked=[name for name, promise in promises.items() if promise.verdict == "NO DATA" or name in need_peers],
     )
 
 

@@ -46,7 +46,8 @@ class BaseFault(ScenarioModel):
     for_s: Annotated[float, Field(gt=0, le=YEAR_S, allow_inf_nan=False)] = 60
     """Duration, in seconds of civil time."""
     moment: Moment | None = None
-    """A moment in a node's work for which the fault waits, up to 30 s after ``at_s``. Virtual runs only.
+    """A moment in a node's work for which the fault waits, up to 30 s after ``at_s``; then the fault begins anyway.
+    Virtual runs only.
 
     ``change``: a change is in memory, and its commit hasn't begun. ``commit``: a commit has begun. ``answer``: a commit has ended,
     and its responses aren't sent yet. ``trip_prepared``: a stop is on its owner's disk, and the coordinator doesn't know.

@@ -272,7 +272,7 @@ def _container_fault_problems(loaded: LoadedScenario) -> Iterator[Problem]:
 def _random_fault_problems(loaded: LoadedScenario) -> Iterator[Problem]:
     for kind, rate in loaded.scenario.random_faults.rates():
         if rate.per_hour:
-            message = f"{kind} at random {_ONLY_VIRTUAL}; list the faults of a real run under 'faults'"
+            message = f"{'an aimed fault' if kind == 'aimed' else kind} at random {_ONLY_VIRTUAL}; list the faults of a real run under 'faults'"
             yield loaded.problem(("random_faults", kind), message, on_key=True)
 
 

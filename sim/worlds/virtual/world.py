@@ -165,8 +165,9 @@ class VirtualWorld:
 
     async def inject(self, fault: Fault, hold: Callable[[], Awaitable[None]]) -> None:
         """Wait for the moment at which a fault is aimed, if any; begin the fault, wait for ``hold``, and end the fault."""
-        if (aim := fault.aim) is not None and await self._shared.moments.wait_for(*aim):
-            self.counts["aimed"] += 1
+        if (aim := fault.aim) is not None:
+            has_met = await self._shared.moments.wait_for(*aim)
+            self.counts["aimed" if has_met else "aim_missed"] += 1
         self.counts[fault.kind] += 1
         mend = self.fault_injector.begin(fault)
         await hold()

@@ -116,6 +116,7 @@ async def test_a_fault_whose_moment_does_not_come_begins_after_half_a_minute(wor
     began_s = await aim(world, Crash, kind="crash", node="server1", moment="trip_cancelling")
     assert began_s == pytest.approx(asked_s + 30)
     assert "aimed" not in world.small.world.figures()
+    assert world.small.world.figures()["aim_missed"] == 1
 
 
 @pytest.mark.parametrize(
