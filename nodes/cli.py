@@ -4,11 +4,14 @@ import typer
 
 from nodes.auth import commands as auth_commands
 from nodes.broker_commands import broker_app
+from nodes.command_line import HELP_OPTIONS
 from nodes.runtime.commands import node
 from nodes.store import commands as store_commands
 from nodes.web.commands import web
 
-app = typer.Typer(no_args_is_help=True, add_completion=False, pretty_exceptions_enable=False)
+app = typer.Typer(
+    context_settings=HELP_OPTIONS, no_args_is_help=True, add_completion=False, pretty_exceptions_enable=False
+)
 app.add_typer(auth_commands.keys, name="keys")
 app.command()(auth_commands.token)
 app.command()(store_commands.backup)

@@ -25,6 +25,10 @@ code sets a lower threshold while it runs.
 """
 
 
+HELP_OPTIONS: dict[str, Any] = {"help_option_names": ["--help", "-h"]}
+"""Settings of a program's context, which all subcommands inherit."""
+
+
 def run_program(app: typer.Typer) -> None:
     """Run the program ``recarga`` with the arguments of this process."""
     gc.set_threshold(_GC_THRESHOLD, 50, 100)
@@ -32,7 +36,7 @@ def run_program(app: typer.Typer) -> None:
     command = typer.main.get_command(app)
     _hide_types_of_flags(command)
     *names, last = sys.argv[1:] or [""]
-    if last == "--help" and (context := _context_of(command, names)) is not None:
+    if last in HELP_OPTIONS["help_option_names"] and (context := _context_of(command, names)) is not None:
         try:
             typer.echo(context.get_help())
         except BrokenPipeError:  # as after ``| head``
@@ -63,7 +67,7 @@ def _context_of(command: Any, names: list[str]) -> typer.Context | None:
     Building the context here saves a third of the time: typer 0.29 would import pydantic first, to parse the options
     that were not given.
     """
-    context = typer.Context(command, info_name="recarga")
+    context = typer.Context(command, info_name="recarga", **HELP_OPTIONS)
     for name in names:
         command = getattr(command, "commands", {}).get(name)
         if command is None:
@@ -74,7 +78,7 @@ def _context_of(command: Any, names: list[str]) -> typer.Context | None:
 
 def _hide_types_of_flags(command: Any) -> None:
     """Keep the help from showing ``--json <bool>``, as typer 0.29 does: a flag takes no value."""
-    for option in [*command.params, command.get_help_option(typer.Context(command))]:
+    for option in [*command.params, command.get_help_option(typer.Context(command, **HELP_OPTIONS))]:
         if getattr(option, "is_flag", False):
             option.metavar = ""
     for subcommand in getattr(command, "commands", {}).values():

@@ -29,6 +29,6 @@ fleet:
     reserve_ahead_s: 1800
   meter_every_s: 900
 slo:
-  - p99(reserve.latency_ms) < 250
-  - goodput >= 99 % * offered
+  - p99(reserve) < 250ms
+  - goodput >= 99 %
   - energy_share >= 0.9

@@ -57,8 +57,8 @@ virtual:
 faults:
   - {at_s: 3604, kind: crash, node: server2, for_s: 120, during_commit: true}
 slo:
-  - p99(reserve.latency_ms) < 250
-  - goodput >= 80 % * offered
+  - p99(reserve) < 250ms
+  - goodput >= 80 %
   - served_share >= 60 %
   - staleness_ms_p99 < 1000
   - max(staleness_ms) < 135000 # the other nodes learn of the killed node's last commit only after its restart

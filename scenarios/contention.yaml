@@ -22,5 +22,5 @@ fleet:
 faults:
   - {kind: crash, node: server1, at_s: 12m, for_s: 2m}  # kill -9, and a restart two minutes later
 slo:                      # limits, besides the promises that every run audits
-  - goodput >= 70 % * offered       # the dead node decides nothing
-  - {limit: p99(reserve.latency_ms) < 250, strict: false}  # only warns: on real processes, it depends on the machine
+  - goodput >= 70 %                 # the dead node decides nothing
+  - {limit: p99(reserve) < 250ms, strict: false}  # only warns: on real processes, it depends on the machine

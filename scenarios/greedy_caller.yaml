@@ -33,5 +33,5 @@ client:
   timeout_ms: 10000
 slo:
   # The greedy caller's own requests don't count. Drivers search first, so without fairness mostly their searches wait.
-  - p99(read.latency_ms) < 100
-  - p99(reserve.latency_ms) < 100
+  - p99(read) < 100ms
+  - p99(reserve) < 100ms

@@ -35,6 +35,6 @@ fleet:
       attempts_max: 8
       battery: {max_power_w: {triangular: [50000, 80000, 150000]}}
 slo:
-  - p99(reserve.latency_ms) < 250
-  - goodput >= 99 % * offered
+  - p99(reserve) < 250ms
+  - goodput >= 99 %
   - p99(reserve.queue_ms) < 100

@@ -36,5 +36,5 @@ fleet:
       trip_share: 1
       trip_give_back_share: 0.2
 slo:
-  - {limit: p99(reserve.latency_ms) < 500, strict: false}
-  - goodput >= 95 % * offered
+  - {limit: p99(reserve) < 500ms, strict: false}
+  - goodput >= 95 %

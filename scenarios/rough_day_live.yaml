@@ -49,5 +49,5 @@ client: {connections_max: 512}
 generator: {late_ms_p99_max: 2000}
 slo:
   # Not strict: with real processes, these figures depend on the machine.
-  - {limit: goodput >= 70 % * offered, strict: false}
-  - {limit: p99(reserve.accepted.latency_ms) < 5000, strict: false}
+  - {limit: goodput >= 70 %, strict: false}
+  - {limit: p99(reserve.accepted) < 5s, strict: false}

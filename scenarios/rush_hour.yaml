@@ -38,8 +38,8 @@ fleet:
 faults:
   - {at_s: 4500, kind: crash, node: server2, for_s: 240}
 slo:
-  - p99(reserve.latency_ms) < 250
-  - goodput >= 90 % * offered
+  - p99(reserve) < 250ms
+  - goodput >= 90 %
   - jain_fairness >= 0.8
   - staleness_ms_p99 < 1000
   - recovery_s < 30

@@ -52,5 +52,5 @@ fleet:
       walk_up_share: 0
       cancel_share: 1
 slo:
-  - p99(latency_ms) < 250
-  - goodput >= 99 % * offered
+  - p99 < 250ms
+  - goodput >= 99 %

@@ -17,5 +17,5 @@ fleet:
       lead_s: {uniform: [0, 600]}
 slo:
   # Not strict: with real processes (--mode local), latency depends on the machine.
-  - {limit: p99(reserve.latency_ms) < 250, strict: false}
-  - goodput >= 95 % * offered
+  - {limit: p99(reserve) < 250ms, strict: false}
+  - goodput >= 95 %

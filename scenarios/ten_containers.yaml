@@ -26,4 +26,4 @@ faults:
   - {kind: partition, groups: [[vehicles, broker], [server9, server10]], at_s: 19m, for_s: 3m} # other nodes are in the first group
   - {kind: broker_pause, at_s: 25m, for_s: 2m}
 slo:
-  - goodput >= 70 % * offered
+  - goodput >= 70 %

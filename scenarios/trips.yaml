@@ -46,7 +46,7 @@ fleet:
 faults:
   - {at_s: 14400, kind: crash, node: hills, for_s: 300}
 slo:
-  - p99(trip.latency_ms) < 1000
-  - goodput >= 90 % * offered
+  - p99(trip) < 1s
+  - goodput >= 90 %
   - staleness_ms_p99 < 1000
   - recovery_s < 30

@@ -45,10 +45,15 @@ def _with_subcommands(path: str, command: Any) -> Iterator[tuple[str, Any]]:
             yield from _with_subcommands(f"{path} {name}", subcommand)
 
 
+def _paragraph(text: str) -> str:
+    """Return a paragraph of a help text. A backspace marks lines that are shown as they are."""
+    return f"```{text[1:]}\n```" if text.startswith("\b") else prose(text)
+
+
 def _section(path: str, command: Any, shared: list[Row]) -> Iterator[str]:
     yield f"{'###' if path.count(' ') == 1 else '####'} `{path}`"
     for text in (command.help, command.epilog):
-        yield from map(prose, filter(None, inspect.cleandoc(text or "").split("\n\n")))
+        yield from map(_paragraph, filter(None, inspect.cleandoc(text or "").split("\n\n")))
     rows = _rows(command)
     is_client = set(shared) <= set(rows)
     own = [row for row in rows if not (is_client and row in shared)]

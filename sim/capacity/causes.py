@@ -7,7 +7,8 @@ from heapq import nlargest
 from sim.capacity.model import Busy, Cause, Step
 from sim.measure.columns import Operations
 from sim.measure.recording import Recording
-from sim.scenario.limits import COUNTS, Limit
+from sim.scenario.limit_terms import COUNTS
+from sim.scenario.limits import Limit
 from sim.wording import percent
 
 SATURATED = 0.85

@@ -15,7 +15,8 @@ from sim.measure.recording import Recording
 from sim.measure.run_metadata import FAIL, PASS
 from sim.report.verdict import failed_words
 from sim.runs.run_folder import RunFolder
-from sim.scenario.limits import Figure, Limit
+from sim.scenario.limit_terms import Figure
+from sim.scenario.limits import Limit
 from sim.wording import whole
 
 BACKLOG_LIMIT = "responses keep up with requests"

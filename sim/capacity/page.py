@@ -17,7 +17,8 @@ from sim.experiments.page import page_environment, style_of_pages
 from sim.files import replace_file
 from sim.report import wording
 from sim.report.figures.canvas import Scale, element, figure_svg, line, log_bounds, log_ticks, number, round_ticks, text
-from sim.scenario.limits import Figure, parse_limit
+from sim.scenario.limit_terms import Figure
+from sim.scenario.limits import parse_limit
 from sim.wording import figure, milliseconds, numeral, percent, share
 
 JSON_FILE = "capacity.json"

@@ -8,7 +8,8 @@ from typing import TYPE_CHECKING
 
 from nodes.documents import DocumentError
 from sim.errors import BadSweep
-from sim.scenario.limits import COUNTS, OF_REQUESTS, RATE, Limit
+from sim.scenario.limit_terms import COUNTS, OF_REQUESTS, RATE
+from sim.scenario.limits import Limit
 from sim.scenario.load import LoadedScenario
 from sim.scenario.schema import Scenario
 from sim.wording import listed, numeral

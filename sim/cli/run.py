@@ -38,6 +38,14 @@ recarga run: expected a scenario. To begin:
   recarga run rush_hour    run one that comes with Recarga; 'recarga scenarios' lists them"""
 
 
+_SCENARIO = "Change the scenario"
+_WHERE = "Where the nodes run"
+_VIRTUAL = "In virtual time"
+_LOCAL = "With --mode local"
+_REMOTE = "Against servers that already run"
+_OUTPUT = "Results"
+
+
 def run(
     scenario: Annotated[
         Path | None, typer.Argument(help="A scenario file, or the name of one that `recarga scenarios` lists.")
@@ -45,15 +53,17 @@ def run(
     mode: Annotated[
         Mode,
         typer.Option(
+            rich_help_panel=_WHERE,
             help="How the nodes run. virtual: simulated in virtual time, in this process; local: as processes on this "
             "machine; compose: as containers of the shipped image, with Docker Compose; remote: nodes that already run "
-            "(--target, --compose); model: without nodes, many times faster, for planning."
+            "(--target, --compose); model: without nodes, many times faster, for planning.",
         ),
     ] = Mode.VIRTUAL,
     target: Annotated[
         list[str] | None,
         typer.Option(
             metavar="URL",
+            rich_help_panel=_REMOTE,
             help="URL of a running node; repeat for each node of the scenario. Implies --mode remote. With ws://… or "
             "wss://…: URL of any OCPP central system, to which the scenario's stations connect.",
         ),
@@ -61,38 +71,59 @@ def run(
     token_file: Annotated[
         Path | None,
         typer.Option(
-            help="Remote runs: file with an operator's token. Default: the environment variable RECARGA_TOKEN."
+            rich_help_panel=_REMOTE,
+            help="Remote runs: file with an operator's token. Default: the environment variable RECARGA_TOKEN.",
         ),
     ] = None,
     seed: Annotated[
-        int | None, typer.Option(min=0, max=2**63 - 1, help="Random seed to use instead of the scenario's seed.")
+        int | None,
+        typer.Option(
+            min=0, max=2**63 - 1, rich_help_panel=_SCENARIO, help="Random seed to use instead of the scenario's seed."
+        ),
     ] = None,
     change: Annotated[
         list[str] | None,
         typer.Option(
             "--set",
             metavar="PATH=VALUE",
+            rich_help_panel=_SCENARIO,
             help="Override a key of the scenario, such as time.duration_s=600; may be repeated.",
         ),
     ] = None,
     through_api: Annotated[
-        bool, typer.Option("--through-api", help="Virtual runs: send requests through the nodes' HTTP API (slower).")
+        bool,
+        typer.Option(
+            "--through-api",
+            rich_help_panel=_VIRTUAL,
+            help="Virtual runs: send requests through the nodes' HTTP API (slower).",
+        ),
     ] = False,
     out: Annotated[
         Path | None,
-        typer.Option(help="Folder for the run's history and report, new or empty. Default: runs/<name>-<utc>."),
+        typer.Option(
+            rich_help_panel=_OUTPUT,
+            help="Folder for the run's history and report, new or empty. Default: runs/<name>-<utc>.",
+        ),
     ] = None,
     auth_keys: Annotated[
-        Path | None, typer.Option(help="Remote runs: the nodes' key file, to create a token for each driver.")
+        Path | None,
+        typer.Option(
+            rich_help_panel=_REMOTE, help="Remote runs: the nodes' key file, to create a token for each driver."
+        ),
     ] = None,
     cluster: Annotated[
-        str, typer.Option(help="Remote runs: name of the nodes' network, for the tokens created with --auth-keys.")
+        str,
+        typer.Option(
+            rich_help_panel=_REMOTE,
+            help="Remote runs: name of the nodes' network, for the tokens created with --auth-keys.",
+        ),
     ] = CLUSTER,
     broker: Annotated[
         BrokerKind,
         typer.Option(
+            rich_help_panel=_LOCAL,
             help="Local runs: the MQTT broker to start. embedded, mosquitto, or rabbitmq (a cluster of three). "
-            "Mosquitto and RabbitMQ must be installed."
+            "Mosquitto and RabbitMQ must be installed.",
         ),
     ] = BrokerKind.EMBEDDED,
     json: JsonOption = False,
@@ -101,14 +132,16 @@ def run(
     stations: Annotated[
         Path | None,
         typer.Option(
+            rich_help_panel=_REMOTE,
             help="With --target ws://…: a CSV file of stations, with the columns id, password and cards. The "
-            "environment variable RECARGA_CHARGER_PASSWORD gives one password for all stations."
+            "environment variable RECARGA_CHARGER_PASSWORD gives one password for all stations.",
         ),
     ] = None,
     control: Annotated[
         bool,
         typer.Option(
             "--control",
+            rich_help_panel=_VIRTUAL,
             help="Virtual runs: add a control experiment, which runs the same drivers without concurrency control and "
             "counts the double bookings.",
         ),
@@ -118,6 +151,7 @@ def run(
         str | None,
         typer.Option(
             metavar="NAME",
+            rich_help_panel=_VIRTUAL,
             help="Virtual runs: name of a known bug to plant in the nodes' code, to test that the scenario fails.",
         ),
     ] = None,
@@ -125,6 +159,7 @@ def run(
         Path | None,
         typer.Option(
             metavar="FILE",
+            rich_help_panel=_REMOTE,
             help="The file of a Compose project that already runs. The run finds the project's nodes and keys, and "
             "plays the faults on its containers. With a `race`, it kills the services that publish the targets' ports.",
         ),
@@ -133,17 +168,38 @@ def run(
         bool,
         typer.Option(
             "--watch",
+            rich_help_panel=_OUTPUT,
             help="Show the run in a browser: live on real nodes, with buttons that kill or freeze them, or as a replay "
             "after a virtual run.",
         ),
     ] = False,
+    duration: Annotated[
+        str | None,
+        typer.Option(
+            metavar="TIME",
+            rich_help_panel=_SCENARIO,
+            help="How long drivers keep arriving, by the scenario's clock: 90s, 10m or 2h. Sets time.duration_s.",
+        ),
+    ] = None,
+    vehicles: Annotated[
+        int | None,
+        typer.Option(min=0, rich_help_panel=_SCENARIO, help="Number of vehicles in all. Sets fleet.vehicles."),
+    ] = None,
 ) -> None:
     """Run a scenario, audit every response, and write a report.
 
-    Exit code: 0 pass, 1 error, 2 bad scenario or option, 3 the run proves nothing (for example because the load
-    generator was late), 99 a promise was broken or a limit failed. With `seed_race` and other scenarios that have
-    `race`, a broken promise gives exit code 1, and a wrong target or adapter gives 2.
-    """
+    \b
+    recarga run contention                                 # races and a crash
+    recarga run rush.yaml --duration 10m --vehicles 200    # your own, changed
+    recarga run contention --mode local --watch            # on real processes
+    recarga run rush.yaml --target http://localhost:9001   # on a running node
+
+    \b
+    Exit code: 0 pass, 1 error or interrupted, 2 bad scenario or option,
+    3 the run proves nothing (for example, the load generator was late),
+    99 a promise was broken or a limit failed. In scenarios with `race`,
+    a broken promise gives 1, and a wrong target or adapter gives 2.
+    """  # noqa: D301 - the backspace keeps typer from joining the examples' lines
     from sim.runs.run_folder import RunFolder
     from sim.scenario.load import load_scenario
 
@@ -157,7 +213,8 @@ def run(
         check_planted(planted, mode, control=control)
         spread = Spread.checked(workers, engine, is_live=mode.is_live)
         project = None if compose is None else _running_project(compose)
-        changes = [*_nodes_of(project), *(change or ()), *([] if seed is None else [f"seed={seed}"])]
+        change = [*(change or ()), *_size_changes(duration, vehicles)]
+        changes = [*_nodes_of(project), *change, *([] if seed is None else [f"seed={seed}"])]
         changes += ["virtual.through_api=true"] if through_api else []
         loaded = load_scenario(scenario, changes)
         _check_scenario(loaded, mode, remote, spread, control=control, watch=watch)
@@ -171,7 +228,7 @@ def run(
             warn(["--token-file, --auth-keys and --cluster have no effect without --target"], json=json)
         command = rerun_command(
             scenario,
-            change or (),
+            change,
             seed,
             mode=mode,
             through_api=through_api,
@@ -198,6 +255,12 @@ def run(
                 play(loaded, folder, command, mode, broker, spread, json=json, planted=planted, spectator=spectator)
             exit_code = report_on(folder, json=json, details=details)
         raise typer.Exit(int(exit_code))
+
+
+def _size_changes(duration: str | None, vehicles: int | None) -> list[str]:
+    """Return ``--duration`` and ``--vehicles`` as overrides of the scenario's keys."""
+    given = {"time.duration_s": duration, "fleet.vehicles": vehicles}
+    return [f"{key}={value}" for key, value in given.items() if value is not None]
 
 
 def _running_project(file: Path) -> "RunningProject":

@@ -1,5 +1,7 @@
 """Released names that have moved or were renamed."""
 
+_LIMIT_TERMS = dict.fromkeys(("LIVE_SCALARS", "LIVE_DISTRIBUTIONS", "FUNCTIONS"), "sim.scenario.limit_terms:")
+
 NAMES: dict[str, dict[str, str]] = {
     "sim.aftermath": {"Aftermath": "LivenessPhase"},
     "sim.audit.books": {"check_books": "check_billing"},
@@ -90,6 +92,7 @@ NAMES: dict[str, dict[str, str]] = {
     },
     "sim.scenario.distribution": {"LARGEST": "VALUE_MAX"},
     "sim.scenario.faults": {"Breaking": "BaseFault"},
+    "sim.scenario.limits": _LIMIT_TERMS,
     "sim.scenario.metrics": {"words_of_metrics": "figure_names"},
     "sim.experiments.figures": {"interval_words": "format_interval", "words_of": "format_value"},
     "sim.experiments.grid": {"written": "yaml_text"},

@@ -22,7 +22,7 @@ from sim.power_log import PowerLog
 from sim.report.run_files import RunFiles
 from sim.runs.model_run import UNPLUG_S, ModelBridge
 from sim.runs.run_folder import RunFolder, RunRecord
-from sim.scenario.limits import COUNTS
+from sim.scenario.limit_terms import COUNTS
 from sim.scenario.load import LoadedScenario
 from sim.scenario.schema import Scenario
 from sim.worlds.model.client import NoNodes, has_plain_visits

@@ -12,7 +12,7 @@ import orjson
 from sim.charger.times import to_text
 from sim.errors import MeasureError
 from sim.history import Json
-from sim.scenario.limits import Figure, quantile_of
+from sim.scenario.limit_terms import Figure, quantile_of
 from sim.statistics.samples import percentile
 
 OCPP = "ocpp"

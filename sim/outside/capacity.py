@@ -24,7 +24,7 @@ from sim.outside.report import RaceReport, build_report, left_behind, write_repo
 from sim.outside.servers import together
 from sim.outside.trial import Bench, tried_servers
 from sim.report.verdict import failed_words
-from sim.scenario.limits import Figure
+from sim.scenario.limit_terms import Figure
 from sim.scenario.schema import Scenario
 
 POINTS_MAX = 18_000

@@ -17,7 +17,7 @@ from sim.measure.vehicle_outcomes import GOT_ONE
 from sim.report.challenges import untested_sentence
 from sim.report.model import Report
 from sim.report.stations import NOBODY_ACCEPTED, NOT_CHECKED
-from sim.report.verdict import NOTHING_DECIDED, PROMISES, Promise, failed_words, kept_sentence, limit_value
+from sim.report.verdict import NOTHING_DECIDED, PROMISES, Promise, failed_words, kept_sentence, why_failed
 from sim.report.wording import (
     count,
     duration,
@@ -366,8 +366,9 @@ def _about_limits(report: Report) -> Iterator[Reason]:
         yield Reason(FAIL, f"{len(failed) - _FAILED_SHOWN} more limits failed.", is_partial=True)
     for limit in report.slo:
         if limit.verdict == FAIL and not limit.strict:
-            value = limit_value(limit, limit.figure)
-            yield Reason(MISSED, f"{limit.limit} does not hold: it was {value}. It is not strict, so the run passes.")
+            yield Reason(
+                MISSED, f"{limit.limit} does not hold: {why_failed(limit)}. It is not strict, and fails no run."
+            )
     held = sum(limit.verdict == PASS and limit.tested for limit in report.slo)
     if held:
         what = f"The limit {report.slo[0].limit}" if len(report.slo) == 1 else count(held, "limit")

@@ -12,6 +12,8 @@ from sim.measure.limits import NEVER, LimitVerdict
 from sim.measure.run_metadata import FAIL, INVALID, NO_DATA, PASS, GeneratorHealth
 from sim.measure.vehicle_outcomes import Service
 from sim.report.wording import count, figure, listed, sentence, share, wait_words
+from sim.scenario.limit_terms import Number
+from sim.scenario.limits import parse_limit
 from sim.wording import percent
 
 NOT_TESTED = "not tested"
@@ -397,15 +399,18 @@ def _all_held(held: int) -> str:
 
 def _failed(failed: Sequence[LimitVerdict]) -> str:
     """Return the failed limits with their figures."""
-    parts = [
-        f"{limit.limit} (no data)"
-        if limit.verdict == NO_DATA
-        else f"{limit.limit} (it was {limit_value(limit, limit.figure)})"
-        for limit in failed[:_LIMITS_NAMED]
-    ]
+    parts = [f"{limit.limit} ({why_failed(limit)})" for limit in failed[:_LIMITS_NAMED]]
     more = len(failed) - len(parts)
     what = "A limit did not hold" if len(failed) == 1 else f"{len(failed)} limits did not hold"
     return f"{what}: {listed([*parts, f'{more} more' if more else ''])}."
+
+
+def why_failed(limit: LimitVerdict) -> str:
+    """Return the figure of a limit that failed, or why the limit has no figure to compare."""
+    if limit.verdict == NO_DATA:
+        return "no data"
+    is_mismatch = limit.margin is None and limit.note not in (None, NEVER)
+    return str(limit.note) if is_mismatch else f"it was {limit_value(limit, limit.figure)}"
 
 
 def failed_words(limit: LimitVerdict) -> str:
@@ -414,18 +419,21 @@ def failed_words(limit: LimitVerdict) -> str:
         return f"{limit.limit} has no data"
     has_measured_bound = "*" in limit.limit
     bound = f", and the bound was {limit_value(limit, limit.bound)}" if has_measured_bound else ""
-    return f"{limit.limit} does not hold: it was {limit_value(limit, limit.figure)}{bound}"
+    return f"{limit.limit} does not hold: {why_failed(limit)}{bound}"
 
 
 def limit_value(limit: LimitVerdict, value: float | None) -> str:
     """Format a side or the margin of a limit, in per cent if the limit is written in per cent and both sides are
-    shares.
+    shares. A limit that is written with a unit of time or power shows the figure's unit.
     """
     if value is None and limit.note == NEVER:
         return "never"
     sides = (limit.figure, limit.bound)
     if value is not None and "%" in limit.limit and all(side is not None and abs(side) <= 1 for side in sides):
         return percent(value, 4)
+    bound = parse_limit(limit.limit).right
+    if value is not None and isinstance(bound, Number) and bound.unit not in ("", "%"):
+        return f"{figure(value)} {bound.unit}"
     return figure(value)
 
 

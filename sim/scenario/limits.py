@@ -1,247 +1,77 @@
-"""Limits on a run's figures (service-level objectives): the available figures, the expressions over them, and their
-parser.
+"""Limits on a run's figures (service-level objectives): their parser, and their key in a scenario.
 
-Examples: ``p99(reserve.latency_ms) < 50``, ``goodput >= 0.9 * offered``. The grammar::
+Examples: ``p99(reserve) < 50ms``, ``goodput >= 90 %``. The grammar::
 
-    limit    = sum ("<" | "<=" | ">" | ">=") sum ["from" number "s"] ["until" number "s"]
+    limit    = sum ("<" | "<=" | ">" | ">=" | "==") sum ["from" duration] ["until" duration]
     sum      = product {("+" | "-") product}
     product  = factor {("*" | "/") factor}
-    factor   = number ["%"] | figure | function "(" figure ")" | "(" sum ")"
+    factor   = number [unit] | figure | function "(" figure ")" | "(" sum ")"
     figure   = [kind "."] [outcome "."] name | ["site." site "."] ["class." class "."] name
     function = "p0" | … | "p99_5" | … | "p100" | "mean" | "min" | "max" | "rate"
 
 ``NAME_FUNCTION`` is short for ``FUNCTION(NAME)``: ``staleness_ms_p99``. ``p99.9`` may be written for ``p99_9``.
-``sim.measure.limits`` evaluates limits.
+A function without a distribution is about ``latency_ms``: ``p95``, ``p99(reserve)``. ``errors`` is short for ``unavailable + unknown``,
+and ``error_rate`` for their share of ``offered``. ``sim.measure.limits`` evaluates limits.
 """
 
 import re
-from collections.abc import Callable, Iterator
-from dataclasses import dataclass
+from collections.abc import Callable
+from dataclasses import replace
 from math import inf
-from typing import Annotated, Any, Literal, cast
+from typing import Annotated, Any, cast, get_args
 
 from pydantic import Field, GetJsonSchemaHandler, model_validator
 from pydantic_core import CoreSchema
 
 from nodes.documents.problems import suggestion
 from sim.scenario.economics import OF_ECONOMICS, PAYBACK
+from sim.scenario.limit_terms import (
+    ACTIONS,
+    BY_ACTION,
+    COUNTS,
+    DISTRIBUTIONS,
+    KINDS,
+    OF_REQUESTS,
+    OF_STATIONS,
+    OUTCOMES,
+    RATE,
+    SCALARS,
+    Comparison,
+    Figure,
+    Number,
+    Operator,
+    Relation,
+    Term,
+    Value,
+    figure_names,
+)
+from sim.scenario.limit_units import UNITS, with_units_resolved
 from sim.scenario.quantities import ScenarioModel, Seconds
 from sim.scenario.site_limits import OF_GROUPS, OF_POWER
 
-KINDS = ("reserve", "cancel", "start", "meter", "stop", "trip", "cancel_trip", "operate", "read", "move", "leave")
-"""Kinds of request, named as in histories."""
-OUTCOMES = ("accepted", "refused", "unavailable", "unknown")
-
-COUNTS: dict[str, str] = {
-    "offered": "requests that vehicles sent",
-    "accepted": "of these, done",
-    "refused": "of these, decided against by the point's owner",
-    "unavailable": "of these, not decided",
-    "unknown": "of these, without a response that says whether they had an effect",
-    "timed_out": "of the unknown ones, those that timed out",
-    "retried": "of the offered ones, retries with the same idempotency key",
-    "goodput": "accepted and refused: the network gave a decision",
-}
-"""Descriptions of the figures that count requests, of all kinds (``offered``) or of a single kind
-(``reserve.offered``).
-"""
-DISTRIBUTIONS: dict[str, str] = {
-    "latency_ms": "from when a request should have been sent to its response",
-    "sent_latency_ms": "from when a request was sent to its response",
-    "queue_ms": "of that, in the mailbox of the point; of a trip, until its coordinator begins it",
-    "service_ms": "of that, until the point's owner has decided and written to disk; of a trip, its coordinator",
-    "staleness_ms": "age of a node's view of another node's point, when the view was read",
-    "waited_s": "of served vehicles, from the wished start to plugging in",
-}
-"""Descriptions of the figures with a value per request, vehicle or view.
-
-A limit applies to a percentile, the mean or an extreme of the values.
-"""
-OF_REQUESTS = frozenset({"latency_ms", "sent_latency_ms", "queue_ms", "service_ms"})
-"""Distributions with a value per request.
-
-Each can be restricted to a kind and an outcome: ``reserve.accepted.latency_ms``.
-"""
-OF_STATIONS: dict[str, str] = {
-    "ocpp.latency_ms": "from when a station sent a call to its response or timeout",
-    "ocpp.calls": "calls and handshakes of stations",
-    "ocpp.refused": "of these, answered without accepting the station or the card",
-    "ocpp.errors": "of these, those with a CALLERROR, an invalid response, or none",
-    "ocpp.accepted_stations": "stations that were accepted",
-    "ocpp.lost_connections": "connections that the central system or the network ended",
-    "ocpp.recovery_s": "longest time from a storm's end until all its stations were back",
-}
-"""Figures of charging stations. The first four can be restricted to an action: ``ocpp.Authorize.errors``."""
-_BY_ACTION = tuple(OF_STATIONS)[:4]
-ACTIONS = (
-    "Connect", "BootNotification", "Heartbeat", "StatusNotification", "Authorize", "StartTransaction", "MeterValues",
-    "StopTransaction", "TransactionEvent",
-)  # fmt: skip
-_OF_NODES = (
-    OF_REQUESTS
-    | set(OF_STATIONS)
-    | {"unavailable", "unknown", "timed_out", "retried", "goodput", "staleness_ms", "recovery_s"}
-)
-SCALARS: dict[str, str] = {
-    "jain_fairness": "Jain's index of the shares of each class's vehicles that got a charger; 1: all classes alike",
-    "gini": "Gini coefficient of the demand for points: 0: all alike, 1: one point had all",
-    "attempts_per_intent": "reservations or points that a vehicle tried, mean over vehicles",
-    "served_share": "of the vehicles that are done, the share that charged",
-    "satisfied_share": "of the vehicles that are done, the share that left with the energy that they wanted",
-    "no_show_share": "of the vehicles that are done, the share that reserved and didn't come",
-    "energy_share": "of the energy that vehicles wanted, the share that they got",
-    "utilisation": "of the points' time, the share in which they were reserved or a vehicle was plugged in",
-    "charging_share": "of the points' time, the share in which a vehicle took energy",
-    "idle_share": "of the points' time, the share in which a vehicle had its energy and was still plugged in",
-    "recovery_s": "longest time from a fault's end to full recovery, by the history's clock",
-    **OF_POWER,
-    **OF_ECONOMICS,
-}
-"""Figures with a single value for the run."""
-LIVE_SCALARS = frozenset(
-    {"jain_fairness", "attempts_per_intent", "served_share", "satisfied_share", "no_show_share", "recovery_s"}
-)
-"""Scalars that are known during the run; the others are computed from the nodes' databases afterwards."""
-LIVE_DISTRIBUTIONS = OF_REQUESTS | {"waited_s"}
-"""Distributions that are known during the run."""
-
-_PERCENTILES = {f"p{name}": float(name) / 100 for name in ("1", "5", "10", "25", "50", "75", "90", "95", "99")}
-FUNCTIONS: dict[str, float | None] = {
-    **_PERCENTILES,
-    "p99_9": 0.999,
-    "p99_99": 0.9999,
-    "mean": None,
-    "min": 0.0,
-    "max": 1.0,
-}
-"""The usual functions of a distribution, each mapped to its quantile, or to None for the mean."""
-RATE = "rate"
-"""Name of the function that turns a count into a rate per second."""
 _OF_DISTRIBUTION = r"mean|min|max|p100|p\d\d?(?:_\d+)?"
-_WINDOW = re.compile(r"(?:\sfrom\s+(\d+(?:\.\d+)?)\s*s)?(?:\s+until\s+(\d+(?:\.\d+)?)\s*s)?$")
-
-
-def quantile_of(function: str) -> float | None:
-    """Return the quantile that a function of a distribution takes (0: minimum, 1: maximum), or None for the mean."""
-    # Not a division: 99.9 / 100 is above 0.999, which can be one rank higher.
-    return FUNCTIONS[function] if function in FUNCTIONS else float(f"{function[1:].replace('_', '.')}e-2")
-
-
-def figure_names() -> Iterator[str]:
-    """Yield the names of all figures, for error messages."""
-    yield from COUNTS
-    yield from DISTRIBUTIONS
-    yield from SCALARS
-    yield from OF_STATIONS
-
-
-Operator = Literal["+", "-", "*", "/"]
-Relation = Literal["<", "<=", ">", ">="]
-_RELATIONS = ("<", "<=", ">", ">=")
+_SECONDS = r"(\d+(?:\.\d+)?)\s*(s|min|m|h)"
+_WINDOW = re.compile(rf"(?:\sfrom\s+{_SECONDS})?(?:\s+until\s+{_SECONDS})?$")
+_RELATIONS = get_args(Relation)
+_OTHER_NAMES = {"avg": "mean", "med": "p50", "median": "p50"}
+"""The names that other load testing tools have for functions."""
+_ERROR_FIGURES = ("errors", "error_rate")
+_EXAMPLES = "limits look like p95 < 200ms, error_rate < 1 % or served_share >= 90 %"
 _GROUP = r"(?:(?:site|class)\.[\w -]+\.)*"
-_TOKEN = re.compile(
-    rf"\s*(?:(\d+(?:\.\d+)?(?:[eE][+-]?\d+)?\s*%?)|({_GROUP}[a-z][a-z0-9_]*(?:\.[A-Za-z0-9_]+)*)|(<=|>=|[<>()+*/-]))"
-)
+_NUMBER = re.compile(rf"(\d+(?:\.\d+)?(?:[eE][+-]?\d+)?)(?:\s*(%|(?:{'|'.join(UNITS)})(?![\w.(])))?")
+_TOKEN = re.compile(rf"\s*(?:{_NUMBER.pattern}|{_GROUP}[a-z][a-z0-9_]*(?:\.[A-Za-z0-9_]+)*|<=|>=|==|[<>()+*/-])")
 _DEPTH_MAX = 20
 """Maximum nesting depth of brackets, which bounds the parser's recursion."""
-
-
-@dataclass(frozen=True, slots=True)
-class Number:
-    """A numeric literal."""
-
-    value: float
-
-
-@dataclass(frozen=True, slots=True)
-class Figure:
-    """A reference to a figure of the run. ``function`` is set for distributions and rates only."""
-
-    name: str
-    kind: str | None = None
-    """Kind of request, or None for all kinds."""
-    outcome: str | None = None
-    """Outcome of the requests, or None for all outcomes."""
-    function: str | None = None
-    site: str | None = None
-    """Name of a site as written in the limit, or None for all sites."""
-    vehicle_class: str | None = None
-    """Name of a vehicle class as written in the limit, or None for all classes."""
-    window_s: tuple[float, float] | None = None
-    """Start and end of the window in which the requests were due, in seconds of civil time, or None for the whole
-    run.
-    """
-
-    @property
-    def needs_nodes(self) -> bool:
-        """Whether the figure concerns latencies or faults, and so has no data in a run without nodes."""
-        return self.name in _OF_NODES
-
-    @property
-    def is_live(self) -> bool:
-        """Whether the figure is known during the run."""
-        is_known = self.name in COUNTS or self.name in LIVE_SCALARS or self.name in LIVE_DISTRIBUTIONS
-        return is_known and self.site is None
-
-
-@dataclass(frozen=True, slots=True)
-class Term:
-    """A binary operation."""
-
-    operator: Operator
-    left: "Value"
-    right: "Value"
-
-
-Value = Number | Figure | Term
-
-
-@dataclass(frozen=True, slots=True)
-class Comparison:
-    """A parsed limit."""
-
-    relation: Relation
-    left: Value
-    right: Value
-
-    @property
-    def needs_nodes(self) -> bool:
-        """Whether any figure of the limit has no data in a run without nodes."""
-        return any(figure.needs_nodes for figure in self.figures)
-
-    @property
-    def figures(self) -> list[Figure]:
-        """All figures in the limit."""
-        return [*_figures(self.left), *_figures(self.right)]
-
-    @property
-    def payback(self) -> tuple[Figure, float] | None:
-        """The figure and the years if the limit has the form ``payback_years <= 8``, otherwise None."""
-        match self:
-            case Comparison("<" | "<=", Figure(name) as figure, Number(years)) if name == PAYBACK and years > 0:
-                return figure, years
-            case _:
-                return None
 
 
 def parse_limit(text: str) -> Comparison:
     """Parse a limit. Raises ``ValueError`` with the position of the error and what was expected."""
     found = _Parser(text).limit()
     if not found.figures:
-        raise ValueError("expected a figure of the run on one side at least, such as p99(reserve.latency_ms)")
+        raise ValueError("expected a figure of the run on one side at least, such as p95")
     if found.payback is None and any(figure.name == PAYBACK for figure in found.figures):
         raise ValueError(f"expected the form {PAYBACK} <= 8, with years above 0: a site may never pay back")
-    return found
-
-
-def _figures(value: Value) -> list[Figure]:
-    match value:
-        case Figure():
-            return [value]
-        case Term():
-            return [*_figures(value.left), *_figures(value.right)]
-        case Number():
-            return []
+    return with_units_resolved(found, text)
 
 
 class _Parser:
@@ -251,7 +81,9 @@ class _Parser:
         window = _WINDOW.search(text.rstrip())
         assert window is not None  # both of its parts are optional
         self._text = text[: window.start()]
-        self._window_s = (float(window[1] or 0), float(window[2] or inf)) if window[0] else None
+        from_s = float(window[1]) * UNITS[window[2]].size if window[1] else 0.0
+        until_s = float(window[3]) * UNITS[window[4]].size if window[3] else inf
+        self._window_s = (from_s, until_s) if window[0] else None
         self._tokens: list[tuple[str, int]] = []
         self._at = 0
         self._depth = 0
@@ -260,15 +92,11 @@ class _Parser:
     def limit(self) -> Comparison:
         left = self._sum()
         if self._next not in _RELATIONS:
-            raise self._error("expected <, <=, > or >=")
+            raise self._error("expected <, <=, >, >= or ==")
         relation = cast("Relation", self._take())
         right = self._sum()
         if self._next in ("from", "until"):
-            raise self._wrong("expected a window in seconds, such as from 60 s until 120 s")
-        if self._next in ("ms", "s"):
-            raise self._wrong(
-                "expected the number alone, in the unit that the figure names, as in p95(latency_ms) < 200"
-            )
+            raise self._wrong("expected a window with units, such as from 60 s until 5m")
         if self._next:
             raise self._error("expected the end of the limit")
         if self._window_s is not None and self._window_s[0] >= self._window_s[1]:
@@ -277,7 +105,10 @@ class _Parser:
 
     def _split(self) -> None:
         """Split the text into tokens, each with its position (from 1) for error messages."""
-        text = re.sub(r"(p\d+)\.(\d+)\b(?!\.)", r"\1_\2", self._text.rstrip())
+        text = re.sub(
+            r"\bp\(([\d.]+)\)", r"p\1  ", self._text
+        ).rstrip()  # k6 writes p(95); the spaces keep the positions
+        text = re.sub(r"(p\d+)\.(\d+)\b(?!\.)", r"\1_\2", text)
         place = 0
         while place < len(text):
             match = _TOKEN.match(text, place)
@@ -321,9 +152,9 @@ class _Parser:
         word = self._next
         if word == "(":
             return self._in_brackets(self._sum)
-        if word and word[0].isdigit():
+        if number := _NUMBER.fullmatch(word):
             self._take()
-            return Number(float(word.rstrip("% ")) / (100 if word.endswith("%") else 1))
+            return Number(float(number[1]) / (100 if number[2] == "%" else 1), number[2] or "", word)
         if word and word[0].isalpha():
             return self._figure()
         raise self._error("expected a number or a figure")
@@ -343,15 +174,31 @@ class _Parser:
     def _figure(self) -> Value:
         """Parse a figure, or a function applied to a figure."""
         following = self._tokens[self._at + 1][0] if self._at + 1 < len(self._tokens) else ""
-        if following != "(":
+        function = _OTHER_NAMES.get(self._next, self._next)
+        is_of_distribution = re.fullmatch(_OF_DISTRIBUTION, function) is not None
+        if following != "(" and not is_of_distribution:
             return self._parse_name(None)
-        if self._next != RATE and not re.fullmatch(_OF_DISTRIBUTION, self._next):
+        if function != RATE and not is_of_distribution:
             raise self._error("expected mean, min, max, rate or a percentile before a bracket, as in p99.5(latency_ms)")
-        function = self._take()
+        self._take()
+        if following != "(":
+            return Figure("latency_ms", function=function, window_s=self._window_s)
         return self._in_brackets(lambda: self._parse_name(function))
 
-    def _parse_name(self, function: str | None) -> Figure:
+    def _parse_errors(self, kind: str | None, name: str, function: str | None) -> Term:
+        """Parse ``errors`` or ``error_rate`` into the counts that they stand for."""
+        if function is not None and (function, name) != (RATE, "errors"):
+            raise self._wrong(f"{name} is a single value: it has no {function}")
+        self._take()
+        offered = Figure("offered", kind, None, function, window_s=self._window_s)
+        errors = Term("+", replace(offered, name="unavailable"), replace(offered, name="unknown"))
+        return errors if name == "errors" else Term("/", errors, offered, is_error_rate=True)
+
+    def _parse_name(self, function: str | None) -> Figure | Term:
         words = self._next.split(".")
+        if function not in (None, RATE) and words[-1] in (*KINDS, *OUTCOMES, "latency"):
+            is_count = words in ([outcome] for outcome in OUTCOMES)
+            words = words if is_count else [*(word for word in words if word != "latency"), "latency_ms"]
         if words[0] == "ocpp":
             return self._parse_ocpp(words, function)
         groups: dict[str, str] = {}
@@ -361,6 +208,8 @@ class _Parser:
         kind = words.pop(0) if len(words) > 1 and words[0] in KINDS else None
         outcome = words.pop(0) if len(words) > 1 and words[0] in OUTCOMES else None
         name = ".".join(words)
+        if name in _ERROR_FIGURES and not groups and outcome is None:
+            return self._parse_errors(kind, name, function)
         if function is None:
             name, function = _short_form(name)
         self._check(name, kind, outcome, function)
@@ -377,7 +226,7 @@ class _Parser:
             raise self._wrong(f"there is no figure {name!r}; there are {', '.join(OF_STATIONS)}")
         if action is not None and action not in ACTIONS:
             raise self._wrong(f"there is no action {action!r}; there are {', '.join(ACTIONS)}")
-        if action is not None and name not in _BY_ACTION:
+        if action is not None and name not in BY_ACTION:
             raise self._wrong(f"{name} exists for the whole run only, not by action")
         self._check_measurement(name, function)
         self._take()
@@ -390,9 +239,9 @@ class _Parser:
             forms = f"site.NAME.{last}" + (f", class.NAME.{last} or site.NAME.class.NAME.{last}" * (last in OF_GROUPS))
             raise self._wrong(f"there is no figure {name!r}; expected {forms}")
         if name not in COUNTS and name not in DISTRIBUTIONS and name not in SCALARS:
-            known = list(figure_names())
+            known = [*_ERROR_FIGURES, *figure_names()]
             raise self._wrong(
-                f"there is no figure {name!r}{suggestion(name, known) or '; there are ' + ', '.join(known)}"
+                f"there is no figure {name!r}{suggestion(name, known) or '; docs/reference/report.md lists the figures'}"
             )
         self._check_measurement(name, function)
         if name in SCALARS and kind is not None:
@@ -425,7 +274,7 @@ class Limit(ScenarioModel):
     """A limit on the run's figures (service-level objective). Plain text is short for ``limit``."""
 
     limit: Annotated[str, Field(min_length=3, max_length=300)]
-    """The condition that must hold: ``p99(reserve.latency_ms) < 50``, ``rate(goodput) > 100 from 60 s until 120 s``
+    """The condition that must hold: ``p99(reserve) < 50ms``, ``error_rate < 1 %``, ``rate(goodput) > 100 from 1m until 2m``
     (docs/reference/report.md, *Limits*)."""
     strict: bool = True
     """Whether the run fails if the limit doesn't hold or can't be measured.
@@ -445,7 +294,7 @@ class Limit(ScenarioModel):
         try:
             comparison = parse_limit(self.limit)
         except ValueError as error:
-            raise ValueError(f"limit: {error}") from error
+            raise ValueError(f"limit: {error}; {_EXAMPLES}") from error
         if self.abort_after_s is not None:
             for figure in comparison.figures:
                 if not figure.is_live:

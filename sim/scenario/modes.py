@@ -10,7 +10,7 @@ from pydantic import BaseModel
 from nodes.documents import DocumentError
 from nodes.documents.problems import Problem
 from sim.scenario.faults import CONTAINER_KINDS, LOCAL_KINDS, BrokerFault
-from sim.scenario.limits import OF_STATIONS
+from sim.scenario.limit_terms import OF_STATIONS
 from sim.scenario.load import LoadedScenario
 from sim.scenario.quantities import BROKER
 from sim.scenario.schema import Client, Scenario

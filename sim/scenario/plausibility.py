@@ -5,7 +5,7 @@ from collections.abc import Iterator
 from nodes.documents import Path
 from nodes.points.draft import USUAL_POWER_W_MIN
 from sim.scenario.fleet import CROWD_KEYS
-from sim.scenario.limits import SCALARS, Comparison, Figure, Number
+from sim.scenario.limit_terms import COUNTS, Figure, Number
 from sim.scenario.schema import Scenario
 from sim.scenario.tariffs import tariff_mistakes, tariffs_of
 from sim.wording import count, numeral
@@ -14,13 +14,6 @@ _SHORT_S = 60
 """Threshold below which a duration in seconds was probably meant in minutes or hours."""
 _FEW_POINTS = 2
 """Minimum number of points in a driver's search radius. A driver who sees fewer points rarely finds a free point."""
-_SHARES = (
-    *(name for name in SCALARS if name.endswith("_share")),
-    "utilisation",
-    "jain_fairness",
-    "gini",
-    "simultaneity",
-)
 """Names of the figures whose values range from 0 to 1."""
 _NEED_DEPARTURES = ("earliest_deadline", "least_laxity", "cheapest")
 _LEAST_AMOUNTS = {"investment": {"fixed": 1000, "per_charger": 200}, "yearly_costs": {"fixed": 100, "per_charger": 20}}
@@ -45,10 +38,15 @@ def probable_mistakes(scenario: Scenario) -> Iterator[Finding]:
     yield from _amounts(scenario)
     yield from _energy_prices(scenario)
     for number, limit in enumerate(scenario.slo):
-        if (share := _share_in_percent(limit.comparison)) is not None:
-            name, value = share
-            yield ("slo", number), f"{name} is a share, 1 at most; write {numeral(value)} % with the percent sign"
+        if limit.comparison.mismatch is not None:
+            yield ("slo", number), f"this limit can't hold: {limit.comparison.mismatch}"
         match limit.comparison.left, limit.comparison.right:
+            case (Figure(name=name, function=None), Number(value=value, unit="")) if name in COUNTS and 0 < value < 1:
+                if limit.comparison.mismatch is None:
+                    yield (
+                        ("slo", number),
+                        f"{name} counts requests; for a share of them, write {numeral(value * 100)} %",
+                    )
             case (Figure(name=name), Number(value=value)) | (Number(value=value), Figure(name=name)):
                 if name in ("peak_w", "peak_15min_w") and 0 < value < USUAL_POWER_W_MIN:
                     yield ("slo", number), f"{numeral(value)} W is below 1 kW; the unit of {name} is watts"
@@ -196,11 +194,3 @@ def _beside_replay(scenario: Scenario) -> Iterator[Finding]:
         )
     if "points_per_node" in network.model_fields_set and network.points_per_node is not None:
         yield ("network", "points_per_node"), "has no effect, because fleet.replay makes one point per recorded station"
-
-
-def _share_in_percent(limit: Comparison) -> tuple[str, float] | None:
-    """Return figure and number if a limit compares a share with a number above 1, such as ``served_share >= 95``."""
-    match limit.left, limit.right:
-        case (Figure(name=name), Number(value=value)) | (Number(value=value), Figure(name=name)):
-            return (name, value) if name in _SHARES and value > 1 else None
-    return None

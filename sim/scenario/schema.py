@@ -13,7 +13,8 @@ from pydantic import Field, model_validator
 from sim.scenario.economics import OF_ECONOMICS, PAYBACK, Investment
 from sim.scenario.faults import STANDBY_KINDS, BaseFault, Fault
 from sim.scenario.fleet import VEHICLES_MAX, Fleet, RateStep
-from sim.scenario.limits import Figure, Limit
+from sim.scenario.limit_terms import Figure
+from sim.scenario.limits import Limit
 from sim.scenario.network import POINTS_MAX, Area, Network, PointKind, TermsModel
 from sim.scenario.power import Power
 from sim.scenario.quantities import NOT_NODES, Name, ScenarioModel, Share, Slug

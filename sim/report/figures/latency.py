@@ -21,7 +21,8 @@ from sim.report.figures.canvas import (
     text,
 )
 from sim.report.wording import milliseconds
-from sim.scenario.limits import Figure, Number, parse_limit, quantile_of
+from sim.scenario.limit_terms import Figure, Number, quantile_of
+from sim.scenario.limits import parse_limit
 from sim.wording import numeral, percent
 
 _LATENCIES = frozenset({"latency_ms", "sent_latency_ms"})

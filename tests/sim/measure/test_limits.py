@@ -1,5 +1,6 @@
 """Limits against what was measured."""
 
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -191,3 +192,38 @@ def test_a_rate_is_of_the_load_after_the_warm_up_unless_it_has_a_window(measured
     trimmed = Measured(measured.recording, warm_up_s=300, load_s=1_200)
     assert _judge(trimmed, "rate(offered) > 0").figure == 6 / 15
     assert _judge(trimmed, "rate(offered) > 0 until 300 s").figure == 4 / 5
+
+
+@pytest.mark.parametrize(
+    ("holds", "fails"),
+    [
+        ("offered == 12", "offered == 11"),
+        ("goodput >= 91 %", "goodput >= 92 %"),  # 11 of 12
+        ("reserve.refused <= 80 %", "reserve.refused < 80 %"),
+        ("error_rate < 9 %", "error_rate < 8 %"),
+        ("cancel.error_rate <= 50 %", "cancel.errors == 0"),
+        ("max(reserve) < 0.11s", "max(reserve) < 99ms"),
+        ("max(waited_s) <= 10m", "max(waited_s) < 9m"),
+        ("rate(offered) > 0.01/s", "rate(offered) > 5/s"),
+        ("served_share >= 50 %", "served_share > 50 %"),
+        ("attempts_per_intent < 3", "attempts_per_intent < 1"),
+        ("double_bookings == 2", "double_bookings == 0"),
+    ],
+)
+def test_each_kind_of_figure_has_a_limit_that_holds_and_one_that_fails(measured, holds, fails):
+    audited = replace(measured, double_bookings=2)
+    held = _judge(audited, holds)
+    failed = _judge(audited, fails)
+    assert (held.verdict, failed.verdict) == (PASS, FAIL)
+    assert held.margin >= 0 >= failed.margin
+
+
+def test_double_bookings_have_no_data_without_an_audit(measured):
+    assert _judge(measured, "double_bookings == 0").verdict == NO_DATA
+
+
+@pytest.mark.parametrize("text", ["served_share <= 60", "goodput >= 0.9"])
+def test_a_limit_that_compares_unlike_things_never_holds(measured, text):
+    verdict = _judge(measured, text)
+    assert verdict.fails_the_run
+    assert "you probably meant" in verdict.note

@@ -46,7 +46,7 @@ def test_the_drivers_limits_hold_while_the_greedy_caller_is_served(tmp_path, opt
 def test_a_limit_fails_when_fairness_is_switched_off(tmp_path):
     code, report = run(tmp_path, *BUG)
     assert (code, report["verdict"]) == (99, "FAIL")
-    assert [limit["limit"] for limit in report["slo"] if limit["verdict"] == "FAIL"] == ["p99(read.latency_ms) < 100"]
+    assert [limit["limit"] for limit in report["slo"] if limit["verdict"] == "FAIL"] == ["p99(read) < 100ms"]
     assert report["run"]["planted"] == "fairness-switched-off"
     assert report["run"]["command"].endswith(" ".join(BUG))
 

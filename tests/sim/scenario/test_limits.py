@@ -10,7 +10,8 @@ from hypothesis import strategies as st
 
 from nodes.documents import DocumentError
 from sim.history import FUNCTIONS
-from sim.scenario.limits import COUNTS, DISTRIBUTIONS, KINDS, SCALARS, Comparison, Figure, Number, Term, parse_limit
+from sim.scenario.limit_terms import COUNTS, DISTRIBUTIONS, KINDS, SCALARS, Comparison, Figure, Number, Term
+from sim.scenario.limits import parse_limit
 from sim.scenario.load import load_scenario
 
 
@@ -30,9 +31,9 @@ def test_a_percentile_may_be_written_with_a_point() -> None:
 
 
 def test_products_bind_tighter_than_sums_and_both_from_the_left() -> None:
-    found = parse_limit("offered - accepted - 2 * refused >= 10 %")
+    found = parse_limit("offered - accepted - 2 * refused >= 10")
     two = Term("*", Number(2), Figure("refused"))
-    assert found == Comparison(">=", Term("-", Term("-", Figure("offered"), Figure("accepted")), two), Number(0.1))
+    assert found == Comparison(">=", Term("-", Term("-", Figure("offered"), Figure("accepted")), two), Number(10))
 
 
 def test_brackets_come_first() -> None:
@@ -49,7 +50,7 @@ def test_figures_of_requests_can_be_restricted_to_a_kind_and_an_outcome() -> Non
     [
         ("jain_fairnes > 0", "at character 1: there is no figure 'jain_fairnes'; did you mean 'jain_fairness'?"),
         ("1 < 2", "expected a figure of the run on one side at least"),
-        ("offered", "at the end: expected <, <=, > or >="),
+        ("offered", "at the end: expected <, <=, >, >= or =="),
         ("offered > ", "at the end: expected a number or a figure"),
         ("offered $ 5", "at character 8: expected a number, a figure or an operator"),
         ("offered > 5 5", "at character 13: expected the end of the limit, found '5'"),
@@ -58,14 +59,16 @@ def test_figures_of_requests_can_be_restricted_to_a_kind_and_an_outcome() -> Non
             "at character 1: latency_ms is a distribution; expected a function of it, such as p99\\(latency_ms\\)",
         ),
         ("p999(latency_ms) < 5", "at character 1: expected mean, .* before a bracket, as in p99.5.*, found 'p999'"),
-        ("p95(latency_ms) < 200ms", "expected the number alone, in the unit that the figure names"),
+        ("p95 < 200 millis", "expected the end of the limit, found 'millis'"),
+        ("p99(error_rate) < 1 %", "error_rate is a single value"),
+        ("eror_rate < 1 %", "did you mean 'error_rate'"),
         ("rate(latency_ms) < 5", "latency_ms is a distribution"),
         ("rate(gini) < 5", "gini is a single value: it has no rate"),
         ("p99(offered) < 5", "offered is a single value: it has no p99"),
         ("gini < 1 from 5 s", "gini exists for the whole run only; from and until need figures of vehicles' requests"),
         ("ocpp.errors < 1 until 5 s", "ocpp.errors exists for the whole run only"),
         ("offered > 1 from 5 s until 5 s", "expected a window that ends after it begins"),
-        ("offered > 1 from 5 min", "at character 13: expected a window in seconds, such as from 60 s until 120 s"),
+        ("offered > 1 from 5", "at character 13: expected a window with units"),
         ("p99(gini) < 5", "at character 5: gini is a single value: it has no p99"),
         ("reserve.gini < 5", "gini exists for the whole run only, not for reserve requests"),
         ("p99(reserve.waited_s) < 5", "waited_s exists for the whole run only"),

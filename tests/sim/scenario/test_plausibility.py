@@ -21,7 +21,7 @@ from tests.sim.scenario.scenario_files import SMALLEST, refusal_of, write
         ("time: {duration_s: 60}\nnetwork: {terms: {min_window_s: 30}}\nfleet: {classes: [{stay_s: 45}]}", []),
         ("time: {duration_s: 60}\nfleet: {classes: [{patience_s: 15}]}", ["3:32: fleet.classes[0].patience_s: drivers wait for 15 seconds at most"]),
         ("time: {duration_s: 60}\nfleet: {classes: [{patience_s: 0}]}", []),
-        ("time: {duration_s: 60}\nslo: [served_share >= 95]", ["3:7: slo[0]: served_share is a share, 1 at most; write 95 % with the percent sign"]),
+        ("time: {duration_s: 60}\nslo: [served_share >= 95]", ["3:7: slo[0]: this limit can't hold: it compares a share with 95; you probably meant 'served_share >= 95 %'"]),
         ("time: {duration_s: 60}\nslo: [served_share >= 95 %, 0.9 <= served_share, p99(waited_s) <= 600]", []),
     ],
 )  # fmt: skip
