@@ -93,7 +93,7 @@ NAMES: dict[str, dict[str, str]] = {
     "sim.scenario.distribution": {"LARGEST": "VALUE_MAX"},
     "sim.scenario.faults": {"Breaking": "BaseFault"},
     "sim.scenario.limits": _LIMIT_TERMS,
-    "sim.scenario.metrics": {"words_of_metrics": "figure_names"},
+    "sim.scenario.metrics": {"words_of_metrics": "figure_names", **_LIMIT_TERMS},
     "sim.experiments.figures": {"interval_words": "format_interval", "words_of": "format_value"},
     "sim.experiments.grid": {"written": "yaml_text"},
     "sim.experiments.measures": {"PRECISE": "DEFAULT_MEASURES"},
