@@ -11,7 +11,7 @@ from sim.measure.databases import NodeDatabase
 from sim.measure.intervals import Interval, union
 from sim.measure.points import PointUse
 from sim.measure.timeline import Timeline
-from sim.measure.vehicle_outcomes import VehicleOutcomes, VehicleTimes
+from sim.measure.vehicle_outcomes import NO_ANSWER_KEY, VehicleOutcomes, VehicleTimes
 from sim.scenario.schema import Network
 from sim.statistics.samples import percentile
 
@@ -134,6 +134,8 @@ class Drivers:
     """
     start_refusals: dict[str, int] = field(default_factory=dict)
     """Number of vehicles with the outcome ``refused_at_start`` by error, the most frequent first."""
+    unanswered: int = 0
+    """Number of the vehicles with the outcome ``gave_up`` whose last request no node decided."""
 
 
 def drivers(
@@ -167,6 +169,7 @@ def drivers(
         charging=mean_number((session for point in use.values() for session in point.charging), *buckets),
         idle=mean_number((interval for point in use.values() for interval in point.idle), *buckets),
         start_refusals=dict(outcomes.start_refusals.most_common()),
+        unanswered=outcomes.limited_by.get(NO_ANSWER_KEY, Counter()).total(),
     )
 
 

@@ -22,6 +22,10 @@ In order, the driver: charged; found no point; cancelled; didn't come; was refus
 run ended; got no clear response; was refused by the points' terms; found no price acceptable.
 """
 GOT_ONE = (SERVED, "canceled", NO_SHOW)
+NO_ANSWER_KEY = "client"
+"""Key in ``limited_by`` of a driver who gave up after a last request that no node decided."""
+NO_ANSWER_ERRORS = frozenset({"unreachable", "draining", "owner-unreachable"})
+"""Errors of a request that found the necessary node down or cut off."""
 _RULES = frozenset(
     {
         "max_window_s",
@@ -34,7 +38,7 @@ _RULES = frozenset(
         "drain_s",
         "connectors",
         "look_radius_m",
-        "client",
+        NO_ANSWER_KEY,
         "accepted_price_per_kwh",
     }
 )
@@ -229,9 +233,9 @@ class VehicleOutcomes:
         if "decided_ms" in value:
             self._satisfied.append(satisfied)
             self._too_expensive.append(value["fate"] == TOO_EXPENSIVE)
-            self._barred.append(
-                value["fate"] == "lost" or (value["fate"] not in GOT_ONE and not _RULES.isdisjoint(keys))
-            )
+            is_due_to_nodes = value["fate"] == "lost" or value.get("error") in NO_ANSWER_ERRORS
+            is_due_to_rule = not _RULES.isdisjoint(keys)
+            self._barred.append(value["fate"] not in GOT_ONE and (is_due_to_nodes or is_due_to_rule))
             self._decided_ms.append(value["decided_ms"])
             self._waited_s.append(value["waited_s"] if is_served else nan)
             self._ended_ms.append(value["decided_ms"] if ended_ms is None else ended_ms)

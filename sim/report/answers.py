@@ -2,6 +2,7 @@
 for the verdict.
 """
 
+from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime
@@ -13,7 +14,7 @@ from sim.measure.faults import Fault
 from sim.measure.latency import ALL
 from sim.measure.points import most_contended
 from sim.measure.run_metadata import FAIL, INVALID, MODEL, NO_DATA, PASS, VIRTUAL
-from sim.measure.vehicle_outcomes import GOT_ONE
+from sim.measure.vehicle_outcomes import GAVE_UP, GOT_ONE
 from sim.report.challenges import untested_sentence
 from sim.report.model import Report
 from sim.report.stations import NOBODY_ACCEPTED, NOT_CHECKED
@@ -33,9 +34,12 @@ from sim.report.wording import (
 )
 from sim.wording import numeral
 
+UNANSWERED = "unanswered"
+"""The part of the outcome ``gave_up`` that is due to the nodes."""
 OUTCOMES: Mapping[str, str] = {
     "served": "charged",
     "gave_up": "found no charger in time",
+    UNANSWERED: "gave up because no node answered",
     "refused_at_start": "had a reservation and could not plug in",
     "not_allowed": "were refused by the points' terms",
     "too_expensive": "found the price too high",
@@ -48,6 +52,7 @@ OUTCOMES: Mapping[str, str] = {
 """Description of each outcome of a driver, by the outcome's name."""
 _START_REFUSALS = {
     "owner-unreachable": "arrived while the charger's server was down or cut off",
+    "unreachable": "arrived while no node answered",
     "reservation-over": "found that their reservation had lapsed",
     "point-occupied": "found the previous car still plugged in",
     "point-unavailable": "found the charger out of service",
@@ -68,6 +73,12 @@ def is_about_servers(report: Report) -> bool:
 def outcome_words(name: str) -> str:
     """Return the description of a driver outcome, such as ``found no charger in time``."""
     return OUTCOMES.get(name, name.replace("_", " "))
+
+
+def outcomes_by_cause(report: Report) -> dict[str, int]:
+    """Return the number of drivers by outcome. Drivers who gave up because no node answered are counted separately."""
+    unanswered = Counter({UNANSWERED: report.drivers.unanswered})
+    return Counter(report.drivers.outcomes) - Counter({GAVE_UP: report.drivers.unanswered}) + unanswered
 
 
 def start_refusal_words(report: Report) -> str:

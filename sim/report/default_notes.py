@@ -118,7 +118,7 @@ def _about_limits(scenario: Scenario, totals: Counter[str], few: float) -> Itera
         ),
         "client": (
             "client",
-            "gave up for lack of a server's decision, not of chargers. See faults, client.timeout_ms and client.retries_max.",
+            "gave up because no node answered, not for lack of chargers. See faults, client.timeout_ms and client.retries_max.",
         ),
         "daily_wh": (
             "fleet.classes[].daily_wh",

@@ -44,7 +44,7 @@ def page_facts(report: Report) -> Mapping[str, object]:
 
 def fate_class(name: str) -> str:
     """Return the CSS class of a vehicle outcome."""
-    return name if name in FATES else "other"
+    return name if name in (*FATES, answers.UNANSWERED) else "other"
 
 
 def _contention(report: Report) -> Mapping[str, object]:
@@ -302,7 +302,7 @@ def _answers(report: Report) -> Mapping[str, object]:
     asked = asked[::-1] if is_broken or answers.is_about_servers(report) else asked
     if report.stations is not None and (not report.run.vehicles or answers.is_about_servers(report)):
         asked = [*(asked if report.run.vehicles else ()), "answer_stations"]
-    outcomes = report.drivers.outcomes
+    outcomes = answers.outcomes_by_cause(report)
     days = answers.day_rows(report)
     order = sorted(outcomes, key=lambda name: (name != "served", -outcomes[name], name))
     return {

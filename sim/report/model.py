@@ -100,6 +100,8 @@ class Run(BaseModel):
     """Name of the CPU profile of a virtual run, or None if computing took no time."""
     time_zone: str | None = None
     """The scenario's time zone, or None if all times have the offset of ``civil_start``."""
+    has_ramp: bool = False
+    """Whether the rate of arrivals follows ``fleet.ramp``."""
 
     @property
     def zone(self) -> tzinfo:
