@@ -21,13 +21,24 @@ def watching(folder: "RunFolder", mode: Mode, *, json: bool) -> Iterator["Specta
     from sim.watch.live_view import LiveView, open_in_browser
 
     if mode.is_live:
-        with closing(LiveView(folder, partial(_announce, json=json))) as view:
+        with closing(LiveView(folder, partial(_announce, json=json), partial(_read_verdict, folder))) as view:
             yield view
         return
     yield None
     if not json:  # the result stays the last line of JSON, and names the report
         _announce(folder.report_html.absolute().as_uri() + _REPLAY, json=False)
     open_in_browser(folder.report_html, _REPLAY)
+
+
+def _read_verdict(folder: "RunFolder") -> tuple[str, str] | None:
+    """Return a finished run's verdict and its reasons, as in the terminal; None if the run has written no report."""
+    from sim.report.answers import reasons
+    from sim.report.files import read_report
+
+    if not folder.report_json.exists():
+        return None
+    report = read_report(folder.path)
+    return report.verdict, " ".join(reason.words for reason in reasons(report))
 
 
 def _announce(url: str, *, json: bool) -> None:

@@ -99,7 +99,7 @@ def find_races(claims: Iterable[Claim], operations: Operations) -> list[list[Cla
         sent_ns = operations.sent_ns[claim.row]
         others = [other for other in under_way[claim.point] if operations.done_ns[other.row] > sent_ns]
         under_way[claim.point] = [*others, claim]
-        if rivals := [other for other in others if _are_rivals(other, claim)]:
+        if rivals := [other for other in others if are_rivals(other, claim)]:
             race = next((race_of[rival] for rival in rivals if rival in race_of), claim)
             for member in (*rivals, claim):
                 race_of.setdefault(member, race)
@@ -115,5 +115,6 @@ def _reached_owner(operations: Operations, row: int) -> bool:
     return is_decided or operations.error[row] == operations.errors.get(BUSY)
 
 
-def _are_rivals(first: Claim, second: Claim) -> bool:
+def are_rivals(first: Claim, second: Claim) -> bool:
+    """Whether two claims of different requests ask for overlapping times."""
     return first.row != second.row and first.start_ms < second.end_ms and second.start_ms < first.end_ms

@@ -5,6 +5,7 @@
 ``recorder``     builds frames from a run's record, one after another
 ``occupancy``    counts the charges, reservations and waiting drivers at each place
 ``hosts``        the state of nodes and broker under faults
+``races``        the result of a race, in words
 ``replay``       all frames of a finished run, from its history and databases
 ``live_record``  the frames of a running run, from its growing history
 ``server``       the process that serves the live view

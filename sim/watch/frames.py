@@ -34,6 +34,19 @@ class NodeFrame:
 
 
 @dataclass(frozen=True, slots=True)
+class Totals:
+    """Counts since the run's start, defined as in the report."""
+
+    requests: int
+    """Requests that were sent."""
+    errors: int
+    """Requests that ended as unavailable or unknown. A refusal is a decision, and no error."""
+    races: int
+    granted: int
+    """Reservations and whole trips that were accepted."""
+
+
+@dataclass(frozen=True, slots=True)
 class Frame:
     """The state of the points at the end of a period, and what happened during the period."""
 
@@ -53,3 +66,4 @@ class Frame:
     """p50, p95 and p99 for each kind of request, counted from when a request was due."""
     faults: list[str]
     notices: list[Notice]
+    totals: Totals

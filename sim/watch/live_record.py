@@ -72,9 +72,7 @@ class LiveRecord:
 
     def frames_until(self, elapsed_s: float, history: BinaryIO) -> list[Frame]:
         """Read the history's new lines, and return the new frames that end by a moment of the history's time."""
-        *texts, self._incomplete = (self._incomplete + history.read()).split(b"\n")
-        for text in texts:
-            self._take(orjson.loads(text))
+        self._read(history)
         if self._recorders is None:
             return []
         recorder, frame_recorder = self._recorders
@@ -82,6 +80,19 @@ class LiveRecord:
         while frame_recorder.until_s + self._frame_s <= elapsed_s:
             frames.append(frame_recorder.next_frame(recorder.recording.faults.without_requests()))
         return frames
+
+    def remaining_frames(self, history: BinaryIO) -> list[Frame]:
+        """Read the rest of a finished run's history, and return the frames up to the run's end."""
+        self._read(history)
+        if self._recorders is None:
+            return []
+        recorder, frame_recorder = self._recorders
+        return frame_recorder.remaining_frames(recorder.recording.faults.without_requests())
+
+    def _read(self, history: BinaryIO) -> None:
+        *texts, self._incomplete = (self._incomplete + history.read()).split(b"\n")
+        for text in texts:
+            self._take(orjson.loads(text))
 
     def _take(self, line: Json) -> None:
         if self._recorders is None:

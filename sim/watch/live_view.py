@@ -27,12 +27,18 @@ _END_S = 20.0
 class LiveView:
     """A ``Spectator`` whose page is served by ``sim.watch.server``, on loopback and below a secret path.
 
-    Both processes exchange lines of JSON. The server gets the secret, the network and then the progress on standard input.
-    It writes orders to standard output, and ends when its input ends.
+    Both processes exchange lines of JSON. The server gets the secret, the network, the progress and at last the verdict
+    on standard input. The server writes orders to standard output, and ends when its input ends.
     """
 
-    def __init__(self, folder: RunFolder, on_ready: Callable[[str], None]) -> None:
-        """Start the server. ``on_ready`` is called with the page's address when the run begins."""
+    def __init__(
+        self, folder: RunFolder, on_ready: Callable[[str], None], read_verdict: Callable[[], tuple[str, str] | None]
+    ) -> None:
+        """Start the server. ``on_ready`` is called with the page's address when the run begins.
+
+        ``read_verdict`` is called at the end, and returns the verdict and its reasons, or None without a report.
+        """
+        self._read_verdict = read_verdict
         self._folder = folder
         self._on_ready = on_ready
         self._redirection = folder.path / ".watch.html"
@@ -81,10 +87,12 @@ class LiveView:
         return [self._orders.get() for _ in range(self._orders.qsize())]
 
     def close(self) -> None:
-        """Let the open pages fetch the report, and end the server."""
+        """Pass on the verdict, let the open pages fetch the report, and end the server."""
         self._redirection.unlink(missing_ok=True)
-        self._outbox.put(b"")
         try:
+            if self._has_begun:
+                self._send(verdict=self._read_verdict())
+            self._outbox.put(b"")
             with suppress(subprocess.TimeoutExpired):
                 self._process.wait(_END_S)
         finally:

@@ -2,23 +2,25 @@
 
 from collections import Counter, defaultdict
 from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
 from datetime import UTC, datetime, tzinfo
 from itertools import accumulate
 
 from nodes.domain.ids import owner_of
-from sim.measure.columns import Outcome
+from sim.measure.columns import BOOKINGS, Outcome
 from sim.measure.databases import PointLog
 from sim.measure.faults import Fault
-from sim.measure.race_count import Claim, find_races
+from sim.measure.race_count import Claim, count_races, find_races
 from sim.measure.recording import Recording
 from sim.measure.staleness import view_age_ms
 from sim.runs.gossip_counts import GossipCounts
 from sim.scenario.quantities import BROKER
 from sim.statistics.samples import percentile
-from sim.watch.frames import Frame, NodeFrame, Notice
+from sim.watch.frames import Frame, NodeFrame, Notice, Totals
 from sim.watch.hosts import fault_notices, is_active, state_of
 from sim.watch.layout import Layout
 from sim.watch.occupancy import Occupancy, Use
+from sim.watch.races import race_result
 
 _CONTENDED_MAX = 2
 _RACES_MAX = 4
@@ -63,6 +65,27 @@ class FrameRecorder:
         self._next_claim = 0
         self._next_view = 0
         self._next_wait = 0
+        self._totals = Totals(requests=0, errors=0, races=0, granted=0)
+
+    def remaining_frames(self, faults: Sequence[Fault]) -> list[Frame]:
+        """Return the frames up to the end of a complete recording. The last frame has the final state and totals."""
+        frames = []
+        while self.until_s + self._frame_s <= self._recording.duration_s:
+            frames.append(self.next_frame(faults))
+        last = self.next_frame(faults)
+
+        end_s = self._recording.duration_s
+        lasting = [fault for fault in faults if fault.mended is None]
+        for name, node in zip(self._layout.rows, last.nodes, strict=True):
+            if node.state != "silent":
+                node.state = state_of(name, lasting, end_s)
+        totals = replace(
+            self._totals,
+            errors=self._totals.errors + len(self._in_progress),  # a request without any answer is unknown
+            races=count_races(self._recording.claims, self._operations).count,  # ``_CLAIMS_MAX`` may split a race
+        )
+        words = [fault.words for fault in lasting[:_FAULTS_MAX]]
+        return [*frames, replace(last, broker=state_of(BROKER, lasting, end_s), faults=words, totals=totals)]
 
     def next_frame(self, faults: Sequence[Fault]) -> Frame:
         """Return the next frame. ``faults`` are the run's faults, as far as they are known."""
@@ -84,6 +107,12 @@ class FrameRecorder:
         outcomes = Counter(self._operations.outcome[row] for row in ended)
         of_faults = [notice for fault in active for notice in fault_notices(fault, from_s, self.until_s)]
         races = sorted(self._races(point_ids), key=lambda race: race.drivers)
+        self._totals = Totals(
+            requests=self._next_row,
+            errors=self._totals.errors + outcomes[Outcome.UNAVAILABLE] + outcomes[Outcome.UNKNOWN],
+            races=self._totals.races + len(races),
+            granted=self._totals.granted + self._granted(ended),
+        )
         return Frame(
             until_s=self.until_s,
             local_s=self._local_s(civil_ms),
@@ -95,7 +124,13 @@ class FrameRecorder:
             latency_ms=self._latencies(ended),
             faults=[fault.words for fault in active[:_FAULTS_MAX]],
             notices=[*races[-_RACES_MAX:], *of_faults[:_FAULTS_MAX]],
+            totals=self._totals,
         )
+
+    def _granted(self, ended: list[int]) -> int:
+        operations = self._operations
+        bookings = {operations.functions.get(kind) for kind in BOOKINGS}
+        return sum(operations.function[row] in bookings for row in ended if operations.outcome[row] == Outcome.ACCEPTED)
 
     def _local_s(self, civil_ms: int) -> float:
         return datetime.fromtimestamp(civil_ms / 1000, self._zone).replace(tzinfo=UTC).timestamp()
@@ -195,8 +230,6 @@ class FrameRecorder:
                 continue
             del self._claims[point]
             for race in find_races(of_point, self._operations):
-                winners = sum(self._operations.outcome[claim.row] == Outcome.ACCEPTED for claim in race)
-                result = f"and {winners:,} got it" if winners else "but all were refused"
-                text = f"{len(race):,} drivers raced for {point_ids[point]}, {result}."
+                text = f"{len(race):,} drivers raced for {point_ids[point]}, {race_result(race, self._operations)}."
                 at_s = self._operations.sent_ns[race[0].row] / 1e9
                 yield Notice("race", at_s, text, self._layout.place_of.get(point_ids[point]), len(race))

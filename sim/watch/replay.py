@@ -11,7 +11,7 @@ from sim.measure.point_waits import PointPeriod
 from sim.measure.recording import Recording
 from sim.runs.gossip_counts import GossipCounts
 from sim.runs.run_folder import RunFolder
-from sim.watch.frames import Frame, Notice
+from sim.watch.frames import Notice
 from sim.watch.layout import Layout
 from sim.watch.occupancy import Occupancy, Use
 from sim.watch.recorder import FrameRecorder
@@ -41,9 +41,7 @@ def replay_of(
         frame_s=frame_s,
         zone=zone,
     )
-    frames: list[Frame] = []
-    while recorder.until_s <= recording.duration_s:
-        frames.append(recorder.next_frame(faults))
+    frames = recorder.remaining_frames(faults)
     for notice in _violation_notices(folder, violations, layout, recording.duration_s):
         notices = frames[int(notice.at_s // frame_s)].notices
         if all(other.text != notice.text for other in notices):

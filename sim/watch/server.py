@@ -44,6 +44,8 @@ class WatchedRun:
         self.scenario = load_scenario(self.folder.scenario).scenario
         self.breakable: list[str] = network["breakable"]
         self.progress: Json = {"phase": "starting", "elapsed_s": None, "left_s": None}
+        self.verdict: tuple[str, str] | None = None
+        """The verdict and its reasons, once the run has written a report."""
         self.has_ended = False
         self.open_pages = 0
         self._urls: dict[str, str] = network["urls"]
@@ -53,6 +55,7 @@ class WatchedRun:
         self._layout = Layout(list(self._urls), network["locations"], {fault.on_node for fault in self.scenario.faults})
         self._record = LiveRecord(self._layout, network["no_show_ms"], self._frame_s, time.zone)
         self._frames: list[str] = []
+        self._has_last_frame = False
 
     @property
     def takes_faults(self) -> bool:
@@ -61,7 +64,7 @@ class WatchedRun:
         return elapsed_s is not None and elapsed_s * self.scenario.time.scale < self.scenario.time.duration_s
 
     async def record_frames(self) -> None:
-        """Build a frame whenever the frame's period has passed, until the run has ended."""
+        """Build a frame whenever the frame's period has passed, and the remaining frames when the run has ended."""
         timeout = aiohttp.ClientTimeout(total=_METRICS_S)
         async with aiohttp.ClientSession(headers=self._headers, timeout=timeout) as session:
             with self.folder.history.open("rb") as history:
@@ -71,9 +74,11 @@ class WatchedRun:
                         await self._sample_gossip(session, elapsed_s)
                         self._frames += map(_as_json, self._record.frames_until(elapsed_s, history))
                     await asyncio.sleep(_POLL_S)
+                self._frames += map(_as_json, self._record.remaining_frames(history))
+        self._has_last_frame = True
 
     async def events(self, first_frame: int) -> AsyncIterator[ServerSentEvent]:
-        """Yield the layout, and then the frames and the progress, until the page closes its connection."""
+        """Yield the layout, the frames and the progress, and after the last frame the verdict."""
         setting = {"frame_s": self._frame_s, "scale": self.scenario.time.scale}
         hosts = {"urls": self._urls, "breakable": self.breakable}
         yield ServerSentEvent(event="layout", raw_data=_as_json(self._layout.to_json() | setting | hosts))
@@ -82,8 +87,8 @@ class WatchedRun:
             if frames := self._frames[sent:]:
                 sent += len(frames)
                 yield ServerSentEvent(event="frames", id=str(sent), raw_data=f"[{','.join(frames)}]")
-            if self.has_ended:
-                yield ServerSentEvent(event="end", data={"folder": str(self.folder.path)})
+            if self._has_last_frame and sent >= len(self._frames):
+                yield ServerSentEvent(event="end", data={"folder": str(self.folder.path), "verdict": self.verdict})
                 await asyncio.sleep(_FETCH_S)
                 return
             yield ServerSentEvent(event="progress", data=self.progress | {"takes_faults": self.takes_faults})
@@ -163,7 +168,11 @@ async def serve(listener: socket.socket, network: Json) -> None:
         tasks.create_task(server.serve([listener]))
         tasks.create_task(run.record_frames())
         while line := await asyncio.to_thread(sys.stdin.buffer.readline):
-            run.progress = orjson.loads(line)
+            message = orjson.loads(line)
+            if "verdict" in message:
+                run.verdict = message["verdict"]
+            else:
+                run.progress = message
         run.has_ended = True
         while run.open_pages:  # noqa: ASYNC110 - each stream ends by itself within ``_FETCH_S``
             await asyncio.sleep(_POLL_S)

@@ -57,6 +57,8 @@ export function createChart(label, inks) {
       positions,
       ...Object.keys(inks).map((_, series) => positions.map((at) => values[at]?.[series] ?? null)),
     ]);
+    // uPlot keeps an axis's labels until a scale changes, and the scale of positions never does.
+    plot.redraw(false, true);
     const entry = (ink, text) => h("li", {}, h("i", { style: `background: var(--${ink})` }), text);
     const latest = values.at(-1)?.map(number) ?? [];
     setChildren(

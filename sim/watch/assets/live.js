@@ -54,8 +54,14 @@ function showProgress({ phase, left_s, takes_faults }) {
   end.disabled = left_s === null;
 }
 
-/** Fetch the report while the server still runs, and offer the copy. */
-async function offerReport({ folder }) {
+function showVerdict([word, reasons]) {
+  const box = h("p", { class: `verdict ${word.toLowerCase()}`, role: "status" }, h("strong", {}, word), `: ${reasons}`);
+  document.getElementById("watch").before(box);
+}
+
+/** Show the verdict, fetch the report while the server still runs, and offer the copy. */
+async function offerReport({ folder, verdict }) {
+  if (verdict) showVerdict(verdict);
   for (const control of [faults, end, reply]) control.remove();
   const response = await fetch("report.html");
   const report = await response.blob();
@@ -71,5 +77,5 @@ listen("frames", (more) => {
   showFrames(frames);
 });
 listen("progress", showProgress);
-listen("end", offerReport);
+listen("end", offerReport, { once: true });
 source.addEventListener("error", () => setText(status, "The run doesn't answer. See the terminal."));

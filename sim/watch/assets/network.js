@@ -73,14 +73,19 @@ export function createNetwork({ rows, frame_s, urls = {} }) {
         gossip,
         runs && node.gossip ? `${number(node.gossip[0])}\u00a0out, ${number(node.gossip[1])}\u00a0in` : "–",
       );
-      setText(view, runs && behindMs !== undefined ? staleness(behindMs) : "–");
+      setText(view, runs ? viewWords(behindMs, node.state, frame.broker) : "–");
     }
   }
 
   return { element: h("div", {}, picture, legend, table), show };
 }
 
-const staleness = (ms) => (ms === 0 ? "current" : `${duration(ms / 1000)} behind`);
+/** Describe a node's view. A reading without a lag proves nothing while gossip may not reach the node. */
+function viewWords(behindMs, state, broker) {
+  if (behindMs > 0) return `${duration(behindMs / 1000)} behind`;
+  if (!FLOWING.includes(broker)) return "not updated";
+  return behindMs === 0 && state === "up" && broker === "up" ? "current" : "–";
+}
 
 /** Return the position of a row's box, on an ellipse around the broker. */
 function positionOf(row, rows) {

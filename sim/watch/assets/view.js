@@ -4,12 +4,13 @@ import { h, setChildren, setText } from "../../../nodes/web/static/js/core/dom.j
 import { createChart } from "./charts.js";
 import { CHARGING, createMap, DOUBLE_BOOKED, WAITING } from "./map.js";
 import { createNetwork } from "./network.js";
-import { clockOf, counted, duration, noticesOf, sum } from "./words.js";
+import { clockOf, counted, duration, noticesOf, number, sum } from "./words.js";
 
 const RECENT_FRAMES = 3;
 const NOTICES_MAX = 5;
 const OUTCOMES = { accepted: "accepted", refused: "refused", unavailable: "unavailable", unknown: "unknown" };
 const PERCENTILES = { p50: "neutral-1", p95: "heat-3", p99: "heat-5" };
+const TOTALS = { requests: "Requests", errors: "Errors", races: "Races", granted: "Reservations granted" };
 const UNUSED = [0, 0, 0, 0, 0];
 
 /** Fill `root` with the view. Return a function that shows the last of the frames that it gets. */
@@ -17,6 +18,7 @@ export function createView(root, layout, controls) {
   const clock = h("strong", { class: "watch-clock" });
   const alarm = h("strong", { class: "watch-alarm" });
   const summary = h("span");
+  const runningTotals = h("dl", { class: "watch-totals", "aria-label": "Totals since the start" });
   const map = createMap(layout.places);
   const network = createNetwork(layout);
   const requests = createChart("Requests per second by outcome", OUTCOMES);
@@ -36,6 +38,7 @@ export function createView(root, layout, controls) {
     setText(alarm, troubles(layout.rows, frame, totals).join(" "));
     const charging = counted(totals[CHARGING], "vehicle charges", "vehicles charge");
     setText(summary, `${charging}, and ${counted(totals[WAITING], "driver waits", "drivers wait")} for a taken point.`);
+    setChildren(runningTotals, totalEntries(frame.totals));
     const recentNotices = recent.flatMap((earlier) => earlier.notices);
     map.show(counts, totals, frame.nodes, recentNotices);
     network.show(recent);
@@ -55,6 +58,7 @@ export function createView(root, layout, controls) {
     root,
     h("p", { class: "watch-now" }, clock, h("span", {}, alarm, " ", summary)),
     h("div", { class: "watch-controls" }, controls),
+    runningTotals,
     h(
       "div",
       { class: "watch-panels" },
@@ -75,6 +79,11 @@ export function createView(root, layout, controls) {
     frames = framesSoFar;
     draw();
   };
+}
+
+function totalEntries(totals) {
+  const entry = ([name, title]) => h("div", {}, h("dt", {}, title), h("dd", {}, number(totals[name])));
+  return Object.entries(TOTALS).map(entry);
 }
 
 /** Return the counts of each place after the last frame. A frame has only the places that have changed. */

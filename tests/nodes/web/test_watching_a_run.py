@@ -36,6 +36,11 @@ def test_a_node_that_is_killed_by_hand_is_in_the_report_and_in_a_virtual_run(chr
         page.get_by_role("button", name="End the run").click()
         said = running.end()
     assert (said.code, said.err) == (0, ""), said.out
+    assert page.inner_text(".verdict").startswith("PASS: ")
+    assert page.locator("td[data-state]").all_inner_texts() == ["up", "up"]
+    report = json.loads((tmp_path / "live/report.json").read_bytes())
+    requests = sum(kind["total"]["offered"] for kind in report["operations"].values())
+    assert page.locator(".watch-totals dd").first.inner_text() == f"{requests:,}"
     page.get_by_role("link", name="Open the report").click()
     page.get_by_role("heading", name="Replay").click()
     page.get_by_text("server2 is dead.").wait_for()
