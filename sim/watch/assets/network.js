@@ -1,7 +1,7 @@
 // The nodes and the broker: a diagram of their traffic, and a table of their state.
 
 import { h, s, setChildren, setProp, setText } from "../../../nodes/web/static/js/core/dom.js";
-import { duration, number, sum } from "./words.js";
+import { counted, duration, number, sum } from "./words.js";
 
 const WIDTH = 420;
 const HEIGHT = 200;
@@ -28,7 +28,8 @@ export function createNetwork({ rows, frame_s, urls = {} }) {
   const lines = rows.map((name, row) => h("tr", {}, h("th", { scope: "row" }, nameOf(name)), cells[row]));
   const table = h("table", {}, h("thead", {}, h("tr", {}, titles)), h("tbody", {}, lines));
 
-  function drawDiagram(frame) {
+  function drawDiagram(recent) {
+    const frame = recent.at(-1);
     const gossipOf = ({ gossip, state }) => (gossip && FLOWING.includes(state) ? sum(gossip, Number) : 0);
     const gossip = frame.nodes.map((node, row) => link(positions[row], broker, gossipOf(node), "watch-gossip"));
     const between = frame.forwarded.filter(([asked, owner]) => asked !== owner);
@@ -42,10 +43,10 @@ export function createNetwork({ rows, frame_s, urls = {} }) {
       box(broker, "broker", frame.broker),
     );
     const forwarded = sum(frame.forwarded, ([, , count]) => count) / frame_s;
-    const isGossipKnown = frame.nodes.some((node) => node.gossip);
+    const isGossipKnown = recent.some(({ nodes }) => nodes.some((node) => node.gossip));
     setChildren(
       legend,
-      legendEntry("watch-forward", `${number(forwarded)} requests/s forwarded to a point's node`),
+      legendEntry("watch-forward", `${counted(forwarded, "request", "requests")}/s forwarded to a point's node`),
       legendEntry("watch-gossip", isGossipKnown ? "gossip" : "gossip wasn't measured"),
     );
   }
@@ -60,7 +61,7 @@ export function createNetwork({ rows, frame_s, urls = {} }) {
   /** Draw the last of some recent frames. Views are read seldom, so the latest reading counts. */
   function show(recent) {
     const frame = recent.at(-1);
-    drawDiagram(frame);
+    drawDiagram(recent);
     for (const [row, node] of frame.nodes.entries()) {
       const [state, contended, gossip, view] = cells[row];
       const behindMs = recent.map(({ nodes }) => nodes[row].behind_ms).findLast((ms) => ms !== null);
