@@ -232,6 +232,7 @@ def _context(report: Report) -> Mapping[str, object]:
         "sections": _sections(report),
         "section_titles": _TITLES,
         "first_charts": first_charts(report),
+        "requests_first": _shows_requests_first(report),
         "first_race": _first_race(report),
         "further_diagrams": _further_diagrams(report),
         "states": _states(report),
@@ -258,6 +259,12 @@ def _context(report: Report) -> Mapping[str, object]:
         **economics.page_parts(report),
         **page_facts(report),
     }
+
+
+def _shows_requests_first(report: Report) -> bool:
+    """Whether the table of requests by kind is shown without a click, rather than in the appendix."""
+    has_requests = report.run.has_nodes and bool(report.operations)
+    return has_requests and (bool(report.faults) or report.run.has_ramp)
 
 
 def _first_race(report: Report) -> Diagram | None:

@@ -106,4 +106,4 @@ def test_the_report_tells_a_lack_of_answers_from_a_lack_of_chargers(folder, page
 
 
 def test_a_run_with_faults_shows_its_requests_without_a_click(page):
-    assert page.locator("table.latency").is_visible()
+    assert page.get_by_role("region", name="All requests by kind").is_visible()
