@@ -319,7 +319,7 @@ def _play(loaded: LoadedScenario, folder: RunFolder, command: str, mode: str, li
         share = f"{progress.civil_s / progress.total_s:.0%}, " if progress.total_s else ""
         line.show(f"{loaded.scenario.name}: {share}{progress.departed:,} of {count(progress.vehicles, 'vehicle')} done")
 
-    messages = list(loaded.warnings())
+    messages = list(loaded.warnings(mode))
     if mode == "model":
         from sim.runs.model_run import ModelRun
         from sim.scenario.modes import warnings_without_nodes

@@ -49,7 +49,7 @@ def compose(
         *node_ports, feed_port = range(port, port + len(city.node_ids) + 1)
         tag = image_tag()
         write_project(city, loaded.scenario.network, ProjectPlan(tag, node_ports, feed_port), out)
-        warn([*loaded.warnings(), *city.warnings], json=json)
+        warn([*loaded.warnings("compose"), *city.warnings], json=json)
         urls = {node_id: f"http://localhost:{port}" for node_id, port in zip(city.node_ids, node_ports, strict=True)}
         if json:
             say(event="result", folder=str(out), image=f"recarga:{tag}", nodes=urls)

@@ -4,7 +4,6 @@ import asyncio
 import gc
 import os
 from collections.abc import Sequence
-from contextlib import suppress
 from functools import partial
 from pathlib import Path
 from tempfile import TemporaryDirectory
@@ -14,7 +13,6 @@ from sim.cli.progress import ProgressDisplay
 from sim.cli.run_options import Mode, RemoteOptions
 from sim.cli.terminal import CommandError, stopping_in_order, warn
 from sim.cli.workers import Spread
-from sim.errors import LaboratoryError
 from sim.runs.event_loop import run_loop
 from sim.worlds.process import BrokerKind
 
@@ -27,6 +25,10 @@ if TYPE_CHECKING:
 
 class CodeFinding(CommandError):
     """An error in the nodes' code ended a virtual run."""
+
+
+class Interrupted(CommandError):
+    """Ctrl-C or SIGTERM ended a run whose folder holds the part that was played."""
 
 
 def play_stations(
@@ -96,14 +98,10 @@ def play_remote(
 
 
 def _interrupted(folder: "RunFolder") -> CommandError:
-    """Write the report of the interrupted run, with the verdict ``INVALID``, and return the error to raise."""
+    """Return the error that ends an interrupted run."""
     if not folder.scenario.exists():
         return CommandError("interrupted")
-    with suppress(LaboratoryError, KeyboardInterrupt):  # nothing was played; or the user doesn't want to wait for it
-        from sim.report.audited import audit_and_report
-
-        audit_and_report(folder.path)
-    return CommandError(f"interrupted; the incomplete run is in {folder.path}")
+    return Interrupted(f"interrupted; the incomplete run is in {folder.path}")
 
 
 def play(
@@ -164,9 +162,9 @@ def play_with_control(
     ):
         try:
             _play_virtual(loaded, folder, f"{command} --control", display, json=json)
+            control_run.finish(folder, display.show)
         except KeyboardInterrupt:
             raise _interrupted(folder) from None
-        control_run.finish(folder, display.show)
 
 
 def _play_virtual(

@@ -19,7 +19,7 @@ from rich.progress import (
 )
 
 from sim.cli.terminal import console, say
-from sim.wording import count, duration, milliseconds
+from sim.wording import count, duration, milliseconds, numeral
 
 if TYPE_CHECKING:
     from sim.experiments.replication import Result, Task
@@ -81,7 +81,9 @@ class ProgressDisplay(Display):
         """Show the progress."""
         if progress.urls and not self._has_shown_nodes and not self._json:
             self._has_shown_nodes = True
-            lines = (f"{node_id}: {url}/docs" for node_id, url in progress.urls.items())
+            lines = [f"{node_id}: {url}/docs" for node_id, url in progress.urls.items()]
+            factor = "in real time" if progress.scale == 1 else f"{numeral(progress.scale)} times as fast as real time"
+            lines.append(f"The drivers' clock runs {factor} (time.scale).")
             (console() if self._bar is None else self._bar.console).print("\n".join(lines), markup=False)
         speed = None
         if self._lapse is not None and not progress.total_s:
@@ -103,6 +105,7 @@ class ProgressDisplay(Display):
             more: dict[str, Any] = {} if speed is None else {"speed": round(speed)}
             more |= {} if progress.recent is None else asdict(progress.recent)
             more |= {} if progress.left_s is None else {"left_s": round(progress.left_s), "nodes": progress.urls}
+            more |= {"scale": progress.scale} if progress.urls else {}
             civil_s = round(progress.civil_s)
             say(event="progress", phase=progress.phase, civil_s=civil_s, requests=progress.requests, **more)
         else:

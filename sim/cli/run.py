@@ -2,14 +2,15 @@
 
 import asyncio
 import shlex
-from contextlib import nullcontext
+from collections.abc import Iterator
+from contextlib import contextmanager, nullcontext, suppress
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated
 
 import typer
 
 from sim.cli.playing import CodeFinding as CodeFinding  # noqa: PLC0414 - a released name of this module
-from sim.cli.playing import play, play_remote, play_stations, play_with_control
+from sim.cli.playing import Interrupted, play, play_remote, play_stations, play_with_control
 from sim.cli.run_options import (
     CLUSTER,
     TCP,
@@ -24,6 +25,7 @@ from sim.cli.run_options import (
 from sim.cli.terminal import BadOption, CommandError, DetailsOption, ExitCode, JsonOption, console, foreseen, say, warn
 from sim.cli.watching import watching
 from sim.cli.workers import EngineOption, Spread, WorkersOption
+from sim.errors import LaboratoryError
 from sim.processes.dask import LOCAL
 from sim.worlds.process import BrokerKind
 
@@ -223,7 +225,7 @@ def run(
         except FileExistsError as error:
             # With races, the exit code 1 means a violation.
             raise (CommandError if loaded.scenario.race is None else BadOption)(str(error)) from error
-        warn(loaded.warnings(), json=json)
+        warn(loaded.warnings(mode.value), json=json)
         if mode is not Mode.REMOTE and remote != RemoteOptions():
             warn(["--token-file, --auth-keys and --cluster have no effect without --target"], json=json)
         command = rerun_command(
@@ -242,7 +244,10 @@ def run(
             from sim.cli.outside import race
 
             raise typer.Exit(int(race(loaded.scenario, remote.targets, folder, command, json=json, project=project)))
-        with watching(folder, mode, json=json) if watch else nullcontext() as spectator:
+        with (
+            _reporting_if_interrupted(folder, json=json, details=details),
+            watching(folder, mode, json=json) if watch else nullcontext() as spectator,
+        ):
             if remote.is_central_system:
                 play_stations(scenario, changes, remote, folder, command, json=json)
             elif mode is Mode.REMOTE:
@@ -317,6 +322,17 @@ def _check_scenario(
         check_control(loaded.scenario, is_virtual=mode is Mode.VIRTUAL)
 
 
+@contextmanager
+def _reporting_if_interrupted(folder: "RunFolder", *, json: bool, details: bool) -> Iterator[None]:
+    """Context manager that reports on the played part of an interrupted run, which still ends as an error."""
+    try:
+        yield
+    except Interrupted:
+        with suppress(LaboratoryError, KeyboardInterrupt):  # nothing was played; or the user doesn't want to wait
+            report_on(folder, json=json, details=details)
+        raise
+
+
 def report_on(folder: "RunFolder", *, json: bool, details: bool = False) -> ExitCode:
     """Audit a run, write the report, print the summary, and return the exit code."""
     from sim.report.audited import audit_and_report
@@ -329,7 +345,8 @@ def report_on(folder: "RunFolder", *, json: bool, details: bool = False) -> Exit
             "races": None if report.races is None else report.races.count,
             "control_double_bookings": None if report.control is None else report.control.double_bookings,
         }
-        say(event="result", verdict=report.verdict, **paths, warnings=report.warnings, **contention)
+        ending = {"interrupted": True} if report.generator.is_interrupted else {}
+        say(event="result", verdict=report.verdict, **paths, warnings=report.warnings, **contention, **ending)
     else:
         print_report(report, folder.path, console(), details=details)
     return _EXIT_CODES[report.verdict]

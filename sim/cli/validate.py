@@ -51,9 +51,6 @@ def _validate(path: Path, changes: list[str], *, json: bool) -> None:
     points = f"{count(len(fleet.city.points), 'point')} on {count(len(fleet.city.node_ids), 'node')}"
     stations = f", {count(len(fleet.city.stations), 'station')}" if fleet.city.stations else ""
     typer.echo(f"{path}: valid ({count(fleet.size, 'vehicle')}, {points}{stations})")
-    if left_out:
-        ignored = f"{left_out} of {count(len(scenario.faults), 'fault')}"
-        typer.echo(f"{path}: virtual runs ignore {ignored}, planned for time.duration_s or later")
 
 
 def version(json: JsonOption = False) -> None:

@@ -94,7 +94,8 @@ class SweepPlan:
         city = Fleet(cells[0].loaded.scenario, cells[0].loaded.problem).city  # reads the files that the scenario names
         ignored = [] if self.has_nodes else self._warnings_without_nodes(cells[0].loaded.scenario)
         ignored += self._check_local(cells) if self.is_local else []
-        warn([*no_effect, *repeated(self.changes), *cells[0].loaded.warnings(), *city.warnings, *ignored])
+        mode = "local" if self.is_local else "virtual" if self.has_nodes else "model"
+        warn([*no_effect, *repeated(self.changes), *cells[0].loaded.warnings(mode), *city.warnings, *ignored])
         chosen = self.settings.warm_up
         warm_up = _usual_warm_up(cells) if chosen is None else chosen
         _check_length(warm_up, cells)

@@ -38,6 +38,9 @@ if TYPE_CHECKING:
     from sim.fleet.client import FleetClient
     from sim.fleet.vehicle import Vehicle
 
+_SAMPLE_MAX = 2_000
+"""Most plans that are drawn for an estimate, which then takes a fraction of a second."""
+
 
 class Fleet:
     """The vehicles of a scenario and their city. Raises ``DocumentError`` for invalid files.
@@ -118,6 +121,12 @@ class Fleet:
         """Number of vehicles that take part."""
         only = self._scenario.fleet.only
         return self.numbers if only is None else sum(vehicle < self.numbers for vehicle in only)
+
+    def last_departure_s(self) -> float:
+        """Estimate when the last vehicle leaves if none has to wait. Of a large fleet, only a sample is planned."""
+        sample = self._plans(range(0, self.numbers, self.numbers // _SAMPLE_MAX + 1))
+        departures_s = (plan.arrival_s + (0 if plan.walks_up else plan.lead_s) + plan.stay_s for plan in sample)
+        return min(self.end_s, max(departures_s, default=0))
 
     def prepare(self, index: int = 0, count: int = 1) -> None:
         """Draw all arrival times now: at the start of a live run they would make the first vehicles late.

@@ -16,7 +16,7 @@ from sim.scenario.schema import Network
 from sim.statistics.samples import percentile
 
 UNFINISHED = "unfinished"
-"""Outcome of vehicles that were still under way, or had not begun, when the run ended."""
+"""Outcome of vehicles that were still under way when the run ended."""
 _GAP_MS = 60_000
 _BARS_MAX = 24
 _BAR_WIDTHS_S = (1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1_800, 3_600, 7_200, 14_400, 43_200, 86_400)
@@ -148,7 +148,7 @@ def drivers(
 ) -> Drivers:
     """Return the drivers' results.
 
-    ``planned`` is the scenario's number of vehicles, ``places`` the result of ``places_of``.
+    ``planned`` is the number of vehicles that had arrived, ``places`` the result of ``places_of``.
     """
     totals: Counter[str] = Counter()
     for class_fates in outcomes.by_class():

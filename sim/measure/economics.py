@@ -104,9 +104,11 @@ def total_of(name: str, sites: Sequence[SiteEconomics]) -> float | None:
 
 
 def arrivals_end_s(scenario: Scenario, recording: Recording) -> float:
-    """Return when vehicles stop arriving: in a run that was aborted, its end."""
-    was_cut = recording.end is None or recording.end.is_early
-    return min(scenario.time.duration_s, recording.civil_duration_s) if was_cut else scenario.time.duration_s
+    """Return the played time, which divides every rate: ``time.duration_s``, or less if the run ended early."""
+    if not recording.is_cut_short:
+        return scenario.time.duration_s
+    ended_s = recording.end and recording.end.ended_early_s
+    return min(scenario.time.duration_s, ended_s or recording.civil_duration_s)
 
 
 def sites_economics(

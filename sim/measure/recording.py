@@ -67,6 +67,18 @@ class Recording:
     entry_classes: dict[str, str] = field(default_factory=dict)
     """The driver's class for each waiting entry, by the entry's id."""
     point_waits: PointWaits = field(default_factory=PointWaits)
+    arrived: set[int] = field(default_factory=set)
+    """Numbers of the fleet's vehicles that have sent a request."""
+
+    @property
+    def is_cut_short(self) -> bool:
+        """Whether the run was interrupted, or ended early by a limit or a spectator."""
+        return self.end is None or self.end.is_early
+
+    @property
+    def vehicles(self) -> int:
+        """Number of vehicles that the drivers' shares refer to: in a run that was cut short, only those that had arrived."""
+        return min(len(self.arrived), self.begin.vehicles) if self.is_cut_short else self.begin.vehicles
 
     def civil_ms(self, at_ns: int) -> int:
         """Return the scenario's time at a moment of the history."""
@@ -215,6 +227,8 @@ class Recorder:
             if line.get("vehicle", 0) < 0 and line.get("class") in OBSERVERS:
                 self._open[identity] = None, -1, line
                 return
+            if line.get("vehicle", -1) >= 0:
+                self.recording.arrived.add(line["vehicle"])
             row = operations.send(
                 f,
                 line.get("node", ""),

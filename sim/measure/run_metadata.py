@@ -89,6 +89,8 @@ class RunEnd:
     """Descriptions of the load generator's workers that ended or fell silent during the run."""
     is_ended_by_hand: bool = False
     """Whether somebody who watched the run has ended it early."""
+    ended_early_s: float | None = None
+    """When a limit or a spectator ended the run, in the scenario's time. The history goes on while vehicles unplug."""
 
     @property
     def is_early(self) -> bool:
@@ -226,6 +228,11 @@ class GeneratorHealth:
     """The scenario's limit on ``begun_share``."""
     connection_waits: int = 0
     """Requests that were sent late because all of the generator's connections to their node were in use."""
+
+    @property
+    def is_interrupted(self) -> bool:
+        """Whether the run's history has no ``end`` line."""
+        return self.unfinished is None
 
 
 def generator_health(

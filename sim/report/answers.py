@@ -307,7 +307,9 @@ def _about_generator(report: Report) -> Iterator[Reason]:
     if report.run.aborted_by is not None:
         yield Reason(FAIL, f"The limit {report.run.aborted_by} ended the run early.")
     yield from (Reason(INVALID, problem) for problem in report.balance_problems)
-    if report.generator.verdict == INVALID:
+    if report.generator.is_interrupted and report.verdict == FAIL:
+        yield Reason(INVALID, "The run was interrupted, so the figures cover only the part that was played.")
+    elif report.generator.verdict == INVALID:
         yield Reason(INVALID, sentence(f"the run proves nothing: {listed(report.generator.reasons)}"))
 
 

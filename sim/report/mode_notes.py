@@ -8,12 +8,15 @@ from sim.measure.run_metadata import connection_wait_words
 from sim.report.model import Note
 from sim.report.run_files import RunFiles
 from sim.scenario.modes import ignored_keys, ignored_without_nodes, ignored_words, is_of_clocks
-from sim.wording import count, duration, listed, sentence, share
+from sim.wording import count, duration, numeral, sentence, share
 
 _LATENCIES = ("latency_ms", "sent_latency_ms")
 _UNDECIDED_COUNTS = ("goodput", "unavailable", "unknown")
 _UNDECIDED_MAX = 0.01
 """Share of undecided requests up to which these requests can't determine a p99."""
+_FAULTS_NAMED = 3
+_RESTART_SHARE_MAX = 0.5
+"""Longest restart that needs no warning, as a share of the fault's ``for_s``."""
 
 
 def ignored_in_run(files: RunFiles) -> list[str]:
@@ -30,7 +33,8 @@ def mode_notes(files: RunFiles) -> Iterator[Note]:
     """Yield all notes about the run's mode."""
     yield from _about_ignored_keys(files)
     yield from _about_early_end(files)
-    yield from _about_late_faults(files)
+    yield from _about_missed_moments(files)
+    yield from _about_slow_restarts(files)
     yield from _about_connections(files)
     yield from _about_other_clients(files)
     yield from _about_undecided_requests(files)
@@ -53,12 +57,43 @@ def _about_early_end(files: RunFiles) -> Iterator[Note]:
         yield Note(key="time.duration_s", text=text)
 
 
-def _about_late_faults(files: RunFiles) -> Iterator[Note]:
+def _about_missed_moments(files: RunFiles) -> Iterator[Note]:
+    """Yield one warning about the listed faults that missed their moment, or waited for it beyond ``time.duration_s``."""
     scenario = files.scenario
-    late = [f"faults[{at}]" for at, fault in enumerate(scenario.faults) if fault.at_s >= scenario.time.duration_s]
-    if late and files.recording.begin.mode == "virtual":
-        text = f"A virtual run plays no fault from time.duration_s on. Lower at_s of {listed(late)}."
-        yield Note(key="faults", text=text)
+    aimed = {(str(fault.kind), fault.on_node, fault.at_s): at for at, fault in enumerate(scenario.faults) if fault.aim}
+    found = []
+    for fault in files.recording.faults.without_requests() if files.recording.begin.mode == "virtual" else ():
+        number = aimed.get((fault.kind, fault.node, fault.parameters.get("at_s", -1)))
+        is_late = fault.broken.at_s > scenario.time.duration_s
+        if number is not None and (fault.missed_moment or is_late):
+            how = "missed its moment" if fault.missed_moment else "waited for its moment"
+            late = ", after time.duration_s" if is_late else ""
+            found.append(f"faults[{number}] ({fault.words}) {how}, and began at {numeral(fault.broken.at_s)} s{late}.")
+    if found:
+        more = f" So did {count(len(found) - _FAULTS_NAMED, 'other fault')}." if found[_FAULTS_NAMED:] else ""
+        yield Note(key="faults", text=f"{' '.join(found[:_FAULTS_NAMED])}{more} Move at_s to a busier time.")
+
+
+def _about_slow_restarts(files: RunFiles) -> Iterator[Note]:
+    """Yield a warning about the outage that the fast clock has stretched most, if it is much longer than written."""
+    scale = files.recording.begin.scale
+    outages = [
+        (fault.for_s, fault.recovery_s, fault.words)
+        for fault in files.recording.faults.without_requests()
+        if fault.is_outage and fault.for_s and fault.recovery_s
+    ]
+    if scale <= 1 or not outages:
+        return
+    for_s, restart_s, name = min(outages, key=lambda outage: outage[0] / outage[1])
+    scale_max = _RESTART_SHARE_MAX * for_s / restart_s
+    if scale > scale_max:
+        suggested = max(1, int(scale_max / 2))  # restarts vary
+        text = (
+            f"The {name} lasted {duration(for_s + restart_s * scale)} by the drivers' clock instead of {duration(for_s)}, "
+            f"because the recovery took {duration(restart_s)} of real time at time.scale {numeral(scale)}. "
+            f"Use --set time.scale={suggested}, or a longer for_s."
+        )
+        yield Note(key="time.scale", text=text)
 
 
 def _about_connections(files: RunFiles) -> Iterator[Note]:

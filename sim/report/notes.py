@@ -15,6 +15,7 @@ from sim.report.model import Note
 from sim.report.run_files import RunFiles
 from sim.report.stations import shared_id_notes, station_notes
 from sim.report.wording import count, duration, listed
+from sim.scenario.deviations import deviations
 from sim.scenario.plausibility import probable_mistakes
 from sim.scenario.power import Power
 from sim.scenario.tariffs import has_tariffs
@@ -68,7 +69,7 @@ def input_notes(files: RunFiles) -> Iterator[Note]:
 
 
 def _about_settings(files: RunFiles) -> Iterator[tuple[str, str]]:
-    for path, message in probable_mistakes(files.scenario):
+    for path, message in (*probable_mistakes(files.scenario), *deviations(files.scenario, files.recording.begin.mode)):
         if path[0] != "time":  # the report shows the length of the run, and counts the vehicles that it cut
             yield dotted(path), f"{dotted(path)}: {message}"
 

@@ -31,6 +31,8 @@ class LimitWatch:
         self._ended = environment.event()
         self.aborted_by: str | None = None
         """The limit that ended the run, or None."""
+        self.ended_s: float | None = None
+        """When a limit or a spectator ended the run, or None."""
 
     @property
     def on_record(self) -> Callable[[Json], None] | None:
@@ -46,7 +48,11 @@ class LimitWatch:
         """End the run on a spectator's order."""
         if not self.has_ended:
             self.is_ended_by_hand = True
-            self._ended.succeed()
+            self._end()
+
+    def _end(self) -> None:
+        self.ended_s = self._environment.now
+        self._ended.succeed()
 
     def record(self, line: Json) -> None:
         """Take a line of the history."""
@@ -77,5 +83,5 @@ class LimitWatch:
             assert limit.abort_after_s is not None
             if self._environment.now >= limit.abort_after_s and judge_limit(limit, measured).verdict == FAIL:
                 self.aborted_by = limit.limit
-                self._ended.succeed()
+                self._end()
                 return

@@ -94,7 +94,11 @@ class ModelRun:
                     tables.add(reservation)
                 if point.session is not None:
                     tables.add(point.session)
-            record.end(figures={"requests": client.requests}, aborted_by=self._limits.aborted_by)
+            record.end(
+                figures={"requests": client.requests},
+                aborted_by=self._limits.aborted_by,
+                ended_early_s=self._limits.ended_s,
+            )
         return float(self._environment.now)
 
     def _client(self, history: HistoryWriter, points: ModelPoints, power_log: PowerLog) -> ModelClient:

@@ -36,7 +36,9 @@ class Progress:
     """The addresses of real nodes, by id."""
     elapsed_s: float | None = None
     left_s: float | None = None
-    """Wall-clock seconds since the first vehicle, and until the scenario's end, while vehicles drive on real nodes."""
+    """Wall-clock seconds since the first vehicle, and until the planned end, while vehicles drive on real nodes."""
+    scale: float = 1.0
+    """``time.scale`` of a run on real nodes."""
 
 
 OnProgress = Callable[[Progress], None]

@@ -261,9 +261,9 @@ class RunRecord:
             value["has_proxy"] = self._scenario.has_standbys
         self._client.history.write(0, "run", "info", "begin", value=value | more)
 
-    def fault(self, fault: Fault, state: str, civil_s: float) -> None:
-        """Record that a fault is ``broken`` (active), ``mending`` or ``mended``."""
-        value = {"state": state, **plain_fault(fault)}
+    def fault(self, fault: Fault, state: str, civil_s: float, *, has_missed: bool = False) -> None:
+        """Record that a fault is ``broken`` (active), ``mending`` or ``mended``, and whether it has missed its moment."""
+        value = {"state": state, **plain_fault(fault)} | ({"missed_moment": True} if has_missed else {})
         civil_ms = self._client.start_ms + int(civil_s * 1000)
         self._write("nemesis", fault.kind, value=value, node=fault.on_node, civil_ms=civil_ms)
 

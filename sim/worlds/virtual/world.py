@@ -60,6 +60,8 @@ class VirtualWorld:
         """
         virtual = scenario.virtual
         randomness = Randomness(scenario.seed)
+        self.missed_aims: list[Fault] = []
+        """The faults that began without the moment at which they were aimed."""
         self.counts: Counter[str] = Counter()
         self.loop = loop
         self._has_tabs = scenario.client.tab_share > 0
@@ -168,6 +170,8 @@ class VirtualWorld:
         if (aim := fault.aim) is not None:
             has_met = await self._shared.moments.wait_for(*aim)
             self.counts["aimed" if has_met else "aim_missed"] += 1
+            if not has_met:
+                self.missed_aims.append(fault)
         self.counts[fault.kind] += 1
         mend = self.fault_injector.begin(fault)
         await hold()

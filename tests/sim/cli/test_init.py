@@ -73,7 +73,7 @@ def test_the_contention_scenario_is_short_and_passes_with_races_and_a_crash(fold
 @pytest.mark.slow
 def test_a_run_that_ends_before_its_crash_says_so() -> None:
     said = recarga("run", "contention", "--set", "time.duration_s=2m")
-    assert "WARNING: A virtual run plays no fault from time.duration_s on. Lower at_s of faults[0]." in said.out
+    assert "WARNING: faults[0].at_s: a virtual run plays no fault from time.duration_s on" in said.out
 
 
 def test_existing_files_stay(folder: Path) -> None:

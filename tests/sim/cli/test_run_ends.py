@@ -57,7 +57,8 @@ def test_sigterm_while_vehicles_drive(long_run: Command, tmp_path: Path) -> None
     said = long_run.end()
     assert said.code == 1
     assert said.err == "recarga: interrupted; the incomplete run is in run\n"
-    assert said.events[-1]["exit_code"] == 1
+    result, error = said.events[-2:]
+    assert (result["verdict"], result["interrupted"], error["exit_code"]) == ("INVALID", True, 1)
     assert running(children) == []
     folder = RunFolder(tmp_path / "run")
     assert folder.history.exists()

@@ -11,7 +11,10 @@ import pytest
 
 from nodes.node import Node
 from sim.explore.replay import read_recorded
+from sim.measure.recording import read_recording
+from sim.report.files import read_report
 from tests.sim.cli.commands import QUICK, command, recarga
+from tests.support.waiting import wait_until
 
 LONG = QUICK.replace("duration_s: 60", "duration_s: 3600000").replace("vehicles: 4", "vehicles: 20000")
 
@@ -111,17 +114,68 @@ def test_a_mistake_in_the_code_is_told_as_one(quick: Path, monkeypatch: pytest.M
 
 
 @pytest.mark.system
+def test_ctrl_c_prints_a_broken_promise_and_counts_only_drivers_who_arrived(tmp_path: Path) -> None:
+    (tmp_path / "long.yaml").write_text(LONG)
+    races = ("--set", "network.strategy=none", "--set", "fleet.crowds_per_hour=120")
+    history = tmp_path / "run" / "history.jsonl"
+    with command(tmp_path, "run", "long.yaml", "--out", "run", *races) as started:
+        wait_until(lambda: history.exists() and history.stat().st_size > 500_000)
+        started.process.send_signal(signal.SIGINT)
+        said = started.end()
+    assert said.code == 1
+    assert said.out.splitlines()[-1].startswith("FAIL: ")
+    assert "proves nothing" not in said.out
+    assert 0 < read_report(tmp_path / "run").drivers.vehicles < 10_000
+
+
+def test_a_run_that_a_limit_ends_is_measured_until_then(quick: Path) -> None:
+    limits = 'slo=[{limit: "offered < 1", abort_after_s: 600}, "rate(offered) > 0"]'
+    changes = ("--set", "time.duration_s=36000", "--set", "fleet.vehicles=600", "--set", limits)
+    recarga("run", quick, "--out", "run", *changes)
+    report = read_report(Path("run"))
+    recording = read_recording(Path("run/history.jsonl"))
+    ended_s = 720  # the first check after abort_after_s
+    offered = sum(due_ns < ended_s * 1e9 for due_ns in recording.operations.intended_ns)
+    assert report.slo[1].figure == pytest.approx(offered / ended_s)
+    assert 0 < report.drivers.vehicles < 30
+
+
+@pytest.mark.parametrize(("aim", "is_missed"), [("moment: trip_decided", True), ("moment: commit", False)])
+def test_a_fault_that_misses_its_moment_is_named_with_its_start(quick: Path, aim: str, is_missed: bool) -> None:
+    faults = f"faults=[{{kind: crash, node: server1, at_s: {50 if is_missed else 0}, for_s: 5, {aim}}}]"
+    said = recarga("run", quick, "--out", "run", "--set", faults)
+    warning = "faults[0] (crash of server1) missed its moment, and began at 80 s, after time.duration_s."
+    assert (warning in said.out, "its moment" in said.out) == (is_missed, is_missed)
+
+
+@pytest.mark.system
+@pytest.mark.slow
+@pytest.mark.parametrize(("scale", "for_s", "is_stretched"), [(60, 5, True), (1, 1, False)])
+def test_real_nodes_name_the_clock_and_an_outage_that_it_stretches(
+    quick: Path, scale: int, for_s: int, is_stretched: bool
+) -> None:
+    faults = f"faults=[{{kind: crash, node: server1, at_s: 0, for_s: {for_s}}}]"
+    time_section = f"time={{duration_s: 2, drain_s: 0, scale: {scale}}}"
+    said = recarga("run", quick, "--mode", "local", "--out", "run", "--set", faults, "--set", time_section)
+    assert "real time (time.scale)." in said.out
+    assert "of real time) until recovery." in said.out
+    assert ("by the drivers' clock instead of" in said.out) == is_stretched
+
+
+@pytest.mark.system
 @pytest.mark.long
 def test_ctrl_c_ends_it_in_one_line(tmp_path: Path) -> None:
     """Exit code 1; the databases are closed and whole, and what there is proves nothing."""
     (tmp_path / "long.yaml").write_text(LONG)
-    with command(tmp_path, "run", "long.yaml", "--out", "run", "--json") as started:
+    without_data = 'slo=["p99(trip.latency_ms) < 100"]'
+    with command(tmp_path, "run", "long.yaml", "--out", "run", "--json", "--set", without_data) as started:
         line = started.wait_for_line('"speed":')
         started.process.send_signal(signal.SIGINT)
         said = started.end()
     assert json.loads(line)["speed"] > 10, "a time lapse"
     assert said.code == 1
     assert said.err == "recarga: interrupted; the incomplete run is in run\n"
+    assert said.events[-2]["verdict"] == "INVALID", "a limit without data doesn't fail an interrupted run"
     database = tmp_path / "run" / "nodes" / "server1.db"
     assert not database.with_name("server1.db-wal").exists()
     with closing(sqlite3.connect(database)) as connection:

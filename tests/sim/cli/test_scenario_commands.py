@@ -40,10 +40,8 @@ def test_validate_tells_of_faults_that_no_virtual_run_will_have(good: Path) -> N
     faults = "faults=[{at_s: 59, kind: broker_crash}, {at_s: 60, kind: broker_crash}]"
     said = recarga("validate", good, "--set", faults)
     assert said.code == 0
-    assert said.out.splitlines()[1:] == [
-        f"{good}: virtual runs ignore 1 of 2 faults, planned for time.duration_s or later"
-    ]
-    assert recarga("validate", good, "--set", faults, "--json").events[0]["faults_left_out"] == 1
+    assert "faults[1].at_s: a virtual run plays no fault from time.duration_s on" in said.err
+    assert recarga("validate", good, "--set", faults, "--json").events[-1]["faults_left_out"] == 1
 
 
 def test_validate_in_json(good: Path) -> None:

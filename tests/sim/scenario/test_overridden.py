@@ -102,6 +102,7 @@ def test_settings_that_may_have_an_effect_are_not_overridden(
 )
 def test_chargers_beside_a_replay_get_a_warning(tmp_path: Path, change: str, words: str) -> None:
     path = _file(tmp_path, REPLAY)
-    assert list(load_scenario(path).warnings()) == []
-    (warning,) = load_scenario(path, [change]).warnings()
+    (about_classes,) = load_scenario(path).warnings()
+    assert "fleet.classes: has no effect" in about_classes
+    (warning,) = set(load_scenario(path, [change]).warnings()) - {about_classes}
     assert words in warning

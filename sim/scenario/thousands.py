@@ -1,0 +1,45 @@
+"""Whole numbers written with a point between the thousands, such as ``2.000``, which YAML reads as 2."""
+
+import re
+from collections.abc import Iterator
+from dataclasses import replace
+from pathlib import Path
+
+from nodes.documents import Path as DataPath
+from nodes.documents import Plain, Problem
+
+_GROUPED = re.compile(r"[1-9]\d{0,2}\.\d{3}\b")
+
+
+def fractions_read_as_whole(data: Plain, model: object, path: DataPath = ()) -> Iterator[DataPath]:
+    """Yield the paths at which ``data`` has a number with a point, and the validated ``model`` a whole number."""
+    if isinstance(data, dict):
+        for key, value in data.items():
+            yield from fractions_read_as_whole(value, getattr(model, key, None), (*path, key))
+    elif isinstance(data, list) and isinstance(model, list):
+        for index, (value, item) in enumerate(zip(data, model, strict=False)):
+            yield from fractions_read_as_whole(value, item, (*path, index))
+    elif isinstance(data, float):
+        number = getattr(model, "count", model)  # ``chargers: 4`` is short for ``chargers: {count: 4}``
+        if isinstance(number, int):
+            yield path
+
+
+def with_thousands_hint(problem: Problem) -> Problem:
+    """Add the line that was probably meant to a problem about a whole number that is written like ``1.200``."""
+    written = _GROUPED.match(_text_at(problem)) if "whole number" in problem.message else None
+    if written is None:
+        return problem
+    meant = f"{problem.path.rpartition('.')[2]}: {written[0].replace('.', '')}"
+    return replace(
+        problem, message=f"{problem.message}; the point in {written[0]} is a decimal point, so write {meant}"
+    )
+
+
+def _text_at(problem: Problem) -> str:
+    """Return the text from a problem's position on, because parsed data doesn't tell ``2.000`` from ``2.0``."""
+    file = Path(problem.file)
+    if problem.file.startswith("--set "):
+        return problem.file.partition("=")[2]
+    lines = file.read_text("utf-8-sig", "replace").split("\n") if file.is_file() else []
+    return "".join(lines[problem.line - 1 : problem.line])[problem.column - 1 :]
