@@ -216,6 +216,10 @@ class StoreUnreadable(StoreFailed):
     """A read failed, such as for lack of a connection. The store can still be used, and the read may be repeated."""
 
 
+class StoreLocked(StoreFailed):
+    """Another program holds the database's write lock. Nothing was written, and the write may be repeated."""
+
+
 class InvalidReplicationResponse(RecargaError):
     """A peer's replication response is invalid."""
 

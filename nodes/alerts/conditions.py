@@ -140,6 +140,8 @@ class Conditions:
             yield Condition(AlertKind.ARCHIVE_UNWRITABLE, state.id, now_ms, AlertDetails(fault=failure))
         if state.jumped_ms is not None:
             yield Condition(AlertKind.CLOCK_JUMPED, state.id, state.jumped_ms, AlertDetails())
+        if self._node_actor.journal.is_locked:
+            yield Condition(AlertKind.DATABASE_LOCKED, self._node_actor.config.node_id, now_ms, AlertDetails())
         yield from self._of_disks(known, now_ms)
         yield from self._of_standbys(known, now_ms)
         yield from self._of_billing(known, now_ms)
@@ -250,6 +252,7 @@ class Conditions:
 _SENTENCES = {
     AlertKind.DRIVER_DISPLACED: "A driver can't use the reserved point {subject}, and has no other. Repair the point, or free another",
     AlertKind.CLOCK_IN_DOUBT: f"Check the clock of {{subject}}: {{details.fault}}. To go on, {ADVICE}",
+    AlertKind.DATABASE_LOCKED: "Node {subject} refuses requests, because another program holds its database's write lock",
     AlertKind.BROKER_FAILING: "Node {subject} cannot gossip: {details.fault}",
     AlertKind.RIVAL_CLAIM: "{subject} says that {details.fault}; stop this node if it runs twice, or on an old copy",
     AlertKind.BILL_DISPUTED: "Bills between this node and {subject} are refused or disputed, such as {details.bill_id}",

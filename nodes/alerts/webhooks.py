@@ -163,7 +163,7 @@ class Webhooks:
         failed = None
         messages = list(outbox.messages.values())
         if messages:
-            await self._journal.flushed()  # else a crash could give the same alert a second id
+            await self._journal.flushed_or_locked()  # else a crash could give the same alert a second id
         for message in messages:
             if message.id not in outbox.messages:
                 continue

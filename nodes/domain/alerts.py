@@ -59,6 +59,8 @@ class AlertKind(StrEnum):
     """
     BROKER_FAILING = "broker_failing"
     """The MQTT broker refuses something, or has been unreachable for minutes. `fault` names the cause and the remedy."""
+    DATABASE_LOCKED = "database_locked"
+    """Another program holds the write lock of the node's SQLite file."""
 
 
 DOUBTS = (AlertKind.DOUBTFUL_BILL, AlertKind.STOP_MISSING)

@@ -1,7 +1,9 @@
 """Running nodes, and a receiver on this machine that verifies with the library of Standard Webhooks."""
 
 import asyncio
+import sqlite3
 from collections.abc import AsyncIterator, Callable
+from contextlib import closing
 from pathlib import Path
 from typing import Any
 
@@ -75,6 +77,26 @@ async def test_an_alert_is_signed_repeated_listed_and_counted(tmp_path: Path, re
         await first.send("PATCH", "/v1/points/server1.centro-01", {"fault": ""})
         _, closed = await receiver.received.get()
         assert (closed["type"], closed["data"]["alerts"][0]["id"]) == ("alert.closed", listed["items"][0]["id"])
+
+
+@pytest.mark.slow
+async def test_a_locked_database_is_waited_for_and_reported_meanwhile(tmp_path: Path, receiver: Receiver) -> None:
+    (tmp_path / "secret").write_text(SECRET)
+    hooks = {"webhooks": (f"{receiver.url}/hook",), "webhook_secret_file": tmp_path / "secret"}
+    point = {"name": "A", "max_power_w": 1, "price_per_kwh_minor": 1}
+    async with running_node(tmp_path, limits=QUICK, **hooks) as node:
+        with closing(sqlite3.connect(next(tmp_path.rglob("server1.db")), isolation_level=None)) as browser:
+            browser.execute("BEGIN IMMEDIATE")
+            assert (await node.send("POST", "/v1/points", point | {"id": "early"})).status == 504
+            _, opened = await receiver.received.get()
+            assert [alert["kind"] for alert in opened["data"]["alerts"]] == ["database_locked"]
+            assert (await node.get("/v1/alerts")).body["items"] == opened["data"]["alerts"]
+            assert (await node.send("POST", "/v1/points", point | {"id": "late"})).status == 503
+            browser.execute("ROLLBACK")
+        _, closed = await receiver.received.get()
+        assert closed["type"] == "alert.closed"
+        assert (await node.send("POST", "/v1/points", point | {"id": "late"})).status == 201
+        assert (await node.get("/v1/points/server1.early")).status == 200
 
 
 @pytest.mark.long

@@ -5,10 +5,11 @@ import json
 import os
 import shutil
 import signal
+import sqlite3
 import subprocess
 import sys
 from collections.abc import Iterator
-from contextlib import AbstractAsyncContextManager, contextmanager, suppress
+from contextlib import AbstractAsyncContextManager, closing, contextmanager, suppress
 from pathlib import Path
 
 import aiohttp
@@ -60,6 +61,20 @@ async def test_it_says_where_it_is_and_stops_in_order(tmp_path: Path) -> None:
         assert json.loads(output) == {"event": "stopped", "node": "server1", "code": 0}
         assert errors == b""
     assert not (tmp_path / "server1.db-wal").exists()
+
+
+@pytest.mark.long
+async def test_a_node_that_is_stopped_gives_up_a_locked_database(tmp_path: Path) -> None:
+    async with node_process(tmp_path) as (process, url), aiohttp.ClientSession() as session:
+        with closing(sqlite3.connect(tmp_path / "server1.db", isolation_level=None)) as browser:
+            browser.execute("BEGIN IMMEDIATE")
+            point = {"id": "a", "name": "A", "max_power_w": 1, "price_per_kwh_minor": 1}
+            async with session.post(f"{url}/v1/points", json=point) as response:
+                assert response.status == 504
+            assert b"holds the write lock" in await process.stderr.readline()
+            process.send_signal(signal.SIGTERM)
+            await asyncio.wait_for(process.communicate(), 120)
+            assert process.returncode == 1
 
 
 @pytest.mark.slow

@@ -37,6 +37,7 @@ const URGENCY = [
   "disk_filling",
   "rival_claim",
   "clock_in_doubt",
+  "database_locked",
 ]; // rising: many stations that are offline hide nothing else
 
 const OF_STATEMENTS = ["bill_disputed", "month_ahead", "totals_differ"];
