@@ -48,6 +48,8 @@ class Disk:
         self._rows |= {(type(record), record.id): record for record in self._unflushed}
         self._unflushed.clear()
 
+    flushed_or_locked = flushed
+
     async def read(self, query, *arguments):
         self.on_read(query.__name__)
         return getattr(self, query.__name__)(*arguments)
