@@ -40,13 +40,16 @@ WhoseQuery = Annotated[
 ByQuery = Annotated[
     Literal["operator"] | None,
     Query(
+        alias="by",
         description="`operator`: cancel as an operator, which is possible at any time and free of charge. The "
-        "driver is notified by mail"
+        "driver is notified by mail",
     ),
 ]
 AuthorQuery = Annotated[
-    Literal["operator"] | None, Query(description="`operator`: act as an operator. The driver is notified by mail")
+    Literal["operator"] | None,
+    Query(alias="by", description="`operator`: act as an operator. The driver is notified by mail"),
 ]
+"""Documents and validates ``by``. ``RequestHandler.send`` reads the value, so an endpoint needn't."""
 PointPath = Annotated[str, Path(alias="id", pattern=POINT_ID_PATTERN, examples=["server1.centro-01"])]
 ReservationPath = Annotated[str, Path(alias="id", pattern=RESERVATION_ID_PATTERN, examples=["server1.centro-01.r2-17"])]
 TripPath = Annotated[str, Path(alias="id", pattern=TRIP_ID_PATTERN, examples=["server1.trip.t2-5"])]

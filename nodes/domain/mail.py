@@ -9,7 +9,7 @@ from nodes.domain.billing.usage import SHORTEST_IDLE_MS, full_since_ms
 from nodes.domain.fields import IN_MEMORY, Layout, Millis
 from nodes.domain.ids import point_of
 from nodes.domain.point import Point
-from nodes.domain.reservation import Reservation, ReservationStatus
+from nodes.domain.reservation import MADE_BY_OPERATOR, Reservation, ReservationStatus
 from nodes.domain.session import Session
 from nodes.domain.waiting.entry import EntryStatus, WaitingEntry
 from nodes.domain.waiting.site_limits import OVER_LIMIT
@@ -28,7 +28,7 @@ STAFF_NUMBER_CHARS_MAX = 40
 """Maximum length of a staff number: long enough for a UUID."""
 _IDLE_FEE_NOTICE_MS = 600_000
 GATHER_MS = 2_000
-"""Delay of a mail with bad news.
+"""Delay of a mail with bad news, or about an operator's booking.
 
 Meanwhile another point may take over the booking, and the rest of a series may follow.
 """
@@ -117,9 +117,11 @@ class Mail(NamedTuple):
 
     @property
     def topic(self) -> str:
-        """The mail's topic: its kind, or a special case of ``lost``."""
+        """The mail's topic: its kind, or a special case of ``lost`` or ``booked``."""
         if self.booking.reason == OVER_LIMIT:
             return OVER_LIMIT
+        if self.kind is MailKind.BOOKED and isinstance(self.booking, Reservation) and self.booking.entry_id is None:
+            return "booked-by-operator"
         is_waiting = isinstance(self.booking, WaitingEntry) and self.booking.status is EntryStatus.WAITING
         return "first-in-line" if is_waiting else self.kind.value
 
@@ -150,7 +152,7 @@ def _kind_of_end(booking: Reservation | WaitingEntry) -> MailKind | None:
         return MailKind.EXPIRED
     is_quiet = booking.reason in (None, *QUIET_REASONS)
     if isinstance(booking, Reservation) and booking.status is ReservationStatus.FULFILLED:
-        is_imposed = not is_quiet or booking.operator_seq is not None
+        is_imposed = not is_quiet or booking.operator_seq not in (None, MADE_BY_OPERATOR)
         return MailKind.INTERRUPTED if is_imposed and (booking.released_ms or 0) < booking.end_ms else None
     return None if is_quiet else _KINDS_BY_REASON.get(booking.reason or "", MailKind.LOST)
 
@@ -158,7 +160,7 @@ def _kind_of_end(booking: Reservation | WaitingEntry) -> MailKind | None:
 def mails_of(point: Point, now_ms: int) -> Iterator[Mail]:
     """Yield the mails about a point that are due or still to come, whether or not they have been sent."""
     for reservation in point.reservations.values():
-        if reservation.operator_seq is not None:
+        if reservation.operator_seq not in (None, MADE_BY_OPERATOR):
             yield Mail(MailKind.CHANGED, reservation, now_ms)
         if reservation.status is not ReservationStatus.RESERVED:
             continue
@@ -166,6 +168,8 @@ def mails_of(point: Point, now_ms: int) -> Iterator[Mail]:
             yield Mail(MailKind.MOVED, reservation, reservation.created_ms + GATHER_MS)
         elif reservation.entry_id is not None:
             yield Mail(MailKind.BOOKED, reservation, now_ms)
+        elif reservation.operator_seq == MADE_BY_OPERATOR:
+            yield Mail(MailKind.BOOKED, reservation, reservation.created_ms + GATHER_MS)
         can_be_relocated = reservation.is_any_point and point.spec.site_id is not None
         if not point.is_working and not can_be_relocated:
             yield Mail(MailKind.POINT_DOWN, reservation, _point_down_ms(point, reservation))

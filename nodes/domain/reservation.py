@@ -17,6 +17,9 @@ from nodes.domain.fields import (
     TimeZone,
 )
 
+MADE_BY_OPERATOR = 0
+"""Value of ``Reservation.operator_seq`` that no change has, because a point's versions begin at 1."""
+
 
 class ReservationStatus(StrEnum):
     """The status of a reservation: ``PENDING -> RESERVED | REJECTED``, ``RESERVED -> ACTIVE -> FULFILLED``, or
@@ -86,4 +89,7 @@ class Reservation:
     replaces: Annotated[str | None, Layout(is_sparse=True, since=19)] = None
     """The id of the relocated reservation whose place this reservation takes."""
     operator_seq: Annotated[Counter | None, Layout(is_public=False, since=22)] = None
-    """The point's version at the last move, or at the stop of the charge, if an operator has made that change."""
+    """The point's version at the last move, or at the stop of the charge, if an operator has made that change.
+
+    ``MADE_BY_OPERATOR`` if an operator has made the reservation, and nobody has changed it since.
+    """

@@ -81,6 +81,7 @@ def reserve(point: Point, command: Reserve, now_ms: int) -> ReservationReserved 
         command.wanted_wh,
         tariff_id,
         zone,
+        by_operator=command.by_operator or None,
     )
 
 
@@ -98,7 +99,8 @@ def reserve_now(point: Point, command: ReserveNow, now_ms: int) -> ReservationRe
     taken = point.calendar.conflict(now_ms, end_ms)
     if taken is not None and taken.start_ms >= now_ms + terms.min_window_s * 1000:
         end_ms = taken.start_ms
-    return reserve(point, Reserve(command.driver_id, now_ms, end_ms, command.departure_ms, command.wanted_wh), now_ms)
+    wish = Reserve(command.driver_id, now_ms, end_ms, command.departure_ms, command.wanted_wh, command.by_operator)
+    return reserve(point, wish, now_ms)
 
 
 def reserve_open_ended(point: Point, driver_id: str, now_ms: int) -> ReservationReserved | Refusal:

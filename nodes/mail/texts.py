@@ -18,6 +18,7 @@ from nodes.ports import Letter
 
 _SUBJECTS = {
     "booked": ("{} is reserved for you", "{} está reservado para você"),
+    "booked-by-operator": ("The operator has reserved {} for you", "O operador reservou {} para você"),
     "no-show": ("Your reservation at {} is about to lapse", "Sua reserva em {} está prestes a expirar"),
     "full": ("Your car has stopped charging at {}", "Seu carro parou de carregar em {}"),
     "idle-fee": ("An idle fee begins soon at {}", "A taxa de ociosidade começa em breve em {}"),
@@ -36,6 +37,10 @@ _SUBJECTS = {
 """Subject lines in English and Portuguese, by ``Mail.topic``."""
 _OPENINGS = {
     "booked": ("Your wait is over: a point has become free.", "Sua espera acabou: um ponto ficou livre."),
+    "booked-by-operator": (
+        "The operator has made a reservation in your name. If you don't need it, please cancel it.",
+        "O operador fez uma reserva em seu nome. Se você não precisar dela, por favor, cancele.",
+    ),
     "cancelled": (
         "The operator has cancelled the following. That costs you nothing.",
         "O operador cancelou o que está listado abaixo. Não há cobrança.",

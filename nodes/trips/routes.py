@@ -10,7 +10,7 @@ from nodes.api.documentation import WINDOW_PROBLEMS, command_docs, listed, query
 from nodes.api.middleware.caller import check_node, driver_of, driver_who
 from nodes.api.middleware.fair_share import turn_for
 from nodes.api.operations import DRIVERS, NODES, Operations
-from nodes.api.parameters import ReservationPath, TripPath, WhoseQuery
+from nodes.api.parameters import AuthorQuery, ReservationPath, TripPath, WhoseQuery
 from nodes.api.request_handler import RequestHandler, respond
 from nodes.api.routes.driver_bookings import RequestedPage, bookings_page, page_of_driver
 from nodes.api.schemas.fields import PointId, ReservationId, TripId
@@ -57,7 +57,7 @@ def trips_router(handler: RequestHandler) -> APIRouter:
         "idempotency-key-missing",
         docs=command_docs(needs_key=True),
     )
-    async def plan_trip(body: TripBody, http: HttpRequest) -> Response:
+    async def plan_trip(body: TripBody, http: HttpRequest, _by: AuthorQuery = None) -> Response:
         """Reserves all stops atomically. Stops are sorted by time, and may be on any nodes.
 
         If a stop cannot be reserved, no stop is reserved. The response is then the failed stop's problem, with the
@@ -111,10 +111,12 @@ def trips_router(handler: RequestHandler) -> APIRouter:
         trip_id: TripPath,
         http: HttpRequest,
         driver_id: WhoseQuery = None,
+        _by: AuthorQuery = None,
     ) -> Response:
         """Cancels every stop whose terms still allow cancelling, and keeps the other stops.
 
-        Repeating the request changes nothing.
+        Repeating the request changes nothing. An operator who names no driver cancels free of charge, with the reason
+        `operator`.
         """
         return await handler.send(http, trip_id, CancelTrip(trip_id, driver_of(http, driver_id)))
 

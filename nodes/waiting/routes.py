@@ -9,9 +9,9 @@ from fastapi import APIRouter, Path, Query, Response
 from fastapi import Request as HttpRequest
 
 from nodes.api.documentation import command_docs, listed, query_docs
-from nodes.api.middleware.caller import caller_of, driver_of, driver_who, is_by_operator
+from nodes.api.middleware.caller import caller_of, driver_of, driver_who
 from nodes.api.operations import DRIVERS, OPERATORS, Operations
-from nodes.api.parameters import ByQuery, WhoseQuery, invalid
+from nodes.api.parameters import AuthorQuery, ByQuery, WhoseQuery, invalid
 from nodes.api.request_handler import RequestHandler, ok
 from nodes.api.schemas.fields import NodeId
 from nodes.api.schemas.responses import EntryAnswer
@@ -127,13 +127,13 @@ def waiting_router(handler: RequestHandler, entries: Entries) -> APIRouter:
         docs=query_docs(),
     )
     async def leave_line(
-        entry_id: _EntryPath, http: HttpRequest, driver_id: WhoseQuery = None, by: ByQuery = None
+        entry_id: _EntryPath, http: HttpRequest, driver_id: WhoseQuery = None, _by: ByQuery = None
     ) -> Response:
         """Withdraws a waiting entry. Repeating the request changes nothing.
 
         If the entry has been booked, cancel the reservation instead.
         """
-        action = LeaveLine(entry_id, driver_of(http, driver_id), is_by_operator(http, driver_id, by))
+        action = LeaveLine(entry_id, driver_of(http, driver_id))
         return await handler.send(http, entry_id, action)
 
     return api.router
@@ -176,7 +176,7 @@ def reservations_router(handler: RequestHandler, sites: SiteRegistry) -> APIRout
         "idempotency-key-missing",
         docs=command_docs(needs_key=True),
     )
-    async def reserve_weekly(body: WeeklyBody, http: HttpRequest) -> Response:
+    async def reserve_weekly(body: WeeklyBody, http: HttpRequest, _by: AuthorQuery = None) -> Response:
         """Makes a reservation for each matching day, and returns each day's result.
 
         Each day is answered like a single request, so a conflict on a day doesn't affect other days. After a 5xx or

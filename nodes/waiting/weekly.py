@@ -55,9 +55,17 @@ class Weekly:
 
     async def _reserve(self, request: Request, weekly: ReserveWeekly, window: Window) -> Answer:
         if weekly.site_id is None and not weekly.wait:
-            return await self._node_actor.handle(replaced(request, action=Reserve(weekly.driver_id, *window)))
+            reserve = Reserve(weekly.driver_id, *window, by_operator=weekly.by_operator)
+            return await self._node_actor.handle(replaced(request, action=reserve))
         place = weekly.site_id, weekly.point_id
-        wish = ReserveAny(weekly.driver_id, *place, *window, connector=weekly.connector, wait=weekly.wait)
+        wish = ReserveAny(
+            weekly.driver_id,
+            *place,
+            *window,
+            connector=weekly.connector,
+            wait=weekly.wait,
+            by_operator=weekly.by_operator,
+        )
         return await self._chooser.answer(replaced(request, action=wish))
 
     def _time_zones(self, weekly: ReserveWeekly) -> set[str] | None:

@@ -197,19 +197,14 @@ def driver_of(http: HttpRequest, named: str | None) -> str | None:
     return identity.principal.sub
 
 
-def is_by_operator(http: HttpRequest, driver_id: str | None, by: str | None) -> bool:
-    """Whether a cancellation, a move or a stop is made in the operator's name.
-
-    This is the case if the request says so in ``by``, or has an operator's token and names no driver. Raises
-    ``Forbidden`` if another caller claims to be an operator.
-    """
+def claims_operator(http: HttpRequest) -> bool:
+    """Whether the request has ``?by=operator``. Raises ``Forbidden`` if the caller is not an operator."""
+    if not http.scope["query_string"] or http.query_params.get("by") != "operator":
+        return False
     identity = identity_of(http)
-    if identity is None:
-        return by is not None
-    is_operator = identity.principal.role is Role.OPERATOR
-    if by is not None and not is_operator:
+    if identity is not None and identity.principal.role is not Role.OPERATOR:
         raise Forbidden("by: only an operator acts as the operator")
-    return is_operator and (by is not None or driver_id is None)
+    return True
 
 
 def coordinator_of(http: HttpRequest) -> str | None:

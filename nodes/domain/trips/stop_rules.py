@@ -53,6 +53,7 @@ def prepare(point: Point, command: PrepareStop, now_ms: int) -> ReservationPrepa
         trip_id=command.trip_id,
         trip_stop=command.stop,
         trip_points=command.points,
+        by_operator=command.by_operator or None,
         tariff_id=reserved.tariff_id,
         time_zone=reserved.time_zone,
     )

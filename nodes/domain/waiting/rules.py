@@ -132,7 +132,8 @@ def _reserve(
     ``WindowTaken`` is returned only if no other refusal applies, because only then may the driver wait.
     """
     driver_id = wish.driver_id
-    reserved = reserve(point, Reserve(driver_id, *window, wish.departure_ms, wish.wanted_wh), now_ms)
+    by_operator = isinstance(wish, ReserveAny) and wish.by_operator
+    reserved = reserve(point, Reserve(driver_id, *window, wish.departure_ms, wish.wanted_wh, by_operator), now_ms)
     if not isinstance(reserved, (ReservationReserved, WindowTaken)):
         return reserved
     if isinstance(reserved, ReservationReserved) and wish.site_id is not None:

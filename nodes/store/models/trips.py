@@ -33,3 +33,4 @@ class TripRow(Row, table=True):
     outcomes: str = Field(sa_type=JSON_TEXT)
     epoch: int
     seq: int
+    by_operator: bool | None = None

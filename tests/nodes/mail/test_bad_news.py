@@ -1,6 +1,7 @@
 """Mail about bookings that are cancelled, moved, lost or blocked."""
 
 import asyncio
+from dataclasses import replace
 
 import pytest
 
@@ -12,11 +13,12 @@ from nodes.domain.commands import (
     ReportFault,
     Reserve,
     ReserveAny,
+    ReserveNow,
     StartReservation,
     Stop,
 )
 from nodes.ports import ContentRefused, MailFailure
-from nodes.requests.request import LeaveLine
+from nodes.requests.request import LeaveLine, PlanTrip, Request, ReserveWeekly, StopWish
 from tests.nodes.history.erasures import erase, progress
 from tests.nodes.mail.mailing import HOUR_MS, give_address, play
 from tests.nodes.sites import garage as sites
@@ -325,5 +327,32 @@ def test_a_driver_is_told_why_a_repair_has_cancelled_a_reservation(tmp_path, mai
         await garage.ask(FIRST, ClearFault())
         await asyncio.sleep(5)
         assert "reached the site's limit" in mailer.letters[-1].text
+
+    in_garage(tmp_path, story)
+
+
+@pytest.mark.parametrize("by_operator", [True, False])
+@pytest.mark.parametrize(("language", "subject"), [("en", "The operator has reserved"), ("pt", "O operador reservou")])
+@pytest.mark.parametrize(
+    ("place", "wish"),
+    [
+        (FIRST, Reserve("ana", **window())),
+        (FIRST, ReserveNow("ana", 3_600)),
+        (SITE, ReserveAny("ana", site_id=SITE, **window())),
+        (SITE, ReserveWeekly("ana", SITE, None, ("tue", "wed"), "08:00", "09:00", "2026-05-05", "2026-05-13")),
+        ("server1", PlanTrip("ana", (StopWish(**window(), points=(FIRST,)), StopWish(**window(30), points=(SECOND,))))),
+    ],
+)
+def test_only_a_booking_by_an_operator_is_mailed_and_only_once(
+    tmp_path, mailer, place, wish, language, subject, by_operator
+):
+    async def story(garage):
+        give_address(garage, language=language)
+        await garage.node.handle(Request(place, replace(wish, by_operator=by_operator), "key"))
+        await asyncio.sleep(10)
+        await restart(garage)
+        await asyncio.sleep(10)
+        assert mailer.kinds == (["booked"] if by_operator else [])
+        assert all(letter.subject.startswith(subject) for letter in mailer.letters)
 
     in_garage(tmp_path, story)

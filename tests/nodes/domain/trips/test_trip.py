@@ -28,11 +28,11 @@ HELD = (HeldStop("server1.a.r1-2", "server1.a", 10, 20, 189, "EUR", 1, (1, 2)),)
 CANCELED = CancelOutcome.CANCELED
 KEPT = CancelOutcome.KEPT
 WRITTEN = {
-    "trip.begun": "driver_id fingerprint stops created_ms",
+    "trip.begun": "driver_id fingerprint stops created_ms by_operator",
     "trip.confirmed": "stops",
     "trip.aborted": "reason stop",
     "trip.settled": "",
-    "trip.cancel_asked": "",
+    "trip.cancel_asked": "by_operator",
     "trip.cancel_ended": "outcomes",
 }
 

@@ -79,7 +79,7 @@ export function moveEntry(entry, day) {
     if (isInLine) await call("DELETE", `/v1/waiting/${entry.id}?by=operator`);
     isInLine = false;
     const body = { ...place, ...restOf(window), driver_id: name, wanted_wh: entry.wanted_wh, wait: true };
-    const booking = await send("POST", "/v1/reservations", body, error);
+    const booking = await send("POST", "/v1/reservations?by=operator", body, error);
     if (booking === null) error.append(" ", t("site_day.requeue_failed", { name }));
     return announce(booking, day);
   }
@@ -103,7 +103,7 @@ export function bookForVisitor(day) {
     if (name === null) return null;
     const place = pointId ? { point_id: pointId } : { site_id: day.sitePoints[0].site_id };
     const body = { ...place, ...restOf(window), driver_id: name };
-    return announce(await send("POST", "/v1/reservations", body, error), day);
+    return announce(await send("POST", "/v1/reservations?by=operator", body, error), day);
   }
 
   return askForFields(t("site_day.visitor"), t("site_day.visitor_hint"), fields, t("booking.reserve"), reserve);
