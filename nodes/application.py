@@ -86,7 +86,8 @@ class _Application(FastAPI):
 
 def _for_parties(create: Callable[[], ASGIApp], node: Node) -> ASGIApp:
     """Create an application for outside parties, whose expensive requests share one turn."""
-    return FairShare(create(), node, Flow(CallerClass.PARTY))
+    app = create()
+    return FairShare(app, node, Flow(CallerClass.PARTY), getattr(app, "routes", ()))
 
 
 def create_app(
@@ -118,7 +119,7 @@ def create_app(
     )
     roles_of = None if authenticator is None else partial(permitted_roles, seed_contract=seed_contract)
     app.add_middleware(DirectCalls, routes=app.router.routes, permitted=roles_of)
-    app.add_middleware(FairShare, node=node)
+    app.add_middleware(FairShare, node=node, routes=app.router.routes)
     limits = node.config.limits
     app.add_middleware(BodyLimit, bytes_max=limits.body_bytes_max, guest_bytes_max=limits.guest_body_bytes_max)
     own_url = node.url if authenticator is None else None

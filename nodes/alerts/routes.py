@@ -28,7 +28,7 @@ def alerts_router(handler: RequestHandler, monitor: AlertMonitor) -> APIRouter:
     api = Operations("alerts", "/v1")
     node = handler.node
 
-    @api.get("/alerts", "listAlerts", "List the open alerts", OPERATORS, AlertList)
+    @api.get("/alerts", "listAlerts", "List the open alerts", OPERATORS, AlertList, cost="many")
     async def list_alerts(
         http: HttpRequest,
         asked: Annotated[

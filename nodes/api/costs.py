@@ -1,4 +1,4 @@
-"""Estimates what a request costs the event loop, from the request's kind and size, before any work is done.
+"""Estimates what a request costs the event loop, from the route's declared cost and the request's size, before any work is done.
 
 The estimates are in milliseconds on a slow core, and have to be right only within a factor of about three. They read no
 clock, so a virtual run stays deterministic. ``python -m bench stalls`` shows the real costs.
@@ -6,6 +6,7 @@ clock, so a virtual run stays deterministic. ``python -m bench stalls`` shows th
 
 from collections.abc import Iterable
 from contextlib import suppress
+from typing import Literal
 from urllib.parse import parse_qsl
 
 from nodes.config import Limits
@@ -22,33 +23,34 @@ _NETWORK_RADIUS_M = 20_000.0
 """Radius within which a search is assumed to meet all points."""
 _RADIUS_M_MAX = 1e8
 """A bound above every radius that a search accepts."""
-_POINTS = "/v1/points"
 _PLAIN_SEARCH = frozenset({"limit", "cursor", "near", "radius_m"})
 """Parameters of a search that the index answers without testing points."""
-_OF_ALL_POINTS = ("/", "/metrics", "/v1/point-summary")
-"""Paths whose responses are made from all points."""
-_OF_MANY_ROWS = (
-    *(".json", "/driver-data", "/pages", "/readings", "/signed-values", "/statements", "/bills", "/charges"),
-    *("/totals", "/figures", "/cards", "/drivers", "/driver-notices", "/stations", "/tariffs", "/versions"),
-)
-"""Endings of the paths whose responses may be large without the request saying so."""
 _MANY_ROWS = 200
 
+Cost = Literal["few", "limit", "many", "points", "search"]
+"""What a GET route declares about the size of its response. A route without a declaration is cheap.
 
-def read_cost_ms(path: str, query: str, points: int, limits: Limits) -> float:
-    """Return the cost of a GET request at a node that knows ``points`` points."""
-    if path in _OF_ALL_POINTS:
+- ``few``: a list that is always short.
+- ``limit``: as many rows as the parameter ``limit`` says.
+- ``many``: 200 rows, or more if the route has a ``limit`` that says so.
+- ``points``: something about each point that the node knows.
+- ``search``: a search among these points.
+"""
+
+
+def read_cost_ms(cost: Cost, default_rows: int, query: str, points: int, limits: Limits) -> float:
+    """Return the cost of a GET request to a route at a node that knows ``points`` points.
+
+    ``default_rows`` is the default of the route's parameter ``limit``.
+    """
+    if cost == "points":
         return points * _SCANNED_POINT_MS
-    rows = _MANY_ROWS if path.endswith(_OF_MANY_ROWS) else 0
-    if path != _POINTS and "limit" not in query and "%" not in query:
-        return rows * _ROW_MS
     parameters = dict(parse_qsl(query))
-    if path != _POINTS:
-        return max(rows, _number(parameters, "limit", 0, limits.page_size_max)) * _ROW_MS
-    radius_m = _number(parameters, "radius_m", 5_000, _RADIUS_M_MAX) if "near" in parameters else None
-    is_filtered = not parameters.keys() <= _PLAIN_SEARCH
-    limit = _number(parameters, "limit", limits.page_size, limits.page_size_max)
-    return search_cost_ms(points, limit, radius_m, is_filtered=is_filtered)
+    rows = _number(parameters, "limit", default_rows, limits.page_size_max)
+    if cost == "search":
+        radius_m = _number(parameters, "radius_m", 5_000, _RADIUS_M_MAX) if "near" in parameters else None
+        return search_cost_ms(points, rows, radius_m, is_filtered=not parameters.keys() <= _PLAIN_SEARCH)
+    return max(rows, _MANY_ROWS if cost == "many" else 0) * _ROW_MS
 
 
 def search_cost_ms(points: int, limit: float, radius_m: float | None, *, is_filtered: bool) -> float:

@@ -19,6 +19,7 @@ from fastapi import APIRouter
 from fastapi.routing import APIRoute
 from starlette.routing import compile_path
 
+from nodes.api.costs import Cost
 from nodes.api.documentation import IF_MATCH_HEADER, Responses, problems, success
 from nodes.requests.principal import SIGNED_IN, Role
 
@@ -39,6 +40,12 @@ _compile_path = cache(compile_path)
 """Cached path compiler: several methods share a path, and all nodes of a simulation share all paths."""
 
 
+class CostlyRoute(APIRoute):
+    """A route that is no ``Operation``, and whose responses are large."""
+
+    cost: Cost = "many"
+
+
 class Operation(APIRoute):
     """A route and the roles allowed to use the route. FastAPI analyses the endpoint on first use.
 
@@ -50,9 +57,11 @@ class Operation(APIRoute):
     ) -> None:
         """Declare the route.
 
-        ``legacy_roles`` are also allowed while the legacy API is open. ``options`` are passed to ``APIRoute``.
+        ``legacy_roles`` are also allowed while the legacy API is open. ``options`` are passed to ``APIRoute``,
+        except ``cost``.
         """
         self.roles = roles
+        self.cost: Cost | None = options.pop("cost", None)
         self.legacy_roles = legacy_roles
         self.methods = {method}
         self.path = path
@@ -104,7 +113,7 @@ class Operations:
 
         ``name`` is the ``operationId`` and the label in metrics. ``returns`` is the model of the response, or
         ``Responses``. ``slugs`` name the operation's problems, besides the problems common to all operations. ``docs``
-        documents the headers, such as ``command_docs()``.
+        documents the headers, such as ``command_docs()``. A list declares its ``cost`` (``nodes.api.costs.Cost``).
         """
         docs = docs or {}
         responses: Responses = returns if isinstance(returns, dict) else success(returns, point=False)

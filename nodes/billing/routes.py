@@ -65,7 +65,7 @@ def bills_router(handler: RequestHandler, billing: Billing) -> APIRouter:
     page = listed(BillPage | list[CdrAnswer])
     page[200]["content"] = {"text/csv": {"schema": {"type": "string"}}}
 
-    @api.get("/bills", "listBills", "List or export bills", DRIVERS, page)
+    @api.get("/bills", "listBills", "List or export bills", DRIVERS, page, cost="many")
     async def list_bills(http: HttpRequest, asked: Annotated[BillsParameters, Query()]) -> Response:
         """Lists bills.
 
@@ -246,7 +246,7 @@ def _operator(http: HttpRequest) -> str:
 def _add_charges_and_figures(api: Operations, handler: RequestHandler, billing: Billing) -> None:
     node = handler.node
 
-    @api.get("/charges", "listCharges", "List charges", DRIVERS, listed(ChargePage))
+    @api.get("/charges", "listCharges", "List charges", DRIVERS, listed(ChargePage), cost="many")
     async def list_charges(http: HttpRequest, asked: Annotated[ChargesParameters, Query()]) -> Response:
         """Lists charges from all nodes for which the token is valid: running charges first, then by the end, newest
         first. `from_ms` and `until_ms` concern the end; a running charge counts as ending now. Drivers get only their
@@ -265,7 +265,7 @@ def _add_charges_and_figures(api: Operations, handler: RequestHandler, billing: 
     totals = success(SubtotalList, point=False)
     totals[200]["content"] = {"text/csv": {"schema": {"type": "string"}}}
 
-    @api.get("/totals", "listTotals", "Add up bills per driver or point", OPERATORS, totals)
+    @api.get("/totals", "listTotals", "Add up bills per driver or point", OPERATORS, totals, cost="many")
     async def list_totals(http: HttpRequest, asked: Annotated[TotalsParameters, Query()]) -> Response:
         """Adds up the bills of all nodes for which the token is valid, selected by the end of the charges. Each
         currency has a separate row. Charges without a bill don't count. At most 2,000 rows are returned: narrow the
@@ -292,7 +292,7 @@ def _add_charges_and_figures(api: Operations, handler: RequestHandler, billing: 
             _totals_file(http, asked, response) if asked.format == "csv" and response.status_code == 200 else response
         )
 
-    @api.get("/figures", "getFigures", "Get revenue, energy and utilisation", OPERATORS, ComparisonAnswer)
+    @api.get("/figures", "getFigures", "Get revenue, energy and utilisation", OPERATORS, ComparisonAnswer, cost="many")
     async def get_figures(http: HttpRequest, asked: Annotated[FiguresParameters, Query()]) -> Response:
         """Adds up the figures of all nodes for which the token is valid.
 

@@ -70,6 +70,7 @@ def cells_router(handler: RequestHandler, summaries: Summaries) -> APIRouter:
         ANY_TOKEN,
         PointSummaryAnswer,
         is_forwarded=False,
+        cost="points",
     )
     async def get_summary(
         http: HttpRequest, own: Annotated[bool, Query(description="only this node's points")] = False

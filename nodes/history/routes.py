@@ -93,7 +93,15 @@ def _add_export(api: Operations, handler: RequestHandler) -> None:
         head = {"driver_id": driver_id, "at_ms": node.clock.now_ms()}
         yield orjson.dumps(head | {"nodes": found.parts, "missing": found.missing})
 
-    @api.get("/v1/driver-data", "exportDriver", "Export all data of a driver", DRIVERS, DriverData, is_forwarded=False)
+    @api.get(
+        "/v1/driver-data",
+        "exportDriver",
+        "Export all data of a driver",
+        DRIVERS,
+        DriverData,
+        is_forwarded=False,
+        cost="many",
+    )
     async def export_driver(http: HttpRequest, driver_id: _Driver = None, asked: _OnlyNode = None) -> Response:
         """Returns a driver's data from all nodes that the caller's token is for. Years of history take a while."""
         if asked is not None:
@@ -103,7 +111,12 @@ def _add_export(api: Operations, handler: RequestHandler) -> None:
         return StreamingResponse(body, media_type="application/json", headers={"Cache-Control": "no-store"})
 
     @api.get(
-        "/v1/driver-data/pages", "exportDriverPage", "Export a part of a driver's data at one node", DRIVERS, DataPage
+        "/v1/driver-data/pages",
+        "exportDriverPage",
+        "Export a part of a driver's data at one node",
+        DRIVERS,
+        DataPage,
+        cost="many",
     )
     async def export_driver_page(
         http: HttpRequest,

@@ -38,7 +38,14 @@ def contacts_router(
         await handler.node.actor.flushed()
         return ok(contact_json(contact))
 
-    @api.get("", "listContacts", "List the drivers' mail addresses and settings at a node", OPERATORS, ContactList)
+    @api.get(
+        "",
+        "listContacts",
+        "List the drivers' mail addresses and settings at a node",
+        OPERATORS,
+        ContactList,
+        cost="many",
+    )
     async def list_contacts(http: HttpRequest, asked: AskedNode = None) -> Response:
         """Returns all contacts of a node, without pages. An import uses the list to find drivers by staff number."""
 

@@ -62,7 +62,7 @@ def sites_router(handler: RequestHandler, sites: SiteRegistry, power: PowerContr
     api = Operations("sites", "/v1/sites")
     node = handler.node
 
-    @api.get("", "listSites", "List the sites of a node", OPERATORS, SiteList)
+    @api.get("", "listSites", "List the sites of a node", OPERATORS, SiteList, cost="many")
     async def list_sites(http: HttpRequest, asked: AskedNode = None) -> Response:
         """Returns all sites of the node, including the sites defined in the points file."""
 

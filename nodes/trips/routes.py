@@ -72,7 +72,7 @@ def trips_router(handler: RequestHandler) -> APIRouter:
         async with turn_for(http.scope, handler.node, trip_cost_ms(handler.node.point_index.size, radii_m)):
             return await handler.send(http, coordinator, plan, needs_key=True)
 
-    @api.get("", "listTrips", "List a driver's trips", DRIVERS, listed(TripPage), docs=query_docs())
+    @api.get("", "listTrips", "List a driver's trips", DRIVERS, listed(TripPage), docs=query_docs(), cost="limit")
     async def list_trips(
         http: HttpRequest, page: Annotated[RequestedPage, Depends(page_of_driver(limits, TRIP_ID_PATTERN))]
     ) -> Response:

@@ -61,7 +61,13 @@ def waiting_router(handler: RequestHandler, entries: Entries) -> APIRouter:
     node = handler.node
 
     @api.get(
-        "", "listWaiting", "List the waiting entries of a driver or a site", DRIVERS, listed(EntryList), "unknown-node"
+        "",
+        "listWaiting",
+        "List the waiting entries of a driver or a site",
+        DRIVERS,
+        listed(EntryList),
+        "unknown-node",
+        cost="limit",
     )
     async def list_waiting(
         http: HttpRequest,
@@ -191,6 +197,7 @@ def reservations_router(handler: RequestHandler, sites: SiteRegistry) -> APIRout
         OPERATORS,
         SiteReservations,
         "unknown-site",
+        cost="many",
     )
     async def list_site_reservations(
         site_id: _SitePath, http: HttpRequest, from_ms: _Millis, until_ms: _Until

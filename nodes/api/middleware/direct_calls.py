@@ -74,7 +74,7 @@ class DirectCalls:
             message = None if endpoint.body is None else await receive()
             arguments = endpoint.arguments(http, identifier, message)
             if arguments is None:
-                await self._app(scope, receive if message is None else _again(message, receive), send)
+                await self._app(scope, receive if message is None else replaying(message, receive), send)
                 return
             # 3. Call it. Unexpected errors are handled by the application, as those of its routes are.
             scope["route"] = endpoint.route
@@ -161,7 +161,7 @@ def _endpoint_of(route: APIRoute, roles: frozenset[Role] | None) -> _Endpoint | 
     )
 
 
-def _again(message: Message, receive: Receive) -> Receive:
+def replaying(message: Message, receive: Receive) -> Receive:
     """Return an ASGI ``receive`` that replays ``message``, and then delegates to the original ``receive``."""
     left = [message]
 

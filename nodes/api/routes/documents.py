@@ -6,12 +6,12 @@ from typing import Any
 
 import orjson
 from fastapi import FastAPI, HTTPException, Request, Response
-from starlette.routing import Route
 
 from nodes.api.audiences import AUDIENCES, document_for
 from nodes.api.examples import with_driver, with_own_points
 from nodes.api.middleware.caller import identity_of
 from nodes.api.openapi_30 import as_openapi_30
+from nodes.api.operations import CostlyRoute
 from nodes.core import Core
 from nodes.domain.calendar import Window
 from nodes.point_search.index import Filters
@@ -21,7 +21,7 @@ from nodes.util.long_work import in_thread
 _HOUR_MS = 3_600_000
 
 
-def document_routes(app: FastAPI, node: Core) -> list[Route]:
+def document_routes(app: FastAPI, node: Core) -> list[CostlyRoute]:
     """Return the routes of the documents. Each document is built once an hour, because its examples have times."""
     building = asyncio.Lock()
 
@@ -44,7 +44,7 @@ def document_routes(app: FastAPI, node: Core) -> list[Route]:
         document = await in_thread(with_own_points, document, node.id, points)
         return Response(document, media_type="application/json", headers={"Cache-Control": "private, no-cache"})
 
-    return [Route(path, serve, include_in_schema=False) for path in ("/openapi.json", "/docs/{audience}.json")]
+    return [CostlyRoute(path, serve, include_in_schema=False) for path in ("/openapi.json", "/docs/{audience}.json")]
 
 
 def _example_points(node: Core) -> list[dict[str, Any]]:

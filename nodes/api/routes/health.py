@@ -69,6 +69,7 @@ def health_router(handler: RequestHandler) -> APIRouter:
         {200: {"content": {"text/plain": {"schema": {"type": "string"}}}, "description": "Metrics"}},
         is_forwarded=False,
         response_class=Response,
+        cost="points",
     )
     async def get_metrics(http: HttpRequest, asked: OnlyThisNode = None) -> Response:
         """All metrics of the node in Prometheus' text format."""

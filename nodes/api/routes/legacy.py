@@ -199,6 +199,7 @@ def legacy_router(handler: RequestHandler) -> APIRouter:
         success(list[Ponto], description="Os pontos", point=False),
         is_forwarded=False,
         legacy_roles=EVERYBODY,
+        cost="points",
     )
     async def listar_pontos(
         http: HttpRequest, disponivel: bool | None = None, em_manutencao: bool | None = None

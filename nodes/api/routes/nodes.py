@@ -66,7 +66,7 @@ def network_router(handler: RequestHandler) -> APIRouter:
     api = Operations("network", "/v1")
     node = handler.node
 
-    @api.get("/nodes", "listNodes", "List the known nodes", ANY_TOKEN, NodeList, is_forwarded=False)
+    @api.get("/nodes", "listNodes", "List the known nodes", ANY_TOKEN, NodeList, is_forwarded=False, cost="few")
     async def list_nodes(http: HttpRequest) -> Response:
         """Lists the responding node first, then the other nodes by id, each with its state, since when, and why."""
 

@@ -40,6 +40,7 @@ def replication_router(handler: RequestHandler) -> APIRouter:
         JournalAnswer,
         "journal-trimmed",
         docs=query_docs(),
+        cost="limit",
     )
     async def get_journal(
         http: HttpRequest,
@@ -55,7 +56,13 @@ def replication_router(handler: RequestHandler) -> APIRouter:
         return await handler.send(http, node_id or node.id, ReadJournal(after, limit, _area(cells)))
 
     @api.get(
-        "/snapshot", "getSnapshot", "Get all points of a node (between nodes)", NODES, SnapshotAnswer, docs=query_docs()
+        "/snapshot",
+        "getSnapshot",
+        "Get all points of a node (between nodes)",
+        NODES,
+        SnapshotAnswer,
+        docs=query_docs(),
+        cost="limit",
     )
     async def get_snapshot(
         http: HttpRequest,

@@ -69,7 +69,7 @@ def _add_list_and_inviting(api: Operations, handler: RequestHandler, blocks: Blo
     node = handler.node
     limits = handler.node.config.limits
 
-    @api.get("/v1/drivers", "listDrivers", "List the drivers, with their devices", OPERATORS, DriverList)
+    @api.get("/v1/drivers", "listDrivers", "List the drivers, with their devices", OPERATORS, DriverList, cost="many")
     async def list_drivers(
         http: HttpRequest,
         q: Annotated[
@@ -270,7 +270,13 @@ def _add_passing_on(api: Operations, handler: RequestHandler, blocks: Blocks, no
         return await handler.answer_at(http, None, answer)
 
     @api.get(
-        NOTICES_PATH, "listNotices", "List blocks and sign-outs (between nodes)", NODES, NoticePage, is_forwarded=False
+        NOTICES_PATH,
+        "listNotices",
+        "List blocks and sign-outs (between nodes)",
+        NODES,
+        NoticePage,
+        is_forwarded=False,
+        cost="many",
     )
     async def list_notices(
         http: HttpRequest,

@@ -33,7 +33,9 @@ def locations_router(handler: RequestHandler, publication: Publication) -> APIRo
     api = Operations("partners", "/v1/locations")
     node = handler.node
 
-    @api.get("", "listLocations", "List the locations that are published over OCPI", OPERATORS, LocationPage)
+    @api.get(
+        "", "listLocations", "List the locations that are published over OCPI", OPERATORS, LocationPage, cost="limit"
+    )
     async def list_locations(
         http: HttpRequest,
         cursor: Annotated[int, Query(ge=0, le=10**9)] = 0,

@@ -12,6 +12,7 @@ from fastapi import Request as HttpRequest
 from starlette.exceptions import HTTPException
 
 from nodes.api.middleware.body_limit import BodyLimit
+from nodes.api.operations import CostlyRoute
 from nodes.core import Core
 from nodes.domain.ocpi import VERSIONS, PartyState
 from nodes.ocpi import queries
@@ -50,10 +51,14 @@ def ocpi_application(node: Core, ocpi: Ocpi) -> FastAPI:
         ("GET PUT PATCH", "{version}/tokens/{ids:path}", modules.token, _CONNECTED),
         ("POST", "{version}/commands/{command}", modules.command, _REGISTERED),
     )
+    lists = (modules.locations, modules.tariffs, modules.sessions, modules.cdrs)
     for methods, path, handle, states in routes:
         for end in ("", "/"):
             endpoint = transport.endpoint(handle, *states)
-            app.add_api_route(f"/ocpi/{path}{end}", endpoint, methods=methods.split())
+            route_class = CostlyRoute if handle in lists else None
+            app.router.add_api_route(
+                f"/ocpi/{path}{end}", endpoint, methods=methods.split(), route_class_override=route_class
+            )
 
     async def refuse(http: HttpRequest, error: Exception) -> Response:
         if isinstance(error, HTTPException):

@@ -37,7 +37,7 @@ def partners_router(handler: RequestHandler, partners: Partners, tariffs: Tariff
         await partners.exchange.catch_up(partner)
         return ok(_partner_json(node, partners, partner))
 
-    @api.get("/partners", "listPartners", "List a node's partners", OPERATORS, PartnerList)
+    @api.get("/partners", "listPartners", "List a node's partners", OPERATORS, PartnerList, cost="few")
     async def list_partners(http: HttpRequest, asked: AskedNode = None) -> Response:
         """Returns all partners, including partners that have only made an offer, and partners whose agreement has
         ended.

@@ -66,7 +66,13 @@ def statements_router(handler: RequestHandler, partners: Partners, bills: BillLi
     page[200]["content"] = {"text/csv": {"schema": {"type": "string"}}}
 
     @api.get(
-        "", "getStatement", "Get a month's statement of the amounts owed", DRIVERS, StatementAnswer, "unknown-partner"
+        "",
+        "getStatement",
+        "Get a month's statement of the amounts owed",
+        DRIVERS,
+        StatementAnswer,
+        "unknown-partner",
+        cost="many",
     )
     async def get_statement(http: HttpRequest, asked: Annotated[StatementParameters, Query()]) -> Response:
         """Returns the amounts that this node and a partner owe each other for a month.
@@ -87,7 +93,15 @@ def statements_router(handler: RequestHandler, partners: Partners, bills: BillLi
 
         return await at_owner(handler, http, f"{asked.node or node.id}.", answer)
 
-    @api.get("/bills", "listStatementBills", "List or export a statement's bills", OPERATORS, page, "unknown-partner")
+    @api.get(
+        "/bills",
+        "listStatementBills",
+        "List or export a statement's bills",
+        OPERATORS,
+        page,
+        "unknown-partner",
+        cost="many",
+    )
     async def list_bills(http: HttpRequest, asked: Annotated[StatementBillsParameters, Query()]) -> Response:
         """Returns a page of a statement's bills, or a file.
 

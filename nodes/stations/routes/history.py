@@ -138,6 +138,7 @@ def station_history_router(handler: RequestHandler, gateway: StationGateway) -> 
         "List the events of all stations of this node",
         OPERATORS,
         StationEventPage,
+        cost="limit",
     )
     async def list_all_events(
         http: HttpRequest, kinds: _Kinds = None, cursor: _Cursor = None, limit: _Limit = 50, asked: AskedNode = None
@@ -152,6 +153,7 @@ def station_history_router(handler: RequestHandler, gateway: StationGateway) -> 
         OPERATORS,
         StationEventPage,
         "unknown-station",
+        cost="limit",
     )
     async def list_events(
         http: HttpRequest,
@@ -174,6 +176,7 @@ def station_history_router(handler: RequestHandler, gateway: StationGateway) -> 
         OPERATORS,
         StationMessages,
         "unknown-station",
+        cost="many",
     )
     async def list_messages(http: HttpRequest, station_id: _StationPath, asked: AskedNode = None) -> Response:
         """Returns up to 100 messages in both directions, newest first.
@@ -214,6 +217,7 @@ def station_history_router(handler: RequestHandler, gateway: StationGateway) -> 
         "unknown-station",
         "station-offline",
         "station-refused",
+        cost="few",
     )
     async def get_configuration(http: HttpRequest, station_id: _StationPath, asked: AskedNode = None) -> Response:
         """Asks the station for its settings.

@@ -52,7 +52,7 @@ def stations_router(handler: RequestHandler, gateway: StationGateway) -> APIRout
     node = handler.node
     operator = StationOperator(gateway, node.actor, node.clock)
 
-    @api.get("/stations", "listStations", "List the stations of this node", OPERATORS, StationList)
+    @api.get("/stations", "listStations", "List the stations of this node", OPERATORS, StationList, cost="many")
     async def list_stations(http: HttpRequest, asked: AskedNode = None) -> Response:
         """Returns all stations, including stations that have connected and wait to be accepted (`PENDING`)."""
 
@@ -181,7 +181,7 @@ def stations_router(handler: RequestHandler, gateway: StationGateway) -> APIRout
 def _add_card_routes(api: Operations, handler: RequestHandler, operator: StationOperator) -> None:
     node = handler.node
 
-    @api.get("/cards", "listCards", "List cards", OPERATORS, CardPage)
+    @api.get("/cards", "listCards", "List cards", OPERATORS, CardPage, cost="many")
     async def list_cards(
         http: HttpRequest,
         cursor: Annotated[

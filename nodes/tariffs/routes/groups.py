@@ -36,7 +36,7 @@ def groups_router(handler: RequestHandler, tariffs: TariffCatalog) -> APIRouter:
     node = handler.node
     catalog = node.actor.tariffs
 
-    @api.get("", "listGroups", "List the groups of drivers of a node", OPERATORS, GroupList)
+    @api.get("", "listGroups", "List the groups of drivers of a node", OPERATORS, GroupList, cost="many")
     async def list_groups(http: HttpRequest, asked: AskedNode = None) -> Response:
         """Returns all groups of the node. A tariff's `groups` member gives groups special tariffs."""
 

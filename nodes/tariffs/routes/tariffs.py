@@ -67,7 +67,7 @@ def tariffs_router(handler: RequestHandler, tariffs: TariffCatalog) -> APIRouter
     node = handler.node
     limits = node.config.limits
 
-    @api.get("", "listTariffs", "List the tariffs of a node", ANY_TOKEN, TariffList)
+    @api.get("", "listTariffs", "List the tariffs of a node", ANY_TOKEN, TariffList, cost="many")
     async def list_tariffs(http: HttpRequest, asked: AskedNode = None, form: _Form = "2.3.0") -> Response:
         """Returns the current version of each tariff that the caller may read.
 
@@ -118,7 +118,13 @@ def tariffs_router(handler: RequestHandler, tariffs: TariffCatalog) -> APIRouter
         return await at_owner(handler, http, name, partial(_get, node, http, form), is_public=True)
 
     @api.get(
-        "/{name}/versions", "listVersions", "List the versions of a tariff", OPERATORS, TariffList, "unknown-tariff"
+        "/{name}/versions",
+        "listVersions",
+        "List the versions of a tariff",
+        OPERATORS,
+        TariffList,
+        "unknown-tariff",
+        cost="many",
     )
     async def list_versions(
         http: HttpRequest,

@@ -6,9 +6,10 @@ from types import SimpleNamespace
 import pytest
 
 from nodes.api import costs
-from nodes.api.costs import read_cost_ms, trip_cost_ms
+from nodes.api.costs import trip_cost_ms
 from nodes.api.middleware.caller import SCOPE_KEY, CallerIdentity
-from nodes.api.middleware.fair_share import flow_of
+from nodes.api.middleware.fair_share import FairShare, flow_of
+from nodes.application import create_app
 from nodes.cluster.rivals import Rivals
 from nodes.config import Limits
 from nodes.requests.principal import Principal, Role
@@ -20,11 +21,28 @@ OURS = frozenset({"a1", "a2"})
 THEIRS = frozenset({"b1", "b2"})
 
 
+@pytest.fixture
+async def app(tmp_path):
+    async with companies(tmp_path, ["server1"]) as net:
+        yield create_app(net.nodes["server1"])
+
+
+def cost_of(app, target, points, limits=None):
+    config = SimpleNamespace(limits=limits or Limits())
+    node = SimpleNamespace(fair_queue=None, config=config, point_index=SimpleNamespace(size=points))
+    path, _, query = target.partition("?")
+    return FairShare(app, node, routes=app.routes)._read_cost_ms({"path": path, "query_string": query.encode()})
+
+
 @pytest.mark.parametrize(
     ("target", "points", "is_cheap"),
     [
         ("/v1/points/server1.a", 20_000, True),
-        ("/v1/reservations?driver_id=ana", 20_000, True),
+        ("/v1/reservations?driver_id=ana&limit=20", 20_000, True),
+        ("/v1/reservations?driver_id=ana", 20_000, False),
+        ("/v1/points/server1.a/calendar", 0, False),
+        ("/v1/points/server1.a/calendar?limit=20", 0, True),
+        ("/v1/tariffs/cards", 0, True),
         ("/v1/points?limit=20&near=52,5&radius_m=2500&available=true", 20_000, True),
         ("/v1/points?limit=1000", 20, True),
         ("/v1/points?limit=1000", 1_000, False),
@@ -41,18 +59,49 @@ THEIRS = frozenset({"b1", "b2"})
         ("/", 20_000, False),
     ],
 )
-def test_the_cost_of_a_read_follows_from_its_kind_and_size(target, points, is_cheap):
-    path, _, query = target.partition("?")
-    assert (read_cost_ms(path, query, points, Limits()) < CHEAP_MS) == is_cheap
+def test_the_cost_of_a_read_follows_from_its_kind_and_size(app, target, points, is_cheap):
+    assert (cost_of(app, target, points) < CHEAP_MS) == is_cheap
 
 
 @pytest.mark.parametrize("path", ["/v1/points", "/v1/snapshot"])
-def test_the_cost_of_a_list_grows_up_to_the_largest_page_of_the_node(path):
+def test_the_cost_of_a_list_grows_up_to_the_largest_page_of_the_node(app, path):
     def cost_ms(limit):
-        return read_cost_ms(path, f"limit={limit}", 20_000, Limits(page_size_max=5_000))
+        return cost_of(app, f"{path}?limit={limit}", 20_000, Limits(page_size_max=5_000))
 
     assert cost_ms(5_000) == pytest.approx(5 * cost_ms(1_000))
     assert cost_ms(5_001) < cost_ms(1_000)  # the route refuses it
+
+
+@pytest.mark.slow
+def test_every_list_declares_a_cost_and_costs_the_same_with_its_default_limit(app):
+    document = app.openapi()
+    lists = 0
+    for route in app.routes:
+        if "GET" not in route.methods or route.path_format not in document["paths"]:
+            continue
+        operation = document["paths"][route.path_format]["get"]
+        schema = operation["responses"]["200"].get("content", {}).get("application/json", {}).get("schema", {})
+        schema = document["components"]["schemas"].get(schema.get("$ref", "").rpartition("/")[2], schema)
+        limit = next((each["schema"] for each in operation.get("parameters", ()) if each["name"] == "limit"), None)
+        if limit is not None or schema.get("type") == "array" or "items" in schema.get("properties", ()):
+            lists += 1
+            assert route.cost is not None, f"declare the cost of {route.path}: see nodes.api.costs.Cost"
+        if limit is not None:
+            plain_ms = cost_of(app, route.path, 20_000)
+            assert plain_ms == cost_of(app, f"{route.path}?limit={limit.get('default', 100)}", 20_000) > 0, route.path
+    assert lists > 30
+
+
+@pytest.mark.parametrize("is_chunked", [True, False])
+async def test_a_body_costs_the_bytes_that_have_arrived(tmp_path, monkeypatch, is_chunked):
+    async with companies(tmp_path, ["server1"]) as net:
+        monkeypatch.setattr(fair_queue, "WAITING_MAX", 0)  # so whatever asks for a turn is refused
+        headers = net.operator().headers | {"Content-Type": "application/json"}
+        url = f"{net.nodes['server1'].url}/v1/points/server1.a"
+        for size, status in ((10, 200), (20_000, 429), (Limits().body_bytes_max, 413)):
+            body = b'{"name": "A"}' + b" " * size
+            async with net.session.patch(url, data=body, headers=headers, chunked=is_chunked or None) as response:
+                assert response.status == status
 
 
 @pytest.mark.parametrize(
