@@ -364,7 +364,8 @@ def _refusal_in(reply: Reply) -> CardStatus | None:
     allowed = answer.get("allowed") if isinstance(answer, dict) else None
     if isinstance(allowed, str) and allowed != "ALLOWED":
         return _REFUSALS.get(allowed, CardStatus.BLOCKED)
-    is_unknown = reply.status in _NOT_KNOWN or reply.http_status == 404
+    is_not_found = reply.http_status == 404 and reply.status != 0  # without OCPI's status, a proxy may have answered
+    is_unknown = reply.status in _NOT_KNOWN or is_not_found
     return CardStatus.INVALID if is_unknown else None
 
 

@@ -108,6 +108,14 @@ def list_tokens_after(connection: Connection, party: Party, key: str, limit: int
     return records(connection, PushedToken, later.order_by(_TOKEN.id).limit(limit))
 
 
+def list_surplus_tokens(connection: Connection, keys: tuple[str, str], kept: int, limit: int) -> list[PushedToken]:
+    """Return the rows in a range of keys whose cards have no pass, except the ``kept`` rows that were refused last."""
+    has_no_pass = ~exists().where(_PASS.id_tag == _TOKEN.uid)
+    rows = select(PushedTokenRow).where(_TOKEN.id.between(*keys), has_no_pass)
+    latest_first = rows.order_by(_TOKEN.valid_until_ms.desc().nulls_last())
+    return records(connection, PushedToken, latest_first.offset(kept).limit(limit))
+
+
 def list_old_tokens(connection: Connection, partner: str, before: int, limit: int) -> list[PushedToken]:
     """Return a party's tokens from registrations whose number is lower than ``before``."""
     old = select(PushedTokenRow).where(_TOKEN.partner == partner, _TOKEN.registration < before)

@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from http import HTTPStatus
 from urllib.parse import urlencode
 
-from nodes.domain.ocpi import Party
+from nodes.domain.ocpi import Party, origin_of
 from nodes.ocpi.client import Client, Reply
 from nodes.ocpi.messages import Refused, Status, Token, read, time_text
 from nodes.ocpi.parties import Parties
@@ -34,7 +34,9 @@ class _Progress:
     begun_ms: int = 0
     offset: int = 0
     next_url: str | None = None
-    """The last page's link to the next page. Without links, pages are requested by offset."""
+    """The last page's link to the next page. Without a link that may be called, pages are requested by offset."""
+    has_links: bool = False
+    """Whether a page had a link, so that a page without a link is the last."""
     last_page: object = None
     flaw: str | None = None
     """The error in the first unreadable token."""
@@ -115,9 +117,13 @@ class TokenPull:
         is_repeated = page == progress.last_page  # some platforms ignore the offset
         if not is_repeated:
             await self._take(party, page, progress)
-        has_ended = reply.next_url is None and (not page or progress.next_url is not None)
+        has_ended = reply.next_url is None and (not page or progress.has_links)
         if not (has_ended or is_repeated or progress.offset >= TOKENS_MAX):
-            progress.next_url = reply.next_url
+            progress.has_links = reply.next_url is not None
+            may_follow = (
+                origin_of(reply.next_url or "") in party.origins
+            )  # behind a proxy, links may name an inner host
+            progress.next_url = reply.next_url if may_follow else None
             self.queues.of(receiver).catch_up([receiver])
             return DONE
         total = min(progress.totals, default=reply.total_count or 0)
@@ -129,7 +135,7 @@ class TokenPull:
     async def _after_problem(self, party: Party, receiver: str, progress: _Progress, reply: Reply) -> Reply:
         """Handle a page that has failed. Unless the page lies beyond the list's end, the pull starts again."""
         has_no_page = reply.http_status in _NO_LIST
-        if (has_no_page or reply.is_refusal) and progress.has_all and progress.next_url is None:
+        if (has_no_page or reply.is_refusal) and progress.has_all and not progress.has_links:
             return await self._finish(party, receiver, progress, is_complete=True)
         await self._end(party, receiver, progress, progress.from_the_start())
         if progress.offset > 0:

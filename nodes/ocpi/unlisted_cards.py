@@ -1,5 +1,6 @@
 """The history of consent of cards that a party has neither pushed nor listed, and answers for only in real time."""
 
+from collections import Counter
 from dataclasses import replace
 
 from nodes.domain.ocpi import Consent, ConsentChange, Party, PushedToken
@@ -12,15 +13,26 @@ from nodes.store.journal import Journal
 _MARK = "*"
 """Stands for the owner and the type in a row. No token has such an owner, so the row never claims a card."""
 _SWEPT_AT_ONCE = 500
+UNKNOWN_CARDS_MAX = 10_000
+"""Number of rows that a party keeps for cards without a pass. Anybody can show any number of cards at a station.
+
+The rows of cards with a pass don't count, because a charge or a bill may depend on their history.
+"""
+_REFUSALS_PER_TRIM = 100
+"""Number of a party's refusals after which the surplus is deleted. Finding the surplus reads all of these rows."""
 
 
 class UnlistedCards:
-    """Keeps a row among the tokens for each unlisted card that a party has refused. The row has only a history."""
+    """Keeps a row among the tokens for each unlisted card that a party has refused.
+
+    The row has only a history, and in ``valid_until_ms`` the time of the last refusal.
+    """
 
     def __init__(self, journal: Journal, clock: Clock, books: Books) -> None:
         self._journal = journal
         self._clock = clock
         self._books = books
+        self._refusals: Counter[str] = Counter()
 
     async def find(self, party: Party, uid: str) -> PushedToken | None:
         """Return a card's row, if the party has ever refused the card."""
@@ -38,8 +50,16 @@ class UnlistedCards:
             document="{}",
             history=(ConsentChange(now_ms, Consent.REFUSED),),
         )
-        refused = replace(with_consent(row, Consent.REFUSED, now_ms), registration=party.registration)
+        refused = replace(
+            with_consent(row, Consent.REFUSED, now_ms), registration=party.registration, valid_until_ms=now_ms
+        )
         await self._journal.flushed(self._journal.register(refused))
+        is_trim_due = self._refusals[party.id] % _REFUSALS_PER_TRIM == 0
+        self._refusals[party.id] += 1
+        if is_trim_due:
+            keys = _key_of(party, ""), f"{party.id} {_MARK}!"  # the character after the space
+            for surplus in await self._books.read(queries.list_surplus_tokens, keys, UNKNOWN_CARDS_MAX, _SWEPT_AT_ONCE):
+                self._journal.register(replace(surplus, is_deleted=True))
 
     async def note_consent(self, party: Party, uid: str) -> None:
         """End a card's refusal."""

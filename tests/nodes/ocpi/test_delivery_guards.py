@@ -33,6 +33,16 @@ async def test_a_list_with_links_ends_with_the_first_page_that_has_none(quay):
 
 
 @at_quay
+async def test_a_list_whose_links_name_another_origin_goes_on_by_offset(quay):
+    await quay.push(quay.north, quay.north.token("CARD"))
+    first = page(quay, "A")._replace(link='<https://inner.example/tokens?cursor=1>; rel="next"')
+    assert await pulled(quay, first, envelope([quay.north.token("CARD", valid=False)])) == (2, "{}")
+    assert "offset" in str(quay.north.pulls[-1])
+    ((_, token),) = await quay.node.ocpi.tokens.claims("CARD")
+    assert not token.valid
+
+
+@at_quay
 async def test_a_list_without_links_ends_with_an_empty_page(quay):
     assert await pulled(quay, page(quay, "A"), page(quay)) == (2, "{}")
 

@@ -6,7 +6,6 @@ import pytest
 
 from nodes.domain.commands import ChangePoint, ReportFault
 from nodes.ocpi import tokens
-from nodes.ports import WebResponse
 from tests.nodes.ocpi.party import Platform, authorization, envelope
 from tests.nodes.ocpi.quay import QUAY, at_quay
 from tests.nodes.ocpi.steps import DOWN, invited, is_accepted, start, statuses, with_card
@@ -101,7 +100,7 @@ async def test_only_a_change_of_a_cards_validity_clears_caches(quay):
         assert len(box.heard("ClearCache")) == clearings
 
 
-@pytest.mark.parametrize("response", [envelope(code=2004), WebResponse(404)])
+@pytest.mark.parametrize("response", [envelope(code=2004), envelope(code=2000, status=404)])
 @at_quay
 async def test_a_token_that_its_party_no_longer_knows_is_refused(quay, response):
     await quay.push(quay.north, quay.north.token("CARD", "ALLOWED_OFFLINE"))

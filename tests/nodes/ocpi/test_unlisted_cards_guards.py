@@ -4,6 +4,8 @@ import asyncio
 
 import pytest
 
+from nodes.ocpi import unlisted_cards
+from nodes.ports import WebResponse
 from tests.nodes.ocpi.quay import at_quay
 from tests.nodes.ocpi.steps import DOWN, LATER, is_accepted, report_offline_charge
 
@@ -113,3 +115,36 @@ async def test_the_pass_of_a_whitelisted_card_ends_with_its_registration(quay):
     quay.north.answers.clear()
     await quay.connect(quay.north)
     assert await report_offline_charge(quay, -2) != "Accepted"
+
+
+@pytest.mark.parametrize("body", [b"", b"<h1>Not Found</h1>", b'{"error": "no route"}'])
+@at_quay
+async def test_a_404_without_a_status_of_ocpi_is_no_refusal(quay, body):
+    await quay.push(quay.north, quay.north.token("CARD", "ALLOWED_OFFLINE"))
+    quay.north.failures["tokens"] = WebResponse(404, body=body)
+    box = await quay.box()
+    assert await is_accepted(box)
+    assert not await is_accepted(box, "OTHER")
+    assert await quay.node.ocpi.tokens.unlisted.find(quay.node.ocpi.parties.by_name["north"], "OTHER") is None
+
+
+@pytest.fixture
+def few_unknown_cards(monkeypatch):
+    monkeypatch.setattr(unlisted_cards, "UNKNOWN_CARDS_MAX", 2)
+    monkeypatch.setattr(unlisted_cards, "_REFUSALS_PER_TRIM", 1)
+
+
+@pytest.mark.usefixtures("few_unknown_cards")
+@at_quay
+async def test_only_the_last_unknown_cards_are_kept_and_every_card_with_a_pass(quay):
+    await quay.push(quay.north, quay.north.token("PUSHED"))
+    await show_card(quay, "ALLOWED")
+    await show_card(quay, "BLOCKED")
+    box = await quay.box()
+    for uid in ("A", "B", "C", "A", "D"):
+        assert not await is_accepted(box, uid)
+        await asyncio.sleep(1)
+    unlisted = quay.node.ocpi.tokens.unlisted
+    north = quay.node.ocpi.parties.by_name["north"]
+    assert [uid for uid in ("CARD", "A", "B", "C", "D") if await unlisted.find(north, uid)] == ["CARD", "A", "D"]
+    assert await is_accepted(box, "PUSHED")
