@@ -19,6 +19,7 @@ from nodes.config import Limits
 from nodes.errors import ConfigError
 from nodes.http_server.http_protocol import LimitedHttpProtocol, close_idle_connections
 from nodes.http_server.tls_listener import TlsListener, mutual_tls_context
+from nodes.http_server.unchunked import Unchunked
 from nodes.http_server.websocket_protocol import MESSAGE_BYTES_MAX, LimitedWebSocket
 from nodes.util.files import versions_of
 from nodes.util.process import Hangups
@@ -81,7 +82,8 @@ def uvicorn_config(
     """Return uvicorn's configuration. ``has_websockets`` says that the application also serves WebSockets."""
     cert, key = tls or (None, None)
     return uvicorn.Config(
-        app if tls is None else InsistsOnTls(app),
+        Unchunked(app if tls is None else InsistsOnTls(app)),
+        interface="asgi3",
         host=host,
         port=port,
         loop="none",

@@ -8,7 +8,7 @@ from nodes.config import Limits
 from nodes.http_server.uvicorn_server import HttpServer, listen, uvicorn_config
 
 
-async def response_of(app: ASGIApp) -> bytes:
+async def response_of(app: ASGIApp, version: bytes = b"1.1") -> bytes:
     """Serve an application, and return all that it sends in response to one request."""
     with listen("127.0.0.1", 0) as listener:
         server = HttpServer(uvicorn_config(app, "127.0.0.1", 0, Limits()))
@@ -16,7 +16,7 @@ async def response_of(app: ASGIApp) -> bytes:
         await server.listening.wait()
         reader, writer = await asyncio.open_connection(*listener.getsockname())
         try:
-            writer.write(b"GET / HTTP/1.1\r\nhost: localhost\r\nconnection: close\r\n\r\n")
+            writer.write(b"GET / HTTP/%s\r\nhost: localhost\r\nconnection: close\r\n\r\n" % version)
             return await reader.read()
         finally:
             writer.close()
