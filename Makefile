@@ -21,11 +21,15 @@ COMPOSE ?= $(shell docker compose version >/dev/null 2>&1 && echo docker compose
 TRIO = $(COMPOSE) -p $(TRIO_PROJECT) -f docker/compose.trio.yaml
 TRIO_PROJECT ?= recarga-trio
 export RECARGA_REVISION ?= $(shell git rev-parse HEAD 2>/dev/null || echo unknown)
+# A checksum of the files that the image is built from. The image has it as a label.
+SOURCES = $(shell find nodes sim recarga scenarios pyproject.toml docker/Dockerfile docker/*.lock -type f ! -path '*/__pycache__/*' \
+	-exec cksum {} + | LC_ALL=C sort | cksum | tr ' ' -)
+BUILD_IMAGE = RECARGA_SOURCES=$(SOURCES) $(TRIO) build keeper
 INTERACTIVE = $(TRIO) run --rm --service-ports --use-aliases
 
 .PHONY: run network explore nightly test test-all test-slow test-long test-containers test-web test-rest test-nightly test-lowest test-newest \
 	mutants reach check check-web bench soak rough schemas docs lock clean help \
-	build-client build-server build sbom run-client run-server1 run-server2 run-server3 run-servers up up-build token invite down
+	image build-client build-server build sbom run-client run-server1 run-server2 run-server3 run-servers up up-build token invite down
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z0-9 -]+:.*## / {split($$1, names, " "); for (i = 1; i in names; i++) printf "%-17s%s\n", names[i], $$2}' $(MAKEFILE_LIST)
@@ -217,26 +221,28 @@ IMAGE_EXTRAS := otel client postgres ocmf
 
 # ---- three servers in containers (docs/guides/deploy.md) ----
 
-build-client: ## build the image for the terminal client
-	$(TRIO) build client
+build build-client build-server: ## build the image, which all services share
+	$(BUILD_IMAGE)
 
-build-server: ## build the image for the servers
-	$(TRIO) build server1 server2 server3
+# An image whose tag the user has chosen may be old on purpose, so it is never replaced unasked.
+image: ## build the image if it is missing, or doesn't fit this checkout
+	@image=recarga:$(or $(RECARGA_TAG),dev); \
+	if ! built=$$(docker image inspect --format '{{json .Config.Labels}}' $$image 2>/dev/null); then $(BUILD_IMAGE); \
+	elif echo "$$built" | grep -q '"$(SOURCES)"'; then :; \
+	elif [ -n "$(RECARGA_TAG)" ]; then echo "warning: $$image may not fit this checkout; 'make build' builds it anew" >&2; \
+	else echo "$$image doesn't fit this checkout, so it is built anew"; $(BUILD_IMAGE); fi
 
-build: ## build the image for all services
-	$(TRIO) build
-
-run-client: ## open the terminal client; starts the servers if needed
+run-client: image ## open the terminal client; starts the servers if needed
 	$(INTERACTIVE) client
 
-run-server1 run-server2 run-server3: run-%: ## run one server in this terminal instead of in the background, until Ctrl-C
+run-server1 run-server2 run-server3: run-%: image ## run one server in this terminal instead of in the background, until Ctrl-C
 	$(TRIO) rm --stop --force $*
 	$(INTERACTIVE) $*
 
-run-servers: ## start all servers in the background
+run-servers: image ## start all servers in the background
 	$(TRIO) up -d server1 server2 server3
 
-up: ## start servers, broker and client in the background
+up: image ## start servers, broker and client in the background
 	$(TRIO) up -d
 	@echo "server1: http://localhost:9007/ui/ (web client), http://localhost:9007/docs (API); server2 has port 9002, server3 9003"
 	@echo "'make invite' prints a link that signs you in, and 'make token' a token for Authorize in /docs."
@@ -247,8 +253,8 @@ token: ## print an operator's token for the running servers (or ROLE=driver)
 invite: ## print a link that signs an operator's browser in at the running servers
 	@$(TRIO) exec -T keeper recarga invite --sub me
 
-up-build: ## build the image, then 'make up'
-	$(TRIO) up -d --build
+up-build: build ## build the image, then 'make up'
+	$(TRIO) up -d
 
 sbom: ## print the image's packages with versions and licences (CycloneDX)
 	@docker run --rm --entrypoint cat recarga:$(or $(RECARGA_TAG),dev) /venv/share/sbom/recarga.cdx.json

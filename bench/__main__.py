@@ -6,6 +6,7 @@ import argparse
 import dataclasses
 import json
 import math
+import os
 import signal
 import sys
 from collections.abc import Callable, Sequence
@@ -16,6 +17,7 @@ from rich.table import Table
 
 from bench.machine import facts
 from bench.result import Options, Result
+from sim.processes.variables import ignored_variables, variable_warnings
 
 BENCHMARKS = {
     "node": "a node compared with an empty POST, with itself under load on one point, and with row locks (4 min)",
@@ -68,6 +70,10 @@ def main(argv: Sequence[str] | None = None) -> None:
         limits_kw=arguments.limits,
     )
     console = Console(stderr=arguments.json, width=None if sys.stdout.isatty() else 140)
+    for warning in variable_warnings():
+        print(f"warning: {warning}", file=sys.stderr)
+    for name in ignored_variables():  # benchmarks also start the nodes of older releases, through their own commands
+        del os.environ[name]
     machine = facts()
     for name, fact in machine.items():
         console.print(f"[dim]{name}: {fact}")

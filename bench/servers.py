@@ -13,6 +13,8 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import IO
 
+from sim.processes.variables import harmless_environment
+
 READY_S = 30.0  # importing FastAPI and SQLAlchemy takes two seconds on a busy core
 STOP_S = 10.0  # after SIGTERM; then SIGKILL
 
@@ -51,7 +53,7 @@ def running(
     At the end it gets SIGTERM, and SIGKILL after `STOP_S`. Raises `ServerError`.
     """
     with tempfile.TemporaryFile() as log:
-        process = subprocess.Popen(argv, stdout=log, stderr=log, env={**os.environ, **(env or {})})
+        process = subprocess.Popen(argv, stdout=log, stderr=log, env={**harmless_environment(), **(env or {})})
         try:
             _wait_for_port(process, port, log, ready_s)
             yield Server(port, process)

@@ -39,18 +39,18 @@ services:
   broker:
     <<: *member
     hostname: broker
-    volumes: ["./rabbitmq:/config:ro", "broker1-data:/var/lib/rabbitmq"]
+    volumes: ["./rabbitmq:/config:ro,z", "broker1-data:/var/lib/rabbitmq"]
   broker2:
     <<: *member
     hostname: broker2
-    volumes: ["./rabbitmq:/config:ro", "broker2-data:/var/lib/rabbitmq", "broker-access:/access:ro"]
+    volumes: ["./rabbitmq:/config:ro,z", "broker2-data:/var/lib/rabbitmq", "broker-access:/access:ro"]
     tmpfs: [/tmp]
     security_opt: ["no-new-privileges:true"]
     logging: &logging {driver: json-file, options: {max-size: 10m, max-file: "3"}}
   broker3:
     <<: *member
     hostname: broker3
-    volumes: ["./rabbitmq:/config:ro", "broker3-data:/var/lib/rabbitmq", "broker-access:/access:ro"]
+    volumes: ["./rabbitmq:/config:ro,z", "broker3-data:/var/lib/rabbitmq", "broker-access:/access:ro"]
     tmpfs: [/tmp]
     security_opt: ["no-new-privileges:true"]
     logging: *logging

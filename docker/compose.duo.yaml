@@ -65,7 +65,7 @@ services:
 
   prometheus:
     extends: {file: services.yaml, service: prometheus}
-    volumes: ["./monitoring/prometheus.duo.yaml:/etc/prometheus/prometheus.yml:ro", "prometheus-access:/run/recarga:ro", "metrics:/prometheus"]
+    volumes: ["./monitoring/prometheus.duo.yaml:/etc/prometheus/prometheus.yml:ro,z", "prometheus-access:/run/recarga:ro", "metrics:/prometheus"]
 
   grafana:
     extends: {file: services.yaml, service: grafana}

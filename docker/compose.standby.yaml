@@ -15,7 +15,7 @@ services:
       RECARGA_TRUSTED_PROXIES: ${RECARGA_SUBNET:-172.29.90.0/24}
       RECARGA_KEEP_HISTORY: ${RECARGA_KEEP_HISTORY:-} # such as 400d
       RECARGA_ARCHIVE: /data/archive
-    volumes: ["../data:/points:ro", "archive:/data", "server1-access:/run/recarga:ro", "postgres-access:/run/postgres:ro"]
+    volumes: ["../data:/points:ro,z", "archive:/data", "server1-access:/run/recarga:ro", "postgres-access:/run/postgres:ro"]
     healthcheck: # a standby is healthy, and never ready
       test: [CMD, python, -m, nodes.healthcheck, "http://localhost:9000/healthz"]
       interval: 5s
@@ -32,7 +32,7 @@ services:
     user: "99:99"
     entrypoint: [haproxy, -W, -db, -f, /config/common.cfg, -f, /config/pair.cfg] # -W: it handles signals as process 1
     ulimits: {nofile: 16384} # for maxconn in haproxy/common.cfg
-    volumes: ["./haproxy:/config:ro"]
+    volumes: ["./haproxy:/config:ro,z"]
     ports: ["127.0.0.1:9000:9000"]
     healthcheck: # whether a process serves. The image has no curl
       test: [CMD, bash, -c, 'exec 3<>/dev/tcp/127.0.0.1/9000 && printf "GET /readyz HTTP/1.0\r\nHost: localhost\r\n\r\n" >&3 && grep -q "^HTTP/1.. 200" <&3']
@@ -82,6 +82,7 @@ services:
         umask 077; echo "*:*:*:recarga:$$(cat password)" > pgpass.new; mv pgpass.new pgpass; sync password pgpass .
     healthcheck: {disable: true}
     volumes: ["postgres-access:/access/postgres"]
+    depends_on: {keeper: {condition: service_started}} # which builds the image
 
   keeper:
     extends: {file: services.yaml, service: keeper}
@@ -92,8 +93,8 @@ services:
   prometheus:
     extends: {file: services.yaml, service: prometheus}
     volumes:
-      - ./monitoring/prometheus.standby.yaml:/etc/prometheus/prometheus.yml:ro
-      - ./monitoring/alerts.yaml:/etc/prometheus/alerts.yaml:ro
+      - ./monitoring/prometheus.standby.yaml:/etc/prometheus/prometheus.yml:ro,z
+      - ./monitoring/alerts.yaml:/etc/prometheus/alerts.yaml:ro,z
       - prometheus-access:/run/recarga:ro
       - metrics:/prometheus
 

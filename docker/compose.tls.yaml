@@ -1,5 +1,6 @@
 # TLS for the trio, with a test certificate authority (docs/guides/add_a_proxy_and_tls.md):
 #   docker compose -p recarga-trio -f docker/compose.trio.yaml -f docker/compose.tls.yaml up -d
+# With Compose 1, run `make image` first.
 services:
   ca: # creates missing certificates, then exits
     extends: {file: services.yaml, service: program}
@@ -85,7 +86,7 @@ services:
       test: [CMD, python, -m, nodes.healthcheck, "https://server1:9000/readyz"]
 
   prometheus:
-    volumes: ["./monitoring/prometheus.trio.tls.yaml:/etc/prometheus/prometheus.yml:ro", "ca-tls:/tls:ro"]
+    volumes: ["./monitoring/prometheus.trio.tls.yaml:/etc/prometheus/prometheus.yml:ro,z", "ca-tls:/tls:ro"]
 
 volumes:
   ca-tls: {}

@@ -13,7 +13,7 @@ services:
       RECARGA_PEERS: server2=http://server2:9000 server3=http://server3:9000
       RECARGA_POINTS: /points/server1.yaml
       RECARGA_WEB_BROKER: ws://localhost:9006 # the web client also subscribes to the public feed
-    volumes: ["../data:/points:ro", "server1-data:/data", "server1-access:/run/recarga:ro"]
+    volumes: ["../data:/points:ro,z", "server1-data:/data", "server1-access:/run/recarga:ro"]
     ports: ["127.0.0.1:9007:9000"]
     depends_on: {keeper: {condition: service_healthy}, broker: {condition: service_started}}
 
@@ -26,7 +26,7 @@ services:
       RECARGA_PEERS: server1=http://server1:9000 server3=http://server3:9000
       RECARGA_POINTS: /points/server2.yaml
       RECARGA_WEB_BROKER: ws://localhost:9006 # the web client also subscribes to the public feed
-    volumes: ["../data:/points:ro", "server2-data:/data", "server2-access:/run/recarga:ro"]
+    volumes: ["../data:/points:ro,z", "server2-data:/data", "server2-access:/run/recarga:ro"]
     ports: ["127.0.0.1:9002:9000"]
     depends_on: {keeper: {condition: service_healthy}, broker: {condition: service_started}}
 
@@ -39,7 +39,7 @@ services:
       RECARGA_PEERS: server1=http://server1:9000 server2=http://server2:9000
       RECARGA_POINTS: /points/server3.yaml
       RECARGA_WEB_BROKER: ws://localhost:9006 # the web client also subscribes to the public feed
-    volumes: ["../data:/points:ro", "server3-data:/data", "server3-access:/run/recarga:ro"]
+    volumes: ["../data:/points:ro,z", "server3-data:/data", "server3-access:/run/recarga:ro"]
     ports: ["127.0.0.1:9003:9000"]
     depends_on: {keeper: {condition: service_healthy}, broker: {condition: service_started}}
 
@@ -64,7 +64,7 @@ services:
       - --token=prometheus=reader
       - --token=client=driver
     volumes:
-      - ../data:/points:ro
+      - ../data:/points:ro,z
       - keys:/keys
       - broker-access:/access/broker
       - prometheus-access:/access/prometheus
@@ -97,7 +97,7 @@ services:
 
   prometheus:
     extends: {file: services.yaml, service: prometheus}
-    volumes: ["./monitoring/prometheus.trio.yaml:/etc/prometheus/prometheus.yml:ro", "prometheus-access:/run/recarga:ro", "metrics:/prometheus"]
+    volumes: ["./monitoring/prometheus.trio.yaml:/etc/prometheus/prometheus.yml:ro,z", "prometheus-access:/run/recarga:ro", "metrics:/prometheus"]
 
   grafana:
     extends: {file: services.yaml, service: grafana}

@@ -12,13 +12,7 @@ services:
   program:
     extends: {service: restricted}
     image: recarga:${RECARGA_TAG:-dev}
-    build:
-      context: ..
-      dockerfile: docker/Dockerfile
-      args:
-        REVISION: ${RECARGA_REVISION:-unknown} # the commit; `make` sets it
-        BASE: ${RECARGA_PYTHON_IMAGE:-python:3.12-slim}
-      labels: {recarga.tag: "${RECARGA_TAG:-dev}"} # finds images whose tag a newer build has taken
+    pull_policy: never # the keeper builds the image
     tmpfs: [/tmp]
 
   node:
@@ -54,6 +48,15 @@ services:
   # creates keys and passwords, and updates the broker's access list, so that each node can publish only its own points
   keeper:
     extends: {service: program}
+    build: # by one service only: several builds of one tag at the same time can fail
+      context: ..
+      dockerfile: docker/Dockerfile
+      args:
+        REVISION: ${RECARGA_REVISION:-unknown} # the commit; `make` sets it
+        BASE: ${RECARGA_PYTHON_IMAGE:-python:3.12-slim}
+      labels:
+        recarga.tag: ${RECARGA_TAG:-dev} # finds images whose tag a newer build has taken
+        recarga.sources: ${RECARGA_SOURCES:-unknown} # a checksum of the files; `make` sets it, and compares it
     environment:
       RECARGA_AUTH_KEYS: /keys/keys.json
     healthcheck:
@@ -75,7 +78,7 @@ services:
     entrypoint: []
     command: [sh, /mosquitto/config/run]
     volumes:
-      - ./mosquitto:/mosquitto/config:ro
+      - ./mosquitto:/mosquitto/config:ro,z
     healthcheck:
       test: [CMD-SHELL, "mosquitto_sub -h localhost -t '$$SYS/broker/uptime' -C 1 -W 3 >/dev/null"]
       interval: 5s
@@ -113,8 +116,8 @@ services:
       GF_ANALYTICS_CHECK_FOR_UPDATES: "false"
       GF_DASHBOARDS_DEFAULT_HOME_DASHBOARD_PATH: /etc/grafana/dashboards/recarga.json
     volumes:
-      - ./monitoring/grafana:/etc/grafana/provisioning:ro
-      - ./monitoring/dashboards:/etc/grafana/dashboards:ro
+      - ./monitoring/grafana:/etc/grafana/provisioning:ro,z
+      - ./monitoring/dashboards:/etc/grafana/dashboards:ro,z
     ports: ["127.0.0.1:3000:3000"]
     healthcheck:
       test: [CMD, wget, -q, -O, /dev/null, "http://localhost:3000/api/health"]

@@ -4,6 +4,7 @@ import gc
 import inspect
 import itertools
 import os
+import re
 import shutil
 import signal
 import sys
@@ -33,6 +34,11 @@ _MAY_SKIP = (
 """What a test may be skipped for even in CI: the reason has one of these texts. ``.ci/run`` fails without an engine where it
 could have one."""
 
+_OF_TESTS = re.compile(
+    r"ACN_DATA|ALL_INSTALLED|KILL_CYCLES|LONG|OTHER_PYTHON|QUEUEING_VEHICLES|REPORT_OPERATIONS|SUBNET|IPV.*|.*_IMAGE"
+)
+"""The variables that configure the tests themselves, without the prefix ``RECARGA_``."""
+
 _MEMORY_FOLDER = Path("/dev/shm")
 _MEMORY_FOLDER_BYTES_MIN = 4_000_000_000
 """Room for the PostgreSQL servers of all workers. A container's folder has only 64 MB by default."""
@@ -45,6 +51,11 @@ hypothesis.settings.register_profile("recarga", derandomize=True, deadline=None)
 hypothesis.settings.load_profile("recarga")
 # Hypothesis would parse all imported modules for constants to try, so a test's examples would depend on the other tests.
 providers.is_local_module_file = lambda _path: False
+
+# The shell may be set up for real nodes. No test may inherit their database, keys, addresses or tokens.
+for _name in list(os.environ):
+    if _name.startswith("RECARGA_") and not _OF_TESTS.fullmatch(_name.removeprefix("RECARGA_")):
+        del os.environ[_name]
 
 # With Python's own thresholds a worker spends a quarter of its time on searching modules and test items for garbage.
 gc.set_threshold(50_000, 20, 20)

@@ -6,7 +6,17 @@ from typing import Annotated
 
 import typer
 
-from sim.cli.terminal import BadOption, CommandError, JsonOption, console, foreseen, say, stopping_in_order, warn
+from sim.cli.terminal import (
+    BadOption,
+    CommandError,
+    JsonOption,
+    console,
+    foreseen,
+    say,
+    stopping_in_order,
+    warn,
+    warn_of_variables,
+)
 
 _MISFIT_MAX = 0.15
 
@@ -34,6 +44,7 @@ def calibrate(
 
     with foreseen(json=json), stopping_in_order():
         _check_out(out)
+        warn_of_variables(json=json)
         terminal = console()
         try:
             with Progress(console=terminal, transient=True, disable=json or not terminal.is_terminal) as progress:

@@ -7,7 +7,16 @@ from typing import TYPE_CHECKING, Annotated, Literal
 import typer
 
 from sim.cli.run_options import CLUSTER, Mode, RemoteOptions, chosen_mode
-from sim.cli.terminal import BadOption, CommandError, ExitCode, JsonOption, foreseen, stopping_in_order, warn
+from sim.cli.terminal import (
+    BadOption,
+    CommandError,
+    ExitCode,
+    JsonOption,
+    foreseen,
+    stopping_in_order,
+    warn,
+    warn_of_variables,
+)
 from sim.cli.workers import EngineOption, Spread, WorkersOption
 from sim.processes.dask import LOCAL
 
@@ -99,6 +108,8 @@ def capacity(
         spread = Spread.checked(workers, engine, is_live=where is not Mode.VIRTUAL)
         if where is not Mode.REMOTE and remote != RemoteOptions():
             warn(["--token-file, --auth-keys and --cluster have no effect without --target"], json=json)
+        if where is Mode.LOCAL:
+            warn_of_variables(json=json)
         try:
             plan = CapacityPlan(
                 scenario=scenario,

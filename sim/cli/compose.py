@@ -37,7 +37,7 @@ def compose(
     from sim.fleet.fleet import Fleet
     from sim.scenario.load import load_scenario
     from sim.scenario.modes import check_deployable
-    from sim.worlds.containers.image import build_advice, checkout, image_tag
+    from sim.worlds.containers.image import image_tag
     from sim.worlds.containers.project_files import ProjectPlan, write_project
 
     with foreseen(json=json):
@@ -45,6 +45,8 @@ def compose(
         check_deployable(loaded)
         if out.exists() and (not out.is_dir() or any(out.iterdir())):
             raise BadOption(f"--out {out}: expected a new or empty folder, so that none of your files is replaced")
+        if ":" in str(out.resolve()):
+            raise BadOption(f"--out {out}: Docker can't mount a folder with a colon in its path; choose another")
         city = Fleet(loaded.scenario, loaded.problem).city
         *node_ports, feed_port = range(port, port + len(city.node_ids) + 1)
         tag = image_tag()
@@ -56,8 +58,6 @@ def compose(
             return
         first = next(iter(urls.values()))
         lines = [f"Wrote {out / 'compose.yaml'}: {count(len(urls), 'node')} with {count(len(city.points), 'point')}."]
-        if checkout() is None:
-            lines.append(f"The project needs the image recarga:{tag}; {build_advice(tag)}")
         lines.append(f"Start it: cd {shlex.quote(str(out))} && {_compose_command()} up -d")
         lines.append(f"Then open {first}/docs or {first}/ui/. The first lines of compose.yaml say how to sign in.")
         lines.append("Test it under load, in that folder: recarga run remote_rush --compose compose.yaml")

@@ -1,7 +1,6 @@
 """The mail server of ``recarga up``, which prints each mail and delivers none."""
 
 import asyncio
-import os
 from collections.abc import AsyncGenerator, Iterable
 from contextlib import asynccontextmanager
 from email import message_from_bytes, policy
@@ -30,23 +29,14 @@ class _Printer:
 
 
 @asynccontextmanager
-async def printing_mail(*, json: bool) -> AsyncGenerator[bool]:
-    """Context manager that prints the mail of nodes started within it.
-
-    Yields False if the user has named a mail server.
-    """
-    if os.environ.get("RECARGA_MAIL_URL"):
-        yield False
-        return
+async def printing_mail(*, json: bool) -> AsyncGenerator[dict[str, str]]:
+    """Context manager that runs the mail server. Yields the environment variables by which a node uses the server."""
     printer = _Printer(json=json)
     server = await asyncio.get_running_loop().create_server(lambda: SMTP(printer, hostname=_DOMAIN), "127.0.0.1", 0)
-    os.environ["RECARGA_MAIL_URL"] = f"smtp://127.0.0.1:{server.sockets[0].getsockname()[1]}"
-    os.environ["RECARGA_MAIL_FROM"] = f"bays@{_DOMAIN}"
-    os.environ.pop("RECARGA_MAIL_PASSWORD", None)
+    port = server.sockets[0].getsockname()[1]
     try:
-        yield True
+        yield {"RECARGA_MAIL_URL": f"smtp://127.0.0.1:{port}", "RECARGA_MAIL_FROM": f"bays@{_DOMAIN}"}
     finally:
-        del os.environ["RECARGA_MAIL_URL"], os.environ["RECARGA_MAIL_FROM"]
         server.close()
 
 

@@ -4,9 +4,9 @@ import asyncio
 import gc
 import os
 from collections.abc import Sequence
+from contextlib import ExitStack
 from functools import partial
 from pathlib import Path
-from tempfile import TemporaryDirectory
 from typing import TYPE_CHECKING
 
 from sim.cli.progress import ProgressDisplay
@@ -21,6 +21,7 @@ if TYPE_CHECKING:
     from sim.runs.spectator import Spectator
     from sim.scenario.load import LoadedScenario
     from sim.worlds.containers.running_project import RunningProject
+    from sim.worlds.credentials import Credentials
 
 
 class CodeFinding(CommandError):
@@ -67,10 +68,10 @@ def play_remote(
     from sim.worlds.remote import RemoteError
 
     credentials = remote.credentials()
-    with stopping_in_order(), TemporaryDirectory() as private, ProgressDisplay(json=json, time_lapse=False) as display:
+    with stopping_in_order(), ExitStack() as cleanup, ProgressDisplay(json=json, time_lapse=False) as display:
         try:
             if project is not None and remote.token_file is None and remote.auth_keys is None:
-                credentials = asyncio.run(project.credentials(Path(private))) or credentials
+                credentials = _credentials_of(project, cleanup) or credentials
             on_warnings = partial(warn, json=json)
             with spread.workers() as workers:
                 remote_run = RemoteRun(
@@ -95,6 +96,15 @@ def play_remote(
             raise
         except KeyboardInterrupt:
             raise _interrupted(folder) from None
+
+
+def _credentials_of(project: "RunningProject", cleanup: ExitStack) -> "Credentials | None":
+    """Return credentials that sign with a project's keys. A ledger has the keys' copy until ``cleanup`` is closed."""
+    from sim.worlds.containers.ledger import Ledger
+
+    ledger = asyncio.run(Ledger.new())
+    cleanup.callback(lambda: asyncio.run(ledger.undo()))
+    return asyncio.run(project.credentials(ledger.folder))
 
 
 def _interrupted(folder: "RunFolder") -> CommandError:

@@ -1,6 +1,5 @@
 """The command ``recarga run``."""
 
-import asyncio
 import shlex
 from collections.abc import Iterator
 from contextlib import contextmanager, nullcontext, suppress
@@ -9,6 +8,7 @@ from typing import TYPE_CHECKING, Annotated
 
 import typer
 
+from sim.cli.docker_setup import check_docker_plays, prepare_docker, running_project
 from sim.cli.playing import CodeFinding as CodeFinding  # noqa: PLC0414 - a released name of this module
 from sim.cli.playing import Interrupted, play, play_remote, play_stations, play_with_control
 from sim.cli.run_options import (
@@ -22,7 +22,18 @@ from sim.cli.run_options import (
     chosen_mode,
     rerun_command,
 )
-from sim.cli.terminal import BadOption, CommandError, DetailsOption, ExitCode, JsonOption, console, foreseen, say, warn
+from sim.cli.terminal import (
+    BadOption,
+    CommandError,
+    DetailsOption,
+    ExitCode,
+    JsonOption,
+    console,
+    foreseen,
+    say,
+    warn,
+    warn_of_variables,
+)
 from sim.cli.watching import watching
 from sim.cli.workers import EngineOption, Spread, WorkersOption
 from sim.errors import LaboratoryError
@@ -214,18 +225,25 @@ def run(
         check_options_of_mode(mode, broker, through_api=through_api)
         check_planted(planted, mode, control=control)
         spread = Spread.checked(workers, engine, is_live=mode.is_live)
-        project = None if compose is None else _running_project(compose)
+        project = None if compose is None else running_project(compose, json=json)
         change = [*(change or ()), *_size_changes(duration, vehicles)]
         changes = [*_nodes_of(project), *change, *([] if seed is None else [f"seed={seed}"])]
         changes += ["virtual.through_api=true"] if through_api else []
         loaded = load_scenario(scenario, changes)
         _check_scenario(loaded, mode, remote, spread, control=control, watch=watch)
+        if mode is Mode.COMPOSE:
+            prepare_docker(json=json)
+        if mode is Mode.COMPOSE or project is not None:
+            check_docker_plays(loaded.scenario, creates_containers=project is None)
         try:
             folder = RunFolder.unused(out, loaded.scenario.name)
         except FileExistsError as error:
             # With races, the exit code 1 means a violation.
             raise (CommandError if loaded.scenario.race is None else BadOption)(str(error)) from error
         warn(loaded.warnings(mode.value), json=json)
+        starts_servers = loaded.scenario.race is not None and loaded.scenario.race.servers
+        if mode in (Mode.LOCAL, Mode.COMPOSE) or starts_servers:
+            warn_of_variables(json=json)
         if mode is not Mode.REMOTE and remote != RemoteOptions():
             warn(["--token-file, --auth-keys and --cluster have no effect without --target"], json=json)
         command = rerun_command(
@@ -268,25 +286,6 @@ def _size_changes(duration: str | None, vehicles: int | None) -> list[str]:
     return [f"{key}={value}" for key, value in given.items() if value is not None]
 
 
-def _running_project(file: Path) -> "RunningProject":
-    from sim.worlds.containers.docker import DockerError
-    from sim.worlds.containers.running_project import RunningProject
-
-    try:
-        return asyncio.run(RunningProject.started_from(file))
-    except DockerError as error:
-        raise BadOption(str(error)) from error
-
-
-def _check_docker() -> None:
-    from sim.worlds.containers.docker import DockerError, check_engine
-
-    try:
-        asyncio.run(check_engine())
-    except DockerError as error:
-        raise BadOption(str(error)) from error
-
-
 def _nodes_of(project: "RunningProject | None") -> list[str]:
     """Return the override that gives a scenario the nodes of a running project."""
     node_ids = [] if project is None else [f'"{node_id}"' for node_id in project.nodes()]
@@ -315,7 +314,6 @@ def _check_scenario(
         check_local(loaded)
     elif mode is Mode.COMPOSE:
         check_compose(loaded)
-        _check_docker()
     if control:
         from sim.cli.control import check_control
 

@@ -7,7 +7,7 @@ from typing import Annotated, Literal
 
 import typer
 
-from sim.cli.terminal import BadOption, JsonOption, foreseen
+from sim.cli.terminal import BadOption, JsonOption, foreseen, warn_of_variables
 
 
 def sweep(
@@ -102,6 +102,8 @@ def sweep(
         for name in measure or ():
             if name not in MEASURES:
                 raise BadOption(f"--measure {name}: there is no such figure; there are {', '.join(MEASURES)}")
+        if mode == "local":
+            warn_of_variables(json=json)
         given: dict[str, object] = {
             "replications": replications,
             "until_half_width": until_half_width,

@@ -56,6 +56,13 @@ def warn(messages: Iterable[str], *, json: bool) -> None:
             typer.echo(f"warning: {message}", err=True)
 
 
+def warn_of_variables(*, json: bool) -> None:
+    """Say which settings in the shell don't reach the nodes that a command starts."""
+    from sim.processes.variables import variable_warnings
+
+    warn(variable_warnings(), json=json)
+
+
 _PLAIN_WIDTH = 1_000
 """Width of output that doesn't go to a terminal. Rich would assume 80 columns, and cut the cells of tables."""
 

@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING, Annotated
 
 import typer
 
-from sim.cli.terminal import CommandError, JsonOption, console, foreseen, say, warn
+from sim.cli.terminal import CommandError, JsonOption, console, foreseen, say, warn, warn_of_variables
 
 if TYPE_CHECKING:
     from sim.charger.background import StationPlan
@@ -57,6 +57,7 @@ def up(
 ) -> None:
     """Start a broker and nodes on this machine, print their addresses, and keep them running until Ctrl-C."""
     with foreseen(json=json):
+        warn_of_variables(json=json)
         try:
             # A checkout has points files there. A WAL file that was left behind would be applied to a new database.
             is_new = not data.is_file() and not any(data.glob("*.db*"))
@@ -128,12 +129,12 @@ def _stations(city: "City", urls: dict[str, str]) -> list["StationPlan"]:
 async def _up(city: "City", port: int, data: Path, *, json: bool, has_stations: bool) -> None:
     from sim.cli.demo_mail import printing_mail
 
-    async with printing_mail(json=json) as prints_mail:
-        await _run_network(city, port, data, json=json, has_stations=has_stations, prints_mail=prints_mail)
+    async with printing_mail(json=json) as variables:
+        await _run_network(city, port, data, json=json, has_stations=has_stations, variables=variables)
 
 
 async def _run_network(
-    city: "City", port: int, data: Path, *, json: bool, has_stations: bool, prints_mail: bool
+    city: "City", port: int, data: Path, *, json: bool, has_stations: bool, variables: dict[str, str]
 ) -> None:
     from nodes.util.process import stop_signals
     from sim.cli.demo_mail import give_addresses
@@ -141,7 +142,7 @@ async def _run_network(
     from sim.worlds.local import LocalWorld
 
     nodes = len(city.node_ids)
-    world = LocalWorld(city, data)
+    world = LocalWorld(city, data, variables=variables)
     if not json:
         console().print(f"starting {count(nodes, 'node')} and a broker; databases and logs are in {data}/")
     await world.start(ports=range(port, port + nodes))
@@ -149,7 +150,7 @@ async def _run_network(
     try:
         await world.wait_until_ready()
         await _make_partners(world.urls)
-        if prints_mail and city.points:
+        if city.points:
             await give_addresses(world.urls.values())
         with stop_signals() as stop:
             _say_where(world.urls, json=json, has_stations=has_stations, is_empty=not city.points)

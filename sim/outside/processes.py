@@ -14,6 +14,7 @@ import aiohttp
 
 from sim.errors import TargetError
 from sim.outside.http import TCP, Http, NoDecision
+from sim.processes.variables import ignored_variables
 from sim.scenario.race import StartedServer
 
 START_S = 60.0
@@ -42,13 +43,15 @@ class Process:
             raise TargetError(f"race.servers: {self.url} answers already; stop that server, because the run starts it")
         self._log.parent.mkdir(parents=True, exist_ok=True)
         path = os.pathsep.join([os.environ.get("PATH", ""), str(Path(sys.executable).parent)])
+        ignored = ignored_variables()  # only a node's settings: another server may have variables named RECARGA_…
+        environment = {name: value for name, value in os.environ.items() if name not in ignored}
         try:
             with self._log.open("ab") as log:
                 self._shell = subprocess.Popen(  # noqa: ASYNC220, S602 - the user's own command; it returns at once
                     self._server.start,
                     shell=True,
                     cwd=self._server.folder,
-                    env=os.environ | {"PATH": path},
+                    env=environment | {"PATH": path},
                     stdin=subprocess.DEVNULL,
                     stdout=log,
                     stderr=log,

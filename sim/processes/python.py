@@ -8,6 +8,8 @@ import os
 import sys
 from pathlib import Path
 
+from sim.processes.variables import harmless_environment
+
 _ROOT = str(Path(__file__).parents[2])
 """The folder of the packages ``nodes`` and ``sim``."""
 
@@ -25,12 +27,12 @@ def module_command(module: str, *arguments: str, python: str = sys.executable) -
 
 
 def child_environment(python: str = sys.executable) -> dict[str, str]:
-    """Return this process's environment, extended if the interpreter would not find our packages with ``-P``.
+    """Return ``harmless_environment``, extended if the interpreter would not find our packages with ``-P``.
 
     The extension is needed for another interpreter, and where the packages are not installed. In the second case
     ``python -m sim`` has found the packages in the current folder, the first entry of ``sys.path``.
     """
-    environment = dict(os.environ)
+    environment = harmless_environment()
     if python != sys.executable or _ROOT not in sys.path[1:]:
         environment["PYTHONPATH"] = os.pathsep.join(filter(None, (_ROOT, environment.get("PYTHONPATH"))))
     return environment

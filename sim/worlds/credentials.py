@@ -74,21 +74,26 @@ class Credentials:
         return next((self._drivers[name] for name in subjects if name in self._drivers), None)
 
 
-def token_issuer(keys: Path, cluster: str) -> Mint:
-    """Return a function that signs tokens with the nodes' own keys. Raises ``ConfigError``."""
-    return _Issuer(keys.absolute(), cluster)
+def token_issuer(keys: Path, cluster: str, ahead_ms: int = 0) -> Mint:
+    """Return a function that signs tokens with the nodes' own keys. Raises ``ConfigError``.
+
+    The nodes' clock is ``ahead_ms`` ahead of this machine's.
+    """
+    return _Issuer(keys.absolute(), cluster, ahead_ms)
 
 
 class _Issuer:
     """Signs tokens. A worker of the load generator gets the file's path, not the keys."""
 
-    def __init__(self, keys: Path, cluster: str) -> None:
+    def __init__(self, keys: Path, cluster: str, ahead_ms: int) -> None:
+        self._ahead_ms = ahead_ms
         self._path = keys
         self._cluster = cluster
         self._keys = {role: signing_key(keys, (role, _OPERATOR)) for role in (Role.OPERATOR, Role.DRIVER)}
 
     def __call__(self, role: Role, sub: str) -> str:
-        return sign(self._keys[role], Grant(self._cluster, role, sub), time.time_ns() // 1_000_000, _LIFETIME_S)
+        now_ms = time.time_ns() // 1_000_000 + self._ahead_ms
+        return sign(self._keys[role], Grant(self._cluster, role, sub), now_ms, _LIFETIME_S)
 
-    def __reduce__(self) -> tuple[type["_Issuer"], tuple[Path, str]]:
-        return _Issuer, (self._path, self._cluster)
+    def __reduce__(self) -> tuple[type["_Issuer"], tuple[Path, str, int]]:
+        return _Issuer, (self._path, self._cluster, self._ahead_ms)

@@ -50,7 +50,7 @@ class LocalWorld:
     """Starts and stops the processes of a run, and injects faults.
 
     ``folder`` gets each node's points file, database and log. With ``namespaces`` each process runs in the namespace
-    with the process's name.
+    with the process's name. The nodes get ``variables`` in their environment.
     """
 
     def __init__(
@@ -63,6 +63,7 @@ class LocalWorld:
         namespaces: Namespaces | None = None,
         strategy: str = "mailbox",
         keep_history_s: int | None = None,
+        variables: Mapping[str, str] | None = None,
     ) -> None:
         self.urls: dict[str, str] = {}
         self.credentials = Credentials()
@@ -75,6 +76,7 @@ class LocalWorld:
         self._namespaces = namespaces
         self._strategy = strategy
         self._keep_history_s = keep_history_s
+        self._variables = variables or {}
         self._brokers: list[Child] = []
         """The broker, or the members of its cluster."""
         self._rabbitmq: RabbitCluster | None = None
@@ -229,6 +231,7 @@ class LocalWorld:
             arguments = [*self._prepare_node(node_id, broker_urls), "--port", str(port)]
             log = self._folder / f"{node_id}.log"
             self._nodes[node_id] = Child(node_id, arguments, log, self._command_prefix(node_id))
+            self._nodes[node_id].variables = self._variables
         children = list(self._nodes.values())
         wave = _STARTS_PER_CORE * usable_cores()
         for first in range(0, len(children), wave):

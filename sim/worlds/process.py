@@ -5,7 +5,7 @@ import os
 import shutil
 import signal
 import socket
-from collections.abc import Awaitable, Iterable, Sequence
+from collections.abc import Awaitable, Iterable, Mapping, Sequence
 from contextlib import suppress
 from enum import StrEnum
 from pathlib import Path
@@ -100,6 +100,8 @@ class Child:
     def __init__(self, name: str, arguments: Sequence[str], log: Path, prefix: Sequence[str] = ()) -> None:
         self.name = name
         self.starts = 0
+        self.variables: Mapping[str, str] = {}
+        """Further environment variables of the process."""
         self._arguments = arguments
         self._prefix = prefix
         self._log = log
@@ -122,7 +124,7 @@ class Child:
                 stdin=asyncio.subprocess.PIPE,
                 stdout=asyncio.subprocess.PIPE,
                 stderr=log,
-                env=child_environment() | {"PYTHONUNBUFFERED": "1"},
+                env={**child_environment(), **self.variables, "PYTHONUNBUFFERED": "1"},
                 start_new_session=True,  # keeps Ctrl-C from the children, which this process stops in order
             )
         self._is_stopping = False

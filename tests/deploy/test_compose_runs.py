@@ -1,10 +1,12 @@
 """Scenarios on containers: ``--mode compose``, ``recarga compose`` and ``--compose FILE``."""
 
+import asyncio
 import json
 import signal
 
 import pytest
 
+from sim.worlds.containers.ledger import undo_dead_runs
 from tests.deploy.engine import ROOT, TAG, project, run
 from tests.sim.cli.commands import command, free_ports, recarga
 from tests.support.waiting import wait_until
@@ -30,6 +32,7 @@ ON_CONTAINERS = ("run", "small.yaml", "--mode", "compose", "--out", "run")
 @pytest.fixture(autouse=True)
 def _scenario(image, tmp_path, monkeypatch):
     monkeypatch.setenv("RECARGA_TAG", TAG)
+    monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path / "cache"))
     (tmp_path / "small.yaml").write_text(SCENARIO)
 
 
@@ -71,6 +74,23 @@ def test_ctrl_c_during_a_partition_leaves_nothing_behind(tmp_path):
         running.process.send_signal(signal.SIGINT)
         assert running.end().code == 1
     assert everything_in_docker() == before
+
+
+def test_the_next_run_removes_a_killed_run_but_not_a_living_one(tmp_path):
+    before = everything_in_docker()
+    with command(tmp_path, *ON_CONTAINERS) as running:
+        wait_for_fault(tmp_path, "partition")
+        assert asyncio.run(undo_dead_runs()) == []
+        running.process.kill()
+        running.process.wait()
+    assert list(tmp_path.glob("cache/**/keys.json"))
+    short = ("--set", "faults=[]", "--set", "network.nodes=1", "--set", "time.duration_s=120")
+    with command(tmp_path, "run", "small.yaml", "--mode", "compose", "--out", "at-12:30", *short) as running:
+        said = running.end()
+    assert said.code == 0, said.out + said.err
+    assert "is now mended or removed" in said.err
+    assert everything_in_docker() == before
+    assert not list(tmp_path.glob("cache/**/keys.json"))
 
 
 @pytest.mark.nightly

@@ -220,9 +220,9 @@ def test_run_server_takes_the_place_of_the_one_in_the_background(trio: Project) 
 
 def test_the_build_targets_build_and_up_build_and_down_end_it(trio: Project) -> None:
     """What is in volumes stays. The image says from which commit it was built."""
-    for target, services in (("build-server", " server1 server2 server3"), ("build", "")):  # all have the same image
+    for target in ("build-server", "build"):  # all have the same image
         printed = run("make", "--no-print-directory", "--dry-run", target)  # a make within make names its directory
-        assert printed.strip().endswith(f"compose.trio.yaml build{services}")
+        assert printed.strip().endswith("compose.trio.yaml build keeper")
     make(trio, "build-client", "up-build")
     trio.wait_until_healthy()
     assert trio.containers()["server1"]["Config"]["Labels"]["org.opencontainers.image.revision"] == REVISION

@@ -23,7 +23,7 @@ def with_bug(bug: str | None) -> dict[str, str]:
 
     None: all is in place to plant one, and none is.
     """
-    return {"PYTHONPATH": os.pathsep.join((str(PLANTED), str(ROOT))), "RECARGA_PLANTED": bug or ""}
+    return {"PYTHONPATH": os.pathsep.join((str(PLANTED), str(ROOT))), "PLANTED_BUG": bug or ""}
 
 
 @dataclass(frozen=True, slots=True)

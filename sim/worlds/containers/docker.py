@@ -15,11 +15,13 @@ from urllib.parse import urlsplit
 import orjson
 
 from sim.errors import LaboratoryError
+from sim.processes.variables import harmless_environment
 
 PROJECT_LABEL = "com.docker.compose.project"
 LOCAL_HOSTS = ("localhost", "127.0.0.1", "::1")
 _ANSWER_S = 300.0
 """Longest time that a command of Docker may take, except for a build."""
+_POLL_S = 0.5
 _SHOWN_CHARS = 1_000
 _INSTEAD = "--mode local runs the nodes as processes, without Docker"
 
@@ -121,14 +123,38 @@ async def check_engine() -> None:
     """Raise ``DockerError`` with one line unless a Docker engine runs on this machine."""
     if shutil.which("docker") is None:
         raise DockerError(f"Docker is not installed; {_INSTEAD}")
-    host = urlsplit(os.environ.get("DOCKER_HOST", ""))
+    chosen_by, address = await _engine_address()
+    host = urlsplit(address)
     if host.scheme in ("tcp", "ssh") and host.hostname not in LOCAL_HOSTS:
-        raise DockerError(f"DOCKER_HOST names another machine, but the containers must run on this one; {_INSTEAD}")
+        raise DockerError(f"{chosen_by} names another machine, but the containers must run on this one; {_INSTEAD}")
     try:
         await docker("ps", "--quiet", "--last", "1")
     except DockerError as error:
         remedy = "you may not use it" if "permission denied" in str(error) else "it isn't running"
         raise DockerError(f"Docker is installed, but {remedy} (see: docker info); {_INSTEAD}") from None
+
+
+async def _engine_address() -> tuple[str, str]:
+    """Return the setting that chooses Docker's engine, and the engine's address, which is empty if unknown."""
+    if address := os.environ.get("DOCKER_HOST"):
+        return "DOCKER_HOST", address
+    with suppress(DockerError):
+        address = await docker("context", "inspect", "--format", "{{.Endpoints.docker.Host}}")
+    return "Docker's context (see: docker context ls)", (address or "").strip()
+
+
+async def check_abilities(*, pauses: bool, limits_cpus: bool) -> None:
+    """Raise ``DockerError`` if the engine can't pause containers or limit their CPUs, and the run needs that."""
+    if not (pauses or limits_cpus):
+        return
+    cgroup_driver, _, has_quota = (await docker("info", "--format", "{{.CgroupDriver}} {{.CPUCfsQuota}}")).partition(
+        " "
+    )
+    remedy = "rootless Docker needs cgroup v2 and systemd, with the cpu controller delegated to your user"
+    if pauses and cgroup_driver == "none":
+        raise DockerError(f"this Docker engine can't pause containers, as the scenario's faults demand; {remedy}")
+    if limits_cpus and has_quota.strip() == "false":
+        raise DockerError(f"this Docker engine can't apply network.container_cpus; {remedy}")
 
 
 async def find_compose() -> list[str]:
@@ -156,11 +182,32 @@ async def inspected(*ids: str) -> list[Container]:
     return [Container(facts) for facts in orjson.loads(await docker("container", "inspect", *ids))]
 
 
+async def connect(container_id: str, network: str, host_names: Sequence[str]) -> None:
+    """Connect a container to a network, under some host names."""
+    await docker("network", "connect", *(f"--alias={name}" for name in host_names), network, container_id)
+
+
+async def wait_until_started(container_id: str) -> None:
+    """Wait for the first result of a container's health check, if the container has such a check."""
+    health = "{{if and .State.Running .State.Health}}{{.State.Health.Status}}{{end}}"
+    while "starting" in await docker("container", "inspect", "--format", health, container_id):  # noqa: ASYNC110 - Docker's
+        await asyncio.sleep(_POLL_S)
+
+
 async def _start(command: Sequence[str], folder: Path | None, stdout: int, stderr: int) -> asyncio.subprocess.Process:
     """Start a command in a session of its own, so that Ctrl-C doesn't interrupt the removal of containers."""
+    environment = harmless_environment()
+    environment.pop("COMPOSE_ENV_FILES", None)  # such a file may have the settings of real nodes
     try:
         return await asyncio.create_subprocess_exec(
-            *command, cwd=folder, stdin=DEVNULL, stdout=stdout, stderr=stderr, start_new_session=True, limit=1 << 22
+            *command,
+            cwd=folder,
+            env=environment,
+            stdin=DEVNULL,
+            stdout=stdout,
+            stderr=stderr,
+            start_new_session=True,
+            limit=1 << 22,
         )
     except OSError as error:
         raise DockerError(f"{command[0]} can't be started: {error.strerror}") from None

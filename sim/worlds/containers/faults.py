@@ -4,13 +4,13 @@ import asyncio
 import time
 from collections.abc import Awaitable, Callable, Mapping
 from contextlib import suppress
-from secrets import token_hex
 
 import aiohttp
 
 from sim.scenario.faults import Fault, Partition
 from sim.scenario.quantities import BROKER, VEHICLES
-from sim.worlds.containers.docker import Container, DockerError, docker, inspected
+from sim.worlds.containers.docker import Container, DockerError, connect, docker, inspected
+from sim.worlds.containers.ledger import RUN_LABEL, Ledger
 from sim.worlds.process import gather_all
 
 _RESTART_S = 120.0
@@ -27,10 +27,14 @@ class ContainerFaults:
     vehicles can reach stay in their networks. Each other group moves to an internal network, without published ports.
     """
 
-    def __init__(self, hosts: Mapping[str, Container], urls: Mapping[str, str]) -> None:
-        """``hosts`` has the container of each node, and of ``broker``. ``urls`` has the nodes' addresses."""
+    def __init__(self, hosts: Mapping[str, Container], urls: Mapping[str, str], ledger: Ledger) -> None:
+        """``hosts`` has the container of each node, and of ``broker``. ``urls`` has the nodes' addresses.
+
+        The caller undoes the ``ledger`` at the end, which removes the temporary networks.
+        """
         self._hosts = hosts
         self._urls = urls
+        self._ledger = ledger
         self._active: list[Fault] = []
         self._islands: dict[str, str] = {}
         """The temporary network of each host that is cut off from the vehicles."""
@@ -43,10 +47,13 @@ class ContainerFaults:
     async def inject(self, fault: Fault, hold: Callable[[], Awaitable[None]]) -> None:
         """Begin a fault, wait for ``hold``, and end the fault. Raises ``DockerError``."""
         self._active.append(fault)
+        for host in filter(self._is_hit, self._hosts):
+            self._ledger.note(self._hosts[host])
         await self._change(fault)
         await hold()
         self._active.remove(fault)
         await self._change(fault)
+        self._forget_mended()
         if fault.kind == "crash" and fault.on_node is not None:
             await self._wait_until_ready(fault.on_node)
 
@@ -55,8 +62,7 @@ class ContainerFaults:
         self._active.clear()
         await asyncio.gather(*self._changes, return_exceptions=True)
         await gather_all([self._rearrange_networks(), *map(self._set_state, self._disturbed)])
-        while self._networks:
-            await docker("network", "rm", self._networks.popitem()[1])
+        self._forget_mended()
 
     async def wait_for_nodes(self) -> None:
         """Wait until all nodes that were killed or paused answer again. Raises ``DockerError``."""
@@ -69,6 +75,18 @@ class ContainerFaults:
         self._changes.add(change)
         change.add_done_callback(self._changes.discard)
         await asyncio.shield(change)
+
+    def _is_hit(self, host: str) -> bool:
+        """Whether an active fault kills, pauses or moves a host's container."""
+        is_cut_off = any(isinstance(fault, Partition) and fault.cuts(VEHICLES, host) for fault in self._active)
+        return is_cut_off or self._wanted_state(host) != "running"
+
+    def _forget_mended(self) -> None:
+        if any(not change.done() for change in self._changes):
+            return  # another fault is just ending, and its end comes here again
+        for host, container in self._hosts.items():
+            if not self._is_hit(host):
+                self._ledger.forget(container)
 
     def _wanted_state(self, host: str) -> str:
         kinds = {fault.kind for fault in self._active if not isinstance(fault, Partition) and _victim(fault) == host}
@@ -108,8 +126,8 @@ class ContainerFaults:
 
     async def _network_of(self, side: _Side) -> str:
         if side not in self._networks:
-            name = f"recarga-partition-{token_hex(4)}"
-            await docker("network", "create", "--internal", name)
+            name = f"{self._ledger.name}-partition-{len(self._networks)}"
+            await docker("network", "create", "--internal", f"--label={RUN_LABEL}={self._ledger.name}", name)
             self._networks[side] = name
         return self._networks[side]
 
@@ -125,8 +143,7 @@ class ContainerFaults:
             self._islands[host] = island
         all_names = [name for names in own.values() for name in names]
         for network, names in (own if island is None else {island: all_names}).items():
-            aliases = [f"--alias={name}" for name in names]
-            await docker("network", "connect", *aliases, network, container.id)
+            await connect(container.id, network, names)
 
     async def _wait_until_ready(self, node_id: str) -> None:
         """Wait until a restarted node answers, unless another fault keeps the node from answering."""

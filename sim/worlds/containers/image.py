@@ -1,67 +1,81 @@
-"""The image of a scenario's containers: its tag, and its build from a checkout."""
+"""The image of a scenario's containers: its tag, and its build from a checkout or from an installed package."""
 
 import os
 import re
+import shutil
 from collections.abc import Callable
 from hashlib import sha256
 from pathlib import Path
+from tempfile import TemporaryDirectory
 
 from nodes.version import VERSION
-from sim.worlds.containers.docker import DockerError, docker, follow
+from sim.worlds.containers.docker import docker, follow
 
 _PACKAGE = Path(__file__).parents[2]
 _ROOT = _PACKAGE.parent
-_INGREDIENTS = ("nodes/**/*", "docker/Dockerfile", "docker/*.lock", "pyproject.toml")
-"""The files that determine what a node's container does. A change of a scenario or of the laboratory needs no build."""
 _STEP = re.compile(r"Step (\d+/\d+)|#\d+ \[([\w -]*\d+/\d+)\]")
 """The beginning of a step in the output of the classic builder, or of BuildKit."""
 
 
 def checkout() -> Path | None:
-    """Return the checkout from which this program runs; None for an installed package, which can't build the image."""
+    """Return the checkout from which this program runs; None for an installed package."""
     return _ROOT if (_ROOT / "docker" / "Dockerfile").is_file() else None
 
 
 def shipped_docker_folder() -> Path:
-    """Return the folder with ``services.yaml`` and Mosquitto's configuration."""
+    """Return the folder with the Dockerfile, ``services.yaml`` and Mosquitto's configuration."""
     return _PACKAGE / "shipped_docker" if checkout() is None else _ROOT / "docker"
 
 
 def image_tag() -> str:
     """Return the tag of the image ``recarga`` for this program's nodes, unless ``RECARGA_TAG`` names another.
 
-    In a checkout, the tag ends with a hash of the nodes' files, so that an outdated image is never used.
+    The tag ends with a hash of the files that determine what a node's container does, so that an outdated image is
+    never used. A change of a scenario or of the laboratory needs no build.
     """
     if chosen := os.environ.get("RECARGA_TAG"):
         return chosen
-    if checkout() is None:
-        return VERSION
+    docker_folder = shipped_docker_folder()
+    sources = ((_ROOT, "nodes/**/*"), (docker_folder, "Dockerfile"), (docker_folder, "*.lock"))
     digest = sha256()
-    for path in sorted(path for pattern in _INGREDIENTS for path in _ROOT.glob(pattern)):
-        if path.is_file() and "__pycache__" not in path.parts:
-            digest.update(path.relative_to(_ROOT).as_posix().encode())
-            digest.update(path.read_bytes())
+    for folder, pattern in (*sources, (checkout() or docker_folder, "pyproject.toml")):
+        for path in sorted(folder.glob(pattern)):
+            if path.is_file() and "__pycache__" not in path.parts:
+                digest.update(path.relative_to(folder).as_posix().encode())
+                digest.update(path.read_bytes())
     return f"{VERSION}-{digest.hexdigest()[:12]}"
 
 
-def build_advice(tag: str) -> str:
-    """Return the advice for building the image by hand."""
-    return f"in a checkout of Recarga {VERSION}, run: docker build -f docker/Dockerfile -t recarga:{tag} ."
+def build_context(folder: Path) -> Path:
+    """Return the folder from which the image is built: the checkout, or else ``folder``.
+
+    An installed package copies its files to ``folder``, in the layout of a checkout.
+    """
+    if (root := checkout()) is not None:
+        return root
+    unwanted = shutil.ignore_patterns("__pycache__", "shipped_*")
+    for package in ("nodes", "sim", "recarga"):
+        shutil.copytree(_ROOT / package, folder / package, ignore=unwanted)
+    shutil.copytree(_PACKAGE / "shipped_scenarios", folder / "scenarios", ignore=unwanted)
+    shutil.copytree(shipped_docker_folder(), folder / "docker")
+    for name in ("pyproject.toml", "README.md", "LICENSE"):
+        (folder / "docker" / name).rename(folder / name)
+    return folder
 
 
 async def provide_image(tag: str, log: Path, on_phase: Callable[[str], None]) -> None:
     """Build the image if it is missing. Raises ``DockerError``."""
     if await docker("images", "--quiet", f"recarga:{tag}"):
         return
-    if checkout() is None:
-        raise DockerError(f"the image recarga:{tag} is missing; {build_advice(tag)}")
 
     def show_step(line: str) -> None:
         if step := _STEP.match(line):
             on_phase(f"building the image recarga:{tag}, step {step[1] or step[2]}")
 
     on_phase(f"building the image recarga:{tag}, which takes some minutes the first time")
-    command = ["docker", "build", "--file", str(_ROOT / "docker" / "Dockerfile"), "--tag", f"recarga:{tag}"]
-    if base := os.environ.get("RECARGA_PYTHON_IMAGE"):
-        command += ["--build-arg", f"BASE={base}"]
-    await follow([*command, str(_ROOT)], log, show_step)
+    with TemporaryDirectory() as temporary:
+        context = build_context(Path(temporary))
+        command = ["docker", "build", "--file", str(context / "docker" / "Dockerfile"), "--tag", f"recarga:{tag}"]
+        if base := os.environ.get("RECARGA_PYTHON_IMAGE"):
+            command += ["--build-arg", f"BASE={base}"]
+        await follow([*command, str(context)], log, show_step)

@@ -1,20 +1,18 @@
 """The world of ``--mode compose``: a Compose project that a run creates, disturbs and removes."""
 
 import asyncio
+import shutil
 from collections.abc import Awaitable, Callable
 from contextlib import AsyncExitStack
 from pathlib import Path
-from secrets import token_hex
-from tempfile import TemporaryDirectory
 from typing import Any
 
 from nodes.util.clocks import ClockRate
-from sim.archives import FOLDER
 from sim.fleet.city import City
+from sim.processes.interrupts import ignoring_interrupts
 from sim.scenario.faults import Fault
 from sim.scenario.network import Network
 from sim.worlds.containers.docker import (
-    PROJECT_LABEL,
     Container,
     DockerError,
     docker,
@@ -24,8 +22,9 @@ from sim.worlds.containers.docker import (
 )
 from sim.worlds.containers.faults import ContainerFaults
 from sim.worlds.containers.image import image_tag, provide_image
+from sim.worlds.containers.ledger import Ledger
 from sim.worlds.containers.project_files import SETTINGS, ProjectPlan, make_readable, write_project
-from sim.worlds.containers.running_project import RunningProject
+from sim.worlds.containers.running_project import RunningProject, clock_ahead_ms
 from sim.worlds.credentials import Credentials
 from sim.worlds.local import wait_until_points_are_known
 from sim.worlds.process import free_port, gather_all
@@ -51,15 +50,18 @@ class ComposeWorld:
     def __init__(self, city: City, network: Network, run_folder: Path, on_phase: Callable[[str], None]) -> None:
         self.urls: dict[str, str] = {}
         self.credentials = Credentials()
-        self.name = f"recarga-run-{token_hex(4)}"
-        """The name of the Compose project."""
+        self.name = ""
+        """The name of the Compose project, once the world has started."""
         self._city = city
         self._network = network
         self._folder = run_folder / "compose"
-        self._nodes_folder = run_folder / "nodes"
+        self._nodes_folder = (
+            run_folder.absolute() / "nodes"
+        )  # ``docker cp`` takes a relative path with a colon for a container
         self._on_phase = on_phase
         self._project = RunningProject(self.name, [])
-        self._faults = ContainerFaults({}, {})
+        self._faults: ContainerFaults | None = None
+        self._ahead_ms = 0
         self._cleanup = AsyncExitStack()
 
     async def start(self, *, civil_ms: int) -> None:
@@ -78,21 +80,26 @@ class ComposeWorld:
         tag = image_tag()
         await provide_image(tag, self._nodes_folder / "build.log", self._on_phase)
 
+        ledger = await Ledger.new()
+        self._cleanup.push_async_callback(ledger.undo)
+        self.name = ledger.name
         ports = [free_port() for _ in self._city.node_ids]
-        plan = ProjectPlan(tag, ports, free_port(), self._node_arguments(), self.name)
+        plan = ProjectPlan(
+            tag, ports, free_port(), ["--civil-time", f"/{SETTINGS}/{_CIVIL_TIME}"], self.name, can_build=False
+        )
         write_project(self._city, self._network, plan, self._folder)
+        if ":" in str(self._folder.resolve()):  # Docker can't mount a folder with a colon in its path
+            self._folder = shutil.copytree(self._folder, ledger.folder / "compose")
         self._set_clock(ClockRate(wall_ms=0, civil_ms=civil_ms, factor=0.0))
 
         self._on_phase(f"starting the containers of the Compose project {self.name}")
-        self._cleanup.push_async_callback(self._remove_project)
         self._cleanup.push_async_callback(self._keep_files)
         await output_of([*compose, "-p", self.name, "-f", "compose.yaml", "up", "-d", "--no-build"], self._folder)
         self._project = await RunningProject.named(self.name)
         self._check_nodes_run()
         self.urls = self._project.urls()
-        private_folder = Path(self._cleanup.enter_context(TemporaryDirectory()))
-        self.credentials = await self._project.credentials(private_folder) or Credentials()
-        self._faults = ContainerFaults(self._project.hosts(), self.urls)
+        self.credentials = await self._project.credentials(ledger.folder) or Credentials()
+        self._faults = ContainerFaults(self._project.hosts(), self.urls, ledger)
         self._cleanup.push_async_callback(self._faults.end_all)
 
     async def wait_until_ready(self) -> None:
@@ -108,6 +115,7 @@ class ComposeWorld:
             meeting.result()
         finally:
             meeting.cancel()
+        self._ahead_ms = await clock_ahead_ms(next(iter(self._project.nodes().values())))
 
     def starts_in_s(self, civil_ms: int) -> float:
         """Return in how many wall-clock seconds all nodes will have read the clock's settings."""
@@ -115,8 +123,11 @@ class ComposeWorld:
         return _HEAD_START_S
 
     def start_clock(self, *, wall_ms: int, civil_ms: int, factor: float) -> None:
-        """Start the nodes' civil time, which is ``civil_ms`` at ``wall_ms`` and runs at ``factor`` times real speed."""
-        self._set_clock(ClockRate(wall_ms=wall_ms, civil_ms=civil_ms, factor=factor))
+        """Start the nodes' civil time, which is ``civil_ms`` at ``wall_ms`` and runs at ``factor`` times real speed.
+
+        ``wall_ms`` is by this machine's clock. The nodes read the clock of Docker's machine, which may be a virtual one.
+        """
+        self._set_clock(ClockRate(wall_ms=wall_ms + self._ahead_ms, civil_ms=civil_ms, factor=factor))
 
     async def failed(self) -> None:
         """Wait forever. Docker restarts a node that ends by itself, and the report lists that restart."""
@@ -124,6 +135,7 @@ class ComposeWorld:
 
     async def inject(self, fault: Fault, hold: Callable[[], Awaitable[None]]) -> None:
         """Begin a fault, wait for ``hold``, and end the fault."""
+        assert self._faults is not None, "the world has started"
         await self._faults.inject(fault, hold)
 
     async def measure_usage(self) -> dict[str, Any]:
@@ -133,13 +145,8 @@ class ComposeWorld:
 
     async def stop(self) -> None:
         """Stop the nodes, keep their databases and all logs, and remove everything that the run has created."""
-        await self._cleanup.aclose()
-
-    def _node_arguments(self) -> list[str]:
-        arguments = ["--civil-time", f"/{SETTINGS}/{_CIVIL_TIME}"]
-        if (keep_s := self._network.keep_history_s) is not None:
-            arguments += ["--keep-history", f"{keep_s}s", "--archive", f"/data/{FOLDER}"]
-        return arguments
+        with ignoring_interrupts():
+            await self._cleanup.aclose()
 
     def _set_clock(self, rate: ClockRate) -> None:
         rate.write(self._folder / SETTINGS / _CIVIL_TIME)
@@ -162,15 +169,6 @@ class ComposeWorld:
         )
         for container_id in node_ids:
             await docker("cp", f"{container_id}:/data/.", str(self._nodes_folder))
-
-    async def _remove_project(self) -> None:
-        """Remove the project's containers, networks and volumes. Compose labels them, also in an interrupted start."""
-        of_project = ("--quiet", "--filter", f"label={PROJECT_LABEL}={self.name}")
-        while ids := (await docker("ps", "--all", *of_project)).split():
-            await docker("rm", "--force", "--volumes", *ids)
-        for kind in ("network", "volume"):
-            if ids := (await docker(kind, "ls", *of_project)).split():
-                await docker(kind, "rm", *ids)
 
 
 async def _usage_of(node: Container) -> dict[str, Any] | None:

@@ -9,13 +9,16 @@ import orjson
 from jinja2 import Environment, StrictUndefined
 from ruamel.yaml import YAML
 
+from sim.archives import FOLDER
 from sim.fleet.city import City
 from sim.fleet.power_setup import own_schedulers
 from sim.scenario.network import Network
-from sim.worlds.containers.image import checkout, shipped_docker_folder
+from sim.worlds.containers.image import build_context, checkout, shipped_docker_folder
 
 SETTINGS = "settings"
 """The project's folder that the nodes can read, as ``/settings``."""
+_IMAGE = "image"
+"""The project's folder from which the image is built, if there is no checkout."""
 _TEMPLATE = Path(__file__).with_name("compose.yaml.j2")
 
 
@@ -32,6 +35,8 @@ class ProjectPlan:
     """Further options of ``recarga node``, for all nodes."""
     name: str | None = None
     """The project's name. None: Compose takes the folder's name."""
+    can_build: bool = True
+    """Whether Compose can build the image. For that, an installed package copies its files into the project."""
 
 
 def write_project(city: City, network: Network, plan: ProjectPlan, folder: Path) -> None:
@@ -39,10 +44,13 @@ def write_project(city: City, network: Network, plan: ProjectPlan, folder: Path)
     settings = folder / SETTINGS
     settings.mkdir(parents=True, exist_ok=True)
     nodes = []
+    common_arguments = list(plan.node_arguments)
+    if network.keep_history_s is not None:
+        common_arguments += ["--keep-history", f"{network.keep_history_s}s", "--archive", f"/data/{FOLDER}"]
     for node_id, port in zip(city.node_ids, plan.node_ports, strict=True):
         points = orjson.dumps(city.files[node_id], option=orjson.OPT_INDENT_2)
         (settings / f"{node_id}.points.json").write_bytes(points)
-        arguments = [*plan.node_arguments, *_copy_schedulers(city, node_id, settings)]
+        arguments = [*common_arguments, *_copy_schedulers(city, node_id, settings)]
         nodes.append({"id": node_id, "port": port, "arguments": arguments})
 
     templates = Environment(trim_blocks=True, keep_trailing_newline=True, undefined=StrictUndefined)  # noqa: S701 - YAML
@@ -57,7 +65,7 @@ def write_project(city: City, network: Network, plan: ProjectPlan, folder: Path)
     if plan.name is not None:
         variables.append(f"COMPOSE_PROJECT_NAME={plan.name}")
     (folder / ".env").write_text("\n".join(variables) + "\n", encoding="utf-8")
-    _copy_services(folder / "services.yaml")
+    _copy_services(folder, can_build=plan.can_build)
     shutil.copytree(shipped_docker_folder() / "mosquitto", folder / "mosquitto", dirs_exist_ok=True)
     for mounted in (settings, folder / "mosquitto"):
         make_readable(mounted)
@@ -70,18 +78,20 @@ def make_readable(folder: Path) -> None:
         path.chmod(0o644)
 
 
-def _copy_services(target: Path) -> None:
-    """Copy the shipped base services. Compose can build the image only where there is a checkout."""
+def _copy_services(folder: Path, *, can_build: bool) -> None:
+    """Copy the shipped base services. The build moves from the keeper to ``builder``, for the first service to start."""
     yaml = YAML()
     yaml.width = 200
     yaml.preserve_quotes = True
-    services = yaml.load(shipped_docker_folder() / "services.yaml")
-    program = services["services"]["program"]
-    if (root := checkout()) is None:
-        del program["build"]
-    else:
-        program["build"]["context"] = str(root).replace("$", "$$")
-    yaml.dump(services, target)
+    content = yaml.load(shipped_docker_folder() / "services.yaml")
+    services = content["services"]
+    build = services["keeper"].pop("build")
+    services["builder"] = {"extends": {"service": "program"}}
+    if can_build:
+        context = build_context(folder / _IMAGE)
+        build["context"] = f"./{_IMAGE}" if checkout() is None else str(context).replace("$", "$$")
+        services["builder"]["build"] = build
+    yaml.dump(content, folder / "services.yaml")
 
 
 def _copy_schedulers(city: City, node_id: str, settings: Path) -> list[str]:

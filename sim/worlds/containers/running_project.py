@@ -1,6 +1,7 @@
 """Finds a running Compose project by its file, and the nodes, the broker and the keys in that project."""
 
 import os
+import time
 from collections import defaultdict
 from dataclasses import dataclass
 from pathlib import Path
@@ -8,11 +9,23 @@ from urllib.parse import urlsplit
 
 from sim.scenario.quantities import BROKER
 from sim.wording import listed
-from sim.worlds.containers.docker import PROJECT_LABEL, Container, DockerError, check_engine, containers_with, docker
+from sim.worlds.containers.docker import (
+    PROJECT_LABEL,
+    Container,
+    DockerError,
+    check_engine,
+    containers_with,
+    docker,
+    follow,
+)
 from sim.worlds.credentials import Credentials, token_issuer
 
 _FILE_NAMES = ("compose.yaml", "compose.yml", "docker-compose.yaml", "docker-compose.yml")
 _NODE_PORT = "9000"
+_TELL_TIME = """import time
+for _ in range(10):
+    print(time.time_ns(), flush=True)
+    time.sleep(0.02)"""
 
 
 @dataclass(frozen=True, slots=True)
@@ -96,7 +109,23 @@ class RunningProject:
         copy = private_folder / "keys.json"
         copy.touch(0o600)
         copy.write_text(await docker("exec", keepers[0].id, "cat", path), encoding="utf-8")
-        return Credentials(mint=token_issuer(copy, keepers[0].environment.get("RECARGA_CLUSTER", "recarga")))
+        cluster = keepers[0].environment.get("RECARGA_CLUSTER", "recarga")
+        return Credentials(mint=token_issuer(copy, cluster, await clock_ahead_ms(keepers[0])))
+
+
+async def clock_ahead_ms(container: Container) -> int:
+    """Return by how much the clock in a container of our image is ahead of this machine's. Raises ``DockerError``.
+
+    Each reading is late by its way to this process, so the largest difference is the most exact.
+    """
+    differences_ns = []
+
+    def compare(line: str) -> None:
+        if line.strip().isdigit():
+            differences_ns.append(int(line) - time.time_ns())
+
+    await follow(["docker", "exec", container.id, "python", "-S", "-c", _TELL_TIME], Path(os.devnull), compare)
+    return max(differences_ns, default=0) // 1_000_000
 
 
 def _compose_file(given: Path) -> Path:

@@ -1,11 +1,14 @@
 """The world of ``--compose FILE``: the nodes of a Compose project that already runs, and stays running."""
 
 from collections.abc import Awaitable, Callable
+from contextlib import AsyncExitStack
 from pathlib import Path
 
 from sim.fleet.city import City
+from sim.processes.interrupts import ignoring_interrupts
 from sim.scenario.faults import Fault
 from sim.worlds.containers.faults import ContainerFaults
+from sim.worlds.containers.ledger import Ledger
 from sim.worlds.containers.running_project import RunningProject
 from sim.worlds.credentials import Credentials
 from sim.worlds.remote import RemoteError, RemoteWorld, points_of
@@ -15,9 +18,9 @@ class RunningProjectWorld(RemoteWorld):
     """A remote world that can play faults, on the containers of one project. No container or volume is removed."""
 
     def __init__(self, project: RunningProject, folder: Path, credentials: Credentials) -> None:
-        urls = project.urls()
-        super().__init__(list(urls.values()), folder, credentials)
-        self._faults = ContainerFaults(project.hosts(), urls)
+        super().__init__(list(project.urls().values()), folder, credentials)
+        self._faults: ContainerFaults | None = None
+        self._cleanup = AsyncExitStack()
         self._project = project
 
     @property
@@ -42,12 +45,23 @@ class RunningProjectWorld(RemoteWorld):
                             )
         return filled
 
+    async def start(self, *, civil_ms: int) -> None:
+        """Prepare for faults. Raises ``DockerError``."""
+        del civil_ms
+        ledger = await Ledger.new()
+        self._faults = ContainerFaults(self._project.hosts(), self._project.urls(), ledger)
+        self._cleanup.push_async_callback(ledger.undo)
+        self._cleanup.push_async_callback(self._faults.end_all)
+
     async def inject(self, fault: Fault, hold: Callable[[], Awaitable[None]]) -> None:
         """Begin a fault, wait for ``hold``, and end the fault."""
+        assert self._faults is not None, "the world has started"
         await self._faults.inject(fault, hold)
 
     async def stop(self) -> None:
         """End the faults that an interruption has left, and export every node's database."""
-        await self._faults.end_all()
-        await self._faults.wait_for_nodes()
+        with ignoring_interrupts():
+            await self._cleanup.aclose()
+        if self._faults is not None:
+            await self._faults.wait_for_nodes()
         await super().stop()

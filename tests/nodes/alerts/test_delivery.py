@@ -85,7 +85,7 @@ async def test_a_locked_database_is_waited_for_and_reported_meanwhile(tmp_path: 
     hooks = {"webhooks": (f"{receiver.url}/hook",), "webhook_secret_file": tmp_path / "secret"}
     point = {"name": "A", "max_power_w": 1, "price_per_kwh_minor": 1}
     async with running_node(tmp_path, limits=QUICK, **hooks) as node:
-        with closing(sqlite3.connect(next(tmp_path.rglob("server1.db")), isolation_level=None)) as browser:
+        with closing(sqlite3.connect(tmp_path / "server1.db", isolation_level=None)) as browser:
             browser.execute("BEGIN IMMEDIATE")
             assert (await node.send("POST", "/v1/points", point | {"id": "early"})).status == 504
             _, opened = await receiver.received.get()

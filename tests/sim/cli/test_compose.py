@@ -19,6 +19,40 @@ def test_a_project_has_a_service_a_port_and_points_for_each_node(tmp_path):
     assert "node" in YAML().load(tmp_path / "services.yaml")["services"]
 
 
+def test_a_project_keeps_the_retention_and_has_one_service_that_builds(tmp_path):
+    assert recarga("compose", "contention", "--out", tmp_path, "--set", "network.keep_history_s=400d").code == 0
+    services = YAML().load(tmp_path / "compose.yaml")["services"]
+    assert services["server1"]["command"][1:3] == ["--keep-history", f"{400 * 86_400}s"]
+    bases = YAML().load(tmp_path / "services.yaml")["services"]
+    assert [name for name, service in services.items() if "build" in bases[service["extends"]["service"]]] == [
+        "volume_owner"
+    ]
+
+
+@pytest.mark.parametrize(
+    ("answers", "change", "message"),
+    [
+        (
+            "context*) echo ssh://me@far.example",
+            "seed=1",
+            "Docker's context (see: docker context ls) names another machine",
+        ),
+        ("*Cgroup*) echo none false", "faults.0.kind=pause", "can't pause containers"),
+        ("*Cgroup*) echo systemd false", "network.container_cpus=1", "can't apply network.container_cpus"),
+    ],
+)
+def test_an_engine_that_cannot_play_the_run_is_refused(tmp_path, monkeypatch, answers, change, message):
+    """A script stands in for the engines that the tests don't have."""
+    (tmp_path / "docker").write_text(f'#!/bin/sh\ncase "$*" in {answers};; esac\n')
+    (tmp_path / "docker").chmod(0o755)
+    monkeypatch.setenv("PATH", str(tmp_path))
+    monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path))
+    monkeypatch.delenv("DOCKER_HOST", raising=False)
+    said = recarga("run", "contention", "--mode", "compose", "--out", tmp_path / "run", "--set", change)
+    assert said.code == 2
+    assert message in " ".join(said.err.split())
+
+
 def test_a_users_files_are_not_replaced(tmp_path):
     (tmp_path / "compose.yaml").write_text("mine")
     assert recarga("compose", "contention", "--out", tmp_path).code == 2

@@ -55,10 +55,10 @@ async def unused_network(tmp_path_factory: pytest.TempPathFactory) -> AsyncItera
 
 
 @asynccontextmanager
-async def own_network(tmp_path: Path) -> AsyncIterator[LocalWorld]:
+async def own_network(tmp_path: Path, keys: Path | None = None) -> AsyncIterator[LocalWorld]:
     """Two nodes and a broker, in the machine's own time."""
     made = load_scenario(SCENARIO, [*SHORT, "network.points_per_node=3"]).scenario
-    world = LocalWorld(Fleet(made).city, tmp_path / "network")
+    world = LocalWorld(Fleet(made).city, tmp_path / "network", variables=keys and {"RECARGA_AUTH_KEYS": str(keys)})
     await world.start()
     try:
         yield world
@@ -269,11 +269,10 @@ def test_faults_are_rejected(tmp_path: Path) -> None:
 
 
 @pytest.fixture
-def keys(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
-    """The file with the keys of all nodes that are started afterwards."""
+def keys(tmp_path: Path) -> Path:
+    """A file with keys for all nodes."""
     file = tmp_path / "keys.json"
     write_key_file(file, [new_key(Algorithm.EDDSA)], is_new=True)
-    monkeypatch.setenv("RECARGA_AUTH_KEYS", str(file))
     return file
 
 
@@ -284,7 +283,7 @@ async def test_a_run_on_nodes_that_require_tokens(keys: Path, minted: bool, tmp_
     """With an operator's token for all requests, or one for each driver. No file of the run contains a token."""
     mint = token_issuer(keys, "recarga")
     token = mint(Role.OPERATOR, "op")
-    async with own_network(tmp_path) as network:
+    async with own_network(tmp_path, keys) as network:
         urls = list(network.urls.values())
         if not minted:
             for wrong, words in (

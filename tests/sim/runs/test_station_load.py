@@ -307,15 +307,14 @@ async def test_a_local_run_audits_the_bills_of_stations_whose_drivers_use_cards_
 
 @pytest.mark.long
 @pytest.mark.system
-async def test_remote_runs_leave_what_others_have_and_use_their_own_points_again(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+async def test_remote_runs_leave_what_others_have_and_use_their_own_points_again(tmp_path: Path) -> None:
     """The node wants tokens, so the stations get passwords."""
     write_key_file(tmp_path / "keys.json", [new_key(Algorithm.EDDSA)], is_new=True)
-    monkeypatch.setenv("RECARGA_AUTH_KEYS", str(tmp_path / "keys.json"))
     tokens = Credentials(None, token_issuer(tmp_path / "keys.json", "recarga"))
     world = LocalWorld(
-        Fleet(load_scenario(SCENARIO, ["network.stations.per_node=0", "fleet.vehicles=1"]).scenario).city, tmp_path
+        Fleet(load_scenario(SCENARIO, ["network.stations.per_node=0", "fleet.vehicles=1"]).scenario).city,
+        tmp_path,
+        variables={"RECARGA_AUTH_KEYS": str(tmp_path / "keys.json")},
     )
     await world.start()
     url = world.urls["server1"]

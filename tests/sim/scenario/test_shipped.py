@@ -1,5 +1,6 @@
 """Shipped scenarios: found by name, after files, and part of the wheel."""
 
+import re
 import subprocess
 import sys
 import zipfile
@@ -10,6 +11,7 @@ import pytest
 from nodes.store.schema_version import MIGRATIONS
 from sim.scenario.load import load_scenario, load_sweep
 from sim.scenario.shipped import SCHEMA_FILE, shipped_folder, shipped_scenarios, summary_of
+from sim.worlds.containers.image import image_tag
 from tests.sim.scenario.scenario_files import SMALLEST, refusal, write
 
 ROOT = Path(__file__).parents[3]
@@ -88,7 +90,7 @@ def test_every_shipped_scenario_has_a_summary() -> None:
 
 
 @pytest.mark.slow
-def test_the_wheel_has_the_scenarios_the_migrations_and_the_texts(tmp_path: Path) -> None:
+def test_the_wheel_has_the_scenarios_the_migrations_the_texts_and_the_images_files(tmp_path: Path) -> None:
     """An installed package finds them, and takes none from the current folder."""
     subprocess.run([sys.executable, "-m", "hatchling", "build", "-t", "wheel", "-d", tmp_path], cwd=ROOT, check=True)
     (wheel,) = tmp_path.glob("*.whl")
@@ -109,3 +111,13 @@ def test_the_wheel_has_the_scenarios_the_migrations_and_the_texts(tmp_path: Path
     found = subprocess.run([sys.executable, "-P", "-c", program], env=environment, capture_output=True, text=True)
     assert found.stdout.strip() == str(tmp_path / "installed/sim/shipped_scenarios")
     assert shipped_folder() == ROOT / "scenarios"
+
+    program = "import sys, pathlib, sim.worlds.containers.image as image\n"
+    program += "image.build_context(pathlib.Path(sys.argv[1])); print(image.checkout(), image.image_tag())"
+    context = tmp_path / "context"
+    found = subprocess.run(
+        [sys.executable, "-P", "-c", program, context], env=environment, capture_output=True, text=True
+    )
+    assert found.stdout.split() == ["None", image_tag()], found.stderr
+    copied = re.findall(r"^COPY (?!--)(.*) \S+$", (context / "docker/Dockerfile").read_text(), re.MULTILINE)
+    assert [name for name in " ".join(copied).split() if not (context / name).exists()] == []
