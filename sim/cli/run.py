@@ -195,8 +195,10 @@ def run(
         ),
     ] = None,
     vehicles: Annotated[
-        int | None,
-        typer.Option(min=0, rich_help_panel=_SCENARIO, help="Number of vehicles in all. Sets fleet.vehicles."),
+        str | None,  # the scenario checks the number as it was written
+        typer.Option(
+            metavar="NUMBER", rich_help_panel=_SCENARIO, help="Number of vehicles in all. Sets fleet.vehicles."
+        ),
     ] = None,
 ) -> None:
     """Run a scenario, audit every response, and write a report.
@@ -280,7 +282,7 @@ def run(
         raise typer.Exit(int(exit_code))
 
 
-def _size_changes(duration: str | None, vehicles: int | None) -> list[str]:
+def _size_changes(duration: str | None, vehicles: str | None) -> list[str]:
     """Return ``--duration`` and ``--vehicles`` as overrides of the scenario's keys."""
     given = {"time.duration_s": duration, "fleet.vehicles": vehicles}
     return [f"{key}={value}" for key, value in given.items() if value is not None]

@@ -5,6 +5,7 @@ from dataclasses import replace
 from typing import NamedTuple
 
 from sim.scenario.limit_terms import COUNTS, RATE, Comparison, Figure, Number, Term, Value, figures_in
+from sim.scenario.thousands import GROUPED
 from sim.wording import numeral
 
 
@@ -144,10 +145,13 @@ def _meant_number(side: Value, number: Number, *, is_lower_bound: bool) -> str |
             number.value >= 1 if is_error_rate else isinstance(side, Figure) and number.value > 1
         ):
             return f"{numeral(number.value)} %"
+        if dimension == COUNT and GROUPED.fullmatch(number.text):
+            return number.text.replace(".", "")
         if dimension == COUNT and 0 < number.value < 1 and is_lower_bound and first.name in _WHOLE_OF:
             return f"{numeral(number.value * 100)} %"
         return None
     if dimension in (None, UNITS[number.unit].dimension):
         return None
     amount = number.value * 100 if number.unit == "%" else number.value
-    return f"{numeral(amount)} {unit_of(first) if unit_of(first) in UNITS else ''}".strip()
+    unit = "%" if dimension == SHARE else unit_of(first)
+    return f"{numeral(amount)} {unit}" if unit in UNITS else numeral(amount)

@@ -113,7 +113,8 @@ class _Parser:
         while place < len(text):
             match = _TOKEN.match(text, place)
             if match is None:
-                raise ValueError(f"at character {place + 1}: expected a number, a figure or an operator")
+                examples = "numbers are written as 0.5 or 1000, and sides are compared by <, <=, >, >= or =="
+                raise ValueError(f"at character {place + 1}: expected a number, a figure or an operator; {examples}")
             token = match.group(0).strip()
             self._tokens.append((token, match.start(0) + match.group(0).index(token) + 1))
             place = match.end()

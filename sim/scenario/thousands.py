@@ -8,7 +8,7 @@ from pathlib import Path
 from nodes.documents import Path as DataPath
 from nodes.documents import Plain, Problem
 
-_GROUPED = re.compile(r"[1-9]\d{0,2}\.\d{3}\b")
+GROUPED = re.compile(r"[1-9]\d{0,2}\.\d{3}\b")
 
 
 def fractions_read_as_whole(data: Plain, model: object, path: DataPath = ()) -> Iterator[DataPath]:
@@ -27,7 +27,7 @@ def fractions_read_as_whole(data: Plain, model: object, path: DataPath = ()) -> 
 
 def with_thousands_hint(problem: Problem) -> Problem:
     """Add the line that was probably meant to a problem about a whole number that is written like ``1.200``."""
-    written = _GROUPED.match(_text_at(problem)) if "whole number" in problem.message else None
+    written = GROUPED.match(_text_at(problem)) if "whole number" in problem.message else None
     if written is None:
         return problem
     meant = f"{problem.path.rpartition('.')[2]}: {written[0].replace('.', '')}"

@@ -39,6 +39,8 @@ def test_a_short_form_means_the_long_one(short, long):
     ("text", "message"),
     [
         ("served_share >= 60", "it compares a share with 60; you probably meant 'served_share >= 60 %'"),
+        ("goodput >= 1.000", "you probably meant 'goodput >= 1000'"),
+        ("error_rate < 1s", "you probably meant 'error_rate < 1 %'"),
         ("60 >= served_share", "you probably meant '60 % >= served_share'"),
         ("goodput >= 0.9 from 9 s", "you probably meant 'goodput >= 90 % from 9 s'"),
         ("error_rate < 1", "you probably meant 'error_rate < 1 %'"),
