@@ -13,7 +13,7 @@ import aiohttp
 from bench.release import ROOT
 from bench.result import Options, Result, Row
 from nodes.domain.ids import owner_of
-from sim.fleet.city import City, CityPoint
+from sim.city.city import City, CityPoint
 from sim.fleet.fleet import Fleet
 from sim.scenario.faults import BrokerCrash, BrokerFault, BrokerPause
 from sim.scenario.load import load_scenario

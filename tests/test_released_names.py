@@ -207,7 +207,7 @@ def test_a_record_takes_its_arguments_in_their_old_order():
 
 
 def test_a_subclass_may_override_a_method_under_its_old_name():
-    from sim.fleet.misbehaving_client import MisbehavingClient
+    from sim.background.misbehaving_client import MisbehavingClient
 
     class Counting(MisbehavingClient):
         def come(self) -> Any:

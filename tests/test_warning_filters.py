@@ -19,7 +19,7 @@ def test_a_librarys_warning_about_its_own_code_is_only_shown(monkeypatch, catego
 
 
 @pytest.mark.parametrize(
-    ("category", "module"), [(UserWarning, "sim.fleet.city"), (UserWarning, "nodes"), (ResourceWarning, "asyncio")]
+    ("category", "module"), [(UserWarning, "sim.city.city"), (UserWarning, "nodes"), (ResourceWarning, "asyncio")]
 )
 def test_a_warning_about_our_code_or_a_leak_is_an_error(category, module):
     with pytest.raises(category):

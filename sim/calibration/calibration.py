@@ -26,8 +26,8 @@ from nodes.cluster.gossip.topics import is_watched, subscriptions
 from sim.calibration.fit import Observation, fit_costs, misfit, scaled_to
 from sim.calibration.loads import LOCKING, PEER, CalibrationError, Load, Loads, calibration_city
 from sim.calibration.processes import asleep_s, child_pids, process_cpu_s, wakes
-from sim.fleet.city import City
-from sim.fleet.target import NoAnswerError, NotSentError
+from sim.city.city import City
+from sim.client.target import NoAnswerError, NotSentError
 from sim.scenario.cpu import PROFILE_VERSION, CpuProfile, LoopCosts, WriterCosts
 from sim.scenario.distribution import Distribution
 from sim.worlds.http_target import HttpTarget

@@ -15,8 +15,8 @@ from nodes.util.process import CpuTimes, cpu_times
 from sim.capacity.model import Busy
 from sim.capacity.plan import LOWEST_RATE, WARM_UP_S, CapacityPlan
 from sim.capacity.steps import Warn
-from sim.fleet.far_points import area_of
-from sim.fleet.generated_points import Place
+from sim.city.far_points import area_of
+from sim.city.generated_points import Place
 from sim.measure.recording import Recording
 from sim.runs.event_loop import run_loop
 from sim.runs.local_run import LocalRun

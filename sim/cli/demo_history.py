@@ -33,8 +33,8 @@ from nodes.store.sqlite.file import FLEETING
 from sim.charger.background import DRIVERS, StationPlan, dialect
 from sim.charger.energy import Vehicle
 from sim.charger.station import Model, Station
+from sim.city.city import City
 from sim.engine.loop import VirtualLoop
-from sim.fleet.city import City
 from sim.worlds.virtual.clock import VirtualClock
 
 _MINUTE_MS = 60_000

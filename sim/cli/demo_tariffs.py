@@ -1,6 +1,6 @@
 """Tariffs and a group of drivers for the network of ``recarga up``."""
 
-from sim.fleet.city import City
+from sim.city.city import City
 
 _TIME_ZONE = "America/Recife"
 _COMMON = {"currency": "BRL", "taxes": {"ICMS": 18}, "tax_included": True}

@@ -137,7 +137,7 @@ def _kind_of_workbook(path: Path) -> _Kind:
     from nodes.documents.tables import read_content
     from nodes.documents.workbooks import tables_in
     from nodes.points.source import has_places
-    from sim.fleet.session_columns import has_sessions
+    from sim.recordings.session_columns import has_sessions
     from sim.scenario.schema import ReplayColumns
 
     tables = tables_in(read_content(str(path)), str(path))
@@ -168,7 +168,7 @@ def _kind_of_rows(table: "Table") -> _Kind:
     from nodes.points.columns import fields_of
     from nodes.points.registers import register_of
     from nodes.points.source import has_places
-    from sim.fleet.session_columns import has_arrivals, has_sessions
+    from sim.recordings.session_columns import has_arrivals, has_sessions
     from sim.scenario.schema import ReplayColumns
 
     if has_sessions(table, ReplayColumns()):

@@ -10,7 +10,7 @@ from sim.cli.terminal import CommandError, JsonOption, console, foreseen, say, w
 
 if TYPE_CHECKING:
     from sim.charger.background import StationPlan
-    from sim.fleet.city import City
+    from sim.city.city import City
 
 _EMPTY_MARK = "no-samples"
 """Name of a marker file in the data folder, which keeps a later start without ``--empty`` from adding samples to
@@ -86,7 +86,7 @@ def _mark_as_empty(data: Path, *, is_new: bool) -> None:
 
 
 def _empty_city(nodes: int) -> "City":
-    from sim.fleet.city import City
+    from sim.city.city import City
     from sim.scenario.schema import Network
 
     network = Network(nodes=nodes, points_per_node=1)
@@ -95,10 +95,10 @@ def _empty_city(nodes: int) -> "City":
 
 
 def _city(nodes: int, points_per_node: int) -> "City":
+    from sim.city.city import build_city
+    from sim.city.places import place_points
     from sim.cli.demo_tariffs import add_tariffs
     from sim.engine.randomness import Randomness
-    from sim.fleet.city import build_city
-    from sim.fleet.places import place_points
     from sim.scenario.schema import Network, TermsModel
 
     terms = TermsModel.model_validate({"max_reservations": 5, "max_reserved_s": 86_400})

@@ -37,16 +37,16 @@ ARGUMENTS: dict[str, dict[str, dict[str, str]]] = {
         "SweepOptions.__init__": {"enough": "stopping_rule"},
     },
     "sim.explore.task": {"Task.__init__": {"limit_s": "cpu_limit_s wall_limit_s"}},
-    "sim.fleet.client": {"FleetClient.__init__": {"line": "queue"}},
-    "sim.fleet.crowds": {"Crowds.__init__": {"desk": "client"}},
+    "sim.client.fleet_client": {"FleetClient.__init__": {"line": "queue"}},
+    "sim.background.crowds": {"Crowds.__init__": {"desk": "client"}},
     "sim.fleet.driver": {"Driver.__init__": {"desk": "client"}, "Driver.end": {"fate": "outcome"}},
     "sim.fleet.fleet": {"Fleet.start": {"desk": "client"}},
-    "sim.fleet.misbehaving_client": {"MisbehavingClient.__init__": {"desk": "client"}},
-    "sim.fleet.operator": {"Operator.__init__ Watcher.__init__": {"desk": "client"}},
-    "sim.fleet.point_queue": {
+    "sim.background.misbehaving_client": {"MisbehavingClient.__init__": {"desk": "client"}},
+    "sim.background.operator": {"Operator.__init__ Watcher.__init__": {"desk": "client"}},
+    "sim.city.point_queue": {
         "PointQueue.keep_position PointQueue.leave PointQueue.is_claimed_before": {"place": "position"}
     },
-    "sim.fleet.target": {"Target.search_points": {"look": "search"}},
+    "sim.client.target": {"Target.search_points": {"look": "search"}},
     "sim.fleet.vehicle": {"Vehicle.__init__": {"desk": "client"}},
     "sim.measure.recording": {"Recording.__init__": {"fates": "vehicle_outcomes"}},
     "sim.planted_bugs.planting": {"PlantedBug.__init__": {"story": "description", "edits": "changes"}},
@@ -68,7 +68,7 @@ ARGUMENTS: dict[str, dict[str, dict[str, str]]] = {
 """Renamed arguments of released functions, by present module and functions: old name and new name, or several new names."""
 
 REQUEST_ARGUMENTS: dict[str, dict[str, dict[str, str]]] = {
-    "sim.fleet.client": {
+    "sim.client.fleet_client": {
         "FleetClient.search_points": {"look": "search"},
         "FleetClient.record_vehicle_outcome": {"fate": "outcome"},
     },

@@ -12,7 +12,7 @@ MEMBERS: dict[str, dict[str, dict[str, str]]] = {
     "sim.experiments.measuring": {"Records": {"visits": "vehicles"}},
     "sim.experiments.summary": {"SweepOptions": {"enough": "stopping_rule"}},
     "sim.explore.task": {"Task": {"limit_s": "wall_limit_s"}},
-    "sim.fleet.client": {
+    "sim.client.fleet_client": {
         "FleetClient": {
             "ask": "send",
             "fate": "record_vehicle_outcome",
@@ -21,13 +21,13 @@ MEMBERS: dict[str, dict[str, dict[str, str]]] = {
             "line": "queue",
         }
     },
-    "sim.fleet.crowds": {"Crowds": {"gather": "run"}},
+    "sim.background.crowds": {"Crowds": {"gather": "run"}},
     "sim.fleet.driver": {"Driver": {"ask": "request", "look": "search_points", "desk": "client"}},
     "sim.fleet.journey": {"Itinerary": {"set_out": "postpone_past_start"}},
-    "sim.fleet.misbehaving_client": {"MisbehavingClient": {"come": "run"}},
-    "sim.fleet.operator": {"Operator": {"operate": "run", "put_in_order": "restore_points"}},
-    "sim.fleet.point_queue": {"PointQueue": {"is_spoken_for": "is_claimed_before", "stay": "keep_position"}},
-    "sim.fleet.target": {"Target": {"look": "search_points", "view": "read_view"}},
+    "sim.background.misbehaving_client": {"MisbehavingClient": {"come": "run"}},
+    "sim.background.operator": {"Operator": {"operate": "run", "put_in_order": "restore_points"}},
+    "sim.city.point_queue": {"PointQueue": {"is_spoken_for": "is_claimed_before", "stay": "keep_position"}},
+    "sim.client.target": {"Target": {"look": "search_points", "view": "read_view"}},
     "sim.fleet.vehicle": {"Vehicle": {"life": "run"}},
     "sim.measure.columns": {"Stops": {"settle": "set_outcomes"}, "Operations": {"settle_stops": "set_stop_outcomes"}},
     "sim.measure.recording": {"Recording": {"fates": "vehicle_outcomes"}},

@@ -2,7 +2,7 @@
 
 PORTS: dict[str, dict[str, dict[str, str]]] = {
     "sim.experiments.running": {"SweepRunner.__init__": {"engine": "sim.experiments.engines:Engine"}},
-    "sim.fleet.client": {"FleetClient.__init__": {"target": "sim.fleet.target:Target"}},
+    "sim.client.fleet_client": {"FleetClient.__init__": {"target": "sim.client.target:Target"}},
     "sim.worlds.virtual.peers": {
         "VirtualPeers.__init__": {"find()": "sim.worlds.virtual.peers:Peer"},
         "VirtualTarget.__init__": {"hosts[]": "sim.worlds.virtual.peers:Peer"},

@@ -23,7 +23,7 @@ crashes at commits  at up to 2 % of the commits (some 20 in a run of a thousand)
 repeated requests   up to 30 % of the requests are delivered twice
 crowds              in half of the seeds, up to 15 an hour: 3, 6 or 10 drivers want the same point at once
 operator            in half of the seeds, 20 or 60 changes an hour: prices, and points out of service for a while
-misbehaving client  in half of the seeds, up to 16 visits an hour (``sim.fleet.misbehaving_client``)
+misbehaving client  in half of the seeds, up to 16 visits an hour (``sim.background.misbehaving_client``)
 readers             in half of the seeds, 60 or 240 reads an hour of a point that is being changed
 stations            if there are any, their connections break up to 6 times an hour; in half of the seeds they are offline, and
                     in half they restart, up to once an hour; in a third connectors fail, and in half the stations'

@@ -1,1 +1,4 @@
-"""The simulated vehicles and other clients: SimPy processes that send requests and record the history."""
+"""The vehicles: when each arrives, what its driver plans, and its visit as a SimPy process.
+
+Begin with ``vehicle``, which chooses the kind of visit, and ``reserved_visit``, which is the ordinary kind.
+"""

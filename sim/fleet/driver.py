@@ -13,12 +13,12 @@ from nodes.domain.ids import owner_of
 from nodes.point_search.places import EARTH_RADIUS_M
 from nodes.requests.request import Request
 from nodes.util.backoff import backoff
-from sim.fleet.city import City
-from sim.fleet.client import Answered, FleetClient, Identity, ObservedVersion
+from sim.city.city import City
+from sim.client.fleet_client import Answered, FleetClient, Identity, ObservedVersion
+from sim.client.request_outcome import RequestOutcome
+from sim.client.target import PointSearch
 from sim.fleet.plan import Plan
-from sim.fleet.request_outcome import RequestOutcome
 from sim.fleet.tab import Tab
-from sim.fleet.target import PointSearch
 from sim.history import Json
 from sim.scenario.vehicle_class import VehicleClass
 from sim.scenario.visits import TERMS_BY_ERROR

@@ -11,14 +11,15 @@ from simpy.events import AllOf, Event, Process
 
 from nodes.documents import Problem
 from nodes.documents.problems import dotted
+from sim.city.city import City, build_city
+from sim.city.far_points import far_points_warnings
+from sim.city.outages import Outage, outages_of
+from sim.city.power_setup import Locate, add_power_sites
+from sim.city.tariff_setup import add_groups, add_tariffs
 from sim.engine.randomness import Randomness
 from sim.fleet.arrivals import arrival_times, count_vehicles
-from sim.fleet.city import City, build_city
-from sim.fleet.far_points import far_points_warnings
-from sim.fleet.outages import Outage, outages_of
 from sim.fleet.own_fleet import log_missed_duties, next_days_plan, own_plans, timetables_of, with_timetables
 from sim.fleet.plan import Plan, draw_plan
-from sim.fleet.power_setup import Locate, add_power_sites
 from sim.fleet.recorded_sessions import (
     RecordedSession,
     check_replay,
@@ -29,13 +30,12 @@ from sim.fleet.recorded_sessions import (
     stations_of,
 )
 from sim.fleet.site_visitors import SiteVisitors, visitors_of, warnings_of
-from sim.fleet.tariff_setup import add_groups, add_tariffs
 from sim.scenario.schema import Scenario
 from sim.scenario.tariffs import uses_done_charging
 from sim.scenario.visits import VisitBounds
 
 if TYPE_CHECKING:
-    from sim.fleet.client import FleetClient
+    from sim.client.fleet_client import FleetClient
     from sim.fleet.vehicle import Vehicle
 
 _SAMPLE_MAX = 2_000
@@ -86,7 +86,8 @@ class Fleet:
         drawn = count + sum(len(visitors.vehicles) for visitors in self._visitors)
         self._own = own_plans(scenario, self.city, self._randomness, drawn, timetables)
         self._count: int = drawn + len(self._own)
-        add_groups(self.city, scenario, self._plans())
+        members = ((plan.group, plan.driver_id, plan.destination) for plan in self._plans() if plan.group is not None)
+        add_groups(self.city, scenario, members)
         self.city.warnings += [*warnings, *warnings_of(scenario, self.city)]
         self.outages: list[Outage] = outages_of(scenario, self.city, self._randomness, self.end_s)
         """When chargers are out of service, in virtual runs and those without nodes."""

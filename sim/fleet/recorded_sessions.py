@@ -14,10 +14,10 @@ from nodes.domain.frozen import replaced
 from nodes.domain.ids import slug_from
 from nodes.domain.point import Terms
 from nodes.util.names import named
-from sim.fleet.city import City
-from sim.fleet.generated_points import CitySite
+from sim.city.city import City
+from sim.city.generated_points import CitySite
 from sim.fleet.plan import Plan
-from sim.fleet.session_file import RecordedSession, read_session_file
+from sim.recordings.session_file import RecordedSession, read_session_file
 from sim.scenario.schema import Network, Replay, Time
 
 __all__ = ["RecordedSession", "check_replay", "network_for", "read_sessions", "replay_plans", "stations_of"]

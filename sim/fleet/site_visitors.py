@@ -3,10 +3,10 @@
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
+from sim.city.city import City
+from sim.city.generated_points import CitySite
 from sim.engine.randomness import Randomness
 from sim.fleet.arrivals import Arrival, draw_poisson, times_by_rate
-from sim.fleet.city import City
-from sim.fleet.generated_points import CitySite
 from sim.scenario.schema import Scenario
 from sim.scenario.vehicle_class import VehicleClass
 from sim.scenario.week import Step, mean_arrivals

@@ -8,9 +8,9 @@ from simpy.events import Event
 
 from nodes.config import Limits
 from nodes.requests.request import BookingKind, ReadBookings, Request
-from sim.fleet.client import FleetClient, Identity
+from sim.client.fleet_client import FleetClient, Identity
+from sim.client.target import ALL_NODES
 from sim.fleet.plan import Plan
-from sim.fleet.target import ALL_NODES
 
 _REFRESH_S = 60.0
 _FIRST_PROCESS = 10**12

@@ -8,13 +8,13 @@ from simpy.events import Event
 
 from nodes.domain.commands import Cancel, MoveReservation, Reserve
 from nodes.requests.request import Request
+from sim.client.fleet_client import FleetClient
+from sim.client.request_outcome import RequestOutcome
 from sim.fleet.asking import Asker
 from sim.fleet.charging_stay import CLOSING, Stay
-from sim.fleet.client import FleetClient
 from sim.fleet.driver import Driver
 from sim.fleet.journey import Journey
 from sim.fleet.plan import Plan
-from sim.fleet.request_outcome import RequestOutcome
 from sim.fleet.walk_in import WalkIn
 from sim.history import Json
 

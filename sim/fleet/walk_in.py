@@ -7,10 +7,10 @@ from simpy.events import Event
 
 from nodes.domain.commands import PlugIn
 from nodes.requests.request import Request
+from sim.city.point_queue import QueuePosition
+from sim.client.request_outcome import RequestOutcome
 from sim.fleet.charging_stay import CLOSING, Stay
 from sim.fleet.driver import Driver
-from sim.fleet.point_queue import QueuePosition
-from sim.fleet.request_outcome import RequestOutcome
 from sim.fleet.station_stay import wait_for_bay
 from sim.fleet.supply import stated_needs
 from sim.history import Json

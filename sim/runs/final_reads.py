@@ -6,8 +6,8 @@ from collections.abc import Mapping, Sequence
 from nodes.config import Limits
 from nodes.domain.ids import owner_of
 from nodes.requests.request import ReadPoint, Request
-from sim.fleet.city import CityPoint
-from sim.fleet.client import FleetClient, Identity
+from sim.city.city import CityPoint
+from sim.client.fleet_client import FleetClient, Identity
 from sim.runs.run_folder import RunRecord
 from sim.worlds.local_convergence import compare_views, polling_session, wait_for_convergence
 

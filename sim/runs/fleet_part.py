@@ -21,11 +21,11 @@ from yarl import URL
 from nodes.util.infrequent_gc import GC_THRESHOLDS
 from nodes.util.process import allow_open_files
 from nodes.version import VERSION
+from sim.client.pooled_client import PooledClient
 from sim.engine.pacing import Pacer
 from sim.engine.randomness import Randomness
 from sim.errors import WorkerError
 from sim.fleet.fleet import Fleet
-from sim.fleet.pooled_client import PooledClient
 from sim.history import BufferedHistoryWriter, Json
 from sim.power_log import PowerLog
 from sim.processes.child import serve

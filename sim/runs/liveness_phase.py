@@ -13,8 +13,8 @@ from nodes.domain.commands import Cancel, Reserve
 from nodes.domain.ids import owner_of
 from nodes.requests.request import ReadPoint, Request
 from nodes.util.backoff import backoff
-from sim.fleet.client import LONG_TIMEOUT_MS, FleetClient, Identity, SingleUseIdentities, UnknownOutcome
-from sim.fleet.request_outcome import RequestOutcome
+from sim.client.fleet_client import LONG_TIMEOUT_MS, FleetClient, Identity, SingleUseIdentities, UnknownOutcome
+from sim.client.request_outcome import RequestOutcome
 from sim.history import Json
 
 TRIES = 8

@@ -8,9 +8,9 @@ from simpy import Environment
 from simpy.events import Event
 
 from nodes.util.infrequent_gc import infrequent_gc
+from sim.background.operator import Operator
 from sim.engine.randomness import Randomness
 from sim.fleet.fleet import Fleet
-from sim.fleet.operator import Operator
 from sim.history import BufferedHistoryWriter, HistoryWriter
 from sim.power_log import PowerLog
 from sim.runs.limit_watch import LimitWatch

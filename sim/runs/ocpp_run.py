@@ -10,10 +10,10 @@ from datetime import UTC, datetime
 from pathlib import Path
 
 from nodes.documents.tables import Table, read_table
+from sim.background.station_drivers import StationDriver
 from sim.charger.client import ConnectError
+from sim.city.city import CityStation, build_city
 from sim.engine.randomness import Randomness
-from sim.fleet.city import CityStation, build_city
-from sim.fleet.station_drivers import StationDriver
 from sim.history import HistoryWriter
 from sim.measure.ocpp import OCPP
 from sim.runs.progress import OnProgress, Progress

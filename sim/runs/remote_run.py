@@ -13,9 +13,9 @@ from nodes.domain.commands import Cancel, Stop
 from nodes.domain.ids import owner_of
 from nodes.points import read_points_file
 from nodes.requests.request import Request
+from sim.client.target import NoAnswerError, NotSentError
 from sim.databases import open_read_only
 from sim.fleet.fleet import Fleet
-from sim.fleet.target import NoAnswerError, NotSentError
 from sim.runs.event_loop import uninterrupted
 from sim.runs.local_run import LocalRun
 from sim.runs.progress import OnProgress

@@ -38,7 +38,7 @@ from simpy import Event
 from nodes.config import Limits
 from nodes.documents import Plain
 from nodes.version import VERSION
-from sim.fleet.client import FleetClient
+from sim.client.fleet_client import FleetClient
 from sim.fleet.fleet import Fleet
 from sim.runs.progress import OnProgress, Progress
 from sim.scenario.faults import Fault, plain_fault

@@ -4,7 +4,7 @@ import re
 from pathlib import Path
 
 from nodes.domain.ids import point_id
-from sim.fleet.city import City
+from sim.city.city import City
 from sim.power_log import PowerLog
 
 _WARNING = re.compile(r"^(?:([\d.]+) s )?.*? site (\S+): (The scheduler .*)$", re.MULTILINE)

@@ -3,7 +3,7 @@
 from collections.abc import Mapping, Sequence
 from typing import Literal, NamedTuple, Protocol
 
-from sim.fleet.city import CityPoint
+from sim.city.city import CityPoint
 from sim.runs.progress import Progress
 from sim.scenario.faults import BrokerCrash, BrokerPause, Crash, Fault, Pause
 from sim.scenario.quantities import BROKER

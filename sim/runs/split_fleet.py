@@ -16,9 +16,9 @@ from simpy.events import Event
 from yarl import URL
 
 from nodes.documents import DocumentError
+from sim.client.pooled_client import PooledClient
 from sim.errors import WorkerError
 from sim.fleet.fleet import Fleet
-from sim.fleet.pooled_client import PooledClient
 from sim.history import BufferedHistoryWriter, HistoryWriter, Json
 from sim.runs.fleet_part import Assignment, Update
 from sim.runs.workers import Worker

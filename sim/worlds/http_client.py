@@ -16,7 +16,7 @@ from urllib.parse import quote
 from httptools import HttpParserError, HttpParserUpgrade, HttpResponseParser
 from yarl import URL
 
-from sim.fleet.target import NoAnswerError, NotSentError
+from sim.client.target import NoAnswerError, NotSentError
 
 Response = tuple[int, dict[str, str], bytes]
 """Status, the wanted headers, body."""

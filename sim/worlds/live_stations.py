@@ -21,10 +21,10 @@ from nodes.util.process import allow_open_files
 from sim.charger.client import Client, ConnectError
 from sim.charger.measuring import MessageLog
 from sim.charger.station import Station
+from sim.city.power_sites import PowerSite
+from sim.client.fleet_client import FleetClient
 from sim.engine.pacing import Lateness
 from sim.errors import LaboratoryError
-from sim.fleet.client import FleetClient
-from sim.fleet.power_sites import PowerSite
 from sim.scenario.schema import Scenario
 from sim.wording import count
 from sim.worlds.stations import StationAccount, StationFleet

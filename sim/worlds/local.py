@@ -14,8 +14,8 @@ import orjson
 
 from nodes.util.clocks import ClockRate
 from sim.archives import FOLDER
-from sim.fleet.city import City
-from sim.fleet.power_setup import own_schedulers
+from sim.city.city import City
+from sim.city.power_setup import own_schedulers
 from sim.processes.python import usable_cores
 from sim.scenario.faults import BrokerFault, Fault, OneWay, Partition
 from sim.worlds.credentials import Credentials

@@ -4,8 +4,8 @@ from sim.charger.connector import Connector
 from sim.charger.energy import MJ_PER_WH, Conduct, Visit
 from sim.charger.limits import OWN_LIMIT_A
 from sim.charger.station import Station
-from sim.fleet.city import CityStation
-from sim.fleet.client import FleetClient
+from sim.city.city import CityStation
+from sim.client.fleet_client import FleetClient
 from sim.history import Json
 from sim.power_log import PowerLog
 from sim.scenario.quirks import Quirk

@@ -13,8 +13,8 @@ import aiohttp
 import orjson
 
 from nodes.domain.ids import owner_of
-from sim.fleet.city import City, CityStation
-from sim.fleet.station_drivers import StationDriver
+from sim.background.station_drivers import StationDriver
+from sim.city.city import City, CityStation
 from sim.history import Json
 from sim.scenario.stations import Stations
 from sim.worlds.remote import RemoteError, points_of

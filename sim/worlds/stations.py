@@ -12,16 +12,16 @@ from random import Random
 from typing import Any
 
 from nodes.ports import Clock
+from sim.background.station_drivers import StationDriver, StationDrivers
 from sim.charger.measuring import MeasuredConnection, MessageLog
 from sim.charger.memory import Charge
 from sim.charger.station import Model, Station
 from sim.charger.v16 import Dialect16
 from sim.charger.v201 import Dialect201
+from sim.city.city import CityStation
+from sim.city.power_sites import PowerSite
+from sim.client.fleet_client import FleetClient, SingleUseIdentities
 from sim.engine.randomness import Randomness
-from sim.fleet.city import CityStation
-from sim.fleet.client import FleetClient, SingleUseIdentities
-from sim.fleet.power_sites import PowerSite
-from sim.fleet.station_drivers import StationDriver, StationDrivers
 from sim.history import Json
 from sim.scenario.quirks import Quirk
 from sim.scenario.schema import Scenario

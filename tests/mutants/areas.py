@@ -83,7 +83,7 @@ PROTECTED = {
     ],
     "verdicts": [
         "sim/audit/balance.py",
-        "sim/fleet/battery_reserve.py",
+        "sim/site_power/battery_reserve.py",
         "sim/measure/balance",
         "sim/outside/checks.py",
         "sim/outside/gaps.py",
@@ -126,12 +126,12 @@ FURTHER_TESTS = {
     "nodes/domain/tariffs": _BILLING_TESTS,
     "nodes/drivers": _ACCESS_TESTS,
     "nodes/runtime/standby.py": _LEASE_TESTS,
-    "nodes/series": ["nodes/sites/test_prices.py", "sim/fleet/test_site_series.py"],
+    "nodes/series": ["nodes/sites/test_prices.py", "sim/city/test_site_series.py"],
     "nodes/store/postgres/election.py": _LEASE_TESTS,
     "nodes/trips/replies.py": ["nodes/partners"],
     "nodes/util/trusted_clock.py": ["nodes/timekeeping"],
     "sim/audit/balance.py": ["sim/measure/test_balance.py", "sim/measure/test_site_battery.py"],
-    "sim/fleet/battery_reserve.py": ["sim/measure/test_balance.py", "sim/measure/test_site_battery.py"],
+    "sim/site_power/battery_reserve.py": ["sim/measure/test_balance.py", "sim/measure/test_site_battery.py"],
 }
 """For source whose guards are also tested outside its mirrored folder: those tests, relative to ``tests``."""
 

@@ -11,11 +11,11 @@ from hypothesis import strategies as st
 
 import recarga
 from nodes.domain.point import Connector
+from sim.background import station_drivers
 from sim.battery import Battery, linear_taper, typical_curve
 from sim.charger.connector import Status
 from sim.charger.energy import Vehicle
 from sim.charger.station import Model
-from sim.fleet import station_drivers
 from tests.sim.charger.central import play
 
 AC = typical_curve(Connector.IEC_62196_T2, 22_000)

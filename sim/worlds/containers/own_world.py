@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import Any
 
 from nodes.util.clocks import ClockRate
-from sim.fleet.city import City
+from sim.city.city import City
 from sim.processes.interrupts import ignoring_interrupts
 from sim.scenario.faults import Fault
 from sim.scenario.network import Network

@@ -10,8 +10,8 @@ from jinja2 import Environment, StrictUndefined
 from ruamel.yaml import YAML
 
 from sim.archives import FOLDER
-from sim.fleet.city import City
-from sim.fleet.power_setup import own_schedulers
+from sim.city.city import City
+from sim.city.power_setup import own_schedulers
 from sim.scenario.network import Network
 from sim.worlds.containers.image import build_context, checkout, shipped_docker_folder
 

@@ -4,7 +4,7 @@ from collections.abc import Awaitable, Callable
 from contextlib import AsyncExitStack
 from pathlib import Path
 
-from sim.fleet.city import City
+from sim.city.city import City
 from sim.processes.interrupts import ignoring_interrupts
 from sim.scenario.faults import Fault
 from sim.worlds.containers.faults import ContainerFaults

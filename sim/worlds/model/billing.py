@@ -10,7 +10,7 @@ from nodes.domain.point import Point
 from nodes.domain.reservation import Reservation
 from nodes.domain.session import Session
 from nodes.domain.tariffs.catalog import Catalog, GroupVersion, TariffVersion, definition_of
-from sim.fleet.prices import tariffs_in
+from sim.city.prices import tariffs_in
 from sim.history import Json
 
 

@@ -21,8 +21,8 @@ from nodes.domain.tariffs.rules import with_tariff_in_force
 from nodes.points.native import EntryModel
 from nodes.requests.request import Request
 from nodes.responses.problems import type_of
-from sim.fleet.request_outcome import RequestOutcome
-from sim.fleet.target import PointSearch
+from sim.client.request_outcome import RequestOutcome
+from sim.client.target import PointSearch
 from sim.history import Json
 from sim.worlds.model.billing import ModelBills, catalog_of
 from sim.worlds.model.places import Places

@@ -20,21 +20,21 @@ from nodes.domain.ids import owner_of
 from nodes.domain.point import Connector, Point
 from nodes.domain.reservation_rules import against_terms
 from nodes.requests.request import Request
+from sim.city.point_queue import QueuePosition
+from sim.city.power_sites import ONE_PHASE_W_MAX
+from sim.client.fleet_client import Answered, Identity
+from sim.client.request_outcome import RequestOutcome
+from sim.client.target import PointSearch
 from sim.fleet.charging_stay import Stay
-from sim.fleet.client import Answered, Identity
 from sim.fleet.driver import SEARCH_LIMIT, Driver
-from sim.fleet.intake import Intake
 from sim.fleet.plan import Plan
-from sim.fleet.point_queue import QueuePosition
-from sim.fleet.power_sites import ONE_PHASE_W_MAX
-from sim.fleet.request_outcome import RequestOutcome
 from sim.fleet.supply import Supply
-from sim.fleet.target import PointSearch
 from sim.fleet.vehicle import Vehicle
 from sim.fleet.walk_in import WalkIn
 from sim.history import Json
 from sim.measure.columns import Operations, Outcome
 from sim.measure.databases import NodeDatabase, PointRecord, Sale, SessionRecord, WindowRecord, by_kind
+from sim.site_power.intake import Intake
 from sim.worlds.model.client import ModelClient
 
 _SIGHT_MARGIN = 1.1

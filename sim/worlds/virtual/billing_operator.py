@@ -18,7 +18,7 @@ from nodes.domain.history.erasure import UNKNOWN_DRIVER
 from nodes.domain.ids import owner_of
 from nodes.node import Node
 from nodes.responses.answer import Answer
-from sim.fleet.city import City
+from sim.city.city import City
 from sim.history import Json
 from sim.scenario.schema import Scenario
 from sim.worlds.virtual.host import Host

@@ -8,8 +8,8 @@ from nodes.cluster.gossip.messages import encode_event
 from nodes.cluster.gossip.topics import Kind, node_topic, point_topic
 from nodes.domain.ids import owner_of
 from nodes.ports import Message
+from sim.city.city import City
 from sim.engine.randomness import Randomness
-from sim.fleet.city import City
 from sim.worlds.virtual.broker import VirtualBroker
 
 _ADDRESS = "http://forged.test:9000"

@@ -12,8 +12,8 @@ from nodes.config import Metering, NodeConfig, Strategy
 from nodes.documents import parse_document
 from nodes.points.points_file import points_file_of
 from sim.archives import FOLDER
-from sim.fleet.city import City
-from sim.fleet.power_setup import own_schedulers
+from sim.city.city import City
+from sim.city.power_setup import own_schedulers
 from sim.scenario.quantities import BROKER
 from sim.scenario.schema import Scenario
 from sim.worlds.virtual.clock import VirtualClock

@@ -24,7 +24,7 @@ from nodes.responses.problem_types import PROBLEM_TYPES
 from nodes.responses.problems import problem, refusal_answer
 from nodes.tariffs.queries import list_tariff_versions
 from nodes.util.fair_queue import CHEAP_MS, CallerClass, Flow
-from sim.fleet.target import ALL_NODES, PointSearch
+from sim.client.target import ALL_NODES, PointSearch
 
 if TYPE_CHECKING:
     from starlette.datastructures import Headers

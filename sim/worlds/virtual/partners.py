@@ -11,8 +11,8 @@ from functools import partial
 from nodes.domain.partners.agreement import Partner
 from nodes.domain.partners.contract import Contract
 from nodes.node import Node
+from sim.city.companies import Companies
 from sim.engine.randomness import Randomness
-from sim.fleet.companies import Companies
 from sim.history import Json
 from sim.scenario.schema import Scenario
 from sim.worlds.virtual.host import Host, until_done

@@ -18,9 +18,9 @@ from nodes.node import Node
 from sim.charger.connector import Connector
 from sim.charger.energy import Conduct
 from sim.charger.station import Station
+from sim.city.city import City
+from sim.city.power_sites import PowerSite
 from sim.faults.plan import plan_faults
-from sim.fleet.city import City
-from sim.fleet.power_sites import PowerSite
 from sim.power_log import PowerLog
 from sim.scenario.faults import ClockDrift, ClockJump
 from sim.scenario.quirks import Quirk

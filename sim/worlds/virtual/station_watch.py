@@ -13,7 +13,7 @@ from sim.charger.connector import Connector, Status
 from sim.charger.firmware import BROKEN_JSON
 from sim.charger.memory import Charge
 from sim.charger.station import Station
-from sim.fleet.city import CityStation
+from sim.city.city import CityStation
 from sim.history import Json
 from sim.worlds.virtual.host import Host
 from sim.worlds.virtual.station_connections import StationConnection, StationConnections

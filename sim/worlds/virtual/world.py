@@ -10,10 +10,10 @@ from pathlib import Path
 from typing import Any
 
 from nodes.node import Node
+from sim.city.city import City
 from sim.engine.loop import VirtualLoop
 from sim.engine.randomness import Randomness
 from sim.faults.plan import plan_faults
-from sim.fleet.city import City
 from sim.scenario.faults import Fault, Move
 from sim.scenario.schema import Scenario
 from sim.worlds.virtual.broker import VirtualBroker

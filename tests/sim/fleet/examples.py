@@ -2,8 +2,8 @@
 
 from typing import Any
 
+from sim.city.city import City, build_city
 from sim.engine.randomness import Randomness
-from sim.fleet.city import City, build_city
 from sim.scenario.schema import Scenario
 
 

@@ -6,7 +6,7 @@ import pytest
 
 from nodes.documents import DocumentError
 from sim.fleet.recorded_sessions import read_sessions
-from sim.fleet.session_file import RecordedSession, read_session_file
+from sim.recordings.session_file import RecordedSession, read_session_file
 from sim.scenario.schema import Replay
 
 

@@ -7,8 +7,8 @@ from random import Random
 
 from nodes.domain.commands import Cancel, Command, Reserve
 from nodes.requests.request import Request
-from sim.fleet.client import FleetClient, Identity
-from sim.fleet.request_outcome import RequestOutcome
+from sim.client.fleet_client import FleetClient, Identity
+from sim.client.request_outcome import RequestOutcome
 from sim.history import Json
 
 NODE = "server1"

@@ -15,10 +15,10 @@ from simpy import Environment
 from simpy.events import Event
 
 from nodes.requests.request import ReadReservation, Request
+from sim.city.city import build_city
+from sim.client.fleet_client import FleetClient
+from sim.client.request_outcome import read_answer
 from sim.engine.randomness import Randomness
-from sim.fleet.city import build_city
-from sim.fleet.client import FleetClient
-from sim.fleet.request_outcome import read_answer
 from sim.history import HistoryWriter
 from sim.scenario.schema import Scenario
 from sim.worlds.http_target import HttpTarget

@@ -9,9 +9,9 @@ from simpy import Environment
 from nodes.domain.commands import Reserve
 from nodes.domain.ids import owner_of
 from nodes.requests.request import PlanTrip, ReadPoint, Request, StopWish
+from sim.client.fleet_client import Identity
+from sim.client.target import NoAnswerError
 from sim.engine.loop import VirtualLoop
-from sim.fleet.client import Identity
-from sim.fleet.target import NoAnswerError
 from sim.runs.liveness_phase import TRIES, LivenessPhase
 from tests.sim.fleet.scripted_city import Reply, Script, ScriptedCity, problem, trip
 

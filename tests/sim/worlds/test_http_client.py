@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from sim.fleet.target import NoAnswerError, NotSentError
+from sim.client.target import NoAnswerError, NotSentError
 from sim.worlds import http_client
 from sim.worlds.http_client import HttpClient, Response
 from tests import refusing

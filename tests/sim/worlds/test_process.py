@@ -8,8 +8,8 @@ from pathlib import Path
 import pytest
 
 from nodes.http_server.uvicorn_server import listen
+from sim.city.city import build_city
 from sim.engine.randomness import Randomness
-from sim.fleet.city import build_city
 from sim.scenario.schema import Network
 from sim.worlds.local import LocalWorld
 from sim.worlds.process import ChildError, free_port, reserve_port, resource_usage

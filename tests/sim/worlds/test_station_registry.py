@@ -7,8 +7,8 @@ import pytest
 from aiohttp import web
 from aiohttp.test_utils import RawTestServer
 
+from sim.city.city import build_city
 from sim.engine.randomness import Randomness
-from sim.fleet.city import build_city
 from sim.scenario.load import load_scenario
 from sim.worlds.remote import RemoteError
 from sim.worlds.station_registry import StationRegistry

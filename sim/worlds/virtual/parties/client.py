@@ -12,8 +12,8 @@ from nodes.billing.cdr_export import ocpi_id
 from nodes.cluster.peers.http_encoding import HttpRequest
 from nodes.domain.commands import PlugIn, Stop
 from nodes.ocpi.messages import time_ms, time_text
-from sim.fleet.request_outcome import RequestOutcome
-from sim.fleet.station_drivers import StationDriver
+from sim.background.station_drivers import StationDriver
+from sim.client.request_outcome import RequestOutcome
 from sim.history import Json
 from sim.scenario.parties import Party
 from sim.worlds.virtual.host import Host

@@ -6,8 +6,8 @@ from typing import Any
 
 from simpy import Environment
 
+from sim.city.city import City
 from sim.engine.loop import VirtualLoop
-from sim.fleet.city import City
 from sim.fleet.fleet import Fleet
 from sim.scenario.load import load_scenario
 from sim.worlds.virtual.world import VirtualWorld

@@ -9,7 +9,7 @@ import pytest
 
 from nodes.domain.commands import Reserve
 from nodes.requests.request import Request
-from sim.fleet.target import NoAnswerError, NotSentError
+from sim.client.target import NoAnswerError, NotSentError
 from sim.scenario.faults import (
     BrokerCrash,
     BrokerPause,

@@ -18,7 +18,7 @@ from nodes.requests.request import PlanTrip, Request, StopWish
 from nodes.responses.answer import Answer
 from nodes.trips.answers import slug_of
 from nodes.trips.queries import find_stops
-from sim.fleet.target import NoAnswerError
+from sim.client.target import NoAnswerError
 from sim.scenario.faults import Crash, DiskSlow, GossipForge, Move, Pause
 from sim.worlds.virtual.broker import KEEPALIVE_S
 from sim.worlds.virtual.host import Host

@@ -1,0 +1,63 @@
+"""The fleet's client for real nodes, to each of which it has a limited number of connections."""
+
+import asyncio
+from collections.abc import Coroutine
+from dataclasses import dataclass, field
+from typing import Any
+
+from simpy.events import Event
+
+from nodes.requests.request import Request
+from nodes.responses.answer import Answer
+from sim.client.fleet_client import FleetClient, Identity, ObservedVersion
+from sim.client.request_outcome import RequestOutcome
+from sim.engine.pacing import Pacer
+from sim.history import Json
+
+
+@dataclass(slots=True)
+class PooledClient(FleetClient):
+    """A ``FleetClient`` that limits each node to ``client.connections_max`` connections.
+
+    A request waits for a connection before being recorded as sent, so the wait counts as lateness of the load
+    generator. In the HTTP library's own queue, the wait would be taken for network latency, and use up the request's
+    timeout.
+    """
+
+    connection_waits: int = field(init=False, default=0)
+    """Number of scheduled requests that found no free connection."""
+    _connections: dict[str, asyncio.Semaphore] = field(init=False, default_factory=dict)
+
+    def request(
+        self, caller: Identity, f: str, node_id: str, request: Request, value: Json, seen: ObservedVersion | None = None
+    ) -> Event:
+        """Send a request as soon as a connection is free; the returned event gets the ``RequestOutcome``.
+
+        The target must await only futures, as ``HttpTarget`` does.
+        """
+        sending = self.send(caller, f, node_id, request, value, seen=seen)
+        bridge = self.bridge
+        return bridge.event_without_task(sending) if isinstance(bridge, Pacer) else bridge.event_of(sending)
+
+    async def _send_and_record(
+        self,
+        caller: Identity,
+        f: str,
+        node_id: str,
+        answering: Coroutine[Any, Any, Answer],
+        intended_ns: int | None,
+        invoke: Json,
+        request: Request | None = None,
+    ) -> RequestOutcome:
+        if node_id not in self._connections:
+            self._connections[node_id] = asyncio.Semaphore(self.scenario.client.connections_max)
+        connections = self._connections[node_id]
+        if connections.locked() and intended_ns is not None:
+            self.connection_waits += 1
+        try:
+            async with connections:
+                return await FleetClient._send_and_record(  # noqa: SLF001 - ``super()`` fails in a dataclass with slots
+                    self, caller, f, node_id, answering, intended_ns, invoke, request
+                )
+        finally:
+            answering.close()  # never started if the run ended during the wait
