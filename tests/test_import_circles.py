@@ -19,7 +19,7 @@ def circle_in(*packages: str) -> list[str]:
 
 
 def test_there_is_no_import_circle():
-    assert circle_in("nodes", "sim", "recarga") == []
+    assert circle_in("nodes", "sim", "recarga", "bench") == []
 
 
 @pytest.mark.parametrize(("package", "block"), [("for_types", "if TYPE_CHECKING:"), ("in_function", "def f():")])

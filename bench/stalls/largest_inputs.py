@@ -4,14 +4,13 @@ from __future__ import annotations
 
 import json
 import time
-from collections.abc import Callable
 from datetime import UTC, datetime
-from typing import Any, Protocol
 
 from paho.mqtt.publish import multiple
 from websockets.sync.client import ClientConnection, connect
 
 from bench.stalls import outside_party
+from bench.stalls.client import Client, Json
 from bench.stalls.full_node import YARD, line_start_ms
 from nodes.api.examples import BODIES
 from nodes.cluster.gossip.messages import encode_event
@@ -20,34 +19,10 @@ from nodes.config import Limits
 from nodes.domain.tariffs.pricing.tariff_input import MAX_ELEMENTS
 from nodes.http_server.websocket_protocol import MESSAGE_BYTES_MAX
 
-Json = dict[str, Any]
 _HOUR_MS = 3_600_000
 _MONTH_S = 30 * 86_400
 _PAGE = f"limit={Limits().page_size_max}"
 _DAYS = ("mon", "tue", "wed", "thu", "fri")
-
-
-class Client(Protocol):
-    """Sends requests to the node, and notes how long each holds its event loop."""
-
-    port: int
-    broker_port: int
-    share: float
-    """Of the node's limits, as in ``full_node.write``."""
-
-    def send(self, method: str, path: str, body: Json | None = None) -> Any:
-        """Send a request that isn't measured."""
-
-    def ask(
-        self, label: str, method: str, path: str, body: Json | bytes | None = None, *, status: int | None = None
-    ) -> Any:
-        """Measure a request. ``label`` begins with its operation. It must succeed, or have that ``status``."""
-
-    def measure(self, label: str, work: Callable[[], Any]) -> Any:
-        """Measure something else."""
-
-    def wait_until_idle(self) -> None:
-        """Wait for the end of what earlier requests have caused."""
 
 
 def play(client: Client) -> None:

@@ -8,14 +8,11 @@ import time
 from collections.abc import Iterator
 from contextlib import contextmanager
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
-from typing import TYPE_CHECKING
 from urllib.request import Request, urlopen
 
+from bench.stalls.client import Client
 from bench.stalls.full_node import UNPUBLISHED
 from nodes.api.examples import BODIES
-
-if TYPE_CHECKING:
-    from bench.stalls.largest_inputs import Client
 
 _SUCCESS = b'{"status_code": 1000}'
 _PATIENCE_S = 600

@@ -10,13 +10,11 @@ except that a function with renamed arguments is wrapped; ``REQUEST_ARGUMENTS`` 
 """
 
 import sys
-import warnings
 from collections.abc import Callable, Sequence
 from functools import cache, partial, wraps
 from importlib import import_module
 from importlib.machinery import ModuleSpec, PathFinder, SourceFileLoader
 from importlib.util import find_spec, spec_from_file_location
-from operator import attrgetter
 from types import ModuleType
 from typing import Any
 
@@ -26,6 +24,7 @@ from nodes.deprecated._members import MEMBERS
 from nodes.deprecated._modules import MODULES
 from nodes.deprecated._names import NAMES
 from nodes.deprecated._ports import PORTS
+from nodes.deprecated.renamed_members import accept_released_methods, add_members, resolve, warn_of_old_name
 
 REMOVED: dict[str, str] = {}
 """Released names that no longer work, with the reason. Only the laboratory has any."""
@@ -59,14 +58,6 @@ def find_released(module: str, name: str) -> tuple[str, str] | None:
         target, _, new_name = moved.rpartition(":")
         return target or MODULES.get(module, module), new_name or name
     return (MODULES[module], name) if module in MODULES else None
-
-
-@cache
-def accept_released_methods(cls: type, port: type) -> None:
-    """Let a class implement a port with methods that have their released names. ``PORTS`` says where it is called."""
-    for old, member in vars(port).items():
-        if isinstance(member, _ReleasedMember) and not hasattr(cls, member.successor) and hasattr(cls, old):
-            setattr(cls, member.successor, _Override(old))
 
 
 # Modules and their names
@@ -116,7 +107,7 @@ class PresentModule(SourceFileLoader):
         name = module.__name__
         for class_names, renamed in MEMBERS.get(name, {}).items():
             for class_name in class_names.split():
-                _add_members(getattr(module, class_name), renamed)
+                add_members(getattr(module, class_name), renamed)
         for class_name, order in POSITIONS.get(name, {}).items():
             _add_positions(getattr(module, class_name), order.split())
         if name in ADAPTERS:
@@ -175,7 +166,7 @@ def _released_attribute(module: str, name: str) -> object:
         value = getattr(import_module(target), new_name)
     except AttributeError:
         raise AttributeError(f"module {module!r} has no attribute {name!r}") from None
-    _warn(f"{module}.{name}", f"{target}.{new_name}")
+    warn_of_old_name(f"{module}.{name}", f"{target}.{new_name}")
     return value
 
 
@@ -184,78 +175,6 @@ def _star_names(module: str) -> list[str]:
     present = vars(import_module(MODULES.get(module, module)))
     names = [name for name in [*present, *present.get("__all__", ())] if not name.startswith("_")]
     return [name for name in dict.fromkeys([*names, *NAMES.get(module, ())]) if f"{module}:{name}" not in REMOVED]
-
-
-def _warn(old: str, new: str) -> None:
-    """Warn the program that called the function that calls this one."""
-    advice = "Recarga itself doesn't use it any more" if ".deprecated." in new else f"use {new}"
-    warnings.warn(f"{old} is deprecated: {advice}", DeprecationWarning, stacklevel=3)
-
-
-# Members of classes
-
-
-class _ReleasedMember:
-    """A renamed method or attribute under its released name."""
-
-    def __init__(self, name: str, successor: str) -> None:
-        self.successor = successor
-        self._name = name
-
-    def __get__(self, instance: object, owner: type) -> Any:
-        _warn(self._name, self.successor)
-        found: Any = owner if instance is None else instance
-        overriding = [base for base in owner.__mro__ if isinstance(vars(base).get(self.successor), _Override)]
-        if overriding:  # its method has called ``super()``
-            found = super(overriding[-1], found)
-        return getattr(found, self.successor)
-
-    def __set__(self, instance: object, value: object) -> None:
-        _warn(self._name, self.successor)
-        setattr(instance, self.successor, value)
-
-    def __delete__(self, instance: object) -> None:
-        delattr(instance, self.successor)
-
-
-class _ComputedMember:
-    """A released attribute without a successor: a function in this package computes it from the object."""
-
-    def __init__(self, name: str, function: str) -> None:
-        self._name = name
-        self._function = function
-
-    def __get__(self, instance: object, owner: type) -> Any:
-        if instance is None:
-            return self
-        _warn(self._name, self._function)
-        return _resolve(self._function)(instance)
-
-
-def _resolve(address: str) -> Any:
-    module, _, name = address.partition(":")
-    return getattr(import_module(module), name)
-
-
-class _Override(property):
-    """The present name of a method in a class that implements it under its released name."""
-
-    def __init__(self, released_name: str) -> None:
-        super().__init__(attrgetter(released_name))
-
-
-def _add_members(owner: Any, renamed: dict[str, str]) -> None:
-    """Add the released names of a class's members. A subclass may override them under these names, too."""
-
-    def init_subclass(cls: Any, /, **options: Any) -> None:
-        super(owner, cls).__init_subclass__(**options)
-        for old, new in renamed.items():
-            if old in vars(cls) and new not in vars(cls):
-                setattr(cls, new, _Override(old))
-
-    for old, new in renamed.items():
-        setattr(owner, old, (_ComputedMember if ":" in new else _ReleasedMember)(f"{owner.__name__}.{old}", new))
-    owner.__init_subclass__ = classmethod(init_subclass)
 
 
 # Arguments
@@ -286,7 +205,7 @@ def _with_released_arguments(name: str, function: Callable[..., Any], renamed: d
             return function(*positional)
         for old, new in renamed.items():
             if old in named:
-                _warn(f"{name}({old}=)", f"{new}=")
+                warn_of_old_name(f"{name}({old}=)", f"{new}=")
                 named |= dict.fromkeys(new.split(), named.pop(old))
         return function(*positional, **named)
 
@@ -305,7 +224,7 @@ def _with_released_ports(_name: str, function: Callable[..., Any], ports: dict[s
         bound = parameters.bind(*positional, **named)
         for argument, port in ports.items():
             name = argument.rstrip("[]()")
-            bound.arguments[name] = _accepted(bound.arguments[name], _resolve(port), argument.removeprefix(name))
+            bound.arguments[name] = _accepted(bound.arguments[name], resolve(port), argument.removeprefix(name))
         return function(*bound.args, **bound.kwargs)
 
     return call

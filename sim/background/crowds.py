@@ -82,13 +82,15 @@ class Crowds(BackgroundClient):
         yield client.environment.timeout(delays_s[0])
         value = {"driver_id": action.driver_id, "start_ms": action.start_ms, "end_ms": action.end_ms}
         request = Request(point_id, action, f"{key}-reserve")
-        outcome: RequestOutcome = yield client.request(self._identities.new(), "reserve", nodes[0], request, value)
+        outcome: RequestOutcome = yield client.send_as_event(
+            self._identities.new(), "reserve", nodes[0], request, value
+        )
         if outcome.kind != "ok":
             return
         yield client.environment.timeout(delays_s[1])
         identifier = outcome.body["id"]
         request = Request(point_id, Cancel(identifier, action.driver_id), f"{key}-cancel")
-        yield client.request(self._identities.new(), "cancel", nodes[1], request, {"id": identifier})
+        yield client.send_as_event(self._identities.new(), "cancel", nodes[1], request, {"id": identifier})
 
 
 def _terms_of(city: City, point_id: str) -> Terms:

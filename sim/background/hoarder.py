@@ -55,4 +55,4 @@ class Hoarder(BackgroundClient):
 
     def _send(self, function: str, point_id: str, action: Reserve | Cancel, asked: Json) -> Event:
         request = Request(point_id, action, f"{self._client.run_id}-hoarder-{next(self._keys)}")
-        return self._client.request(self._identities.new(), function, owner_of(point_id), request, asked)
+        return self._client.send_as_event(self._identities.new(), function, owner_of(point_id), request, asked)

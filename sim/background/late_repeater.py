@@ -36,4 +36,4 @@ class LateRepeater(BackgroundClient):
         if self._answered:
             f, request, value = self._rng.choice(self._answered)
             node_id = self._rng.choice(self._client.city.node_ids)
-            yield self._client.request(self._identities.new(), f, node_id, request, value)
+            yield self._client.send_as_event(self._identities.new(), f, node_id, request, value)

@@ -138,7 +138,7 @@ class MisbehavingClient(BackgroundClient):
         client = self._client
         yield client.environment.timeout(self._rng.uniform(*_PAUSE_S))
         node_id = self._rng.choice(client.city.node_ids)
-        outcome: RequestOutcome = yield client.request(self._identities.new(), f, node_id, request, value)
+        outcome: RequestOutcome = yield client.send_as_event(self._identities.new(), f, node_id, request, value)
         return outcome
 
     def _window(self) -> tuple[int, int]:

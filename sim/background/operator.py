@@ -141,7 +141,9 @@ class Operator(BackgroundClient):
         given_up_s = max(self._until_s, client.environment.now) + _GIVE_UP_S
         while client.environment.now < given_up_s:
             node_id = rng.choice(client.city.node_ids)
-            outcome: RequestOutcome = yield client.request(self._identities.new(), "operate", node_id, request, value)
+            outcome: RequestOutcome = yield client.send_as_event(
+                self._identities.new(), "operate", node_id, request, value
+            )
             if not outcome.may_be_retried:
                 return
             yield client.environment.timeout(max(outcome.retry_after_s, backoff(*_PAUSE_S, pauses)) * client.scale)

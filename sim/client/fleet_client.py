@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any, ClassVar, Protocol
 
 from simpy import Environment
-from simpy.events import Event, Timeout
+from simpy.events import Event
 
 from nodes.domain.commands import ReserveAny
 from nodes.domain.frozen import replaced
@@ -92,7 +92,12 @@ class SingleUseIdentities:
 
 
 class Bridge(Protocol):
-    """Connects SimPy processes with coroutines (``sim.engine.pacing``)."""
+    """The link between SimPy processes, which yield events, and the coroutines that talk to nodes.
+
+    ``sim.engine.pacing`` has a bridge for virtual time and a bridge for real time. A process awaits a coroutine so::
+
+        answer = yield bridge.event_of(target.ask("server1", request, timeout_ms=2_000))
+    """
 
     def event_of(self, coroutine: Coroutine[Any, Any, Any]) -> Event:
         """Run a coroutine; return a SimPy event that gets its result."""
@@ -105,7 +110,7 @@ class Bridge(Protocol):
 
 
 class Answered(Event):
-    """The event of a request that took no time. The event counts as processed, so a process need not yield it."""
+    """The event of a request that took no time. The event counts as processed, so a process that yields it goes on at once."""
 
     __slots__ = ("outcome",)
     _ok = True
@@ -135,7 +140,10 @@ class FleetClient:
     """Sends requests and records them in the history. All clients of a run share one.
 
     Each request is recorded as an operation in Jepsen's sense: ``f`` names the operation and ``value`` holds its
-    arguments.
+    arguments. A SimPy process and a coroutine send a request like this::
+
+        outcome = yield client.send_as_event(identity, "cancel", "server1", request, {"id": reservation_id})
+        outcome = await client.send(identity, "cancel", "server1", request, {"id": reservation_id})
     """
 
     has_nodes: ClassVar[bool] = True
@@ -164,8 +172,6 @@ class FleetClient:
     """Drivers without a reservation who wait for a point."""
     _change_waiters: list[Event] = field(default_factory=list)
     """Events that ``next_change`` returned and that have not triggered yet."""
-    _pauses: dict[Timeout, None] = field(default_factory=dict)
-    """The timeouts that drivers are waiting for in ``pause`` and ``pause_until``."""
     driver_suffix: str = field(default="", kw_only=True)
     """Suffix of every driver id, for nodes that have other clients and earlier runs. Empty: the run owns the nodes."""
     power_log: PowerLog = field(default_factory=PowerLog, kw_only=True)
@@ -188,8 +194,6 @@ class FleetClient:
     """Civil time at the scenario's start."""
 
     def __post_init__(self) -> None:
-        assert self.closing.callbacks is not None
-        self.closing.callbacks.append(self._end_pauses)
         self.start_ms = int(self.scenario.time.start.timestamp() * 1000)
         for site in self.city.power_sites:
             site.log(self.power_log)
@@ -201,43 +205,17 @@ class FleetClient:
 
     def civil_ms(self) -> int:
         """Return the scenario's civil time."""
-        return self.start_ms + int(self.environment._now * 1000)  # noqa: SLF001 - hot path: the property is slower
+        return self.start_ms + int(self.environment.now * 1000)
 
     def pause(self, duration_s: float) -> Generator[Event, Any, None]:
-        """Wait that long, at most until the run closes.
-
-        ``timeout | closing`` would do the same for ten times the time: every vehicle waits several times.
-        """
-        if self.closing.triggered:
-            return
-        timeout = Timeout(self.environment, duration_s)
-        self._pauses[timeout] = None
-        yield timeout
-        self._pauses.pop(timeout, None)
+        """Wait that long, at most until the run closes."""
+        if not self.closing.triggered:
+            yield self.environment.timeout(duration_s) | self.closing
 
     def pause_until(self, event: Event, duration_s: float) -> Generator[Event, Any, None]:
-        """Wait for an event that has not been processed, at most that long or until the run closes."""
-        timeout = Timeout(self.environment, duration_s)
-        woken = Event(self.environment)
-
-        def wake(_: Event) -> None:
-            if not woken.triggered:
-                woken.succeed()
-
-        timeout.callbacks.append(wake)
-        event.callbacks.append(wake)
-        self._pauses[timeout] = None
-        yield woken
-        self._pauses.pop(timeout, None)
-
-    def _end_pauses(self, _: Event) -> None:
-        """Wake every process that waits in ``pause``, by running the callbacks of its timeout now."""
-        for timeout in self._pauses:
-            woken = self.environment.event()
-            woken.callbacks = timeout.callbacks
-            timeout.callbacks = []
-            woken.succeed()
-        self._pauses.clear()
+        """Wait for an event, at most that long or until the run closes. A run that has closed before ends no wait."""
+        closing = [] if self.closing.processed else [self.closing]
+        yield self.environment.any_of([event, self.environment.timeout(duration_s), *closing])
 
     def tell_pauses(self, point_id: str, pauses_s: Sequence[tuple[float, float]]) -> None:
         """Report the intervals in which the site gave no power to a point's session.
@@ -261,7 +239,7 @@ class FleetClient:
         self._change_waiters.append(event)
         return event
 
-    def request(
+    def send_as_event(
         self,
         caller: Identity,
         f: str,
@@ -270,8 +248,9 @@ class FleetClient:
         value: Json,
         seen: ObservedVersion | None = None,
     ) -> Event:
-        """Send a request; the event gets its ``RequestOutcome``. ``seen``: the version by which the driver chose the
-        point.
+        """Begin ``send``, and return a SimPy event that gets the ``RequestOutcome``.
+
+        ``seen`` is the version by which the driver chose the point.
         """
         return self.bridge.event_of(self.send(caller, f, node_id, request, value, seen=seen))
 

@@ -28,7 +28,7 @@ class PooledClient(FleetClient):
     """Number of scheduled requests that found no free connection."""
     _connections: dict[str, asyncio.Semaphore] = field(init=False, default_factory=dict)
 
-    def request(
+    def send_as_event(
         self, caller: Identity, f: str, node_id: str, request: Request, value: Json, seen: ObservedVersion | None = None
     ) -> Event:
         """Send a request as soon as a connection is free; the returned event gets the ``RequestOutcome``.

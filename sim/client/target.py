@@ -39,7 +39,14 @@ class PointSearch:
 
 
 class Target(Protocol):
-    """Port to the nodes under test, over HTTP or in the simulated network."""
+    """The nodes under test, as a client reaches them: over HTTP, or in the simulated network.
+
+    A target only carries one request and its answer. It neither retries nor records::
+
+        request = Request("server2.p1", Reserve("ana", start_ms, end_ms), "key-1")
+        answer = await target.ask("server1", request, timeout_ms=2_000)
+        assert answer.status == 201
+    """
 
     async def ask(self, node_id: str, request: Request, timeout_ms: int) -> Answer:
         """Send a request to a node, which forwards it to the owner if necessary. Raises ``NotSentError`` or

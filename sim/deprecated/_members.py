@@ -15,6 +15,7 @@ MEMBERS: dict[str, dict[str, dict[str, str]]] = {
     "sim.client.fleet_client": {
         "FleetClient": {
             "ask": "send",
+            "request": "send_as_event",
             "fate": "record_vehicle_outcome",
             "look": "search_points",
             "view": "read_view",
@@ -22,7 +23,14 @@ MEMBERS: dict[str, dict[str, dict[str, str]]] = {
         }
     },
     "sim.background.crowds": {"Crowds": {"gather": "run"}},
-    "sim.fleet.driver": {"Driver": {"ask": "request", "look": "search_points", "desk": "client"}},
+    "sim.fleet.driver": {
+        "Driver": {
+            "ask": "send_with_retries",
+            "request": "send_with_retries",
+            "look": "search_points",
+            "desk": "client",
+        }
+    },
     "sim.fleet.journey": {"Itinerary": {"set_out": "postpone_past_start"}},
     "sim.background.misbehaving_client": {"MisbehavingClient": {"come": "run"}},
     "sim.background.operator": {"Operator": {"operate": "run", "put_in_order": "restore_points"}},

@@ -86,7 +86,7 @@ class Asker:
         if plan.asks_for == "line":
             value |= {"wait": True, "wait_until_ms": driver.civil_ms(until_s)}
         request = Request(self._site_id or self._point_id, ReserveAny(**value), driver.new_key())
-        return (yield from driver.request("reserve", request, value))
+        return (yield from driver.send_with_retries("reserve", request, value))
 
     def _at_site(self) -> Json:
         """Name the site, and the drawn point's connector unless the vehicle can use all."""
@@ -107,11 +107,11 @@ class Asker:
             yield from self._pause(leaves_s)
             action = ReadEntry(entry["id"], driver.id)
             value = {"what": "entry", "entry": entry["id"]}
-            read = yield from driver.request("read", Request(entry["id"], action), value)
+            read = yield from driver.send_with_retries("read", Request(entry["id"], action), value)
             entry = read.body if read.kind == "ok" else entry
         if entry["status"] == "WAITING":
             leave = Request(entry["id"], LeaveLine(entry["id"], driver.id))
-            left = yield from driver.request("leave", leave, {"entry": entry["id"]})
+            left = yield from driver.send_with_retries("leave", leave, {"entry": entry["id"]})
             entry = left.body if isinstance(left.body, dict) else entry  # the refusal names the reservation, too
             self.has_left = left.kind == "ok" and driver.plan.cancels
         reservation_id = entry.get("reservation_id")
@@ -122,7 +122,7 @@ class Asker:
     def _read(self, reservation_id: str) -> Generator[Event, Any, Json | None]:
         driver = self._driver
         request = Request(point_of(reservation_id), ReadReservation(reservation_id, driver.id))
-        read = yield from driver.request("read", request, {"what": "reservation", "id": reservation_id})
+        read = yield from driver.send_with_retries("read", request, {"what": "reservation", "id": reservation_id})
         return dict(read.body) if read.kind == "ok" else None
 
     def _pause(self, until_s: float) -> Generator[Event, Any, None]:

@@ -121,7 +121,7 @@ class Stay:
         while not driver.client.closing.triggered:
             yield from wait_for_bay(driver, reservation["point_id"])
             request = Request(reservation["point_id"], action, driver.new_key())
-            outcome = yield from driver.request("start", request, value)
+            outcome = yield from driver.send_with_retries("start", request, value)
             if outcome.kind == "ok":
                 driver.client.queue.taken(reservation["point_id"])
                 return outcome
@@ -147,6 +147,23 @@ class Stay:
             driver.limited_by.add("lateness_s")
         elif point is not None and came_ms >= reservation["start_ms"] + point.term_ms("no_show_s"):
             driver.limited_by.add("no_show_s")
+
+    @property
+    def wanted_wh(self) -> int:
+        """Energy that the driver would charge, if a point and time are available."""
+        return self.charge_of("").target_wh
+
+    def charge_and_leave(self, session: Json, end_civil_s: float, waited_s: float) -> Generator[Event, Any, None]:
+        """Charge in a session that has begun, unplug, and record the vehicle's outcome."""
+        driver = self.driver
+        target_wh = self.charge_of(session["point_id"]).target_wh
+        outcome = yield from self.charge(session, end_civil_s)
+        facts = {"attempts": driver.attempts, "waited_s": round(waited_s, 1), "wanted_wh": target_wh}
+        if outcome.kind == "ok":
+            body = outcome.body
+            driver.end("served", **facts, energy_wh=body["energy_wh"], cost_minor=body["cost_minor"])
+        else:
+            driver.end("lost", **facts, error=outcome.error)
 
     def charge(self, session: Json, end_civil_s: float) -> Generator[Event, Any, RequestOutcome]:
         """Charge until the battery is full, the driver returns or the run closes; then unplug.
@@ -188,7 +205,7 @@ class Stay:
             session, (plugged_s, window_end_s, leaves_s), energy_wh, intake.full_s, is_shared=supply is not None
         )
         request = Request(point_id, Stop(session["id"], energy_wh, driver.id), driver.new_key())
-        outcome = yield from driver.request("stop", request, {"id": session["id"], "energy_wh": energy_wh})
+        outcome = yield from driver.send_with_retries("stop", request, {"id": session["id"], "energy_wh": energy_wh})
         client.queue.freed(point_id)
         segments = intake.segments
         if outcome.kind == "ok":
@@ -220,7 +237,7 @@ class Stay:
         self._note_stay(session, (plugged_s, window_end_s, leaves_s), stay.energy_wh, stay.full_s, is_shared=is_shared)
         yield from stay.wait_for_bill()
         request = Request(point_id, Stop(session["id"], None, driver.id), driver.new_key())
-        outcome = yield from driver.request("stop", request, {"id": session["id"]})
+        outcome = yield from driver.send_with_retries("stop", request, {"id": session["id"]})
         driver.client.queue.freed(point_id)
         if outcome.kind != "ok":
             return outcome
@@ -348,7 +365,7 @@ class Stay:
         request = Request(
             session["point_id"], Meter(session["id"], energy_wh, driver.id, state=state), driver.new_key()
         )
-        metered = yield from driver.request("meter", request, reading)
+        metered = yield from driver.send_with_retries("meter", request, reading)
         return not (metered.error == "session-over" or (metered.kind == "ok" and metered.body["status"] != "ACTIVE"))
 
     def _log(

@@ -14,7 +14,7 @@ from nodes.point_search.places import EARTH_RADIUS_M
 from nodes.requests.request import Request
 from nodes.util.backoff import backoff
 from sim.city.city import City
-from sim.client.fleet_client import Answered, FleetClient, Identity, ObservedVersion
+from sim.client.fleet_client import FleetClient, Identity, ObservedVersion
 from sim.client.request_outcome import RequestOutcome
 from sim.client.target import PointSearch
 from sim.fleet.plan import Plan
@@ -33,7 +33,14 @@ _id_of = itemgetter("id")
 
 
 class Driver:
-    """Sends the requests of one vehicle. Methods that take time are parts of its SimPy process."""
+    """The driver of one vehicle, who chooses a node, retries, and records how the visit ended.
+
+    Methods that take time are parts of the vehicle's SimPy process::
+
+        points = yield from driver.find_points(start_s)
+        request = Request(points[0], Reserve(driver.id, start_ms, end_ms), driver.new_key())
+        outcome = yield from driver.send_with_retries("reserve", request, value)
+    """
 
     def __init__(self, plan: Plan, client: FleetClient) -> None:
         self.plan = plan
@@ -90,13 +97,13 @@ class Driver:
     @property
     def now_s(self) -> float:
         """The civil time, in seconds since the scenario's start."""
-        return self.client.environment._now  # noqa: SLF001 - hot path: the property is slower
+        return self.client.environment.now
 
     def new_key(self) -> str:
         """Return a new idempotency key."""
         return self._identity.next_key(self.client.run_id)
 
-    def request(
+    def send_with_retries(
         self, f: str, request: Request, value: Json, *, patient: bool = True
     ) -> Generator[Event, Any, RequestOutcome]:
         """Send a request, and repeat it with the same key, through another node, while its outcome is unknown.
@@ -109,8 +116,7 @@ class Driver:
         attempt = 0
         while True:
             seen = self._observed.get(request.point_id) if f == "reserve" else None
-            answered = client.request(self._identity, f, self._node_id, request, value, seen)
-            outcome: RequestOutcome = answered.outcome if type(answered) is Answered else (yield answered)
+            outcome: RequestOutcome = yield client.send_as_event(self._identity, f, self._node_id, request, value, seen)
             self._was_answered = outcome.kind == "ok" or not outcome.may_be_retried
             if outcome.kind == "ok" or outcome.is_under_way:
                 if self.tab is not None and f not in ("read", "meter"):
@@ -193,8 +199,7 @@ class Driver:
         With ``start_s``, only points that are free for the stay from then on are returned; with None, all points.
         Drivers who come to a site see only the site's points; with ``elsewhere``, only other points nearby.
         """
-        answered = self._send_search(start_s, elsewhere=elsewhere)
-        outcome = answered.outcome if type(answered) is Answered else (yield answered)
+        outcome = yield self._send_search(start_s, elsewhere=elsewhere)
         return self._read_search(outcome, elsewhere=elsewhere)
 
     def search_points(self, start_s: float | None, *, elsewhere: bool = False) -> Generator[Event, Any, RequestOutcome]:
@@ -258,7 +263,8 @@ class Driver:
 
     def wait(self, duration_s: float) -> Generator[Event, Any, None]:
         """Wait, at most until the run closes."""
-        return self.client.pause(duration_s) if duration_s > 0 else _no_pause()
+        if duration_s > 0:
+            yield from self.client.pause(duration_s)
 
     def think(self) -> Generator[Event, Any, None]:
         """Wait as long as drivers of this class do after a refusal, at most until the run closes."""
@@ -341,10 +347,6 @@ class Driver:
     def _use_next_node(self) -> None:
         self._node_index += 1
         self._node_id = self._nodes[self._node_index % len(self._nodes)]
-
-
-def _no_pause() -> Generator[Event, Any, None]:
-    yield from ()
 
 
 def reason_to_give_up(plan: Plan, attempts: int, city: City, look_radius_m: float) -> str:

@@ -157,7 +157,7 @@ class Journey:
         coordinator = coordinator_of(stops) or self._rng.choice(driver.client.city.node_ids)
         request = Request(coordinator, PlanTrip(driver.id, stops), driver.new_key())
         value = {"driver_id": driver.id, "coordinator": coordinator, "stops": [_stop_json(stop) for stop in stops]}
-        outcome = yield from driver.request("trip", request, value, patient=False)
+        outcome = yield from driver.send_with_retries("trip", request, value, patient=False)
         if not outcome.is_under_way:
             return outcome
         return (yield from self._poll_decision(outcome.body["id"]))
@@ -168,7 +168,7 @@ class Journey:
         outcome = RequestOutcome("info", error="not-decided")
         for polls in range(_POLLS_MAX):
             yield driver.client.environment.timeout(backoff(*_POLL_S, polls) * driver.client.scale)
-            outcome = yield from driver.request(
+            outcome = yield from driver.send_with_retries(
                 "read", Request(trip_id, ReadTrip(trip_id, driver.id)), {"what": "trip"}
             )
             if outcome.kind == "ok" and outcome.body["status"] != "PENDING":
@@ -182,12 +182,12 @@ class Journey:
         driver = self._driver
         request = Request(trip["id"], CancelTrip(trip["id"], driver.id), driver.new_key())
         value = {"id": trip["id"], "driver_id": driver.id}
-        outcome = yield from driver.request("cancel_trip", request, value)
+        outcome = yield from driver.send_with_retries("cancel_trip", request, value)
         for _ in range(_POLLS_MAX):
             if not outcome.is_under_way:
                 break
             yield driver.client.environment.timeout(max(outcome.retry_after_s, _POLL_S[0]) * driver.client.scale)
-            outcome = yield from driver.request("cancel_trip", request, value)
+            outcome = yield from driver.send_with_retries("cancel_trip", request, value)
         return outcome
 
     def _visit_stops(self, trip: Json, wished_s: float) -> Generator[Event, Any, None]:
@@ -233,7 +233,7 @@ class Journey:
         driver = self._driver
         yield from self._wait_until_random_time_before(stop)
         request = Request(stop["point_id"], Cancel(stop["id"], driver.id), driver.new_key())
-        yield from driver.request("cancel", request, {"id": stop["id"]})
+        yield from driver.send_with_retries("cancel", request, {"id": stop["id"]})
 
     def _wait_until_random_time_before(self, stop: Json) -> Generator[Event, Any, None]:
         left_s = max(0.0, self._driver.simulated_s(stop["start_ms"]) - self._driver.now_s)

@@ -69,7 +69,7 @@ class Tab:
             for kind in (BookingKind.RESERVATIONS, BookingKind.SESSIONS):
                 request = Request(ALL_NODES, ReadBookings(kind, page_size, self._driver_id))
                 value = {"what": kind.value, "driver_id": self._driver_id}
-                outcome = yield client.request(self._identity, "read", self._node_id, request, value)
+                outcome = yield client.send_as_event(self._identity, "read", self._node_id, request, value)
                 if outcome.needs_another_node:
                     self._node_id = self._rng.choice(self._node_ids)
             if not self._woken.triggered:

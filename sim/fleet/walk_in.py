@@ -107,7 +107,7 @@ class WalkIn:
         value |= {} if end_ms is None else {"end_ms": end_ms}
         needs = stated_needs(driver, point_id, self.end_ms, charge.target_wh)
         request = Request(point_id, PlugIn(driver.id, end_ms, room_wh, **needs), driver.new_key())
-        started = yield from driver.request("start", request, value)
+        started = yield from driver.send_with_retries("start", request, value)
         if started.kind == "ok":
             driver.client.queue.taken(point_id)
         return started

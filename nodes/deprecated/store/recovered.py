@@ -7,7 +7,7 @@ from inspect import Parameter, Signature
 from pkgutil import resolve_name
 from typing import Any
 
-from nodes.deprecated.import_hook import accept_released_methods
+from nodes.deprecated.renamed_members import accept_released_methods
 from nodes.deprecated.store.reads import accept_released_store, add_default_loaders
 
 _FIELDS: dict[str, tuple[str, Callable[[], object]]] = {

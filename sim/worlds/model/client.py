@@ -75,7 +75,7 @@ class ModelClient(FleetClient):
         self._chargers_fail = self.scenario.network.has_outages
         self.is_queue_told_all = has_plain_visits(self.scenario)
 
-    def request(
+    def send_as_event(
         self,
         caller: Identity,
         f: str,

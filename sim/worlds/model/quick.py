@@ -303,7 +303,7 @@ class _QuickDriver(Driver):
     def new_key(self) -> str:
         return ""
 
-    def request(
+    def send_with_retries(
         self, f: str, request: Request, value: Json, *, patient: bool = True
     ) -> Generator[Event, Any, RequestOutcome]:
         del f, value, patient

@@ -14,7 +14,7 @@ POINT = "server2.p1"
 def ask_to_reserve(city: ScriptedCity, number: int) -> None:
     """Have a vehicle request a reservation, without waiting for the answer."""
     wish = Request(POINT, Reserve("ana", 0, 3_600_000), f"k{number}")
-    city.client.request(Identity(1, "commuter", 1), "reserve", "server1", wish, {})
+    city.client.send_as_event(Identity(1, "commuter", 1), "reserve", "server1", wish, {})
 
 
 def test_a_point_is_read_when_a_change_of_it_is_requested() -> None:

@@ -20,7 +20,7 @@ def one(reply: Reply | None) -> tuple[ScriptedCity, Identity, RequestOutcome]:
     """Send one request that gets this reply."""
     city = ScriptedCity(lambda _, __: reply)
     caller = Identity(4, "car", 4)
-    event = city.client.request(caller, "reserve", "server2", REQUEST, VALUE)
+    event = city.client.send_as_event(caller, "reserve", "server2", REQUEST, VALUE)
     city.environment.run(event)
     return city, caller, event.value
 
@@ -106,7 +106,7 @@ def test_lateness_is_recorded_and_latency_counts_from_the_intended_time() -> Non
     """A generator that falls behind must not make the nodes look fast."""
     city = ScriptedCity()
     city.bridge.behind_ns = 7_000_000
-    city.environment.run(city.client.request(Identity(4, "car", 4), "reserve", "server1", REQUEST, VALUE))
+    city.environment.run(city.client.send_as_event(Identity(4, "car", 4), "reserve", "server1", REQUEST, VALUE))
     assert city.client.lateness.max_ms == 7.0
     assert city.client.lateness.percentile_ms(0.5) == 7.0
     invoke = city.lines[0]

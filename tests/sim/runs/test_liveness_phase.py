@@ -24,7 +24,7 @@ def city_after(script: Script) -> ScriptedCity:
     first = [LOST]
     city = ScriptedCity(lambda node, request: first.pop() if first else script(node, request))
     city.environment.run(
-        city.client.request(Identity(4, "car", 4), "reserve", "server2", REQUEST, {"driver_id": "ana"})
+        city.client.send_as_event(Identity(4, "car", 4), "reserve", "server2", REQUEST, {"driver_id": "ana"})
     )
     return city
 
@@ -61,7 +61,9 @@ def test_an_undecided_trip_is_repeated() -> None:
         return trip("server1.trip.t1-1", plan, 202, "PENDING") if len(asked) < 3 else None
 
     city = ScriptedCity(script)
-    city.environment.run(city.client.request(Identity(4, "car", 4), "trip", "server2", request, {"driver_id": "ana"}))
+    city.environment.run(
+        city.client.send_as_event(Identity(4, "car", 4), "trip", "server2", request, {"driver_id": "ana"})
+    )
     assert list(city.client.unknown) == ["k1"]
     play(city)
     assert asked == 3 * [request]
