@@ -1,5 +1,6 @@
 """Scenarios from Python objects, and as the files that the laboratory reads."""
 
+import inspect
 import os
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
@@ -10,6 +11,7 @@ from typing import Any, TypeAlias
 
 import orjson
 
+from nodes.util.own_functions import address_of
 from recarga._errors import ScenarioError, readable_errors
 from sim.scenario.load import load_scenario, with_absolute_paths
 from sim.scenario.shipped import find_scenario, shipped_scenarios, summary_of
@@ -111,6 +113,8 @@ def _plain_object(value: Any) -> Any:
         return dict(value)
     if isinstance(value, range | set | frozenset):
         return sorted(value)
+    if inspect.isfunction(value):
+        return address_of(value)
     raise TypeError(f"{type(value).__name__} {value!r}")
 
 

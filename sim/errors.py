@@ -15,6 +15,7 @@
     │   └── ReplayError
     ├── HistoryError     a history file cannot be read                      sim.history
     ├── MeasureError     a run cannot be measured                           sim.measure
+    ├── OwnCodeError     a user's own code has a mistake                    sim.own_code
     ├── PlantingError    a bug cannot be planted                            sim.planted_bugs
     ├── ReportError      a run cannot be reported                           sim.report
     ├── TargetError      another's server, or its adapter, cannot be used   sim.outside
@@ -46,6 +47,10 @@ class TargetError(LaboratoryError):
 
     The text names request or line, and reason.
     """
+
+
+class OwnCodeError(LaboratoryError):
+    """A user's strategy, behaviour or check has a mistake. The text names the user's file and line."""
 
 
 class WorkerError(LaboratoryError):

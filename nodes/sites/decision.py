@@ -13,9 +13,9 @@ from numbers import Real
 from typing import NamedTuple
 
 from nodes.sites.optimum import NoOptimum
-from nodes.sites.own_schedulers import describe_error
 from nodes.sites.schedulers import SCHEDULERS, cheapest, fair
 from nodes.sites.situation import Car, ModelSituation, Scheduler, Situation
+from nodes.util.own_functions import describe_error
 
 TIME_LIMIT_S = 2.0
 """Real-time limit for a scheduler's decision.

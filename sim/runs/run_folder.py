@@ -14,6 +14,7 @@
 ``report.html``       the report as one HTML file
 ``tables/*.csv``      the report's tables in full
 ``nodes/<id>.db``     each node's database; beside it its points file and log
+``code/``             copies of the files with the user's own code
 ``compose/``          the Compose project of a run on containers
 ``nodes/.run``        SHA-256 of ``scenario.yaml``: a run has made the folder
 ====================  =======================================================
@@ -21,6 +22,7 @@
 
 import atexit
 import platform
+import shutil
 import time
 from collections.abc import Generator
 from contextlib import suppress
@@ -43,6 +45,7 @@ from sim.fleet.fleet import Fleet
 from sim.runs.progress import OnProgress, Progress
 from sim.scenario.faults import Fault, plain_fault
 from sim.scenario.load import LoadedScenario
+from sim.scenario.own_code import code_files
 
 
 @dataclass(frozen=True, slots=True)
@@ -155,6 +158,14 @@ class RunFolder:
         with self.scenario.open("w", encoding="utf-8") as file:
             write_yaml(resolved, file)
         self._mark.write_text(self._scenario_hash(), encoding="ascii")
+        for source in filter(Path.is_file, code_files(resolved)):
+            copy = self.copy_of(source)
+            copy.parent.mkdir(parents=True, exist_ok=True)
+            shutil.copyfile(source, copy)
+
+    def copy_of(self, file: Path) -> Path:
+        """Return where the folder keeps a file with the user's own code. Two such files may have the same name."""
+        return self.path / "code" / sha256(bytes(file)).hexdigest()[:8] / file.name
 
     @property
     def _mark(self) -> Path:
@@ -167,7 +178,7 @@ class RunFolder:
         """Whether the folder holds only the files of a run that ended before the first request, such as for lack of
         a broker.
         """
-        if {entry.name for entry in self.path.iterdir()} - {"compose"} != {self.scenario.name, self.nodes.name}:
+        if {entry.name for entry in self.path.iterdir()} - {"code", "compose"} != {self.scenario.name, self.nodes.name}:
             return False
         return self._mark.is_file() and self._mark.read_text(encoding="ascii") == self._scenario_hash()
 

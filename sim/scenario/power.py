@@ -257,6 +257,4 @@ def with_files_in(section: Any, folder: Path) -> Any:
     if not isinstance(section, dict) or not isinstance(power := section.get("power"), dict):
         return section
     paths = {key: _series_in(power[key], folder) for key in FILE_KEYS if key in power}
-    if isinstance(name := power.get("scheduler"), str) and (own := _own_scheduler(name)):
-        paths["scheduler"] = f"{folder / own[0]}:{own[1]}"
     return section | {"power": power | paths}

@@ -1,0 +1,108 @@
+"""Turns a mistake in a user's code into an ``OwnCodeError`` that names the user's own file and line."""
+
+import random
+import signal
+import sys
+import threading
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+from types import FrameType
+from typing import Any, NoReturn
+
+from nodes.util.own_functions import describe_error, is_users
+from sim.errors import OwnCodeError
+
+_STEP_CPU_S_MAX = 5.0
+"""CPU time after which a step between two waits counts as an endless loop."""
+_SHARED_RANDOM = getattr(random.random, "__self__", None)
+"""The generator behind the functions of the module ``random``, which no seed of a scenario controls."""
+
+
+class Forbidden(BaseException):
+    """A user's code did what would spoil the run. The user's own ``except Exception`` doesn't hide this error."""
+
+
+def mistake(address: str, problem: BaseException | str, source: object = None) -> OwnCodeError:
+    """Return the error about a mistake in the function at an address.
+
+    An exception's traceback has the place. For a text, ``source`` has it: a suspended coroutine or generator, a frame,
+    or a function.
+    """
+    name = address.rpartition(":")[2]
+    if isinstance(problem, BaseException):
+        return OwnCodeError(f"{name}: {describe_error(problem).removeprefix('Forbidden: ')}")
+    return OwnCodeError(f"{name}: {problem}{place_of(source)}")
+
+
+def place_of(source: object) -> str:
+    """Return the user's innermost file and line in what ``mistake`` takes as ``source``, in brackets; empty if unknown."""
+    places = []
+    if code := getattr(source, "__code__", None) or getattr(source, "gi_code", getattr(source, "cr_code", None)):
+        places.append((code.co_filename, code.co_firstlineno))
+    while source is not None:
+        frame = (
+            source if isinstance(source, FrameType) else getattr(source, "gi_frame", getattr(source, "cr_frame", None))
+        )
+        if frame is not None:
+            places.append((frame.f_code.co_filename, frame.f_lineno))
+        source = getattr(source, "gi_yieldfrom", getattr(source, "cr_await", None))
+    own = [f" ({Path(file).name}, line {line})" for file, line in places if is_users(file)]
+    return own[-1] if own else ""
+
+
+@contextmanager
+def reported(address: str, cpu_s_max: float) -> Iterator[None]:
+    """Context manager that raises ``OwnCodeError`` for an exception or an endless loop in a user's code.
+
+    A ``StopIteration`` must be caught within the context.
+    """
+    try:
+        with _limited(cpu_s_max):
+            yield
+    except OwnCodeError:
+        raise
+    except (Exception, Forbidden, SystemExit) as error:
+        raise mistake(address, error) from error
+
+
+@contextmanager
+def guarded(address: str) -> Iterator[None]:
+    """Context manager for one step of a user's code within a run: ``reported``, and without real sleep or chance."""
+    is_profiled = sys.getprofile() is not None  # Python has room for only one such function
+    with reported(address, _STEP_CPU_S_MAX):
+        try:
+            if not is_profiled:
+                sys.setprofile(_refuse_sleep_and_chance)
+            yield
+        finally:
+            if not is_profiled:
+                sys.setprofile(None)
+
+
+def _refuse_sleep_and_chance(_frame: FrameType, event: str, function: Any) -> None:
+    if event != "c_call":
+        return
+    if getattr(function, "__self__", None) is _SHARED_RANDOM:
+        raise Forbidden("the module random would give each run other numbers; use car.rng or attempt.rng")
+    if function.__name__ == "sleep" and function.__module__ == "time":
+        raise Forbidden("time.sleep would stop the whole run; use yield car.wait(…) or await asyncio.sleep(…)")
+
+
+@contextmanager
+def _limited(cpu_s_max: float) -> Iterator[None]:
+    """Context manager that raises ``Forbidden`` after some CPU time. Only the main thread can be interrupted."""
+
+    def interrupt(*_: object) -> NoReturn:
+        raise Forbidden(f"has computed for {cpu_s_max:.0f} s without a pause, probably in an endless loop")
+
+    if threading.current_thread() is not threading.main_thread():
+        yield
+        return
+    before = signal.signal(signal.SIGVTALRM, interrupt)
+    signal.setitimer(signal.ITIMER_VIRTUAL, cpu_s_max)
+    try:
+        yield
+    finally:
+        signal.setitimer(signal.ITIMER_VIRTUAL, 0)
+        signal.signal(signal.SIGVTALRM, before)
