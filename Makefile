@@ -113,7 +113,7 @@ LOWEST_TESTS := tests/test_private_members.py $(addprefix tests/nodes/, api/test
 # one worker. Tests of containers run one by one, because they use fixed ports; and never beside WEB_TESTS, because new
 # network interfaces make Chromium abort requests.
 WORKERS ?= 4
-PARALLEL = -n $(WORKERS) --dist loadfile --no-loadscope-reorder
+PARALLEL = -n $(WORKERS) --dist loadgroup --no-loadscope-reorder
 
 mutants: $(VENV)/.dev ## remove guards one at a time (or those in MUTANTS=path), and list those that no quick test misses
 	$(BIN)/python -m tests.mutants $(MUTANTS)

@@ -7,7 +7,6 @@ import os
 import re
 import shutil
 import signal
-import sys
 import tempfile
 from collections.abc import Callable, Generator, Iterator
 from contextlib import ExitStack
@@ -19,7 +18,6 @@ from typing import TypeVar
 
 import hypothesis.strategies
 import pytest
-from hypothesis.internal.conjecture import providers
 
 from bench.postgres import Postgres, Unavailable, postgres
 from tests.quick_files import QUICK, has_only_slow_tests
@@ -49,8 +47,6 @@ Report = TypeVar("Report", pytest.TestReport, pytest.CollectReport)
 # Property tests try the same examples in every run, and none fails because the machine is busy.
 hypothesis.settings.register_profile("recarga", derandomize=True, deadline=None)
 hypothesis.settings.load_profile("recarga")
-# Hypothesis would parse all imported modules for constants to try, so a test's examples would depend on the other tests.
-providers.is_local_module_file = lambda _path: False
 
 # The shell may be set up for real nodes. No test may inherit their database, keys, addresses or tokens.
 for _name in list(os.environ):
@@ -124,32 +120,11 @@ def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool 
 
 
 @pytest.fixture(scope="module", autouse=True)
-def _copied_databases(request: pytest.FixtureRequest) -> Iterator[None]:
-    """Create the tables of SQLite files once for each worker, except for tests of the store and of released names."""
-    is_exempt = request.path.parent.name in ("deprecated", "store") or request.path.name == "test_released_names.py"
-    with pytest.MonkeyPatch.context() as patch:
-        # Tests of pure rules need not wait for SQLAlchemy's import.
-        if "nodes.store.database" in sys.modules and not is_exempt:
-            from tests.support.databases import copy_new_databases
-
-            copy_new_databases(patch)
-        yield
-
-
-@pytest.fixture(scope="module", autouse=True)
 def _collected_garbage() -> Iterator[None]:
     """Collect each file's garbage. It would add up to a pause of seconds in some later test, and leaks would be reported there."""
     yield
     gc.collect()
     gc.freeze()
-
-
-def pytest_runtest_logfinish() -> None:
-    """Free the nodes of a test. FastAPI's caches would keep hundreds of nodes alive through their endpoints."""
-    models = sys.modules.get("fastapi.dependencies.models")
-    for kind in ("gen", "async_gen", "coroutine"):
-        if cached := getattr(models, f"_is_{kind}_callable_cached", None):
-            cached.cache_clear()
 
 
 def _fail_if_skipped(report: Report) -> Report:
@@ -164,10 +139,7 @@ def _fail_if_skipped(report: Report) -> Report:
 @pytest.hookimpl(wrapper=True)
 def pytest_runtest_makereport() -> Generator[None, pytest.TestReport, pytest.TestReport]:
     """Look at each test and its fixtures."""
-    report = _fail_if_skipped((yield))
-    if report.passed:
-        report.keywords = {}  # nothing reads them, and they are a third of what a worker has to send
-    return report
+    return _fail_if_skipped((yield))
 
 
 @pytest.hookimpl(wrapper=True)

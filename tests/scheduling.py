@@ -1,10 +1,8 @@
 """The pytest plugin that decides how many workers there are, which tests share a worker, and in which order tests run."""
 
-from collections.abc import Sequence
-from typing import Any
+import os
 
 import pytest
-from xdist.scheduler import LoadFileScheduling
 
 from sim.processes.python import usable_cores
 from tests.quick_files import QUICK
@@ -53,54 +51,32 @@ def _rank(file: str) -> tuple[bool, list[bool], str]:
     return file.startswith(_LAST), [not file.startswith(folder) for folder in _FIRST], file
 
 
-class _IndexedTests(list[str]):
-    """A list of test ids that finds an id at once. xdist searches the list for every test, while the worker waits."""
+def pytest_itemcollected(item: pytest.Item) -> None:
+    """Mark the tests that ``--dist loadgroup`` gives to one worker."""
+    file = item.nodeid.partition("::")[0]
+    group = _group_of_quick(file) if item.config.getoption("markexpr") == QUICK else _group_by_fixtures(file)
+    item.add_marker(pytest.mark.xdist_group(group))
 
-    def __init__(self, ids: Sequence[str]) -> None:
-        super().__init__(ids)
-        self.index = {test: position for position, test in enumerate(ids)}.__getitem__
 
-
-class _ByFolders(LoadFileScheduling):
-    """Gives the quick tests of a folder to one worker, because they share late imports, compiled statements and schemas.
+def _group_of_quick(file: str) -> str:
+    """Group the quick tests by folder, because they share late imports, compiled statements and schemas.
 
     Only one worker has to start a PostgreSQL server.
     """
-
-    def add_node_collection(self, node: Any, collection: Sequence[str], *groups: Any) -> None:
-        super().add_node_collection(node, collection, *groups)
-        if node in self.registered_collections:
-            self.registered_collections[node] = _IndexedTests(collection)
-
-    def _split_scope(self, nodeid: str) -> str:
-        file = super()._split_scope(nodeid)
-        if file.startswith(_WITH_POSTGRES):
-            return "postgres"
-        if file.startswith(_MOSTLY_WAITING) and self.numnodes == _FEW_WORKERS:
-            return "waiting"
-        return file if file.startswith(_LAST) else file.rpartition("/")[0]
+    if file.startswith(_WITH_POSTGRES):
+        return "postgres"
+    if file.startswith(_MOSTLY_WAITING) and os.environ.get("PYTEST_XDIST_WORKER_COUNT") == str(_FEW_WORKERS):
+        return "waiting"
+    return file if file.startswith(_LAST) else file.rpartition("/")[0]
 
 
-class _ByFixtures(LoadFileScheduling):
-    """Gives all tests of reports to one worker, because their files share the sample runs; and all tests of containers,
-    which share the image and fixed ports.
-    """
-
-    def _split_scope(self, nodeid: str) -> str:
-        file = super()._split_scope(nodeid)
-        if file.startswith("tests/sim/report/"):
-            return "reports"
-        if file.startswith("tests/deploy/") and file != "tests/deploy/test_chart.py":
-            return "containers"
-        return file
-
-
-def pytest_xdist_make_scheduler(config: pytest.Config, log: Any) -> LoadFileScheduling | None:
-    """Refine ``--dist loadfile``."""
-    if config.getvalue("dist") != "loadfile":
-        return None
-    scheduling = _ByFolders if config.getoption("markexpr") == QUICK else _ByFixtures
-    return scheduling(config, log)
+def _group_by_fixtures(file: str) -> str:
+    """Group the tests of reports, which share the sample runs; and those of containers, which share the image and ports."""
+    if file.startswith("tests/sim/report/"):
+        return "reports"
+    if file.startswith("tests/deploy/") and file != "tests/deploy/test_chart.py":
+        return "containers"
+    return file
 
 
 def pytest_xdist_auto_num_workers() -> int:

@@ -13,8 +13,6 @@ from tests.nodes.quick_shutdown import shut_down_when_idle
 from tests.nodes.running import Client, running_node
 from tests.nodes.stations.virtual_site import VirtualSite
 from tests.nodes.threaded_store import ThreadedStore
-from tests.quick_files import QUICK
-from tests.support.route_parameters import share_route_parameters
 
 _ABOUT_STORAGE = {"deprecated", "history", "runtime", "store"}
 """The folders whose nodes all have a writer process."""
@@ -37,15 +35,6 @@ def _quick_shutdowns(request: pytest.FixtureRequest) -> Iterator[None]:
     with pytest.MonkeyPatch.context() as patch:
         if request.path.parent.name not in _ABOUT_STOPPING:
             patch.setattr(HttpServer, "shutdown", shut_down_when_idle)
-        yield
-
-
-@pytest.fixture(scope="session", autouse=True)
-def _shared_route_parameters(request: pytest.FixtureRequest) -> Iterator[None]:
-    """Let the quick tests analyse each parameter of a route once. All other tests build routes as in production."""
-    with pytest.MonkeyPatch.context() as patch:
-        if request.config.getoption("markexpr") == QUICK:
-            share_route_parameters(patch)
         yield
 
 

@@ -11,6 +11,7 @@ from nodes.requests.principal import Role
 from tests.nodes.drivers.companies import companies
 from tests.nodes.partners.rivals import agree, driver, ok
 from tests.nodes.running import POINT
+from tests.support.waiting import until
 
 pytestmark = pytest.mark.slow
 
@@ -135,7 +136,13 @@ async def test_an_operator_relocates_and_cancels_through_another_node(net):
     held = await ok(post(ana, WISH), 201)
     await ok(post(ana, {"point_id": "server2.spare"}, f"/v1/reservations/{held['id']}/relocate"), 403)
     await ok(post(operator, {"point_id": "server2.spare"}, f"/v1/reservations/{held['id']}/relocate"))
-    moved, _ = (await ok(ana.send("GET", "/v1/reservations")))["items"]
+
+    async def replacements():
+        listed = await ok(ana.send("GET", "/v1/reservations"))
+        return [item for item in listed["items"] if item["id"] != held["id"]]
+
+    await until(replacements)  # a list leaves out a node that is slow to answer
+    (moved,) = await replacements()
     assert (moved["point_id"], moved["replaces"]) == ("server2.spare", held["id"])
     await ok(ana.send("DELETE", f"/v1/reservations/{moved['id']}?by=operator"), 403)
     assert (await ok(operator.send("DELETE", f"/v1/reservations/{moved['id']}")))["reason"] == "operator"
