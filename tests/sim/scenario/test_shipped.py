@@ -100,6 +100,7 @@ def test_the_wheel_has_the_scenarios_the_migrations_the_texts_and_the_images_fil
             [
                 *(f"{name}.yaml" for name in shipped_scenarios()),
                 SCHEMA_FILE,
+                "README.md",
                 *(each.name for each in (ROOT / "scenarios").glob("*.csv")),
             ]
         )
