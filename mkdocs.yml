@@ -68,6 +68,7 @@ nav:
           - guides/load_test_with_stations.md
           - guides/simulate_companies.md
           - guides/find_bugs.md
+          - Bring your own code: guides/bring_your_own_code.md
       - Run a company:
           - guides/operate_in_the_browser.md
           - guides/connect_a_station.md

@@ -22,6 +22,7 @@ if TYPE_CHECKING:
     from recarga._comparison import compare as compare
     from recarga._errors import Error as Error
     from recarga._errors import ScenarioError as ScenarioError
+    from recarga._own_code import Car as Car
     from recarga._runs import Run as Run
     from recarga._runs import open as open  # noqa: A004 - like gzip.open
     from recarga._runs import run as run
@@ -33,6 +34,7 @@ if TYPE_CHECKING:
 
 _PLACES = {
     "Capacity": "_capacity",
+    "Car": "_own_code",
     "Comparison": "_comparison",
     "Error": "_errors",
     "Run": "_runs",
@@ -54,6 +56,7 @@ Modules are imported at first use, because importing the simulation takes half a
 
 __all__ = [
     "Capacity",
+    "Car",
     "Comparison",
     "Error",
     "Run",

@@ -20,7 +20,7 @@ from recarga._scenarios import ScenarioLike, overrides, scenario_file
 from sim.measure.vehicle_outcomes import Service
 from sim.report.audited import audit_and_report
 from sim.report.files import read_report
-from sim.report.row_tables import ROW_TABLES, write_requests, write_row_tables
+from sim.report.row_tables import ROW_TABLES, write_requests, write_reservations, write_row_tables
 from sim.report.verdict import energy_words, served_words
 from sim.runs.run_folder import RunFolder
 from sim.scenario.load import LoadedScenario, load_scenario
@@ -224,7 +224,7 @@ class Run:
         path = RunFolder(self.folder).tables / f"{name}.csv"
         with readable_errors():
             if not path.exists() and name in ROW_TABLES:
-                write = write_requests if name == "requests" else write_row_tables
+                write = {"requests": write_requests, "reservations": write_reservations}.get(name, write_row_tables)
                 write(self.folder)
         if name not in self.tables:
             raise Error(f"{self.folder} has no table {name!r}; there are {', '.join(self.tables)}")
@@ -293,7 +293,7 @@ def run(
 
     ::
 
-        run = recarga.run("supermarket.yaml", seed=7, set={"network.points_per_node": 8}, mode="model")
+        run = recarga.run("supermarket", seed=7, set={"network.sites.0.chargers.count": 6}, mode="model")
         run.summary["waiting_mean_s"]
     """
     if mode not in ("virtual", "model"):
@@ -308,7 +308,7 @@ def run(
     with readable_errors(), ProgressLine(is_shown=progress) as line:
         _play(loaded, folder, command, mode, line)
         line.show("audit and report")
-        report = audit_and_report(folder.path)
+        report = audit_and_report(folder.path, runs_checks=True)
         finished = Run(folder.path, report, temporary)
         line.end(finished.headline)
     return finished

@@ -183,6 +183,7 @@ def find_capacity(plan: CapacityPlan, listener: Listener | None = None) -> Capac
     player = _player(plan, scenario, search.warn)
     has_cpu = plan.mode != "virtual" or player.cpu is not None
     search.warn([*loaded.notes, *left_out(scenario), *([] if has_cpu else [_NO_CPU])])
+    search.warn(["checks have no effect in a search for the capacity"] if scenario.checks else [])
     rates = _range(plan, len(player.nodes), has_cpu=has_cpu)
     steps = search.play(rates, lambda rate, path: _step(plan, player, rate, RunFolder(path), limits, listener))
 

@@ -31,12 +31,14 @@ _NETWORK = "network"
 _PHASES = ("L1", "L2", "L3")
 
 
-def add_power_sites(city: City, scenario: Scenario, end_s: float, locate: Locate | None = None) -> None:
+def add_power_sites(
+    city: City, scenario: Scenario, end_s: float, locate: Locate | None = None, *, runs_code: bool = True
+) -> None:
     """Assign every point of the city to a power site.
 
     Sites that have a limit, or that drivers ask for, are also added to the nodes' points files.
 
-    ``end_s``: when the run ends at the latest. Raises ``DocumentError``.
+    ``end_s``: when the run ends at the latest. Without ``runs_code``, schedulers are not loaded. Raises ``DocumentError``.
     """
     locate = locate or (lambda path, message: Problem(scenario.name, 1, 1, dotted(path), message))
     names: dict[str, str] = {}
@@ -59,6 +61,8 @@ def add_power_sites(city: City, scenario: Scenario, end_s: float, locate: Locate
             assert site.node_id is not None
             site.billing_periods = billing_periods_of(scenario, site)
             city.warnings += _read_curves(site, site.power, scenario.time, end_s)
+            if runs_code:
+                _check_scheduler(site.power.scheduler, partial(_within, locate, path))
             _define(site, _name_of(site.power.scheduler, names), scenario.time, end_s, partial(_within, locate, path))
             _add_to_file(city, site, scenario, site.definition)
 
@@ -219,22 +223,26 @@ def _with_feed_in_as_solar(signed_load: list[Step], solar: list[Step]) -> dict[s
     }
 
 
+def _check_scheduler(scheduler: str, locate: Locate) -> None:
+    from nodes.sites.own_schedulers import SchedulerError, load_scheduler  # runs without a limit don't wait for it
+
+    try:
+        load_scheduler(scheduler)
+    except SchedulerError as error:
+        raise DocumentError([locate(("scheduler",), str(error))]) from error
+
+
 def _define(site: PowerSite, scheduler: str, time: Time, end_s: float, locate: Locate) -> None:
     """Set a site's definition, validated by the nodes' rules, and the site's limits over the run.
 
     ``scheduler`` is the name by which nodes know the site's scheduler.
     """
     from nodes.sites.definition import site_from  # runs without a limit don't wait for these
-    from nodes.sites.own_schedulers import SchedulerError, load_scheduler
     from sim.city.power_curves import weekly_curve, weekly_limits, zone_for_nodes
 
     power = site.power
     assert power is not None
     assert site.node_id is not None
-    try:
-        load_scheduler(power.scheduler)
-    except SchedulerError as error:
-        raise DocumentError([locate(("scheduler",), str(error))]) from error
     definition: Json = {
         "id": site.slug,
         "name": _printable(site.name),

@@ -37,7 +37,7 @@ def init(
             "--from",
             metavar="NAME",
             help="The scenario to copy, such as `contention`; `recarga scenarios` lists the names. `adapter`: write a "
-            "Python adapter for testing your own reservation server.",
+            "Python adapter for testing your own reservation server. `own_code`: write a strategy, a behaviour and a check.",
         ),
     ] = "supermarket",
     json: JsonOption = False,
@@ -64,6 +64,9 @@ def init(
             return
         if target is not None:
             raise BadOption("--target is for --from adapter")
+        if source == "own_code":
+            _write_own_code(file, scenario_name, json=json)
+            return
         copied = shipped_scenarios().get(source)
         if copied is None:
             raise BadOption(f"--from {source}: {not_found(source)}")
@@ -121,6 +124,21 @@ def _write_adapter(file: Path, name: str, target: str | None, *, json: bool) -> 
     else:
         command = f"recarga run {shlex.quote(str(file))} --target {shlex.quote(target or 'http://127.0.0.1:8000')}"
         console().print(f"Wrote {file} and {adapter}. Put your server's routes into {adapter}, then:\n  {command}")
+
+
+def _write_own_code(file: Path, name: str, *, json: bool) -> None:
+    """Write a Python file with a strategy, a behaviour and a check, and a scenario that uses all three."""
+    code = file.with_name(f"{name}.py")
+    if taken := next((path for path in (file, code) if path.exists()), None):
+        raise CommandError(f"{taken} exists already; write another one with: recarga init NAME --from own_code")
+    examples = files("sim.own_code") / "assets"
+    _write(code, (examples / "example.py.txt").read_text(encoding="utf-8"))
+    _write(file, (examples / "example.yaml.txt").read_text(encoding="utf-8").replace("NAME", name))
+    _write_schema(file.parent)
+    if json:
+        say(event="written", path=str(file), name=name, code=str(code))
+    else:
+        console().print(f"Wrote {file} and {code}. Edit them, then:\n  recarga run {shlex.quote(str(file))}")
 
 
 def _routes_as_comments(target: str, *, json: bool) -> str:

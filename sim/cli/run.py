@@ -278,7 +278,7 @@ def run(
                 play_with_control(loaded, scenario, changes, folder, alone, json=json)
             else:
                 play(loaded, folder, command, mode, broker, spread, json=json, planted=planted, spectator=spectator)
-            exit_code = report_on(folder, json=json, details=details)
+            exit_code = report_on(folder, json=json, details=details, runs_checks=True)
         raise typer.Exit(int(exit_code))
 
 
@@ -304,6 +304,8 @@ def _check_scenario(
         raise BadOption("--watch shows Recarga's nodes, and this run has none")
     if remote.is_central_system and list(spread.words()):
         raise BadOption("--workers and --engine play vehicles; --target ws://… gets only stations, from one process")
+    if loaded.scenario.race is not None and loaded.scenario.checks:
+        raise BadOption("checks judge runs of vehicles, and a scenario with race has none; remove one of these keys")
     if loaded.scenario.race is not None:
         from sim.cli.outside import check_race_options
 
@@ -333,12 +335,12 @@ def _reporting_if_interrupted(folder: "RunFolder", *, json: bool, details: bool)
         raise
 
 
-def report_on(folder: "RunFolder", *, json: bool, details: bool = False) -> ExitCode:
-    """Audit a run, write the report, print the summary, and return the exit code."""
+def report_on(folder: "RunFolder", *, json: bool, details: bool = False, runs_checks: bool = False) -> ExitCode:
+    """Audit a run, write the report, print the summary, and return the exit code. See ``audit_and_report``."""
     from sim.report.audited import audit_and_report
     from sim.report.terminal import print_report
 
-    report = audit_and_report(folder.path)
+    report = audit_and_report(folder.path, runs_checks=runs_checks)
     if json:
         paths = {"folder": str(folder.path), "report": str(folder.report_html)}
         contention = {

@@ -40,19 +40,25 @@ def audit(
 def _audit(run_dir: Path, *, json: bool) -> None:
     from sim.audit import Verdict
     from sim.audit import audit as check
+    from sim.report.own_checks import read_checks
     from sim.report.terminal import print_promises
     from sim.runs.run_folder import RunFolder
 
     result = check(run_dir)
     promises = result.to_json()
+    checks = read_checks(RunFolder(run_dir).checks)
+    verdict = Verdict.FAIL if any(check.violation_count for check in checks) else result.verdict
     if json:
-        say(event="result", verdict=result.verdict.value, promises=promises)
+        own = {"checks": [check.model_dump() for check in checks]} if checks else {}
+        say(event="result", verdict=verdict.value, promises=promises, **own)
     else:
         print_promises(promises, console())
-    if result.verdict is Verdict.NO_DATA:
+        for own_check in checks:
+            console().print(own_check.words)
+    if verdict is Verdict.NO_DATA:
         typer.echo(f"recarga: {RunFolder(run_dir).history}: {_why_nothing(promises)}", err=True)
     codes = {Verdict.PASS: ExitCode.PASS, Verdict.NO_DATA: ExitCode.INVALID, Verdict.FAIL: ExitCode.VIOLATION}
-    raise typer.Exit(int(codes[result.verdict]))
+    raise typer.Exit(int(codes[verdict]))
 
 
 def _why_nothing(promises: dict[str, Any]) -> str:

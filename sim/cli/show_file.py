@@ -232,7 +232,7 @@ def _show_scenario(path: Path, changes: list[str], *, json: bool) -> None:
     from sim.scenario.load import load_scenario
 
     loaded = load_scenario(path, changes)
-    fleet = Fleet(loaded.scenario, loaded.problem)
+    fleet = Fleet(loaded.scenario, loaded.problem, runs_code=False)  # the file may be in somebody's run folder
     whole: dict[str, Any] = loaded.scenario.model_dump(mode="json", by_alias=True, exclude_none=True)
     time = loaded.scenario.time
     whole["time"]["drain_s"] = float(fleet.drain_s)

@@ -188,6 +188,8 @@ class FleetClient:
     on_decided: Callable[[str, Request, Json], None] | None = field(default=None, kw_only=True)
     """Called with ``f``, the request and ``value`` when a request with an idempotency key has got a decision."""
 
+    behaviours: dict[str, tuple[str, Callable[..., Any]]] = field(default_factory=dict, init=False)
+    """The address and the function of the user's own behaviour, by the name of the vehicles' class."""
     is_queue_told_all: bool = field(default=False, init=False)
     """Whether points become free only when vehicles leave, so that waiting drivers need not search again."""
     start_ms: int = field(init=False)

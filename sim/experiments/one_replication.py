@@ -8,7 +8,7 @@ from typing import Any
 
 from nodes.util.infrequent_gc import infrequent_gc
 from sim.audit import audit
-from sim.errors import ExperimentError, LaboratoryError
+from sim.errors import ExperimentError, LaboratoryError, OwnCodeError
 from sim.experiments.margins import limits_of, margins_of
 from sim.experiments.measuring import DOUBLE_BOOKINGS, Measured, measure, records_of
 from sim.experiments.quick_run import play_quickly
@@ -17,6 +17,7 @@ from sim.history import select_history
 from sim.measure.recording import SharedReading
 from sim.measure.run_metadata import generator_health
 from sim.report.build import report_of
+from sim.report.check_runner import run_checks
 from sim.report.html import render
 from sim.report.mode_notes import ignored_in_run
 from sim.report.notes import notes_of
@@ -88,19 +89,21 @@ def _played(task: Task, loaded: LoadedScenario, folder: RunFolder, started_s: fl
         else:
             ModelRun(loaded, folder, task.command, lambda _: None).play()
     except LaboratoryError as error:
-        # A process that didn't start says nothing about the setting, and must not be kept as its result.
-        if task.is_local:
+        # A process that didn't start, or a mistake in the user's code, says nothing about the setting, and must not be kept as its result.
+        if task.is_local or isinstance(error, OwnCodeError):
             raise ExperimentError(str(error)) from None
         nothing = Measured(0.0, settled=True, figures={})
         words = f"{type(error).__name__}: {error}"
         return _result(task, loaded, nothing, started_s, verdict=MISTAKE, explanation=words, trace_hash=None)
     history = SharedReading()
     promises = audit(folder.path, history.take).to_json()
+    if loaded.scenario.checks:
+        run_checks(folder.path, promises)
     files = read_run_files(folder.path, recording=history.recording)
     report = report_of(files, promises, optimum=False)
     page = b""
     # without nodes a run fails only by limits, which is a result like any other, and its report has nothing to explain
-    if task.with_report or (task.has_nodes and report.verdict != "PASS"):
+    if task.with_report or ((task.has_nodes or report.checks) and report.verdict != "PASS"):
         page = render(report, replay=build_replay(report, folder.path, files.recording)).encode()
     records = records_of(files)
     found = measure(records, task.warm_up)

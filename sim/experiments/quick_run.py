@@ -53,7 +53,9 @@ def play_quickly(loaded: LoadedScenario, command: str) -> QuickRun | None:
 
 
 def _may_be_quick(scenario: Scenario) -> bool:
-    """Whether visits are plain, and no limit needs the history."""
+    """Whether visits are plain, and neither a limit nor a check needs the history."""
+    if scenario.checks:
+        return False
     for limit in scenario.slo:
         counts_requests = any(figure.name in COUNTS and not figure.needs_nodes for figure in limit.comparison.figures)
         if counts_requests or limit.abort_after_s is not None:

@@ -87,6 +87,8 @@ def _file_hashes(scenario: Scenario) -> list[str]:
         files.append(scenario.fleet.replay.path)
     files += (file for _, power in scenario.network.power_sections() for _, file in power.files())
     files += (site.duties for site in scenario.network.sites if site.duties is not None)
+    addresses = (scenario.network.strategy, *scenario.checks, *(kind.behaviour for kind in scenario.fleet.classes))
+    files += (address.rpartition(":")[0] for address in addresses if address and ".py:" in address)
     return [sha256(Path(file).read_bytes()).hexdigest() for file in files]
 
 

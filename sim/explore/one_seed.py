@@ -12,7 +12,7 @@ from types import TracebackType
 
 from sim.audit import AuditResult, audit
 from sim.engine.randomness import Randomness
-from sim.errors import LaboratoryError
+from sim.errors import LaboratoryError, OwnCodeError
 from sim.explore.outcome import OUTCOME_FILE, Mistake, ReportedViolation, SeedOutcome, select_violations
 from sim.explore.story import readable_lines
 from sim.explore.task import Task
@@ -34,28 +34,34 @@ def play(task: Task, planted: str | None = None) -> SeedOutcome:
         result: VirtualResult | None = None
         mistake: Mistake | None = None
         found: AuditResult | None = None
+        own: list[ReportedViolation] = []
         audit_cpu_s = 0.0
         try:
             result = VirtualRun(loaded, folder, task.command, lambda _: None).play(planted)
             played_s = time.process_time()
             found = audit(folder.path)
+            own = list(_violations_of_checks(folder, found)) if loaded.scenario.checks else []
             audit_cpu_s = time.process_time() - played_s
         except LaboratoryError as error:
+            if (
+                isinstance(error, OwnCodeError) and task.swarm
+            ):  # while shrinking, such a scenario is merely no candidate
+                raise
             mistake = mistake_with_suspects(mistake_of(error), folder.history)
-        violations = (
-            [] if found is None else with_suspects(select_violations(list(violations_in(found))), folder.history)
-        )
+        violations = [] if found is None else [*violations_in(found), *own]
+        violations = with_suspects(select_violations(violations), folder.history)
         history_hash = _history_hash(folder.history)
     gc.collect()  # frees reference cycles, so that thousands of runs in one process don't accumulate them
     promises = {} if found is None else found.promises
     need_peers = ("P6", "P7") if len(loaded.scenario.network.node_ids) == 1 else ()
+    verdict = "MISTAKE" if mistake is not None or found is None else found.verdict.value
     return SeedOutcome(
         seed=task.seed,
-        verdict="MISTAKE" if mistake is not None or found is None else found.verdict.value,
+        verdict="FAIL" if own else verdict,
         trace_hash=None if result is None else result.trace_hash,
         history_hash=history_hash,
         violations=violations,
-        violation_count=sum(promise.violation_count for promise in promises.values()),
+        violation_count=sum(promise.violation_count for promise in promises.values()) + len(own),
         mistake=mistake,
         figures={} if result is None else result.figures,
         agreed_ms=[] if result is None else list(result.agreed_ms),
@@ -134,6 +140,14 @@ def violations_in(found: AuditResult) -> Iterator[ReportedViolation]:
                 violation["history"],
                 violation["story"],
             )
+
+
+def _violations_of_checks(folder: RunFolder, found: AuditResult) -> Iterator[ReportedViolation]:
+    """Run the user's own checks, and yield their violations. The word ``check`` stands in place of a promise."""
+    from sim.report.check_runner import run_checks  # other seeds need not wait for the report's imports
+
+    for result in run_checks(folder.path, found.to_json()):
+        yield from (ReportedViolation("check", result.name, None, text, [], [text]) for text in result.violations)
 
 
 _LAST_LINES = 60

@@ -28,6 +28,8 @@ _RETRY_S = 0.2
 SEARCH_LIMIT = 50
 _SITE_SEARCH_LIMIT = 1_000
 """Result limit of a search at a site: the nodes' maximum, because a driver at a site sees all of its chargers."""
+_REQUESTS_PER_LANE = 1_000_000
+"""Distance between the lanes' numbers of keys and of processes."""
 _MS = 1000
 _id_of = itemgetter("id")
 
@@ -42,7 +44,8 @@ class Driver:
         outcome = yield from driver.send_with_retries("reserve", request, value)
     """
 
-    def __init__(self, plan: Plan, client: FleetClient) -> None:
+    def __init__(self, plan: Plan, client: FleetClient, lane: int = 0) -> None:
+        """A driver sends one request at a time. For requests that overlap, a vehicle has a further driver in each ``lane``."""
         self.plan = plan
         self.client = client
         self.id = plan.driver_id + client.driver_suffix
@@ -66,7 +69,8 @@ class Driver:
         """Cached results of ``judge_price``, by the point's prices and kind (``City.first_alike``)."""
         self._was_answered = True
         """Whether a server decided the last request."""
-        self._identity = Identity(plan.vehicle, plan.class_name, plan.vehicle)
+        first = lane * _REQUESTS_PER_LANE
+        self._identity = Identity(plan.vehicle, plan.class_name, plan.vehicle + first * client.fleet_size, first)
         self._node_index = plan.home
         companies = client.city.companies
         self._home = None if companies is None else companies.home_of(self.id, plan.destination)
@@ -76,7 +80,7 @@ class Driver:
         """Versions of the points in the driver's last search result."""
         self.tab: Tab | None = None
         share = client.scenario.client.tab_share
-        if share and client.has_nodes and client.randomness.stream("tab", plan.vehicle).random() < share:
+        if share and not lane and client.has_nodes and client.randomness.stream("tab", plan.vehicle).random() < share:
             self.tab = Tab(plan, client, self.id, self._nodes)
 
     @cached_property
@@ -269,6 +273,13 @@ class Driver:
     def think(self) -> Generator[Event, Any, None]:
         """Wait as long as drivers of this class do after a refusal, at most until the run closes."""
         yield from self.wait(self.kind.think_s.draw(self.rng))
+
+    def take_over(self, lane: "Driver") -> None:
+        """Add what the driver of a further lane has noted for the vehicle's outcome."""
+        self.limited_by |= lane.limited_by
+        self.full += lane.full
+        self.idle_s += lane.idle_s
+        self.has_charged |= lane.has_charged
 
     def give_up(self, wanted_wh: int) -> None:
         """Record that the driver got no charger, and why."""

@@ -30,6 +30,7 @@ from sim.fleet.recorded_sessions import (
     stations_of,
 )
 from sim.fleet.site_visitors import SiteVisitors, visitors_of, warnings_of
+from sim.own_code.loading import check_own_code, load
 from sim.scenario.schema import Scenario
 from sim.scenario.tariffs import uses_done_charging
 from sim.scenario.visits import VisitBounds
@@ -45,13 +46,16 @@ _SAMPLE_MAX = 2_000
 class Fleet:
     """The vehicles of a scenario and their city. Raises ``DocumentError`` for invalid files.
 
-    ``locate`` gives problems of the scenario their position: ``LoadedScenario.problem``.
+    ``locate`` gives problems of the scenario their position: ``LoadedScenario.problem``. The user's own code is
+    loaded, so that its errors come before the run, unless ``runs_code`` is False.
     """
 
-    def __init__(self, scenario: Scenario, locate: Locate | None = None) -> None:
+    def __init__(self, scenario: Scenario, locate: Locate | None = None, *, runs_code: bool = True) -> None:
         self._scenario = scenario
         self._randomness = Randomness(scenario.seed)
         locate = locate or (lambda path, message: Problem(scenario.name, 1, 1, dotted(path), message))
+        if runs_code:
+            check_own_code(scenario, locate)
         replay = scenario.fleet.replay
         if replay is not None and uses_done_charging(scenario):
             replay = replay.model_copy(update={"uses_done_charging": True})
@@ -75,7 +79,7 @@ class Fleet:
         add_tariffs(self.city, scenario, locate)
         if replay is not None and replay.site is None and self.city.prices:
             warnings += idle_warnings(self._sessions, replay)
-        add_power_sites(self.city, scenario, self.end_s, locate)
+        add_power_sites(self.city, scenario, self.end_s, locate, runs_code=runs_code)
         for site in self.city.power_sites:
             if timetable := timetables.get(site.name):
                 site.returns = timetable.first_week()
@@ -141,6 +145,9 @@ class Fleet:
         """Start every vehicle at its arrival time, as a ``Vehicle`` or a subclass. The event triggers when all have finished."""
         from sim.fleet.vehicle import Vehicle  # with all requests of nodes, which checking a scenario does not need
 
+        for steered in self._scenario.fleet.classes:
+            if steered.behaviour is not None:  # loaded only now, because a worker process gets this object as a pickle
+                client.behaviours[steered.name] = steered.behaviour, load(steered.behaviour, "behaviour")
         return client.environment.process(self._send_off(client, kind or Vehicle))
 
     def _plans(self, part: range | None = None) -> Iterator[Plan]:

@@ -11,6 +11,7 @@ from sim.fleet.asking import Asker
 from sim.fleet.charging_stay import CLOSING, Stay
 from sim.fleet.driver import Driver
 from sim.fleet.journey import Journey
+from sim.fleet.own_visit import OwnVisit
 from sim.fleet.plan import Plan
 from sim.fleet.reserved_visit import AskingVisit, ReservedVisit
 from sim.fleet.walk_in import WalkIn
@@ -51,6 +52,8 @@ class Vehicle:
 
     def _chosen_visit(self) -> Generator[Event, Any, None]:
         """Return the kind of visit that the plan asks for. Most drivers make a ``ReservedVisit``."""
+        if own := self._client.behaviours.get(self._plan.class_name):
+            return OwnVisit(self._driver, *own).make()
         if self._plan.trip_stops:
             return Journey(self._driver).make()
         if self._plan.walks_up:

@@ -4,9 +4,13 @@ import inspect
 from collections.abc import Callable
 from typing import Any, Literal
 
+from nodes.documents import DocumentError, Problem
+from nodes.documents import Path as DataPath
 from nodes.util.own_functions import LoadingError, load_function, takes_one_argument
 from sim.errors import OwnCodeError
 from sim.own_code.mistakes import mistake
+from sim.scenario.own_code import is_own_code
+from sim.scenario.schema import Scenario
 
 Kind = Literal["strategy", "behaviour", "check"]
 _FORMS: dict[Kind, tuple[Callable[[Any], bool], str]] = {
@@ -29,3 +33,20 @@ def load(address: str, kind: Kind) -> Callable[..., Any]:
     if not has_form(function) or not takes_one_argument(function):
         raise mistake(address, form.format(address.rpartition(":")[2]), function)
     return function
+
+
+def check_own_code(scenario: Scenario, locate: Callable[[DataPath, str], Problem]) -> None:
+    """Load all own functions of a scenario. Raises ``DocumentError`` at the key of a function that can't be used."""
+
+    def check_at(path: DataPath, address: str | None, kind: Kind) -> None:
+        try:
+            if address is not None and is_own_code(address):
+                load(address, kind)
+        except OwnCodeError as error:
+            raise DocumentError([locate(path, str(error))]) from error
+
+    check_at(("network", "strategy"), scenario.network.strategy, "strategy")
+    for number, vehicle_class in enumerate(scenario.fleet.classes):
+        check_at(("fleet", "classes", number, "behaviour"), vehicle_class.behaviour, "behaviour")
+    for number, address in enumerate(scenario.checks):
+        check_at(("checks", number), address, "check")

@@ -4,6 +4,7 @@ import random
 import signal
 import sys
 import threading
+import traceback
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
@@ -12,6 +13,7 @@ from typing import Any, NoReturn
 
 from nodes.util.own_functions import describe_error, is_users
 from sim.errors import OwnCodeError
+from sim.scenario.own_code import code_files
 
 _STEP_CPU_S_MAX = 5.0
 """CPU time after which a step between two waits counts as an endless loop."""
@@ -78,6 +80,26 @@ def guarded(address: str) -> Iterator[None]:
         finally:
             if not is_profiled:
                 sys.setprofile(None)
+
+
+@contextmanager
+def blaming_own_code(scenario: dict[str, Any]) -> Iterator[None]:
+    """Context manager for a whole run, which raises ``OwnCodeError`` if the run's error has its cause in the user's code.
+
+    The engine wraps each error as one of the nodes. The user's code may also have started processes or tasks of its own.
+    """
+    try:
+        yield
+    except Exception as error:
+        files = set(map(str, code_files(scenario)))
+        cause: BaseException | None = error
+        while cause is not None:
+            if isinstance(cause, OwnCodeError):
+                raise OwnCodeError(str(cause)) from error
+            if any(frame.filename in files for frame in traceback.extract_tb(cause.__traceback__)):
+                raise OwnCodeError(describe_error(cause)) from error
+            cause = cause.__cause__
+        raise
 
 
 def _refuse_sleep_and_chance(_frame: FrameType, event: str, function: Any) -> None:

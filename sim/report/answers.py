@@ -299,6 +299,7 @@ class Reason:
 def reasons(report: Report) -> list[Reason]:
     """Return the reasons for the verdict, failures first."""
     found = [*_about_generator(report), *_about_promises(report), *_about_limits(report)]
+    found += (Reason(check.verdict, check.words) for check in report.checks)
     order = (FAIL, INVALID, MISSED, PASS, NO_DATA)
     return sorted(found, key=lambda reason: order.index(reason.verdict))
 
@@ -318,12 +319,12 @@ def _about_promises(report: Report) -> Iterator[Reason]:
         yield Reason(NO_DATA, NOT_CHECKED)
         if report.stations is None or not report.stations.accepted:
             yield Reason(INVALID, sentence(NOBODY_ACCEPTED))
-        if not report.slo:
+        if not report.slo and not report.checks:
             yield Reason(NO_DATA, "The scenario has no limits, so nothing could fail.")
         return
     if not report.run.has_nodes:
         yield Reason(NO_DATA, "No servers took part, so their promises were not checked.")
-        if not report.slo:
+        if not report.slo and not report.checks:
             yield Reason(NO_DATA, "The scenario has no limits, so nothing could fail.")
         if report.run.ignored:
             yield Reason(NO_DATA, f"These parts of the scenario had no effect: {listed(report.run.ignored)}.")

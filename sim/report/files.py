@@ -19,6 +19,15 @@ def write_report(report: Report, run_dir: Path, recording: Recording | None = No
     """Write all files, each atomically. ``recording`` is the history, if already read. Raises ``ReportError``."""
     folder = RunFolder(run_dir)
     replace_file(folder.report_json, orjson.dumps(report.to_json(), option=orjson.OPT_INDENT_2), ReportError)
+    write_tables(report, run_dir)
+    written = sorted(path.name for path in folder.tables.glob("*.csv"))
+    page = render(report, written, build_replay(report, run_dir, recording))
+    replace_file(folder.report_html, page.encode(), ReportError)
+
+
+def write_tables(report: Report, run_dir: Path) -> None:
+    """Write the tables. Raises ``ReportError``."""
+    folder = RunFolder(run_dir)
     try:
         folder.tables.mkdir(exist_ok=True)
     except OSError as error:
@@ -29,9 +38,6 @@ def write_report(report: Report, run_dir: Path, recording: Recording | None = No
         if parquet is not None:
             replace_file(folder.tables / f"{name}.parquet", parquet, ReportError)
     write_row_tables(run_dir)
-    written = sorted(path.name for path in folder.tables.glob("*.csv"))
-    page = render(report, written, build_replay(report, run_dir, recording))
-    replace_file(folder.report_html, page.encode(), ReportError)
 
 
 def read_report(run_dir: Path) -> Report:

@@ -29,6 +29,7 @@ from sim.measure.timeline import Heatmap, LatencyOverTime, Timeline
 from sim.measure.vehicle_outcomes import ClassOutcomes, HourlyService, Service
 from sim.report.control import Control
 from sim.report.diagram import Diagram
+from sim.report.own_checks import CheckResult
 from sim.report.verdict import Promise
 from sim.report.wording import clock
 
@@ -235,6 +236,8 @@ class Report(BaseModel):
     """Sequence diagrams: violations, the most contended races, a trip."""
     balance_problems: list[str] = []
     """Errors that the audit has found in the sites' balances. With any error, the verdict is not ``PASS``."""
+    checks: list[CheckResult] = []
+    """The results of the user's own checks."""
     races: Races | None = None
     """Counts of races for points, or None if the run had no nodes or the file is of an older version."""
     control: Control | None = None

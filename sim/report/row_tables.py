@@ -78,6 +78,19 @@ SESSIONS: Columns = {
     "status": "text",
     "reason": "text",
 }
+RESERVATIONS: Columns = {
+    "reservation": "text",
+    "vehicle": "integer",
+    "driver": "text",
+    "point": "text",
+    "node": "text",
+    "created_at": "time",
+    "starts_at": "time",
+    "ends_at": "time",
+    "released_at": "time",
+    "status": "text",
+    "reason": "text",
+}
 REQUESTS: Columns = {
     "intended_at": "time",
     "kind": "text",
@@ -90,7 +103,12 @@ REQUESTS: Columns = {
     "http_status": "integer",
     "latency_ms": "number",
 }
-ROW_TABLES: Mapping[str, Columns] = {"vehicles": VEHICLES, "sessions": SESSIONS, "requests": REQUESTS}
+ROW_TABLES: Mapping[str, Columns] = {
+    "vehicles": VEHICLES,
+    "sessions": SESSIONS,
+    "reservations": RESERVATIONS,
+    "requests": REQUESTS,
+}
 """The tables that every run has."""
 COLUMNS: Mapping[str, Columns] = {
     **ROW_TABLES,
@@ -127,6 +145,11 @@ def write_requests(run_dir: Path) -> None:
     The table is as long as the history, and so is written only on request.
     """
     _write(RunFolder(run_dir), "requests", _requests)
+
+
+def write_reservations(run_dir: Path) -> None:
+    """Write ``tables/reservations`` as ``write_requests`` writes its table, and also only on request."""
+    _write(RunFolder(run_dir), "reservations", _reservations)
 
 
 def _write(
@@ -274,12 +297,30 @@ def _sessions(folder: RunFolder) -> Iterator[Row]:
         bill[1] = billed.get(session, bill[1])
         if not driver.endswith(suffix):
             continue
-        number = driver.removeprefix(_DRIVER).removesuffix(suffix)
-        vehicle = int(number) if driver.startswith(_DRIVER) and number.isdecimal() else None
+        vehicle = _vehicle_of(driver, suffix)
         duration_s = None if ended_ms is None else (ended_ms - started_ms) / 1000
         if NO_CURRENCY in bill:
             bill[1:] = None, None, None  # all but the energy
         yield session, vehicle, driver, point, owner_of(point), started_ms, ended_ms, duration_s, *bill, status, reason
+
+
+_RESERVATIONS = (
+    "SELECT created_ms, id, driver_id, point_id, start_ms, end_ms, released_ms, status, reason FROM reservation"
+    " ORDER BY created_ms, id"
+)
+
+
+def _reservations(folder: RunFolder) -> Iterator[Row]:
+    """Yield the run's reservations in the nodes' databases, in the order in which they were made."""
+    suffix = next(read_history(folder.history))["value"].get("driver_suffix", "")
+    for created_ms, reservation, driver, point, *rest in _read(folder, _RESERVATIONS):
+        if driver.endswith(suffix):
+            yield reservation, _vehicle_of(driver, suffix), driver, point, owner_of(point), created_ms, *rest
+
+
+def _vehicle_of(driver: str, suffix: str) -> int | None:
+    number = driver.removeprefix(_DRIVER).removesuffix(suffix)
+    return int(number) if driver.startswith(_DRIVER) and number.isdecimal() else None
 
 
 def _billed(folder: RunFolder) -> dict[str, int]:

@@ -24,7 +24,7 @@ from nodes.version import VERSION
 from sim.client.pooled_client import PooledClient
 from sim.engine.pacing import Pacer
 from sim.engine.randomness import Randomness
-from sim.errors import WorkerError
+from sim.errors import OwnCodeError, WorkerError
 from sim.fleet.fleet import Fleet
 from sim.history import BufferedHistoryWriter, Json
 from sim.power_log import PowerLog
@@ -204,6 +204,8 @@ def run_worker() -> NoReturn:
             return time.monotonic_ns()
         try:
             return asyncio.run_coroutine_threadsafe(getattr(worker, name)(*arguments), loop).result()
+        except OwnCodeError:
+            raise
         except Exception as error:
             raise WorkerError(str(error) if isinstance(error, OSError) else repr(error)) from error
 

@@ -10,6 +10,7 @@
 ``bills.jsonl``       what an operator of bills asked and saw, if there is one
 ``gossip.json``       counters of gossip, in a virtual or a watched run
 ``control.json``      the result of the control run, if there was one
+``checks.json``       the results of the user's own checks, if there are any
 ``report.json``       figures and verdicts
 ``report.html``       the report as one HTML file
 ``tables/*.csv``      the report's tables in full
@@ -131,6 +132,11 @@ class RunFolder:
     def control(self) -> Path:
         """The result of the control run."""
         return self.path / "control.json"
+
+    @property
+    def checks(self) -> Path:
+        """The results of the user's own checks."""
+        return self.path / "checks.json"
 
     @property
     def report_json(self) -> Path:

@@ -46,7 +46,7 @@ def _each(part: str, keys: str, modes: frozenset[str]) -> dict[str, frozenset[st
 
 
 _PLAYED_IN: dict[str, frozenset[str]] = {
-    **_each("", "name description seed extends slo sweep", _ALL),
+    **_each("", "name description seed extends slo checks sweep", _ALL),
     **_each("time", "time_zone duration_s drain_s", _ALL),
     **_each("time", "start", _OWN_POINTS),
     **_each("time", "scale", _REAL),

@@ -16,6 +16,7 @@ from sim.scenario.fleet import VEHICLES_MAX, Fleet, RateStep
 from sim.scenario.limit_terms import Figure
 from sim.scenario.limits import Limit
 from sim.scenario.network import POINTS_MAX, Area, Network, PointKind, TermsModel
+from sim.scenario.own_code import OwnCode
 from sim.scenario.power import Power
 from sim.scenario.quantities import NOT_NODES, Name, ScenarioModel, Share, Slug
 from sim.scenario.race import RaceSettings
@@ -146,6 +147,8 @@ class Scenario(ScenarioModel):
     generator: Generator = Generator()
     slo: Annotated[list[Limit], Field(max_length=100)] = []
     """Limits on the run's figures: the run fails if a limit doesn't hold."""
+    checks: Annotated[list[OwnCode], Field(max_length=100)] = []
+    """Functions of yours that judge the finished run, each as ``file.py:function`` (docs/guides/bring_your_own_code.md)."""
     race: RaceSettings | None = None
     """Settings for testing any reservation server for double bookings, instead of simulating vehicles."""
     sweep: Sweep | None = None

@@ -5,6 +5,7 @@ from typing import Annotated, Literal
 from pydantic import Field, model_validator
 
 from sim.scenario.distribution import Distribution, DurationS, ShareDrawn, StopCount, WattHours, Watts, Within
+from sim.scenario.own_code import OwnCode
 from sim.scenario.quantities import Name, ScenarioModel, Share, Slug
 from sim.scenario.sites import ConnectorName
 from sim.scenario.week import DailyTimes
@@ -41,6 +42,9 @@ class VehicleClass(ScenarioModel):
     """Name of the class in the report."""
     share: Annotated[float, Field(gt=0, allow_inf_nan=False)] = 1
     """Weight of this class among all vehicles."""
+    behaviour: OwnCode | None = None
+    """A function of yours that steers each vehicle of this class, as ``file.py:function``
+    (docs/guides/bring_your_own_code.md). Of the other keys, only ``name``, ``share`` and ``battery`` then shape a visit."""
     lead_s: DurationS = Distribution(uniform=(0, 3_600))
     """Time from the decision to charge to the wished start."""
     stay_s: DurationS = Distribution(triangular=(900, 1_800, 3_600))

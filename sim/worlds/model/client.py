@@ -38,6 +38,7 @@ def has_plain_visits(scenario: Scenario) -> bool:
     may_overstay = fleet.mean_vehicles(scenario.time.duration_s) > 0  # those who come to a site don't
     return all(
         kind.walk_up_share == 1
+        and kind.behaviour is None
         and not (
             kind.trip_share or kind.elsewhere_share or kind.open_ended_share or (may_overstay and kind.overstay_share)
         )
