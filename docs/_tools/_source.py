@@ -38,7 +38,7 @@ def python_api() -> Iterator[str]:
     """Yield the paragraphs of the Python API's page."""
     definitions = {
         node.name: node
-        for file in sorted((_ROOT / "recarga").glob("_*.py"))
+        for file in sorted([*(_ROOT / "recarga").glob("_*.py"), _ROOT / "sim/fleet/car.py"])
         for node in ast.parse(file.read_text("utf-8")).body
         if isinstance(node, ast.FunctionDef | ast.ClassDef)
     }
@@ -68,7 +68,8 @@ def _members(owner: ast.ClassDef) -> Iterator[str]:
                     yield prose(value.meaning)
         elif not method.name.startswith("_"):
             is_property = any("property" in ast.unparse(decorator) for decorator in method.decorator_list)
-            call = "" if is_property else f"({', '.join(argument.arg for argument in method.args.args[1:])})"
+            arguments = [*method.args.args[1:], *method.args.kwonlyargs]
+            call = "" if is_property else f"({', '.join(argument.arg for argument in arguments)})"
             yield f"### `{owner.name}.{method.name}{call}`"
             yield from _docstring(method)
 
