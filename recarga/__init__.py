@@ -22,6 +22,7 @@ if TYPE_CHECKING:
     from recarga._comparison import compare as compare
     from recarga._errors import Error as Error
     from recarga._errors import ScenarioError as ScenarioError
+    from recarga._own_code import Attempt as Attempt
     from recarga._own_code import Car as Car
     from recarga._runs import Run as Run
     from recarga._runs import open as open  # noqa: A004 - like gzip.open
@@ -33,6 +34,7 @@ if TYPE_CHECKING:
     from recarga._sweeps import sweep as sweep
 
 _PLACES = {
+    "Attempt": "_own_code",
     "Capacity": "_capacity",
     "Car": "_own_code",
     "Comparison": "_comparison",
@@ -55,6 +57,7 @@ Modules are imported at first use, because importing the simulation takes half a
 """
 
 __all__ = [
+    "Attempt",
     "Capacity",
     "Car",
     "Comparison",

@@ -1,5 +1,6 @@
 """The classes that a user's own code gets as its argument."""
 
 from sim.fleet.car import Car
+from sim.own_code.attempt import Attempt
 
-__all__ = ["Car"]
+__all__ = ["Attempt", "Car"]

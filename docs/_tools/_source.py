@@ -38,7 +38,9 @@ def python_api() -> Iterator[str]:
     """Yield the paragraphs of the Python API's page."""
     definitions = {
         node.name: node
-        for file in sorted([*(_ROOT / "recarga").glob("_*.py"), _ROOT / "sim/fleet/car.py"])
+        for file in sorted(
+            [*(_ROOT / "recarga").glob("_*.py"), _ROOT / "sim/fleet/car.py", _ROOT / "sim/own_code/attempt.py"]
+        )
         for node in ast.parse(file.read_text("utf-8")).body
         if isinstance(node, ast.FunctionDef | ast.ClassDef)
     }

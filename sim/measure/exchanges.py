@@ -196,7 +196,7 @@ def align(exchanges: Sequence[Exchange], strategy: str) -> list[Exchange]:
 
     Arrivals move only as far as the recorded times allow. A point decides in the order of its versions. With a row
     lock, reservations hold the lock one after the other, and a request refused as busy arrives while the lock is held.
-    Without concurrency control, the second of two requests that got the same window has read before the first was
+    Under a strategy that reads, the second of two requests that got the same window has read before the first was
     committed.
     """
     has_lock = strategy == "row_lock"
@@ -217,7 +217,7 @@ def align(exchanges: Sequence[Exchange], strategy: str) -> list[Exchange]:
                 max(exchange.arrived_ns, versioned[at - 1].arrived_ns + gaps_ns[at - 1]) if at else exchange.arrived_ns
             )
             exchange.arrived_ns = max(exchange.sent_ns, min(wanted_ns, latest_ns[at]))
-        if strategy == "none":
+        if strategy not in ("mailbox", ""):
             for before, after in pairwise(exchange for exchange in versioned if exchange.is_accepted):
                 if before.overlaps(after) and after.sent_ns < before.done_ns:
                     _overlap(before, after)

@@ -19,7 +19,7 @@ _HARMLESS_FAULTS = frozenset(
 """Kinds of fault that make no request slower: requests either fail or are unaffected."""
 _CRASHES = frozenset({"crash", "restore"})
 """Kinds of fault that slow down trips, because a trip's coordinator waits for the owner of a stop to come back."""
-_WAITING_STRATEGIES = ("row_lock", "optimistic")
+_STRATEGIES_WITHOUT_WAITS = ("mailbox", "none")
 _WAITING_LIMITS = ("segment_records", "peer_requests_max")
 """Node limits at which requests wait. At the other limits, requests are refused or unaffected."""
 _WAITING_FAULT_POINTS = frozenset({"peers.no_answer"})
@@ -46,7 +46,7 @@ def has_fixed_latency(scenario: Scenario, *, has_cpu: bool | None = None) -> boo
     kinds |= {"crash"} if virtual.crash_at_commit_share or virtual.archive_fault_share else set()
     plans_trips = any(vehicle_class.trip_share > 0 for vehicle_class in scenario.fleet.classes)
     harmless = _HARMLESS_FAULTS - _CRASHES if plans_trips else _HARMLESS_FAULTS
-    return kinds <= harmless and scenario.network.strategy not in _WAITING_STRATEGIES and not _slows_requests(virtual)
+    return kinds <= harmless and scenario.network.strategy in _STRATEGIES_WITHOUT_WAITS and not _slows_requests(virtual)
 
 
 def _slows_requests(virtual: Virtual) -> bool:

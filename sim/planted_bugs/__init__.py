@@ -19,6 +19,7 @@ from sim.planted_bugs import (
     sites,
     standby,
     stations,
+    strategies,
     trips,
     waiting,
     wallboxes,
@@ -45,6 +46,7 @@ CATALOGUE: tuple[PlantedBug, ...] = tuple(
         waiting,
         ocpi,
         fairness,
+        strategies,
     )
     for value in vars(module).values()
     if isinstance(value, PlantedBug)

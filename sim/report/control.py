@@ -38,7 +38,8 @@ class Control(BaseModel):
         """The result in a sentence."""
         found = count(self.double_bookings, "double booking") if self.double_bookings else "no double booking either"
         early = "" if self.error is None else f" until it ends early with {self.error}"
-        return f"Without {_MECHANISMS[self.strategy]}, the same run has {found}{early}."
+        mechanism = _MECHANISMS.get(self.strategy, "your strategy")
+        return f"Without {mechanism}, the same run has {found}{early}."
 
 
 def read_control(path: Path) -> Control | None:

@@ -12,6 +12,7 @@ from nodes.documents.problems import Problem
 from sim.scenario.faults import CONTAINER_KINDS, LOCAL_KINDS, BrokerFault
 from sim.scenario.limit_terms import OF_STATIONS
 from sim.scenario.load import LoadedScenario
+from sim.scenario.own_code import is_own_code
 from sim.scenario.quantities import BROKER
 from sim.scenario.schema import Client, Scenario
 from sim.scenario.tariffs import tariff_keys
@@ -277,9 +278,11 @@ def _random_fault_problems(loaded: LoadedScenario) -> Iterator[Problem]:
 
 
 def _strategy_problems(loaded: LoadedScenario) -> list[Problem]:
-    if loaded.scenario.network.strategy != "none":
+    strategy = loaded.scenario.network.strategy
+    if strategy != "none" and not is_own_code(strategy):
         return []
-    return [loaded.problem(("network", "strategy"), f"none {_ONLY_VIRTUAL}")]
+    what = "none" if strategy == "none" else "a strategy of your own"
+    return [loaded.problem(("network", "strategy"), f"{what} {_ONLY_VIRTUAL}")]
 
 
 def _real_time_problems(loaded: LoadedScenario) -> list[Problem]:

@@ -4,9 +4,9 @@ import re
 from collections import Counter
 from collections.abc import Iterator
 from math import fsum
-from typing import Annotated, Any, Literal
+from typing import Annotated, Any
 
-from pydantic import BeforeValidator, Field, model_validator
+from pydantic import AfterValidator, BeforeValidator, Field, model_validator
 
 from nodes.documents.problems import found
 from nodes.domain.amounts import CURRENCY_PATTERN
@@ -14,11 +14,23 @@ from nodes.domain.fields import Member
 from nodes.domain.point import Terms
 from nodes.responses.record_models import ModelOf
 from sim.scenario.companies import Company, check_companies
+from sim.scenario.own_code import is_own_code
 from sim.scenario.parties import Party
 from sim.scenario.power import NetworkPower, Power
 from sim.scenario.quantities import NOT_NODES, NodeId, ScenarioModel
 from sim.scenario.sites import NO_TARIFF, ChargerKind, Site, SiteChargers, TariffRef, area_around
 from sim.scenario.stations import Stations
+
+_STRATEGIES = ("mailbox", "row_lock", "optimistic", "none")
+
+
+def _as_strategy(text: str) -> str:
+    """Return the name of a built-in strategy, or the address of a user's strategy."""
+    if text not in _STRATEGIES and not is_own_code(text):
+        raise ValueError(
+            f"expected {', '.join(_STRATEGIES)}, or a strategy of yours as file.py:function, found {found(text)}"
+        )
+    return text
 
 
 def _as_code(value: object) -> object:
@@ -105,11 +117,14 @@ class Network(ScenarioModel):
     ``price_per_kwh_minor``.
     """
     area: Area = Area()
-    strategy: Literal["mailbox", "row_lock", "optimistic", "none"] = "mailbox"
+    strategy: Annotated[str, Field(max_length=4_096, examples=list(_STRATEGIES)), AfterValidator(_as_strategy)] = (
+        "mailbox"
+    )
     """How nodes serialize concurrent requests for the same point (docs/explanation/concurrency.md).
 
-    All strategies but ``mailbox`` exist for comparison. ``none`` has no concurrency control, and works in virtual runs
-    only.
+    One of ``mailbox``, ``row_lock``, ``optimistic`` and ``none``, or a coroutine of your own, as ``file.py:function`` or
+    ``module:function``. All strategies but ``mailbox`` exist for comparison. ``none`` has no concurrency control.
+    ``none`` and your own strategies work in virtual runs only.
     """
     keep_history_s: Annotated[int, Field(ge=1, le=10**9)] | None = None
     """Age at which nodes move their history to an archive in the run's folder (docs/guides/archive_history.md). Default: never."""

@@ -8,7 +8,7 @@ from shutil import rmtree
 
 import orjson
 
-from nodes.config import Metering, NodeConfig, Strategy
+from nodes.config import Metering, NodeConfig
 from nodes.documents import parse_document
 from nodes.points.points_file import points_file_of
 from sim.archives import FOLDER
@@ -200,10 +200,8 @@ class Machines:
             answer_retention_s=limits.answer_retention_s,
             cpu=cpu,
         )
-        wanted = scenario.network.strategy
-        strategy = Strategy.MAILBOX if wanted == "none" else Strategy(wanted)
         schedulers = own_schedulers(self._city, node_id)
-        config = NodeConfig(node_id, cluster=CLUSTER, limits=limits, strategy=strategy, schedulers=schedulers)
+        config = NodeConfig(node_id, cluster=CLUSTER, limits=limits, schedulers=schedulers)
         if scenario.network.companies:  # vehicles at points without a station are their own meters
             config = replace(config, metering=Metering.DRIVERS)
         if (keep_s := scenario.network.keep_history_s) is not None:

@@ -6,9 +6,12 @@ import asyncio
 from collections import Counter
 from collections.abc import Awaitable, Callable, Iterator
 from contextlib import ExitStack, contextmanager
+from functools import partial
 from pathlib import Path
+from random import Random
 from typing import Any
 
+from nodes.actors.strategies import MakeTransactions
 from nodes.node import Node
 from sim.city.city import City
 from sim.engine.loop import VirtualLoop
@@ -16,6 +19,7 @@ from sim.engine.randomness import Randomness
 from sim.faults.plan import plan_faults
 from sim.scenario.faults import Fault, Move
 from sim.scenario.schema import Scenario
+from sim.worlds.virtual.attempts import Attempts
 from sim.worlds.virtual.broker import VirtualBroker
 from sim.worlds.virtual.connections import Connections
 from sim.worlds.virtual.convergence import NotReadyError
@@ -25,6 +29,7 @@ from sim.worlds.virtual.forger import Forger
 from sim.worlds.virtual.host import Host, SharedServices
 from sim.worlds.virtual.machines import CLUSTER, Machines
 from sim.worlds.virtual.network import Addresses, Chance, Network
+from sim.worlds.virtual.own_attempts import OwnAttempts
 from sim.worlds.virtual.parties.world import OutsideParties
 from sim.worlds.virtual.partners import PartnerOperators
 from sim.worlds.virtual.peers import VirtualTarget
@@ -32,6 +37,7 @@ from sim.worlds.virtual.proxy import Proxy
 from sim.worlds.virtual.received import ReceivedLog
 from sim.worlds.virtual.site_world import add_meters
 from sim.worlds.virtual.stations import VirtualStations
+from sim.worlds.virtual.strategies import optimistic, row_lock
 from sim.worlds.virtual.unserialised import Unserialised
 from sim.worlds.virtual.view_setbacks import OnSetback
 
@@ -85,7 +91,7 @@ class VirtualWorld:
             addresses=Addresses(randomness.stream("addresses")),
             unlisted=frozenset(fault.node for fault in moving if fault.address == "new"),
             on_death=lambda host, gauges: on_gauges(host.id, gauges),
-            transactions=Unserialised if scenario.network.strategy == "none" else None,
+            transactions=_transactions(scenario, randomness.stream("own_strategy"), loop),
             companies=companies,
             proxy=proxy if companies else None,
             has_standbys=scenario.has_standbys,
@@ -291,6 +297,22 @@ class VirtualWorld:
         if host.is_running and not host.is_retired:
             host.kill()
             host.start_later()
+
+
+def _transactions(scenario: Scenario, rng: Random, loop: VirtualLoop) -> MakeTransactions | None:
+    """Return the factory of what plays the scenario's strategy in a node's process; None for the mailbox."""
+    match scenario.network.strategy:
+        case "mailbox":
+            return None
+        case "none":
+            return Unserialised
+        case "row_lock":
+            return partial(Attempts, strategy=row_lock, rng=rng)
+        case "optimistic":
+            tries = scenario.virtual.node_limits().optimistic_tries
+            return partial(Attempts, strategy=partial(optimistic, tries=tries), rng=rng)
+        case address:
+            return partial(OwnAttempts, address=address, rng=rng, loop=loop)
 
 
 def _has_its_share(host: Host, nodes: int, points: int) -> bool:
