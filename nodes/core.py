@@ -153,8 +153,6 @@ class Core:
             on_failed=events.store_failed,
             buggify=faults,
             transactions=transactions,
-            on_opened=self.clock.resume,
-            amnesty=self.clock.amnesty,
         )
         self.fair_queue = FairQueue(queue_clock or clock, lambda: self.actor.in_flight > 0)
         self.started_ms = clock.now_ms()

@@ -253,6 +253,7 @@ _SENTENCES = {
     AlertKind.DRIVER_DISPLACED: "A driver can't use the reserved point {subject}, and has no other. Repair the point, or free another",
     AlertKind.CLOCK_IN_DOUBT: f"Check the clock of {{subject}}: {{details.fault}}. To go on, {ADVICE}",
     AlertKind.DATABASE_LOCKED: "Node {subject} refuses requests, because another program holds its database's write lock",
+    AlertKind.BILLS_MISDATED: "A wrong clock has dated {details.fault}. Check the prices, and dismiss this alert",
     AlertKind.BROKER_FAILING: "Node {subject} cannot gossip: {details.fault}",
     AlertKind.RIVAL_CLAIM: "{subject} says that {details.fault}; stop this node if it runs twice, or on an old copy",
     AlertKind.BILL_DISPUTED: "Bills between this node and {subject} are refused or disputed, such as {details.bill_id}",

@@ -44,6 +44,7 @@ class AlertsFeature(AlertMonitor, Feature):
         super().__init__(core.actor, conditions, core.clock)
         self._store = core.store
         core.events.serving.add(self._on_serving)
+        billing.issuer.on_misdated.add(self.name_misdated)
         stations.on_doubt.add(self.add_doubt)
         history.eraser.text_rewriters.append(self._rewrite_texts)
 

@@ -50,7 +50,7 @@ def alerts_router(handler: RequestHandler, monitor: AlertMonitor) -> APIRouter:
 
     @api.delete("/alerts/{id}", "dismissAlert", "Dismiss an alert about a bill", OPERATORS, AlertList)
     async def dismiss_alert(http: HttpRequest, alert_id: _AlertPath) -> Response:
-        """Closes an open `doubtful_bill` or `stop_missing` alert. Returns the open alerts of the same node."""
+        """Closes an open `doubtful_bill`, `stop_missing` or `bills_misdated` alert. Returns its node's open alerts."""
 
         async def answer() -> Answer:
             monitor.dismiss(alert_id)

@@ -17,6 +17,7 @@ from nodes.ocpp.times import time_text
 from nodes.ports import Clock, Outcome, Receiver
 from nodes.responses.record_json import Json
 from nodes.util.backoff import backoff
+from nodes.util.trusted_clock import TrustedClock
 
 _OVERTAKEN_AFTER = 5
 """Number of error responses after which a message no longer blocks later messages: the receiver may never accept it."""
@@ -46,7 +47,7 @@ class Webhooks:
         self._node_id = node_actor.config.node_id
         self._limits = node_actor.config.limits
         self._journal = node_actor.journal
-        self._clock = clock
+        self._clock = TrustedClock.of(clock)
         self._recovered = node_actor.recovered(queries.load).messages
         self._number = max((message.number for message in self._recovered), default=0)
         self._tasks: list[asyncio.Task[None]] = []
@@ -167,7 +168,7 @@ class Webhooks:
         for message in messages:
             if message.id not in outbox.messages:
                 continue
-            if self._clock.now_ms() - message.created_ms > self._limits.webhook_keep_s * 1000:
+            if self._clock.counted_ms() - message.created_ms > self._limits.webhook_keep_s * 1000:
                 self._drop(outbox, message, "it is too old")
                 continue
             outcome = await outbox.receiver.post(message.id, message.body)

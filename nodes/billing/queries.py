@@ -316,3 +316,9 @@ def _add_offered(connection: Connection, found: list[Figures]) -> None:
             at_ms, count = later.pop()
             figures.offered_ms += count * figures.overlap_ms(at_ms, figures.until_ms)
             existing += count
+
+
+def list_ids_issued_since(connection: Connection, from_ms: int, last_number: int) -> list[str]:
+    """Return the ids of the bills and credits up to a number that were issued at ``from_ms`` or later, oldest first."""
+    since = select(col(BillRow.id)).where(col(BillRow.issued_ms) >= from_ms, col(BillRow.number) <= last_number)
+    return list(connection.scalars(since.order_by(col(BillRow.number))))

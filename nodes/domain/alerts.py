@@ -26,6 +26,8 @@ class AlertKind(StrEnum):
     CLOCK_JUMPED = "clock_jumped"
     CLOCK_IN_DOUBT = "clock_in_doubt"
     """The machine's clock has leapt, or points are in the future after such a leap. `fault` gives the times."""
+    BILLS_MISDATED = "bills_misdated"
+    """Bills have the dates of a wrong clock. The subject is the first bill. `fault` names the bills."""
     UNPRICED_ENERGY = "unpriced_energy"
     """Energy has no price. The subject is the version of a tariff."""
     BILLING_FAILED = "billing_failed"
@@ -63,7 +65,7 @@ class AlertKind(StrEnum):
     """Another program holds the write lock of the node's SQLite file."""
 
 
-DOUBTS = (AlertKind.DOUBTFUL_BILL, AlertKind.STOP_MISSING)
+DOUBTS = (AlertKind.DOUBTFUL_BILL, AlertKind.STOP_MISSING, AlertKind.BILLS_MISDATED)
 """The kinds of alert that stay open until an operator has dealt with them."""
 
 

@@ -153,7 +153,8 @@ def cancel(point: Point, command: Cancel, now_ms: int) -> Sequence[Event] | Refu
         reason = "operator"
     else:
         reason = "driver" if reservation.entry_id is None else "declined"
-    return [ReservationReleased(reservation.id, ReservationStatus.CANCELED, now_ms, reason)]
+    released_ms = min(now_ms, reservation.start_ms) if point.is_held(reservation) else now_ms  # a later time has a fee
+    return [ReservationReleased(reservation.id, ReservationStatus.CANCELED, released_ms, reason)]
 
 
 def unused(point: Point, reservation: Reservation) -> ReservationReleased:
@@ -271,9 +272,10 @@ def over_limit_with(point: Point, driver_id: str, wanted: Window, now_ms: int) -
 
 def held_by(point: Point, driver_id: str) -> list[Reservation]:
     """Return the driver's reservations in force at the point's node, including stops in doubt and active
-    reservations.
+    reservations, but without overdue ones.
     """
-    return list(point.holdings.get(driver_id, {}).values())
+    in_force = point.holdings.get(driver_id, {}).values()
+    return [held for held in in_force if held.id not in point.node_points.get(held.point_id, point).overdue]
 
 
 def entries_there(point: Point, driver_id: str, window: Window, now_ms: int) -> list[WaitingEntry]:

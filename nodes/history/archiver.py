@@ -31,6 +31,7 @@ from nodes.store.journal import Journal
 from nodes.store.schema_version import SCHEMA_VERSION
 from nodes.util.backoff import backoff
 from nodes.util.tasks import end
+from nodes.util.trusted_clock import TrustedClock
 
 _log = logging.getLogger(__name__)
 
@@ -41,8 +42,9 @@ class Archiver:
     """Moves old history from the database to archive files. Idle without ``keep_history_s`` and ``archive``."""
 
     def __init__(self, config: NodeConfig, journal: Journal, store: Store, clock: Clock) -> None:
+        self._clock = TrustedClock.of(clock)
         self.folder = None if config.archive is None else ArchiveFolder(config.archive, config.node_id, journal.epoch)
-        self.state = RetentionState(id=config.node_id, clock_ms=clock.now_ms())
+        self.state = RetentionState(id=config.node_id, clock_ms=self._clock.counted_ms())
         """The progress of archiving. It is the stored state once the first round has begun."""
         self.failure: str | None = None
         """Why the archive can't be written."""
@@ -55,7 +57,6 @@ class Archiver:
         self._period_ms = min(_DAY_MS, self._keep_ms)  # shorter only in the laboratory
         self._journal = journal
         self._store = store
-        self._clock = clock
         self._task: asyncio.Task[None] | None = None
         self._is_started = self._is_loaded = False
         self._pauses = 0
@@ -135,7 +136,7 @@ class Archiver:
 
     async def _due_period(self) -> Period | None:
         """Return the period to archive next. Returns None if none is due, or if the clock has jumped recently."""
-        now_ms = self._clock.now_ms()
+        now_ms = self._clock.counted_ms()
         jump_ms = self._limits.clock_jump_s * 1000
         state = self.state.at(now_ms, jump_ms)
         if state != self.state:

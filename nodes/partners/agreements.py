@@ -14,6 +14,7 @@ from nodes.ports import Clock
 from nodes.responses.answer import Answer
 from nodes.responses.problems import NOT_FOUND, is_problem
 from nodes.util.hooks import Observers
+from nodes.util.trusted_clock import TrustedClock
 
 PARTNERS_MAX = 2_000
 """Maximum number of partners per node, including unanswered offers."""
@@ -38,7 +39,7 @@ class Agreements:
         """Called with a partner whose agreement an operator has ended."""
         self._node_actor = node_actor
         self._node_id = node_actor.config.node_id
-        self._clock = clock
+        self._clock = TrustedClock.of(clock)
         self._on_end = on_end
 
     def put(self, node_id: str, **changes: Any) -> Partner:
@@ -91,7 +92,7 @@ class Agreements:
         This node's clock alone never moves the month back, because that clock may be wrong.
         """
         partner = self.get(node_id)
-        month = max(partner.sent_month, _month_at(self._clock.now_ms(), partner))
+        month = max(partner.sent_month, _month_at(self._clock.counted_ms(), partner))
         if partner.own is not None:
             self.change(node_id, sent_month=month)
         return month
@@ -103,7 +104,7 @@ class Agreements:
         if their_month > latest:
             return
         if partner.sent_month > latest:
-            self.change(node_id, sent_month=_month_at(self._clock.now_ms(), partner))
+            self.change(node_id, sent_month=_month_at(self._clock.counted_ms(), partner))
         if partner.received_month > latest:
             self.change(node_id, received_month=their_month)
 

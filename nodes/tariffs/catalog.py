@@ -19,6 +19,7 @@ from nodes.store.queries import price_at, settings_at
 from nodes.tariffs import queries
 from nodes.tariffs.entries import TariffEntry, group_findings, has_groups_itself
 from nodes.util.hooks import Observers
+from nodes.util.trusted_clock import TrustedClock
 
 _log = logging.getLogger(__name__)
 _POLL_S = 0.005
@@ -35,7 +36,7 @@ class TariffCatalog:
         self._node_actor = node_actor
         self._company = node_actor.recovered(queries.load) or Company(node_actor.config.node_id)
         self._store = store
-        self._clock = clock
+        self._clock = TrustedClock.of(clock)
         self._sites = sites
         self._of_sites = {site.id: _shown_by_points(site) for site in sites.all()}
         sites.watch(self._on_site)
@@ -258,7 +259,7 @@ class TariffCatalog:
 
     def _next(self, last: TariffVersion | GroupVersion | None) -> tuple[int, int]:
         """Return the next version's number, and its time, which doesn't go back with the clock."""
-        now_ms = self._clock.now_ms()
+        now_ms = self._clock.counted_ms()  # a version that a wrong clock has dated ahead would not apply until then
         return (1, now_ms) if last is None else (last.version + 1, max(now_ms, last.created_ms))
 
     def _id(self, name: str, number: int) -> str:

@@ -22,7 +22,7 @@ def clock_router(handler: RequestHandler, confirm: Callable[[], Awaitable[list[s
     async def confirm_clock(body: ConfirmClockBody, http: HttpRequest, asked: AskedNode = None) -> Response:
         """The node takes its machine's time as right, and ends the reservations that are over by then, without fees.
 
-        Points whose time is in the future come back to the present, unless a charge is running there.
+        Points whose time is in the future come back to the present, at the latest when their charges have finished.
         """
 
         async def answer() -> Answer:

@@ -21,5 +21,5 @@ class ClockAnswer(AnswerModel):
     node: NodeId
     now_ms: Millis
     points_ahead: list[PointId] = Field(
-        description="the points that stay in the future because of a charge; stop the charge, and confirm again"
+        description="the points that stay in the future until their charges have finished"
     )

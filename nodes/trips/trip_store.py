@@ -15,6 +15,7 @@ from nodes.responses.answer import Answer, CachedResponse
 from nodes.store.queries import find_answer
 from nodes.trips import queries
 from nodes.trips.timing import Part, TripTiming
+from nodes.util.trusted_clock import TrustedClock
 
 
 @dataclass(slots=True)
@@ -63,7 +64,7 @@ class TripStore:
         """The trips in flight, by id."""
         self._node_actor = node_actor
         self._store = store
-        self._clock = clock
+        self._clock = TrustedClock.of(clock)
         self._count = 0
         self._by_key: dict[str, ActiveTrip] = {}
         self._looked_up: dict[str, None] = {}
@@ -118,7 +119,7 @@ class TripStore:
         There must be no ``await`` between a None and ``begin``, so that a key begins only one trip.
         """
         cache = self._node_actor.idempotency_cache
-        now_ms = self._clock.now_ms()
+        now_ms = self._clock.counted_ms()
         evicted: int | None = None
         for _ in range(_READS_MAX):
             if (active := self._by_key.get(key)) is not None:
@@ -173,7 +174,7 @@ class TripStore:
         journal = self._node_actor.journal
         if journal.failure is not None:
             raise journal.failure
-        now_ms = self._clock.now_ms()
+        now_ms = self._clock.counted_ms()
         cached = CachedResponse(key, fingerprint, answer, now_ms)
         self._node_actor.idempotency_cache.remember(cached, journal.keep(cached), now_ms)
 

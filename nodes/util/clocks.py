@@ -129,8 +129,12 @@ class LiveClock:
         """Return the event loop's time in seconds."""
         return self._loop.time()
 
+    def awake_s(self) -> float:
+        """Return the time without suspends, from an arbitrary start. uvloop's time includes suspends on macOS."""
+        return time.monotonic()
+
     def slept_s(self) -> float:
-        """Return how long the machine has been suspended, from an arbitrary start. Process time leaves that time out."""
+        """Return how long the machine has been suspended, from an arbitrary start."""
         return time.clock_gettime(_CLOCK_WITH_SLEEP) - time.monotonic()
 
     def stopwatch_s(self) -> float:

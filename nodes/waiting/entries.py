@@ -22,6 +22,7 @@ from nodes.responses.problem_types import PROBLEM_TYPES
 from nodes.responses.problems import problem
 from nodes.responses.record_json import Json, json_bytes, record_json
 from nodes.sites.registry import SiteRegistry
+from nodes.util.trusted_clock import TrustedClock
 from nodes.waiting import queries
 
 _CANCELLED_PER_TURN = 250
@@ -35,13 +36,24 @@ class Entries:
         self.line = node_actor.line
         self._node_actor = node_actor
         self._store = store
-        self._clock = clock
+        self._clock = TrustedClock.of(clock)
         self._sites = sites
         self._made = 0
         self._is_halted = False
         self._timers = PointTimers(clock, self._expire, burst=node_actor.config.limits.alarms_burst)
         for entry in node_actor.recovered(queries.load).entries:
             self.line.add(entry)
+        self._clock.on_changed.add(self._on_clock_changed)
+
+    def _on_clock_changed(self, _leap_ms: int) -> None:
+        """Judge the entries anew in the next turn of the loop, because the clock may be read within a transaction."""
+        asyncio.get_running_loop().call_soon(self._resume)
+
+    def _resume(self) -> None:
+        self.line.overdue.clear()
+        if not self._is_halted:
+            self._timers.rearm()
+            self.start()
 
     def start(self) -> None:
         """Start the entries' expiry timers, and have the points serve the entries that fit by now."""
@@ -174,7 +186,11 @@ class Entries:
         return 1 + sum(other.window(now_ms).overlaps(window) for other in older)
 
     def _expire(self, entry_id: str) -> None:
-        self._end(self.line.entries[entry_id], EntryStatus.EXPIRED)
+        entry = self.line.entries[entry_id]
+        if entry.created_ms < self._clock.amnesty.held_before_ms:
+            self.line.overdue.add(entry_id)
+        else:
+            self._end(entry, EntryStatus.EXPIRED)
 
     def _cancel(self, entries: Iterable[WaitingEntry], reason: str) -> None:
         for entry in entries:

@@ -11,6 +11,7 @@ from sim.audit.databases import Database, node_of, read_databases
 from sim.audit.erasures import with_names
 from sim.audit.history import History, OnLine, Operation, read_operations
 from sim.audit.key_expiry import outlived_keys
+from sim.audit.leaps import is_explained_by_leap
 from sim.audit.ocpi import OcpiEvidence, read_ocpi
 from sim.audit.point_model import PointLog, point_logs
 from sim.audit.requests import Callers, Request, requests_of, under_clients_keys
@@ -58,7 +59,9 @@ class AuditInput:
         databases = self.databases.values()
         self.logs = {name: log for found in databases for name, log in point_logs(found.own_events()).items()}
         self._logs_by_node = defaultdict(list)
+        metadata = self.history.metadata
         for log in self.logs.values():
+            log.anomalies = [anomaly for anomaly in log.anomalies if not is_explained_by_leap(metadata, log, anomaly)]
             self._logs_by_node[node_of(log.point_id)].append(log)
         self.reservations = {name: row for found in databases for name, row in found.reservations.items()}
         self.sessions = {name: row for found in databases for name, row in found.sessions.items()}

@@ -2,6 +2,7 @@
 
 from collections import Counter, defaultdict
 from collections.abc import Iterator
+from math import inf
 
 from sim.audit.audit_input import AuditInput
 from sim.audit.databases import Database
@@ -44,17 +45,20 @@ def check_driver_limits(audit_input: AuditInput, findings: Findings) -> None:
     for database in audit_input.databases.values():
         terms = (event.data["spec"]["terms"] for event in database.journal if "spec" in event.data)
         if any(stated_terms.get(name) for stated_terms in terms for name in DRIVER_LIMITS):
-            for event, message in _over_limits(database, findings):
+            may_hold = bool(audit_input.history.metadata.leaps(database.node.id))
+            for event, message in _over_limits(database, findings, may_hold=may_hold):
                 asked = audit_input.askers(event.data["reservation_id"])
                 findings.violated("over-driver-limit", event.point_id, message, operations=asked, events=[event])
 
 
-def _over_limits(database: Database, findings: Findings) -> Iterator[tuple[Event, str]]:
+def _over_limits(database: Database, findings: Findings, *, may_hold: bool) -> Iterator[tuple[Event, str]]:
     states: dict[str, PointState] = {}
     held: dict[str, dict[str, ReservationRow]] = defaultdict(dict)
     events = list(database.own_events())
     for event, following in zip(events, [*events[1:], None], strict=True):
-        state = states.get(event.point_id) or states.setdefault(event.point_id, PointState(event.point_id))
+        state = states.get(event.point_id) or states.setdefault(
+            event.point_id, PointState(event.point_id, may_hold=may_hold)
+        )
         state.apply(event)
         row = state.reservations.get(event.data.get("reservation_id", ""))
         if row is None:
@@ -63,7 +67,11 @@ def _over_limits(database: Database, findings: Findings) -> Iterator[tuple[Event
         before = others.pop(row.id, None) or others.pop(event.data.get("replaces") or "", None)
         if event.type in _BOOKED:
             findings.checked += 1
-            counted = _counted(event, following, list(others.values()))
+            node_ms = inf if state.running else event.at_ms  # a charging point may be behind its node
+            in_time = [
+                other for other in others.values() if not states[other.point_id].may_be_overdue(other.id, node_ms)
+            ]
+            counted = _counted(event, following, in_time)
             if counted is not None and (text := _excess(state, event, before, row, counted)):
                 yield event, f"with {row.id}, {row.driver_id} holds {text}"
         if row.status in BLOCKING:

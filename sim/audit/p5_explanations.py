@@ -6,6 +6,7 @@ request.
 
 from collections.abc import Callable
 from itertools import islice
+from math import inf
 
 from sim.audit.audit_input import AuditInput
 from sim.audit.history import Operation
@@ -159,6 +160,7 @@ def objection_to_grant(state: PointState, operation: Operation) -> Objection:
         return f"the request was for the end {civil(operation.asked['end_ms'])}"
     if operation.f in ("reserve", "move"):
         taken = state.in_force.overlapping(told["start_ms"], told["end_ms"], but=told["id"])
+        taken = [window for window in taken if not state.may_be_overdue(window.reservation_id, told["start_ms"])]
         if taken:
             return f"{taken[0].reservation_id} had reserved {span(taken[0].start_ms, taken[0].end_ms)}"
     elif state.running:
@@ -301,7 +303,11 @@ def _calendar_read(state: PointState, operation: Operation) -> Objection:
     told = operation.told.get("busy")
     if not isinstance(told, list) or len(told) >= asked["limit"]:
         return None if isinstance(told, list) else "the response has no list of windows"
-    held = [list(window[:2]) for window in state.in_force.overlapping(asked["from_ms"], asked["until_ms"])]
+    held = [
+        list(window[:2])
+        for window in state.in_force.overlapping(asked["from_ms"], asked["until_ms"])
+        if list(window[:2]) in told or not state.may_be_overdue(window.reservation_id, inf)
+    ]
     return None if told == held else f"the response has the windows {told}, the point had {held}"
 
 

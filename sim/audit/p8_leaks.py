@@ -6,7 +6,7 @@ A node may be down when something is due; it must be done soon after the last fa
   no-show.
 - No no-show is left at a node that was running when it was due. Two events show that: one within 5 minutes, and one
   after more than 10. Nodes with wrong clocks are exempt.
-- No event has a time from a leap of the clock (``leap-believed``), so no booking ends and no fee is due by such a time.
+- No booking from before a wrong leap of the clock ends, or costs a fee, by the wrong time (``leap-believed``).
 - In a virtual run, a node without faults ends a booking within 30 s of its time (``ended-late``).
 - From 90 s after the last fault, no no-show, session or stop in doubt is overdue.
 - From 60 s after it, five requests get at least one decision (``never-answered``, ``never-resolved``). "Busy",

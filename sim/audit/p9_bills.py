@@ -32,7 +32,7 @@ from sim.audit.p9_tariffs import check_tariffs
 from sim.audit.p11_energy import sessions_by_transaction
 from sim.audit.point_model import PointState
 from sim.audit.point_prices import new_starts
-from sim.audit.rows import ReservationRow, SessionRow
+from sim.audit.rows import Event, ReservationRow, SessionRow
 from sim.audit.stations import Transaction
 from sim.audit.usage import Stage, stages_of
 from sim.audit.verdicts import Findings
@@ -180,16 +180,36 @@ class _Node:
         truth = self._truths.get(bill.session_id or "")
         has_fee = any(line["kind"] == "idle" and line["incl_minor"] for line in parsed(bill.id, bill.lines))
         has_right_clock = self._database.node.id not in self._audit_input.history.metadata.bent_clocks()
-        if truth is not None and truth.end_ms is not None and bill.tariff_id is not None and has_right_clock:
+        log = self._audit_input.logs.get(bill.point_id)
+        events = [] if log is None or bill.session_id is None else log.about.get(bill.session_id, [])
+        across_restart = bool(events) and events[0].epoch != events[-1].epoch
+        metadata = self._audit_input.history.metadata
+        tolerance_s = _AT_ONCE_S + metadata.believed_error_s(self._database.node.id, across_restart=across_restart)
+        lasted_s = self._lasted_s(events[0]) if events else None
+        if lasted_s is not None and (dated_s := (bill.ended_ms - bill.started_ms) // 1000) > lasted_s + tolerance_s:
+            yield "time-untrue", f"counts {dated_s} s, but its charge lasted {lasted_s} s at most"
+        if truth is not None and truth.end_ms is not None and bill.tariff_id is not None:
             billed_s = sum(period.duration_s for period in periods if period.state in ("charging", "grace", "idle"))
             # The time of a clock that is ahead is replaced by the report's arrival, unless it has passed by then.
             # Rounded up, because a bill's periods begin and end at whole seconds.
             true_s = ceil(((truth.left_ms or truth.end_ms) - truth.start_ms + max(0, truth.clock_skew_ms)) / 1000)
-            if billed_s > true_s + _AT_ONCE_S:
+            if billed_s > true_s + tolerance_s:
                 yield "time-untrue", f"counts {billed_s} s, but the vehicle was plugged in for {true_s} s"
         if truth is not None and has_fee:
             idle = [period for period in periods if period.state in ("grace", "idle")]
             yield from _wrong_idle(bill, idle, truth, has_right_clock=has_right_clock)
+
+    def _lasted_s(self, start: Event) -> int | None:
+        """Return how long a virtual run's charge without a station has lasted at most, by the history's clock."""
+        audit_input = self._audit_input
+        metadata = audit_input.history.metadata
+        session = audit_input.sessions.get(start.data["session_id"])
+        if session is None or session.station_id is not None or metadata.mode != "virtual":
+            return None
+        start_ns = min((request.attempts[0].time_ns for request in audit_input.callers_of(start)), default=0)
+        stops = (told for request in audit_input.callers.about("stop", session.id) for told in request.decisions)
+        end_ns = min((told.end_ns for told in stops if told.is_ok and told.end_ns), default=metadata.end_ns)
+        return ceil((end_ns - start_ns) / 1e9)
 
     def _check_session(self, session: SessionRow, bills: list[BillRow]) -> None:
         log = self._audit_input.logs.get(session.point_id)

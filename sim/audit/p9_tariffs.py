@@ -19,8 +19,9 @@ def check_tariffs(audit_input: AuditInput, published: list[Json], findings: Find
         books = database.books
         logs = audit_input.logs_of(database)
         is_bent = database.node.id in audit_input.history.metadata.bent_clocks()
+        leaps_ms = [round(1000 * abs(leap.jump_s)) for leap in audit_input.history.metadata.leaps(database.node.id)]
         for log in logs if books.tariffs else ():
-            for event, message in _wrong_bookings(books, log, findings, is_bent=is_bent):
+            for event, message in _wrong_bookings(books, log, findings, leaps_ms, is_bent=is_bent):
                 asked = audit_input.askers(event.data["reservation_id"]) if "reservation_id" in event.data else ()
                 findings.violated("tariff-differs", log.point_id, message, operations=asked, events=[event])
         for line in published:
@@ -28,11 +29,19 @@ def check_tariffs(audit_input: AuditInput, published: list[Json], findings: Find
                 _check_published(books, logs, line, findings)
 
 
-def _wrong_bookings(books: Books, log: PointLog, findings: Findings, *, is_bent: bool) -> Iterator[tuple[Event, str]]:
+def _wrong_bookings(
+    books: Books, log: PointLog, findings: Findings, leaps_ms: list[int], *, is_bent: bool
+) -> Iterator[tuple[Event, str]]:
     """Yield the events that have the wrong tariff or time zone, each with a message.
 
     ``is_bent`` says whether the node's clock jumps, so that a group that was changed later may have an earlier time.
+    While a node doubts one of ``leaps_ms``, it dates bookings with the leap, and changes of groups without.
     """
+    first_ms = min((group.created_ms for group in books.groups), default=0)
+
+    def without_leaps(at_ms: int) -> list[int]:
+        return [at_ms - leap_ms for leap_ms in leaps_ms if at_ms - leap_ms >= first_ms]
+
     descriptions: list[Event] = []
     booked: dict[str, tuple[Event, Json, int]] = {}
     """The booking event, the point's settings that apply, and the time at which the settings apply, by reservation."""
@@ -57,7 +66,7 @@ def _wrong_bookings(books: Books, log: PointLog, findings: Findings, *, is_bent:
             )
             due = [
                 version
-                for at in (at_ms, *before_changes)
+                for at in (at_ms, *before_changes, *without_leaps(at_ms))
                 for version in _versions_for(books, spec.get("tariff_id"), data["driver_id"], at)
             ]
             if spec.get("tariff") not in (None, "none") and f".{spec['tariff']}.v" not in (spec.get("tariff_id") or ""):
@@ -73,7 +82,7 @@ def _wrong_bookings(books: Books, log: PointLog, findings: Findings, *, is_bent:
                 yield event, f"session {data['session_id']} has another tariff or time zone than its reservation"
         elif event.type == "session.attached" and data.get("tariff_id") and data["session_id"] in log.final.sessions:
             _, spec, at_ms = booked.get(log.final.sessions[data["session_id"]].reservation_id, (event, {}, 0))
-            times_ms = at_ms, data["started_ms"], event.at_ms
+            times_ms = at_ms, data["started_ms"], event.at_ms, *without_leaps(event.at_ms)
             due = [
                 version
                 for at in times_ms

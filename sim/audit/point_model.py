@@ -103,6 +103,8 @@ class PointState:
     """Limit on the time that one driver may hold at the node, as ``max_reservations`` limits the number; 0:
     no limit.
     """
+    may_hold: bool = False
+    """Whether the node's clock has leapt forward, so that overdue reservations may stay in force and block nobody."""
     outlasted_restart: set[str] = field(default_factory=set)
     """Reservations that were moved after a restart, so that the reservation's epoch no longer shows the restart."""
 
@@ -126,6 +128,11 @@ class PointState:
         """Return when an unused reservation is released: never before the terms were set."""
         changed_ms = 0 if self.point is None else self.point.changed_ms
         return max(changed_ms, min(reservation.start_ms + self._no_show_ms, reservation.end_ms))
+
+    def may_be_overdue(self, reservation_id: str, now_ms: float) -> bool:
+        """Whether a leap of the clock to ``now_ms`` may have made a reservation in force count for nothing."""
+        held = self.reservations[reservation_id]
+        return self.may_hold and held.status == "RESERVED" and min(self.no_show_ms(held), held.end_ms) <= now_ms
 
     def over_ms(self, reservation: ReservationRow) -> int:
         """Return the latest end of a session under a reservation."""
@@ -182,6 +189,9 @@ class PointState:
 
     def apply(self, event: Event) -> list[Anomaly]:
         """Apply an event and return its anomalies. An event of a table that isn't read only raises the version."""
+        if self.changed is not None and event.at_ms < self.changed.at_ms:  # the point comes back from the future
+            self.restored_ms = min(self.restored_ms, event.at_ms)
+            self.ready_ms = min(self.ready_ms, event.at_ms)
         anomalies = (_unknown(self, event) or _APPLY[event.type](self, event)) if event.type in MEMBERS else []
         self.seq = event.seq
         self.changed = event

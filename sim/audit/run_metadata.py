@@ -10,6 +10,8 @@ from sim.history import HistoryError, Json, read_history
 
 _BELIEVED_JUMP_S = 3_600.0
 """Largest jump of its clock that a node believes."""
+_BELIEVED_AT_START_S = 86_400.0
+"""Largest jump that a node with bookings takes for the time for which it was off."""
 
 
 class Fault(NamedTuple):
@@ -26,6 +28,10 @@ class Fault(NamedTuple):
     """Whether the fault is a partition that leaves all links intact except some to or from the broker."""
     clock_error_s: float = 0.0
     """Largest error of the node's clock that the fault causes; only in the record of its beginning."""
+    jump_s: float = 0.0
+    """Size of a jump of the clock, with its sign; only in the record of its beginning."""
+    is_from_boot: bool = False
+    """Whether the node has started with the wrong clock, and so has seen only the correction."""
 
 
 class NodeLimits(NamedTuple):
@@ -166,6 +172,17 @@ class RunMetadata:
         """Return the nodes whose clocks were changed by faults."""
         return frozenset(fault.node for fault in self.faults if fault.kind.startswith("clock_"))
 
+    def leaps(self, node_id: str) -> list[Fault]:
+        """Return the jumps that the node has seen as a leap forward of over an hour, by a wrong or a corrected clock."""
+        own = (fault for fault in self.faults if fault.node == node_id)
+        return [fault for fault in own if (-fault.jump_s if fault.is_from_boot else fault.jump_s) > _BELIEVED_JUMP_S]
+
+    def believed_error_s(self, node_id: str, *, across_restart: bool = False) -> float:
+        """Return by how much the node's drifts, and the jumps that it takes for passed time, may lengthen a duration."""
+        most_s = _BELIEVED_AT_START_S if across_restart else _BELIEVED_JUMP_S
+        own = (fault for fault in self.faults if fault.node == node_id)
+        return sum(max(fault.clock_error_s, abs(fault.jump_s)) for fault in own if abs(fault.jump_s) <= most_s)
+
     def is_undisturbed(self, node_id: str, from_s: float, until_s: float) -> bool:
         """Whether a node had none of the scenario's faults during a period, given in seconds of the run."""
         faults = [fault for fault in self.faults if fault.node == node_id]
@@ -179,7 +196,7 @@ class RunMetadata:
         within = []
         for fault in self.faults:
             if fault.time_ns < from_ns:
-                alike = fault._replace(line=0, time_ns=0, state=None, clock_error_s=0.0)
+                alike = fault._replace(line=0, time_ns=0, state=None, clock_error_s=0.0, jump_s=0.0, is_from_boot=False)
                 active[alike] += (fault.state == "broken") - (fault.state == "mended")
             elif fault.time_ns <= until_ns:
                 within.append(fault)
@@ -288,12 +305,16 @@ def _fault(path: Path, line: Json) -> Fault:
     known_state = state if isinstance(state, str) else None
     node = _text(path, line, "node")
     error_s = _clock_error_s(value) if state == "broken" else 0.0
-    return Fault(line["index"], line["time_ns"], line["f"], node, known_state, _cuts_only_broker(value), error_s)
+    fault = Fault(line["index"], line["time_ns"], line["f"], node, known_state, _cuts_only_broker(value), error_s)
+    if state == "broken" and _is_number(value.get("by_s")):
+        return fault._replace(jump_s=value["by_s"], is_from_boot=value.get("from_boot") is True)
+    return fault
 
 
 def _clock_error_s(fault: Json) -> float:
     by_s, ppm, for_s = (abs(fault[name]) if _is_number(fault.get(name)) else 0 for name in ("by_s", "ppm", "for_s"))
-    return min(by_s, _BELIEVED_JUMP_S) + ppm / 1e6 * for_s
+    believed_s = by_s if fault.get("from_boot") is True else min(by_s, _BELIEVED_JUMP_S)
+    return believed_s + ppm / 1e6 * for_s
 
 
 def _restart(path: Path, line: Json) -> Restart:

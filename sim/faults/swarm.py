@@ -42,6 +42,7 @@ companies           if the scenario has any: in half of the seeds an operator en
                     with a chance of a half; in a quarter a company's partners see the company restored after 1, 2 or 4 bills. With false
                     replies to searches, the network counts as large
 outside parties     if the scenario has any: each has each of its faults in half of the seeds, 2 or 8 times an hour
+clock leap          in a quarter of the seeds one clock is wrong by minutes to years for a while, or leaps to the right time
 client timeout      the scenario's in half of the seeds, else at most 1 s or 0.6 s
 overload            in a tenth of the seeds mailboxes and batches hold one or two requests, disks are slow, and crowds
                     are frequent and large
@@ -151,9 +152,9 @@ _FINAL_CRASHES_S = 60.0
 _LOST_BROKER_SHARE = 0.2
 _LOST_BROKER_S = (300.0, 900.0)
 _LEAP_SHARE = 0.25
-_LEAP_DAYS = (2, 7, 30, 365, 3_650)
+_LEAP_MINUTES = (10, 50, 120, 14 * 60, *(days * 1_440 for days in (2, 7, 30, 365, 3_650)))
 _LEAP_FROM_S = 300.0
-"""Earliest leap. A new database has no trusted time with which a node could compare its clock."""
+"""Earliest leap, unless the run is short. A new database has no trusted time with which a node could compare its clock."""
 _LEAP_FOR_S = (30.0, 900.0)
 _OLD_BACKUP_SHARE = 0.04
 _OLD_BACKUP_AT_S = (600.0, 2_400.0)
@@ -297,17 +298,26 @@ def _lost_broker(randomness: Randomness, scenario: Scenario) -> list[Json]:
 
 
 def _clock_leap(randomness: Randomness, scenario: Scenario) -> list[Json]:
-    """Return, for some seeds, a leap of one node's clock by days or years, in either direction."""
+    """Return, for some seeds, a leap of one node's clock by minutes to years.
+
+    The clock is either wrong for a while, ahead or behind, or it has been behind from the start and leaps to the right time.
+    """
     rng = randomness.stream("swarm", "clock_leap")
     end_s = scenario.time.duration_s
     jumps = scenario.random_faults.clock_jump
-    if rng.random() >= _LEAP_SHARE or (jumps is not None and jumps.per_hour == 0) or end_s < 2 * _LEAP_FROM_S:
+    if rng.random() >= _LEAP_SHARE or (jumps is not None and jumps.per_hour == 0):
         return []
-    for_s = round(min(rng.uniform(*_LEAP_FOR_S), end_s - _LEAP_FROM_S), 3)
-    at_s = round(rng.uniform(_LEAP_FROM_S, end_s - for_s), 3)
-    by_s = rng.choice((-1, 1)) * rng.choice(_LEAP_DAYS) * 86_400
-    node = rng.choice(scenario.network.node_ids)
-    return [{"at_s": at_s, "kind": "clock_jump", "for_s": for_s, "node": node, "by_s": by_s}]
+    from_s = min(_LEAP_FROM_S, end_s / 4)
+    for_s = round(min(rng.uniform(*_LEAP_FOR_S), rng.uniform(0.1, 0.75) * end_s, end_s - from_s), 3)
+    at_s = round(rng.uniform(from_s, end_s - for_s), 3)
+    by_s = rng.choice(_LEAP_MINUTES) * 60
+    leap = {"at_s": at_s, "kind": "clock_jump", "for_s": for_s, "node": rng.choice(scenario.network.node_ids)}
+    ahead = leap | {"by_s": by_s}
+    behind = leap | {"by_s": -by_s}
+    set_right = behind | {"at_s": 0, "for_s": at_s, "from_boot": True}
+    if scenario.network.companies or scenario.network.parties:  # others rightly dispute bills of a clock that is behind
+        return [rng.choice((ahead, behind))]
+    return [rng.choice((ahead, ahead, behind, set_right, set_right))]
 
 
 def _world(randomness: Randomness, node_ids: list[str]) -> Json:

@@ -85,6 +85,8 @@ class PlantedBug:
     """The ``lies`` of the companies that have none in the scenario, for a bug that only a lying company reveals."""
     party_faults: Json = field(default_factory=dict, hash=False)
     """The ``faults_per_hour`` of the outside parties that have none in the scenario, for a bug that needs a rare fault."""
+    faults: tuple[Json, ...] = field(default=(), hash=False)
+    """The ``faults`` of a scenario that has none, for a bug that needs a fault that few seeds draw."""
 
     def provoked_in(self, data: Json) -> Json:
         """Return the scenario with the bug's stations. The bug's other settings apply where the scenario has none."""
@@ -96,6 +98,8 @@ class PlantedBug:
         if self.party_faults and (parties := (data.get("network") or {}).get("parties")):
             faulty = [{"faults_per_hour": self.party_faults} | party for party in parties]
             data = data | {"network": data["network"] | {"parties": faulty}}
+        if self.faults:
+            data = {"faults": list(self.faults)} | data
         return data | {name: {**members, **(data.get(name) or {})} for name, members in self.settings.items()}
 
 
@@ -114,6 +118,7 @@ def planted_bug(
     needs_companies: bool = False,
     lies: tuple[str, ...] = (),
     party_faults: Json | None = None,
+    faults: tuple[Json, ...] = (),
 ) -> Callable[[Replacement], PlantedBug]:
     """Declare the decorated function as a bug that replaces the function at ``address``.
 
@@ -137,6 +142,7 @@ def planted_bug(
             needs_companies=needs_companies,
             lies=lies,
             party_faults=party_faults or {},
+            faults=faults,
         )
 
     return declare

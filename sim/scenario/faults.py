@@ -325,7 +325,12 @@ class ClockJump(NodeFault):
     by_s: Annotated[float, Field(ge=-JUMP_S_MAX, le=JUMP_S_MAX, allow_inf_nan=False)]
     """Size of the jump in seconds: positive values put the clock ahead, negative values behind.
 
-    A node doubts a jump of over an hour, and counts the time by itself.
+    A node doubts a jump of over an hour.
+    """
+    from_boot: bool = False
+    """Whether the clock is wrong since the node's first start, so that the node sees only the correction.
+
+    With `at_s: 0` and a negative `by_s`, the correction looks to the node like the end of a long stop or pause.
     """
 
 

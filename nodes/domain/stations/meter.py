@@ -10,7 +10,7 @@ from nodes.domain.amounts import cost_minor, energy_limit_wh
 from nodes.domain.frozen import replaced
 from nodes.domain.session import Session
 
-_CHARGE_WH = 100_000
+CHARGE_WH = 100_000
 """Energy that a car may take at once.
 
 This much is believed even if the times rule it out, because a station's clock may be wrong.
@@ -54,7 +54,7 @@ def with_register(session: Session, at_ms: int, register_wh: int) -> Session:
     last_ms = _last_ms(session)
     if last_wh is None:  # the first reading
         return replace(session, metered_ms=at_ms, meter_start_wh=register_wh, meter_stop_wh=register_wh)
-    if register_wh >= _LIFETIME_WH and 0 <= register_wh / 1_000 - last_wh < _CHARGE_WH:
+    if register_wh >= _LIFETIME_WH and 0 <= register_wh / 1_000 - last_wh < CHARGE_WH:
         register_wh //= 1_000  # watt-hours that are labelled as kWh
     if register_wh == last_wh:
         # Kept now and then, or else the jump that is believed would grow while a full car stands idle
@@ -161,7 +161,7 @@ def _is_plausible_stop(session: Session, at_ms: int, stop_wh: int) -> bool:
         has_charged = 0 < sampled_wh <= _deliverable_wh(session, at_ms - session.started_ms)
         return stop_wh == start_wh and not has_charged
     shown_wh = session.meter_stop_wh + (session.implausible_wh or 0)
-    is_untimed = at_ms - session.started_ms < _CLOCK_MS and stop_wh <= _CHARGE_WH
+    is_untimed = at_ms - session.started_ms < _CLOCK_MS and stop_wh <= CHARGE_WH
     if start_wh == 0 and stop_wh >= shown_wh > sampled_wh and not is_untimed:
         return False  # the stop is on the scale of the samples, and the start isn't: it had not been read
     if sampled_wh and session.meter_stop_wh == start_wh + sampled_wh:  # the samples are on the scale of the start
@@ -202,13 +202,13 @@ def _deliverable_wh(session: Session, duration_ms: int) -> int:
 def _step_limit_wh(session: Session, duration_ms: int) -> int:
     """Return the largest rise that is believed between two readings. Within a minute, the station's clock may stand still."""
     if duration_ms < _CLOCK_MS:
-        return _CHARGE_WH
+        return CHARGE_WH
     if session.meter_stop_wh == 0:
         duration_ms = min(duration_ms, _FROM_ZERO_MS)
-    longest_wh = max(_CHARGE_WH, energy_limit_wh(2 * session.max_power_w, duration_ms + _CLOCK_MS))
+    longest_wh = max(CHARGE_WH, energy_limit_wh(2 * session.max_power_w, duration_ms + _CLOCK_MS))
     return min(max(_STEP_WH, _deliverable_wh(session, duration_ms)), longest_wh)
 
 
 def _charge_limit_wh(session: Session, at_ms: int) -> int:
     """Return the maximum energy that is believed of a whole charge."""
-    return max(_CHARGE_WH, _step_limit_wh(session, at_ms - session.started_ms))
+    return max(CHARGE_WH, _step_limit_wh(session, at_ms - session.started_ms))

@@ -245,7 +245,8 @@ class FaultInjector:
     @begin.register
     def _clock_jump(self, fault: ClockJump) -> Mend:
         clock = self._hosts[fault.node].clock
-        clock.jump(fault.by_s * 1000)
+        if not fault.from_boot:  # or else ``Machines`` has set the clock
+            clock.jump(fault.by_s * 1000)
 
         async def mend() -> None:
             clock.jump(-fault.by_s * 1000)

@@ -14,6 +14,7 @@ from nodes.points.points_file import points_file_of
 from sim.archives import FOLDER
 from sim.city.city import City
 from sim.city.power_setup import own_schedulers
+from sim.scenario.faults import ClockJump
 from sim.scenario.quantities import BROKER
 from sim.scenario.schema import Scenario
 from sim.worlds.virtual.clock import VirtualClock
@@ -186,6 +187,9 @@ class Machines:
             randomness.stream("clock", machine),
             skew_ms=virtual.clock_skew_ms.draw(randomness.stream("skew", node_id)),
         )
+        for fault in scenario.faults if number == 1 else ():
+            if isinstance(fault, ClockJump) and fault.from_boot and fault.node == node_id:
+                clock.jump(fault.by_s * 1000)
         cpu = None
         if self._profile is not None:
             cpu = Cpu(shared.loop, node_id, self._profile, self._cores, self._points_near)

@@ -111,7 +111,9 @@ def test_a_clock_years_ahead_archives_nothing_and_its_events_block_nothing(tmp_p
         await place.node.timekeeping.confirm()
         await _age(place, SECOND)
         assert await _alerts(place) == []
-        assert place.node.history.archiver.state.removed_ver == 10
+        assert (
+            place.node.history.archiver.state.removed_ver == place.node.actor.journal.ver - 2
+        )  # all but the last events
 
     play(tmp_path, story)
 

@@ -8,6 +8,7 @@ from collections import defaultdict
 from dataclasses import replace
 
 import pytest
+from sqlalchemy import make_url
 
 from nodes.auth.key_file import signing_key
 from nodes.auth.tokens import Grant, sign
@@ -46,12 +47,9 @@ async def use_long_ago(folder, machines):
 
 
 @pytest.mark.system
-async def test_an_old_database_names_the_step_that_makes_it_usable(tmp_path, machines):
+async def test_an_old_database_names_the_step_that_ends_the_doubt(tmp_path, machines):
     await use_long_ago(tmp_path, machines)
     async with running_node(tmp_path) as client:
-        refused = await client.reserve(minute=120)
-        assert (refused.status, refused.problem) == (503, "clock-in-doubt")
-        assert "recarga alerts confirm-clock" in refused.body["detail"]
         english = os.environ | {"RECARGA_LANGUAGE": "en", "COLUMNS": "400"}
         listing = [sys.executable, "-m", "sim", "alerts", "list", "--node", client.url]
         listed = await asyncio.to_thread(subprocess.run, listing, capture_output=True, text=True, env=english)
@@ -164,3 +162,15 @@ async def test_a_token_that_may_have_expired_while_the_node_was_off_changes_noth
 def operators_token(net, issued_days_ago):
     issued_ms = MachineTime().now_ms() - issued_days_ago * DAY_MS
     return sign(signing_key(net.keys, (Role.OPERATOR, "me")), Grant("recarga", Role.OPERATOR, "me"), issued_ms, 3_600)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("is_right", [True, False])
+async def test_postgresql_ends_the_doubt_only_if_it_has_the_same_time(tmp_path, machines, new_database, is_right):
+    machines["server1"].ahead_ms = -7 * DAY_MS if is_right else 0
+    async with running_node(tmp_path, database=make_url(new_database())) as client:
+        clock = client.node.clock
+        machines["server1"].ahead_ms += 7 * DAY_MS
+        assert clock.is_in_doubt()
+        await until(lambda: (task := client.node.timekeeping._comparison) is not None and task.done())
+        assert clock.is_in_doubt() != is_right

@@ -17,6 +17,7 @@ const URGENCY = [
   "station_offline",
   "stop_missing",
   "doubtful_bill",
+  "bills_misdated",
   "unbilled_energy",
   "unpriced_energy",
   "billing_failed",
@@ -68,7 +69,7 @@ function fillRow(row, alert) {
   row.dataset.alert = alert.id;
   row.dataset.node = alert.node;
   const [, dismissButton, clockButton] = row.children;
-  dismissButton.hidden = !DOUBTS.includes(kind);
+  dismissButton.hidden = ![...DOUBTS, "bills_misdated"].includes(kind);
   clockButton.hidden = kind !== "clock_in_doubt";
   setProp(row.firstChild, "href", hrefOf(alert));
   setText(row.querySelector("strong"), tOrNull(key, values) ?? alert.text);
