@@ -10,6 +10,7 @@ from sim.errors import OwnCodeError
 from sim.runs.run_folder import RunFolder
 from sim.runs.virtual_run import VirtualRun
 from sim.scenario.load import load_scenario
+from tests.sim.cli.commands import recarga
 
 pytestmark = pytest.mark.slow
 
@@ -108,3 +109,11 @@ def test_a_mistake_ends_the_run_with_the_users_line(tmp_path: Path, name: str) -
     body, words, line = MISTAKES[name]
     with pytest.raises(OwnCodeError, match=rf"{words}.*\(mine\.py, line {line}\)"):
         play(tmp_path / "run", own(tmp_path, body))
+
+
+def test_a_sweep_shows_the_line_of_a_mistake(tmp_path: Path) -> None:
+    strategies = "network.strategy=" + own(tmp_path, "await attempt.commit(rwo)")
+    options = ("--set", strategies, "--set", "virtual.crowd_size=4,8", "--replications", "1", "--workers", "1")
+    said = recarga("sweep", str(SCENARIO), *options, "--out", str(tmp_path / "sweep"))
+    assert said.code == 1
+    assert "(mine.py, line 5)" in " ".join((said.out + said.err).split())
