@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=scenario.schema.json
-# Short seeds with aimed faults: points, trips, gossip and drivers' lists.
+# Short seeds whose faults are aimed at moments.
 # Meant for many short runs: recarga explore core_exploration --seeds 1..100
 # Each seed draws its own faults, disks, limits and clients (sim/faults/short_seeds.py says which, and how strong).
 name: core_exploration

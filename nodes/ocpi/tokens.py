@@ -18,6 +18,7 @@ from nodes.ports import Clock
 from nodes.responses.record_json import Json
 from nodes.stations.gateway import StationGateway
 from nodes.store.journal import Journal
+from nodes.util.trusted_clock import TrustedClock
 
 TOKENS_MAX = 2_000_000
 """Maximum number of tokens per party. A token takes about 500 bytes."""
@@ -43,7 +44,7 @@ class Tokens:
     ) -> None:
         self.unlisted = UnlistedCards(journal, clock, books)
         self._journal = journal
-        self._clock = clock
+        self._clock = TrustedClock.of(clock)
         self._parties = parties
         self._books = books
         self._stations = stations
@@ -180,7 +181,7 @@ class Tokens:
 
     async def sweep(self) -> None:
         """Delete the tokens of ended registrations, old refusals of unlisted cards, and old unused passes."""
-        before_ms = self._clock.now_ms() - _UNUSED_PASS_MS
+        before_ms = self._clock.counted_ms() - _UNUSED_PASS_MS
         for party in list(self._parties.by_name.values()):
             await self.unlisted.sweep(party, before_ms)
             while await self._sweep_tokens(party.id):
@@ -192,7 +193,7 @@ class Tokens:
     async def _sweep_tokens(self, name: str) -> bool:
         async with self._locks[name]:
             party = self._parties.by_name[name]
-            is_long_over = (party.ended_ms or 0) + LATE_REPORT_MS < self._clock.now_ms()
+            is_long_over = (party.ended_ms or 0) + LATE_REPORT_MS < self._clock.counted_ms()
             before = party.registration + (party.state is not PartyState.CONNECTED and is_long_over)
             rows = await self._books.read(queries.list_old_tokens, name, before, _SWEPT_AT_ONCE)
             for row in rows:

@@ -325,7 +325,7 @@ class ClockJump(NodeFault):
     by_s: Annotated[float, Field(ge=-JUMP_S_MAX, le=JUMP_S_MAX, allow_inf_nan=False)]
     """Size of the jump in seconds: positive values put the clock ahead, negative values behind.
 
-    A node doubts a jump of over an hour.
+    A node doubts a jump forward of five minutes or more, and a jump back of over an hour.
     """
     from_boot: bool = False
     """Whether the clock is wrong since the node's first start, so that the node sees only the correction.

@@ -3,6 +3,7 @@
   description: Are four chargers enough on a Saturday?
   extends: rush_hour
   seed: 7
+  checks: ["mine.py:nobody_waits_long"]
   time: {start: 2026-05-09T08:00:00+01:00, duration_s: 36000, drain_s: 7200, scale: 60}
   network:
     nodes: [north, south]
@@ -241,4 +242,4 @@
     nodes: 1
     currency: EUR
   fleet:
-    classes: [{battery: {phases: 1}}]
+    classes: [{battery: {phases: 1}, behaviour: "mine.py:hedger"}]

@@ -50,7 +50,7 @@ def test_prometheus_takes_its_configuration(name: str, tls: str, tmp_path: Path)
     assert {f"{job.get('scheme', 'http')}://{target}" for target in job["static_configs"][0]["targets"]} == nodes
     token = Path(job["authorization"]["credentials_file"])
     assert f"prometheus-access:{token.parent}:ro" in volumes
-    assert f"./monitoring/prometheus.{name}{tls}.yaml:/etc/prometheus/prometheus.yml:ro" in volumes
+    assert f"./monitoring/prometheus.{name}{tls}.yaml:/etc/prometheus/prometheus.yml:ro,z" in volumes
     if tls:
         assert job["tls_config"] == {"ca_file": "/tls/ca/ca.pem"}
         assert "ca-tls:/tls:ro" in volumes
@@ -156,4 +156,4 @@ def test_grafana_finds_dashboard_and_data_source() -> None:
     assert len(set(taken)) == len(taken)
     provider = read_yaml(MONITORING / "grafana" / "dashboards" / "files.yaml")["providers"][0]
     services = read_yaml(ROOT / "docker" / "services.yaml")["services"]
-    assert f"./monitoring/dashboards:{provider['options']['path']}:ro" in services["grafana"]["volumes"]
+    assert f"./monitoring/dashboards:{provider['options']['path']}:ro,z" in services["grafana"]["volumes"]

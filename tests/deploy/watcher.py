@@ -57,7 +57,7 @@ def _mounts(project: Project, files: tuple[str, ...]) -> dict[str, str]:
     mounts = {}
     for file in files:
         service = YAML(typ="safe").load(Path(ROOT / file))["services"]["prometheus"]
-        for source, target, *_ in (each.split(":") for each in service["volumes"] if each.endswith(":ro")):
+        for source, target, *_ in (each.split(":") for each in service["volumes"] if each.endswith((":ro", ":ro,z"))):
             is_file = source.startswith("./")
             mounts[target] = str(ROOT / "docker" / source) if is_file else f"{project.name}_{source}"
     return mounts

@@ -38,6 +38,8 @@ _CUT_SHARE = 0.3
 
 _SOON_S = 10
 """A commit that is due to end within this time is not shortened when a slow disk recovers."""
+_SLOW_READ_S_MAX = 20.0
+"""Longest read on a slow disk. The factors of overlapping faults multiply, and a read must not outlast them by minutes."""
 
 
 class WritableDatabase(Protocol):
@@ -212,7 +214,8 @@ class VirtualDisk:
 
     def read_s(self) -> float:
         """Draw the duration of one read."""
-        return self._read_ms.draw(self._rng) * self.slowness / 1000
+        usual_s = self._read_ms.draw(self._rng) / 1000
+        return min(usual_s * self.slowness, max(usual_s, _SLOW_READ_S_MAX))
 
     def flush(self) -> None:
         """Write the buffered durable records into the database file."""

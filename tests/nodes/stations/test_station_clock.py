@@ -185,6 +185,7 @@ def test_an_hour_that_the_nodes_clock_skips_is_not_billed(tmp_path: Path, versio
 def test_time_that_a_laboratory_runs_faster_is_billed(tmp_path: Path) -> None:
     async def story(place: VirtualSite) -> None:
         place.clock.runs_in_process_time = False
+        place.node.clock.is_watching = False  # as at the start of a node with such a clock
         box, _ = await begun(place, Version.V1_6, 0)
         place.clock.jump(1_200_000)
         await box.end(5_000)

@@ -96,7 +96,7 @@ def test_no_fee_is_charged_for_a_window_that_a_step_has_skipped_or_that_passes_i
         reservation_id = await booked(place, 10 * MINUTE_MS)
         place.clock.jump(step_ms)
         await asyncio.sleep(23 * 3_600)
-        assert await status_of(place, reservation_id) == ("RESERVED" if step_ms > HOUR_MS else "CANCELED")
+        assert await status_of(place, reservation_id) == "RESERVED"
         await asyncio.sleep(2 * 3_600)  # a day of steady time ends the doubt
         assert (await status_of(place, reservation_id), await bills(place)) == ("CANCELED", [])
         assert await clock_alerts(place) == []
@@ -105,7 +105,7 @@ def test_no_fee_is_charged_for_a_window_that_a_step_has_skipped_or_that_passes_i
 
 
 @pytest.mark.parametrize("version", VERSIONS)
-@pytest.mark.parametrize("leap_ms", [30 * DAY_MS, -365 * DAY_MS])
+@pytest.mark.parametrize("leap_ms", [10 * MINUTE_MS, 30 * DAY_MS, -365 * DAY_MS])
 def test_a_running_charge_is_billed_as_without_the_leap(tmp_path, version, leap_ms):
     async def story(place):
         await assign_tariff(place.node)

@@ -45,7 +45,7 @@ def test_a_run_that_a_limit_ended_is_measured_until_then(tmp_path: Path) -> None
     folder = RunFolder(tmp_path / "run")
     VirtualRun(cell.with_seed(3), folder, "test", lambda _: None).play()
     records = read_records(folder.path)
-    played_s = records.recording.civil_duration_s
+    played_s = records.recording.end.ended_early_s
     assert played_s < 300
     rate_per_h = len([each for each in records.vehicles if each.decided_s < played_s]) * 3_600 / played_s
     assert measure(records).figures["offered_per_h"] == pytest.approx(rate_per_h)
