@@ -37,6 +37,7 @@ def test_the_examples_of_own_code(tmp_path):
     scheduler = re.search(r"def (\w+)", examples_of("choose_a_scheduler")[0])[1]
     changes = {
         "network.strategy": f"{file}:versioned",
+        "network.nodes": 1,
         "network.power": {"limit_w": 30_000, "scheduler": f"{file}:{scheduler}"},
         "fleet.classes.0.behaviour": f"{file}:hedger",
         "checks": [f"{file}:nobody_waits_long"],
