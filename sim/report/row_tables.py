@@ -203,6 +203,7 @@ def _write_parquet(path: Path, columns: Columns) -> None:
         "time": pa.timestamp("s"),
     }
     schema = pa.schema([(name, kinds[kind]) for name, kind in columns.items()])
+    path = path.absolute()  # Arrow takes a relative path with a colon for a URI
     target = path.with_suffix(".parquet")
     written = target.with_name(f"{target.name}.new")
     options = arrow_csv.ConvertOptions(column_types=schema, null_values=[""], strings_can_be_null=True)
