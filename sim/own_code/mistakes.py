@@ -9,7 +9,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 from types import FrameType
-from typing import Any, NoReturn
+from typing import Any
 
 from nodes.util.own_functions import describe_error, is_users
 from sim.errors import OwnCodeError
@@ -17,6 +17,9 @@ from sim.scenario.own_code import code_files
 
 _STEP_CPU_S_MAX = 5.0
 """CPU time after which a step between two waits counts as an endless loop."""
+_STEP_S_MAX = 15.0
+_BLOCKS = f"has blocked the whole run for {_STEP_S_MAX:.0f} s; use asyncio's locks and queues, not those of threading"
+_DEBUGGERS = ("bdb", "pydevd")
 _SHARED_RANDOM = getattr(random.random, "__self__", None)
 """The generator behind the functions of the module ``random``, which no seed of a scenario controls."""
 
@@ -59,8 +62,9 @@ def reported(address: str, cpu_s_max: float) -> Iterator[None]:
 
     A ``StopIteration`` must be caught within the context.
     """
+    problem = f"has computed for {cpu_s_max:.0f} s without a pause, probably in an endless loop"
     try:
-        with _limited(cpu_s_max):
+        with _limited(signal.ITIMER_VIRTUAL, signal.SIGVTALRM, cpu_s_max, problem):
             yield
     except OwnCodeError:
         raise
@@ -72,7 +76,7 @@ def reported(address: str, cpu_s_max: float) -> Iterator[None]:
 def guarded(address: str) -> Iterator[None]:
     """Context manager for one step of a user's code within a run: ``reported``, and without real sleep or chance."""
     is_profiled = sys.getprofile() is not None  # Python has room for only one such function
-    with reported(address, _STEP_CPU_S_MAX):
+    with reported(address, _STEP_CPU_S_MAX), _limited(signal.ITIMER_REAL, signal.SIGALRM, _STEP_S_MAX, _BLOCKS):
         try:
             if not is_profiled:
                 sys.setprofile(_refuse_sleep_and_chance)
@@ -112,19 +116,23 @@ def _refuse_sleep_and_chance(_frame: FrameType, event: str, function: Any) -> No
 
 
 @contextmanager
-def _limited(cpu_s_max: float) -> Iterator[None]:
-    """Context manager that raises ``Forbidden`` after some CPU time. Only the main thread can be interrupted."""
+def _limited(timer: int, number: signal.Signals, seconds: float, problem: str) -> Iterator[None]:
+    """Context manager that raises ``Forbidden`` when an interval timer's signal comes, unless a debugger is at work.
 
-    def interrupt(*_: object) -> NoReturn:
-        raise Forbidden(f"has computed for {cpu_s_max:.0f} s without a pause, probably in an endless loop")
+    Only the main thread can be interrupted. Somebody else's timer goes on afterwards.
+    """
+
+    def interrupt(*_: object) -> None:
+        if not any(frame.f_globals.get("__name__") in _DEBUGGERS for frame, _ in traceback.walk_stack(None)):
+            raise Forbidden(problem)
 
     if threading.current_thread() is not threading.main_thread():
         yield
         return
-    before = signal.signal(signal.SIGVTALRM, interrupt)
-    signal.setitimer(signal.ITIMER_VIRTUAL, cpu_s_max)
+    other_timer = signal.setitimer(timer, seconds)
+    other_handler = signal.signal(number, interrupt)
     try:
         yield
     finally:
-        signal.setitimer(signal.ITIMER_VIRTUAL, 0)
-        signal.signal(signal.SIGVTALRM, before)
+        signal.setitimer(timer, *other_timer)
+        signal.signal(number, other_handler)

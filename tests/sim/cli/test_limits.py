@@ -29,10 +29,10 @@ def test_a_limit_that_fails_is_exit_code_99_and_stands_in_the_summary(tmp_path: 
 
 def test_a_limit_that_nobody_can_read_is_exit_code_2_with_its_place(tmp_path: Path) -> None:
     path = tmp_path / "mine.yaml"
-    path.write_text("name: mine\ntime: {duration_s: 60}\nslo:\n  - p99(latency) < 5\n")
+    path.write_text("name: mine\ntime: {duration_s: 60}\nslo:\n  - p99(latencies) < 5\n")
     said = recarga("run", str(path))
     assert said.code == 2
-    assert f"{path}:4:5: slo[0].limit: at character 5: there is no figure 'latency'" in said.err
+    assert f"{path}:4:5: slo[0].limit: at character 5: there is no figure 'latencies'" in said.err
 
 
 def test_a_report_of_nothing_is_one_line(tmp_path: Path) -> None:

@@ -86,6 +86,11 @@ def test_a_run_replays_after_its_file_has_changed(tmp_path):
         ("yield car.env.process(car.wait(1 / 0) for _ in 'a')", "division by zero (mine.py, line 3)"),
         ("car.env.process(1 / 0 for _ in 'a')\n    yield car.wait(5)", "division by zero (mine.py, line 3)"),
         pytest.param(
+            "import threading; lock = threading.Lock(); lock.acquire()\n    with lock: yield car.wait(1)",
+            "not those of threading (mine.py, line 4)",
+            marks=pytest.mark.long,
+        ),
+        pytest.param(
             "yield car.wait(1)\n    while True: pass", "endless loop (mine.py, line 4)", marks=pytest.mark.long
         ),
     ],
