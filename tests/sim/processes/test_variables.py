@@ -37,7 +37,7 @@ def test_a_clients_or_an_empty_variable_gets_no_warning(monkeypatch):
 @pytest.mark.long
 def test_a_local_run_passes_in_a_shell_whose_settings_would_stop_its_nodes(tmp_path, monkeypatch):
     (tmp_path / "yard.yaml").write_text(
-        "time: {duration_s: 2m, drain_s: 1m, scale: 30}\nnetwork: {nodes: 1, points_per_node: 3}\n"
+        "name: yard\ntime: {duration_s: 2m, drain_s: 1m, scale: 30}\nnetwork: {nodes: 1, points_per_node: 3}\n"
         "fleet: {vehicles: 3, classes: [{lead_s: 1m, stay_s: 5m, wanted_wh: 1000}]}\n"
         "generator: {late_ms_p99_max: 60000}\n"
     )
