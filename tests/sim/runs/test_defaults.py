@@ -195,7 +195,7 @@ def test_the_default_start_is_named_where_clock_times_matter(tmp_path: Path) -> 
 
 @pytest.mark.parametrize("kind", [{}, RESERVES])
 def test_a_server_that_is_down_is_no_scarcity(tmp_path: Path, kind: dict[str, Any]) -> None:
-    crash = {"at_s": 0, "kind": "crash", "node": "server1", "for_s": 7_200}
+    crash = {"at_s": 0, "kind": "crash", "node": "server1", "for_s": 3_600}
     report = played(tmp_path, yard({"stay_s": 600, **kind}, faults=[crash]), "virtual")
     assert warned(report) == {"client": report.run.vehicles}
     assert shortage(report) == []
