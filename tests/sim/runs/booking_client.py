@@ -54,7 +54,7 @@ class Ledger:
 
 @dataclass(slots=True)
 class BookingClient:
-    """One of several clients that share a ledger. It sends requests while ``up`` is set. ``epoch`` returns the node's
+    """One of several clients that share a ledger. It repeats requests while ``up`` is set. ``epoch`` returns the node's
     epoch.
     """
 
@@ -106,7 +106,6 @@ class BookingClient:
         request = Request(point_id, command, self._identity.next_key("kill"))
         was_unknown = False
         for _ in range(_ATTEMPTS_MAX):
-            await self.up.wait()
             outcome = await self.client.send(self._identity, f, NODE, request, value)
             if outcome.kind == "info" and not was_unknown:
                 ledger.unknown = ledger.unknown + 1
@@ -116,6 +115,7 @@ class BookingClient:
                 ledger.acknowledged += outcome.kind == "ok"
                 ledger.refused += outcome.kind == "fail"
                 return outcome, was_unknown
+            await self.up.wait()  # only repetitions wait, so that requests are under way however late the kill comes
         raise AssertionError(f"{request.key} is not decided after {_ATTEMPTS_MAX} attempts")
 
 
