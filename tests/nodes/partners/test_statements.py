@@ -58,7 +58,9 @@ async def test_a_bill_that_is_moved_to_another_driver_is_credited(net, bill):
 def set_months_ahead(monkeypatch, node, months):
     """Not the clock of its tokens: they would be from the future."""
     then_ms = node.clock.now_ms() + months * 32 * DAY_MS
-    monkeypatch.setattr(node.partners.agreements, "_clock", SimpleNamespace(now_ms=lambda: then_ms, counted_ms=lambda: then_ms))
+    monkeypatch.setattr(
+        node.partners.agreements, "_clock", SimpleNamespace(now_ms=lambda: then_ms, counted_ms=lambda: then_ms)
+    )
 
 
 @pytest.mark.parametrize("has_bill", [False, True])
