@@ -71,6 +71,23 @@ def test_a_clock_that_is_set_before_the_first_sample_is_not_billed(
     play(tmp_path, story)
 
 
+@pytest.mark.parametrize("version", VERSIONS)
+def test_a_car_that_becomes_idle_after_the_clock_was_set_does_not_explain_the_step(
+    tmp_path: Path, version: Version
+) -> None:
+    async def story(place: VirtualSite) -> None:
+        box, session_id = await begun(place, version, 3 * HOUR_S)
+        await asyncio.sleep(600)
+        await box.shows("SuspendedEV")
+        await asyncio.sleep(300)
+        await sample(box, range(2_000, 3_000, 1_000), 0)
+        await box.end(2_000)
+        assert (await place.session(session_id))["started_ms"] == pytest.approx(START_MS, abs=5_000)
+        assert "may have been set forward" in (place.warning() or "")
+
+    play(tmp_path, story)
+
+
 def test_a_clock_that_is_set_between_the_stop_by_app_and_the_stations_stop_is_not_billed(tmp_path: Path) -> None:
     async def story(place: VirtualSite) -> None:
         box, session_id = await begun(place, Version.V1_6, 40 * DAY_S)
