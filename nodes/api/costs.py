@@ -28,7 +28,7 @@ _PLAIN_SEARCH = frozenset({"limit", "cursor", "near", "radius_m"})
 _MANY_ROWS = 200
 
 Cost = Literal["few", "limit", "many", "points", "search"]
-"""What a GET route declares about the size of its response. A route without a declaration is cheap.
+"""The size class that a GET route declares for its response. A route without a declaration is cheap.
 
 - ``few``: a list that is always short.
 - ``limit``: as many rows as the parameter ``limit`` says.

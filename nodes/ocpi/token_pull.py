@@ -120,9 +120,8 @@ class TokenPull:
         has_ended = reply.next_url is None and (not page or progress.has_links)
         if not (has_ended or is_repeated or progress.offset >= TOKENS_MAX):
             progress.has_links = reply.next_url is not None
-            may_follow = (
-                origin_of(reply.next_url or "") in party.origins
-            )  # behind a proxy, links may name an inner host
+            # Behind a proxy, links may name an inner host.
+            may_follow = origin_of(reply.next_url or "") in party.origins
             progress.next_url = reply.next_url if may_follow else None
             self.queues.of(receiver).catch_up([receiver])
             return DONE

@@ -66,7 +66,7 @@ class Operation:
     The doubt comes from the uncertainty of workers' clocks.
     """
     on_disk: OnDisk | None = None
-    """What was durable when the owner sent the response; only in virtual runs."""
+    """The disk's state when the owner sent the response; only in virtual runs."""
 
     @property
     def latest_index(self) -> int | None:

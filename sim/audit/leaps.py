@@ -1,4 +1,4 @@
-"""What a node may do with overdue reservations after a leap forward of its clock, which the journal alone doesn't show.
+"""The audit's rules for overdue reservations after a leap forward of a node's clock, which the journal doesn't show.
 
 Such a node holds the reservations from before the leap. A held reservation stays in force although it is overdue, and ends
 only in the transaction in which another booking takes its time.

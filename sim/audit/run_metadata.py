@@ -62,7 +62,7 @@ class Observation(NamedTuple):
 
 
 class OnDisk(NamedTuple):
-    """What a node's message reported, and what was durable when the node sent the message."""
+    """The version that a node's message reported, beside the disk's state when the node sent the message."""
 
     subject: str
     """The point or trip."""

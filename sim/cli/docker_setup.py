@@ -1,4 +1,4 @@
-"""What ``recarga run`` does in Docker before a run on containers begins."""
+"""The checks and the clean-up in Docker that precede a run on containers."""
 
 import asyncio
 from collections.abc import Coroutine

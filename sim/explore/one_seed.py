@@ -43,9 +43,8 @@ def play(task: Task, planted: str | None = None) -> SeedOutcome:
             own = list(_violations_of_checks(folder, found)) if loaded.scenario.checks else []
             audit_cpu_s = time.process_time() - played_s
         except LaboratoryError as error:
-            if (
-                isinstance(error, OwnCodeError) and task.swarm
-            ):  # while shrinking, such a scenario is merely no candidate
+            # While shrinking, a scenario in which the user's code fails is merely no candidate.
+            if isinstance(error, OwnCodeError) and task.swarm:
                 raise
             mistake = mistake_with_suspects(mistake_of(error), folder.history)
         violations = [] if found is None else [*violations_in(found), *own]

@@ -56,7 +56,7 @@ class Call(Process):
 
 @dataclass(slots=True)
 class Record:
-    """What a behaviour has done with its car."""
+    """The calls, reservations and charges of one behaviour."""
 
     calls: list[Call]
     held: dict[str, Json]

@@ -189,7 +189,7 @@ class AskingVisit(ReservedVisit):
             super()._give_up()
 
     def _drive_and_plug_in(self, reservation: Json) -> Generator[Event, Any, tuple[Json, RequestOutcome]]:
-        """Also follow the node's relocations of the reservation to other points."""
+        """Drive and plug in, at another point if the node has relocated the reservation."""
         reservation, started = yield from super()._drive_and_plug_in(reservation)
         if started.error == "reservation-over":
             replacement = yield from self._asker.find_replacement(reservation)

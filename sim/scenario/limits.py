@@ -105,9 +105,8 @@ class _Parser:
 
     def _split(self) -> None:
         """Split the text into tokens, each with its position (from 1) for error messages."""
-        text = re.sub(
-            r"\bp\(([\d.]+)\)", r"p\1  ", self._text
-        ).rstrip()  # k6 writes p(95); the spaces keep the positions
+        # k6 writes p(95). The spaces keep the positions.
+        text = re.sub(r"\bp\(([\d.]+)\)", r"p\1  ", self._text).rstrip()
         text = re.sub(r"(p\d+)\.(\d+)\b(?!\.)", r"\1_\2", text)
         place = 0
         while place < len(text):

@@ -14,7 +14,6 @@ _SHORT_S = 60
 """Threshold below which a duration in seconds was probably meant in minutes or hours."""
 _FEW_POINTS = 2
 """Minimum number of points in a driver's search radius. A driver who sees fewer points rarely finds a free point."""
-"""Names of the figures whose values range from 0 to 1."""
 _NEED_DEPARTURES = ("earliest_deadline", "least_laxity", "cheapest")
 _LEAST_AMOUNTS = {"investment": {"fixed": 1000, "per_charger": 200}, "yearly_costs": {"fixed": 100, "per_charger": 20}}
 """Least plausible amounts of ``economics``. Lower amounts are mostly thousands, written as ``120.000``."""

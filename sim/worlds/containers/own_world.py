@@ -55,9 +55,8 @@ class ComposeWorld:
         self._city = city
         self._network = network
         self._folder = run_folder / "compose"
-        self._nodes_folder = (
-            run_folder.absolute() / "nodes"
-        )  # ``docker cp`` takes a relative path with a colon for a container
+        # ``docker cp`` takes a relative path with a colon for a container.
+        self._nodes_folder = run_folder.absolute() / "nodes"
         self._on_phase = on_phase
         self._project = RunningProject(self.name, [])
         self._faults: ContainerFaults | None = None

@@ -18,7 +18,7 @@ from nodes.responses.answer import Answer
 from nodes.store.sqlite import file as sqlite_file
 
 OnDisk = tuple[str, int | str, int, bool | None]
-"""What a message reports and what was durable when the message was sent.
+"""The version that a message reports, beside the disk's state when the message was sent.
 
 The members are the point or trip, the point's reported ``seq`` or the trip's reported status, the highest durable ``seq``,
 and whether the response is durable under its idempotency key (None: nodes don't store such a response).
