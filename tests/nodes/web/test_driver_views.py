@@ -280,7 +280,8 @@ def test_a_session_shows_its_meter_readings_live(network: WebNetwork, user: Brow
     page.wait_for_selector(".past-list >> text=0.01 kWh")
     closing = ask(f"{network.server1.url}/v1/sessions/{session_id}/stop", "POST", {"energy_wh": 1_000}).json
     assert closing["energy_wh"] >= 15, closing
-    page.wait_for_selector(f".past-list >> text={closing['energy_wh'] / 1000:.2f} kWh")
+    hundredths = (closing["energy_wh"] + 5) // 10  # browsers round 75 Wh up, and Python's format rounds 0.075 down
+    page.wait_for_selector(f".past-list >> text={hundredths / 100:.2f} kWh")
 
 
 TIMES = """async ([texts, zone]) => {
