@@ -40,14 +40,18 @@ def audit(
 def _audit(run_dir: Path, *, json: bool) -> None:
     from sim.audit import Verdict
     from sim.audit import audit as check
-    from sim.report.own_checks import read_checks
+    from sim.report.own_checks import checks_of
     from sim.report.terminal import print_promises
     from sim.runs.run_folder import RunFolder
 
     result = check(run_dir)
     promises = result.to_json()
-    checks = read_checks(RunFolder(run_dir).checks)
-    verdict = Verdict.FAIL if any(check.violation_count for check in checks) else result.verdict
+    checks = checks_of(RunFolder(run_dir))
+    verdict = result.verdict
+    if any(check.violation_count for check in checks):
+        verdict = Verdict.FAIL
+    elif verdict is Verdict.PASS and any(check.violation_count is None for check in checks):
+        verdict = Verdict.NO_DATA
     if json:
         own = {"checks": [check.model_dump() for check in checks]} if checks else {}
         say(event="result", verdict=verdict.value, promises=promises, **own)
@@ -55,7 +59,7 @@ def _audit(run_dir: Path, *, json: bool) -> None:
         print_promises(promises, console())
         for own_check in checks:
             console().print(own_check.words)
-    if verdict is Verdict.NO_DATA:
+    if verdict is result.verdict is Verdict.NO_DATA:
         typer.echo(f"recarga: {RunFolder(run_dir).history}: {_why_nothing(promises)}", err=True)
     codes = {Verdict.PASS: ExitCode.PASS, Verdict.NO_DATA: ExitCode.INVALID, Verdict.FAIL: ExitCode.VIOLATION}
     raise typer.Exit(int(codes[verdict]))

@@ -7,6 +7,8 @@ from pydantic import BaseModel, TypeAdapter, ValidationError
 
 from sim.errors import ReportError
 from sim.measure.run_metadata import FAIL, INVALID, PASS
+from sim.runs.run_folder import RunFolder
+from sim.scenario.load import load_scenario
 from sim.wording import count
 
 
@@ -53,6 +55,12 @@ def read_checks(file: Path, addresses: Sequence[str] = ()) -> list[CheckResult]:
         return RESULTS.validate_json(file.read_bytes())
     except ValidationError as error:
         raise ReportError(f"{file}: is damaged: {error.errors()[0]['msg']}") from error
+
+
+def checks_of(folder: RunFolder) -> list[CheckResult]:
+    """Return the results of a run's checks. A history without a scenario beside it has only the stored results."""
+    addresses = load_scenario(folder.scenario).scenario.checks if folder.scenario.exists() else []
+    return read_checks(folder.checks, addresses)
 
 
 def verdict_with(verdict: str, results: Sequence[CheckResult]) -> str:

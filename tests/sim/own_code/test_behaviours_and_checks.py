@@ -159,6 +159,7 @@ def test_a_checks_mistake_is_never_a_pass(tmp_path, body, message):
     assert said.code in (1, 2)
     assert message in " ".join(said.err.split())
     assert recarga("report", "run").code != 0
+    assert recarga("audit", "run").code != 0
 
 
 def test_a_function_may_stand_in_place_of_its_name(tmp_path):
