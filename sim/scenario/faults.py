@@ -285,7 +285,7 @@ class Restore(NodeFault):
 
     The backup is made at ``at_s``. ``for_s`` later the node's machine is lost, and the node restarts with the backup.
     After ``old_s`` the operator notices, and restores the right database. Changes that the node acknowledged meanwhile
-    are lost.
+    are lost. A backup that lacks no event stays in use.
     """
 
     kind: Literal["restore"]

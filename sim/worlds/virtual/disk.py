@@ -272,6 +272,10 @@ class VirtualDisk:
         """
         self._current.rename(self.database.path)
 
+    def is_backup_outdated(self) -> bool:
+        """Whether the database has events that the backup lacks. No process may use the database meanwhile."""
+        return _last_event(self.database.path) != _last_event(self._backup)
+
     def _copy(self, path: Path) -> None:
         self.flush()
         with closing(sqlite3.connect(self.database.path)) as source, closing(sqlite3.connect(path)) as copy:
@@ -305,3 +309,10 @@ class VirtualDisk:
         self._durable.signed_values += batch.signed_values
         if len(self._durable) >= _FLUSH_RECORDS:
             self.flush()
+
+
+def _last_event(path: Path) -> int | None:
+    """Return the position of the last event in a database's journal."""
+    with closing(sqlite3.connect(path)) as connection:
+        position: int | None = connection.execute("SELECT max(ver) FROM journal").fetchone()[0]
+    return position

@@ -2,7 +2,8 @@
 
 import asyncio
 from collections import Counter
-from collections.abc import Awaitable, Callable, Sequence
+from collections.abc import Awaitable, Callable, Iterator, Sequence
+from contextlib import contextmanager
 from functools import partial, singledispatchmethod
 from random import Random
 
@@ -213,13 +214,15 @@ class FaultInjector:
             # A standby has the same database, a moved node not.
             if host.disk.database.path != backed_up.disk.database.path:
                 host = backed_up
-            for swap_database in (host.disk.install_backup, host.disk.restore_current):
-                host.is_kept_down = True
-                host.kill()
-                swap_database()
-                host.is_kept_down = False
-                host.start_later()
-                await asyncio.sleep(fault.old_s)
+            with _kept_down(host):
+                is_outdated = host.disk.is_backup_outdated()
+                host.disk.install_backup()
+            await asyncio.sleep(fault.old_s)
+            with _kept_down(host):
+                # A node rightly serves on a backup that lacks nothing, so that backup has become the right database.
+                if is_outdated:
+                    host.disk.restore_current()
+            await asyncio.sleep(fault.old_s)
 
         return mend
 
@@ -326,3 +329,13 @@ class InjectedFaults:
             return False
         self.counts[place] += 1
         return True
+
+
+@contextmanager
+def _kept_down(host: Host) -> Iterator[None]:
+    """Kill a host's node, and start the node again after the block."""
+    host.is_kept_down = True
+    host.kill()
+    yield
+    host.is_kept_down = False
+    host.start_later()

@@ -114,6 +114,22 @@ def test_a_node_on_an_old_backup_serves_until_a_peer_is_reachable(tmp_path: Path
     played(tmp_path, body)
 
 
+def test_a_backup_that_lacks_nothing_stays_with_what_the_node_has_acknowledged_on_it(tmp_path: Path) -> None:
+    async def body(small: SmallWorld) -> None:
+        owner, _ = hosts(small)
+        mend = small.world.fault_injector.begin(small.fault(Restore, kind="restore", node=owner.id, old_s=OLD_S))
+        mending = asyncio.ensure_future(mend())
+        await until(lambda: not owner.is_listening)
+        await until(lambda: owner.is_listening)
+        assert (await ask(small, owner, owner, 1)).status == 201
+        await mending
+        point = running(owner).actor.point(f"{owner.id}.{owner.entries[0][0]}")
+        assert point is not None
+        assert len(point.reservations) == 1
+
+    played(tmp_path, body)
+
+
 def test_forged_gossip_stops_no_node_and_views_recover(tmp_path: Path) -> None:
     """Nodes ask each other before they believe it."""
 
