@@ -263,7 +263,9 @@ def _joined(tariff: Tariff, periods: list[Period], zone: str | None) -> list[Per
     for period, moment in moments_of(tariff, periods, zone):
         power_band = period.power_w and bisect_right(powers_w, period.power_w[0])
         current_band = period.current_a and bisect_right(currents_a, period.current_a[0])
-        prices = (period.state, power_band, current_band, matches_of(tariff, period.state, moment))
+        # A grace period is free, but its parking price decides whether the charging time is rounded up.
+        is_priced_grace = period.state == "grace" and tariff.match("PARKING_TIME", moment) is not None
+        prices = (period.state, power_band, current_band, is_priced_grace, matches_of(tariff, period.state, moment))
         if prices == before:
             last = joined[-1]
             joined[-1] = last._replace(

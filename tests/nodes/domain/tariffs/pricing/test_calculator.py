@@ -189,3 +189,10 @@ def test_the_price_that_holds_now_and_its_next_change():
 def test_charging_time_is_not_rounded_up_if_parking_follows_even_within_its_grace(idle, cents):
     tariff = tariff_of(elements=[element("TIME", 6, 900), element("PARKING_TIME", 3, 900)], idle={"after_min": 30})
     assert gross(tariff, charge(minutes=18, idle=idle)) == cents
+
+
+def test_charging_time_is_not_rounded_up_if_the_parking_price_begins_during_the_grace():
+    elements = [element("TIME", 6, 900), element("PARKING_TIME", 3, start_time="12:30")]
+    tariff = tariff_of(elements=elements, idle={"after_min": 30})
+    assert gross(tariff, charge(minutes=20, idle=5)) == 300
+    assert gross(tariff, charge(minutes=20, idle=15)) == 200
