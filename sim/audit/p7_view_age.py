@@ -81,7 +81,7 @@ class ViewAges:
             return
         faults = self._faults_before(view, self._repaired_s)
         others = [fault for fault in faults if (fault.kind, fault.node) != ("crash", view.node)]
-        if not all(map(_disturbs_only_gossip, others)) or self._is_near(view, self._repaired_s, [owner_of(view)]):
+        if not self._could_repair(view, others) or self._is_near(view, self._repaired_s, [owner_of(view)]):
             return
         findings.checked += 1
         message = (
@@ -99,13 +99,23 @@ class ViewAges:
         faults = self._faults_before(view, allowed_s)
         if any(fault.kind in _STOPPING_FAULTS for fault in faults):
             return
-        could_repair = all(map(_disturbs_only_gossip, faults))
+        could_repair = self._could_repair(view, faults)
         if is_marked and (not could_repair or self._is_near(view, allowed_s, [view.node, owner_of(view)])):
             return
         findings.checked += 1
         change = changes[old_enough - 1]
         if change.witness is not None and view.witness < change.witness:
             _report(view, change, is_marked, findings)
+
+    def _could_repair(self, view: Operation, faults: list[Fault]) -> bool:
+        """Whether the reading node could ask the owner in spite of some faults.
+
+        If both nodes have moved, each may need gossip to learn the other's address.
+        """
+        moved = {fault.node for fault in self._metadata.faults_during(0, view.time_ns) if fault.kind == "move"}
+        if faults and moved >= {view.node, owner_of(view)}:
+            return False
+        return all(map(_disturbs_only_gossip, faults))
 
     def _may_be_misled(self, view: Operation) -> bool:
         return any(fault.kind in MISLEADING_FAULTS for fault in self._faults_before(view, self._repaired_s))

@@ -66,6 +66,18 @@ def checks_of(run, folder):
     return [violation.check for violation in run.audit_in(folder).promises["P7"].violations]
 
 
+@pytest.mark.parametrize(("moved", "expected"), [(["server1"], ["view-frozen"]), (["server1", "server2"], [])])
+def test_two_nodes_that_have_both_moved_need_the_broker(tmp_path, moved, expected):
+    run = after_fault("partition", None, 0)
+    for node in moved:
+        for state in ("broken", "mended"):
+            run.add_line("nemesis", "move", node=node, value={"state": state})
+    run.add_line("nemesis", "broker_crash", node=None, value={"state": "broken"})
+    run.lines[-1]["time_ns"] += 200 * 1_000_000_000
+    run.add_view("server2", A, [1, 1], stale=True)
+    assert checks_of(run, tmp_path) == expected
+
+
 def add_failed_read(run, status=404, error="unknown-point"):
     run.add_operation("read", A, {"what": "view"}, "fail", asked_node="server2", status=status, error=error)
 
