@@ -123,6 +123,20 @@ def test_a_running_charge_is_billed_as_without_the_leap(tmp_path, version, leap_
     play(tmp_path, story)
 
 
+def test_a_charge_goes_on_at_once_when_the_slow_clock_of_a_start_is_corrected(tmp_path):
+    async def story(place):
+        await (await place.box()).shows("Available")
+        await place.ask(CreatePoint(place.node.actor.point(POINT).spec), PLAIN)
+        session = await place.ask(PlugIn("bia"), PLAIN)
+        await restart_with_leap(place, -50 * MINUTE_MS)
+        place.clock.jump(50 * MINUTE_MS)
+        await asyncio.sleep(300)
+        stopped = await place.ask(Stop(session["id"], 500), PLAIN)
+        assert 240_000 < stopped["ended_ms"] - stopped["started_ms"] <= 300_000  # from the moment the node notices
+
+    play(tmp_path, story)
+
+
 @pytest.mark.parametrize("leap_ms", [2 * DAY_MS, 365 * DAY_MS, -2 * DAY_MS, -20_000 * DAY_MS])
 def test_a_start_with_a_wrong_clock_changes_nothing(tmp_path, leap_ms):
     async def story(place):
