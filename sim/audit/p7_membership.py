@@ -140,12 +140,14 @@ def _downs(faults: list[Fault]) -> list[_Down]:
     downs: list[_Down] = []
     held: dict[str, tuple[int, int]] = {}
     for fault in faults:
+        if fault.kind == "move" and fault.state == "broken" and fault.node in held:  # starts on another machine
+            downs.append(_Down(fault.node, held.pop(fault.node)[1], fault.line))
         if fault.kind != "crash" or fault.node is None:
             continue
         count, from_ns = held.get(fault.node, (0, fault.time_ns))
         if fault.state == "broken":
             held[fault.node] = count + 1, from_ns
-        elif fault.state == "mending":
+        elif fault.state == "mending" and count:
             held[fault.node] = count - 1, from_ns
             if count == 1:
                 del held[fault.node]

@@ -85,6 +85,16 @@ def down(run: RunFolder, node_id: str, *, asked_after_s: float, stale: bool, pau
     run.add_line("nemesis", "crash", node=node_id, value={"state": "mending"})
 
 
+def test_a_crashed_node_that_has_moved_is_down_no_longer(tmp_path: Path):
+    run = scripted_run().copy().run
+    for kind in ("crash", "move"):
+        run.add_line("nemesis", kind, node="server1", value={"state": "broken"})
+    later(run, 60)
+    run.add_view("server2", A, [epoch(run, "server1"), run.row(POINT, A)["seq"]], stale=False)
+    run.add_line("nemesis", "crash", node="server1", value={"state": "mending"})
+    assert audited(run, tmp_path).violation_count == 0
+
+
 def test_a_view_of_a_node_that_is_long_down_must_be_stale(tmp_path: Path):
     """Otherwise drivers rely on a point that nobody can reserve."""
     run = scripted_run().copy().run
