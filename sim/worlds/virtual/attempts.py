@@ -127,8 +127,8 @@ class PointTransaction:
             overlooked = made.difference(reservation.id for reservation in row.reservations)
             if overlooked:
                 seen = {key: held for key, held in point.reservations.items() if key not in overlooked}
-                point.calendar = Overlapping(point.reservations)
-                self._envelope.assumed = replace(point, reservations=seen, calendar=Overlapping(seen))
+                point.calendar = Overlapping(point.reservations, point.overdue)
+                self._envelope.assumed = replace(point, reservations=seen, calendar=Overlapping(seen, point.overdue))
             own_id = reservation_id(point.id, point.epoch, point.seq + 1)
             actor.handle(self._envelope)
         except Exception as error:  # noqa: BLE001 - an error of the node's code is no mistake of the strategy

@@ -1,6 +1,6 @@
 """A calendar that tolerates double bookings, so that a simulated node can go on after a strategy has failed."""
 
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 
 from nodes.domain.calendar import Calendar, Entry, Window
 from nodes.domain.reservation import Reservation
@@ -11,14 +11,16 @@ class Overlapping(Calendar):
     studies.
     """
 
-    __slots__ = ("_held",)
+    __slots__ = ("_held", "_set_aside")
 
-    def __init__(self, held: dict[str, Reservation]) -> None:
+    def __init__(self, held: dict[str, Reservation], set_aside: Collection[str] = ()) -> None:
+        """``set_aside`` has the ids of the held reservations that block nobody, after a leap of the clock."""
         super().__init__()
         self._held = held
+        self._set_aside = set_aside
 
     def __len__(self) -> int:
-        return len(self._held)
+        return sum(1 for _ in self)
 
     def first(self) -> Entry | None:
         """Return the earliest entry, or None if the calendar is empty."""
@@ -43,7 +45,8 @@ class Overlapping(Calendar):
 
     def entries_from(self, from_ms: int) -> Iterator[Entry]:
         """Return the reservations that end after ``from_ms``, as entries sorted by start."""
-        entries = (Entry(held.start_ms, held.end_ms, held.id) for held in self._held.values())
+        blocking = (held for held in self._held.values() if held.id not in self._set_aside)
+        entries = (Entry(held.start_ms, held.end_ms, held.id) for held in blocking)
         return iter(sorted(entry for entry in entries if entry.end_ms > from_ms))
 
     def add(self, start_ms: int, end_ms: int, reservation_id: str) -> None:

@@ -32,5 +32,5 @@ class UnserialisedStore(VirtualStore):
         with patch.object(Calendar, "from_sorted", lambda _entries: Calendar()):
             recovered = super().open(now_ms, loaders)
         for point in recovered.points.values():
-            point.calendar = Overlapping(point.reservations)
+            point.calendar = Overlapping(point.reservations, point.overdue)
         return recovered
