@@ -8,7 +8,6 @@ time:
   # Races that are not over within this time are left out.
   duration_s: 40
 race:
-  points: 80
   crowd: 8
   timeout_ms: 5000
   sync_s: 5

@@ -21,8 +21,7 @@ time:
   duration_s: 40
 race:
   adapter: {name}_adapter.py
-  points: 80  # the number of races; in each race, drivers try to reserve the same free point at once
-  crowd: 8    # the number of drivers in each race
+  crowd: 8  # the number of drivers who try to reserve the same free point at once
   # To test crashes, let Recarga start the servers:
   # servers:
   #   - {{url: "http://127.0.0.1:8000", start: "uvicorn server:app --port 8000"}}

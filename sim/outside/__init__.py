@@ -8,13 +8,16 @@
 ``mqtt``       an adapter's requests over a broker
 ``hiding``     keeps passwords and tokens out of the record
 ``windows``    what a server books: free windows, slots or nights
+``model``      the drivers who certainly hold one point's places
 ``record``     points, calls and races: certain and possible holders of places
 ``servers``    calls the adapter, and records the outcome of each call
 ``processes``  starts and kills the servers that a scenario has commands for
 ``supply``     finds points with a free place
+``reuse``      lets created points serve many races
 ``trial``      finds out the servers' abilities, before any load
 ``races``      plays probes, crowds, handovers and churn
-``sequences``  plays seeded sequences of requests against a reference model
+``further``    plays further crowds while the time budget lasts
+``sequences``  plays seeded sequences, and races of two steps, against the model
 ``holding``    finds out whether acknowledged bookings still hold
 ``routes``     chooses stops that a server takes as a trip
 ``trips``      plays the races that have trips
@@ -23,6 +26,7 @@
 ``crashes``    kills a server during bookings, and checks the surviving bookings
 ``run``        plays all phases within a time limit
 ``checks``     finds violations in the record
+``confidence`` what the races without a violation rule out
 ``gaps``       finds tests that were asked for, but not decided
 ``advice``     the usual cause and the remedy of each violation
 ``evidence``   a violation as a diagram

@@ -7,7 +7,7 @@ from http import HTTPStatus
 
 from sim.measure.columns import Outcome
 from sim.outside.mqtt import METHOD
-from sim.outside.record import Call, Kind, Point, Race, Reading
+from sim.outside.record import CANCELLED_TWICE, Call, Kind, Point, Race, Reading
 from sim.wording import count
 
 
@@ -89,8 +89,13 @@ def _of_grants(race: Race) -> Iterator[Violation]:
     taken = "that was already taken" if point.places == 1 else f"whose {_places(point)} were all taken"
     if race.kind is Kind.SEQUENCE:
         yield _of_sequence(race, taken)
+    elif race.kind is Kind.PAIR:
+        yield _of_pair(race, taken)
     elif race.kind is Kind.SPREAD:
         yield _of_lost_booking(race, holders, taken)
+    elif race.kind is Kind.PROBE and point.was_contested:
+        summary = f"Double booking: after drivers had raced for a point {taken}, a further driver was granted it."
+        yield Violation(Check.ONE_WINNER, summary, race, holders)
     elif race.kind is Kind.PROBE:
         what = "a trip with a stop" if last.function == "trip" else "a point"
         summary = f"No check: a driver was granted {what} {taken}. {_NO_RACE}"
@@ -107,12 +112,33 @@ def _of_grants(race: Race) -> Iterator[Violation]:
         yield Violation(Check.DURABLE, summary, race, holders)
     else:
         most = max(len(calls) for calls in overbookings if calls[0].points == holders[0].points)
-        drivers = f"{most} of {len(race.attempts)}" if race.kind is Kind.CROWD else str(most)
+        has_only_racers = race.kind is Kind.CROWD and holders[0] in race.attempts
+        drivers = f"{most} of {len(race.attempts)}" if has_only_racers else str(most)
         same = "the same point" if point.places == 1 else f"a point with {_places(point)}"
         when = "" if point.day is None else " for the same time"
-        yield Violation(
-            Check.ONE_WINNER, f"Double booking: {drivers} drivers were granted {same}{when}.", race, holders
-        )
+        summary = f"Double booking: {drivers} drivers were granted {same}{when}."
+        refused = [call for won in holders[:-1] for call in won.cancellations.values() if call.sent_s < last.done_s]
+        if refused:
+            summary += " A cancellation in between was refused, so no place had become free."
+        yield Violation(Check.ONE_WINNER, summary, race, [*holders[:-1], *refused, last])
+
+
+def _of_pair(race: Race, taken: str) -> Violation:
+    """Return the violation of two simultaneous steps whose result fits neither of their orders."""
+    cause = f"Race of {race.pair_words}:"
+    if race.steps[-1] in race.pair:
+        summary = f"{cause} both requests were accepted, and one got a point {taken} by then."
+    else:
+        summary = f"{cause} afterwards a driver was granted a point {taken}, whichever request had come first."
+    check = Check.REPEATED if race.pair_words == CANCELLED_TWICE else Check.ONE_WINNER
+    return Violation(check, summary, race, race.steps)
+
+
+def _of_lost_place(race: Race) -> Iterator[Violation]:
+    for call in race.rebookings:
+        if call.is_refused:
+            summary = f"Race of {race.pair_words}: a place stayed taken although all bookings were then cancelled."
+            yield Violation(Check.FREED, summary, race, [*race.steps[: race.steps.index(race.pair[-1]) + 1], call])
 
 
 def _of_sequence(race: Race, taken: str) -> Violation:
@@ -296,6 +322,7 @@ def _of_hang(race: Race) -> Iterator[Violation]:
 
 _FINDERS = {
     Kind.PROBE: _of_lists,
+    Kind.PAIR: _of_lost_place,
     Kind.CROWD: _of_crowd,
     Kind.SPREAD: _of_spread,
     Kind.HANDOVER: _of_cancellations,
@@ -320,14 +347,26 @@ def is_decided(race: Race) -> bool:
     return race.kind in (Kind.CROWD, Kind.CHURN) and (decisions > 1 or has_crashed_loser)
 
 
+def is_contest(race: Race) -> bool:
+    """Whether a crowd or a pair could have overbooked its point: decided requests were under way together."""
+    if race.kind is not Kind.PAIR:
+        return is_decided(race) and bool(race.overlapping()) and (bool(race.winners) or race.was_free)
+    if not race.pair or not all(call.is_decided for call in race.pair):
+        return False
+    first, second = (call.write for call in race.pair)
+    have_overlapped = first.sent_s < second.done_s and second.sent_s < first.done_s
+    return have_overlapped and any(call.is_accepted for call in race.pair)
+
+
 def tested_by(race: Race) -> list[Check]:
     """Return the promises that a race could have broken."""
     if race.kind is Kind.CRASH:
         return _tested_by_crash(race)
+    if race.kind is Kind.PAIR:
+        return []  # pairs are counted by their kind
     if race.kind is Kind.SPREAD:
         return [Check.KEPT] if sum(call.is_accepted for call in race.overlapping()) > 1 else []
     is_race = is_decided(race) and bool(race.overlapping())
-    is_contested = is_race and (bool(race.winners) or race.was_free)
     listed = [reading for reading in race.in_the_end if reading.shown is not None]
     freed = [
         reading for reading in race.after_cancelling if reading.shown is not None and reading.most < reading.point.room
@@ -338,7 +377,7 @@ def tested_by(race: Race) -> list[Check]:
     tested = {
         Check.REPEATED: any(call.is_repeated and call.outcome is not Outcome.UNKNOWN for call in race.steps),
         Check.CHECKED: race.kind in (Kind.PROBE, Kind.SEQUENCE) and any(map(_is_turned_away, race.attempts)),
-        Check.ONE_WINNER: is_contested,
+        Check.ONE_WINNER: is_contest(race),
         Check.RELEASED_ONCE: race.kind is Kind.HANDOVER and _is_kept_after_handover(race),
         Check.NO_HANG: is_race and not any(call.is_unanswered for call in race.attempts),
         Check.WHOLE_TRIPS: _could_keep_a_stop(race),

@@ -31,7 +31,8 @@ def curl_lines(violation: Violation, wait_s: float) -> list[str]:
     race = violation.race
     lines = []
     is_own_protocol = any(call.write.method == OWN_PROTOCOL for call in violation.calls)
-    if race.kind not in (Kind.PROBE, Kind.SEQUENCE, Kind.CROWD) or is_own_protocol:
+    is_repeatable = race.kind in (Kind.PROBE, Kind.SEQUENCE, Kind.CROWD) or bool(race.excess)
+    if not is_repeatable or is_own_protocol:
         return []
 
     # Create the points again under new names. Shell variables stand for their names and ids in all later commands.
@@ -72,9 +73,12 @@ def _call_lines(violation: Violation, variables: dict[str, str], sleep: str) -> 
     crowd = [call for call in violation.calls if call in race.attempts and race.kind is Kind.CROWD]
     if violation.check is Check.ONE_WINNER:
         crowd = crowd[-2:]  # the other drivers only fill the point
+    crowd = race.pair or crowd
     late = [*race.rebookings, *(reading.call for reading in (*race.in_the_end, *race.recounts, *race.after_cancelling))]
     changed = [call.booking for call in violation.calls if call.function != "reserve"]
     ids = {won: found for won in changed if won is not None and (found := _id_of(won)) is not None}
+    if race.kind is Kind.CROWD and crowd:
+        ids = {}
     special = {*crowd, *late, *changed, violation.calls[-1]}
 
     def loop_body(call: Call) -> str | Call:
@@ -94,9 +98,9 @@ def _call_lines(violation: Violation, variables: dict[str, str], sleep: str) -> 
             if race.began_at is not None and call is violation.calls[-1]:
                 yield f"sleep {_SHELL_LEAD_S + 2}  # until the first window has begun"
             if call in crowd[:1]:
-                yield from _at_once(crowd, variables)
+                yield from _at_once(crowd, ids, variables)
             elif call not in crowd:
-                yield _single(call, {} if crowd else ids, variables)
+                yield _single(call, ids, variables)
 
 
 def _loop(calls: list[Call], body: str) -> str:
@@ -115,12 +119,18 @@ def _id_of(won: Call) -> Any:
 
 def _single(call: Call, ids: dict[Call, Any], variables: dict[str, str]) -> str:
     """Return a call's command. A shell variable takes a booking's new id to the requests that change the booking."""
-    variable = f"BOOKING_{call.driver}"
     if call in ids:
-        return _reading_id(_command(call, variables), call, ids[call], variable)
+        return _reading_id(_command(call, variables), call, ids[call], f"BOOKING_{call.driver}")
+    if call.booking not in ids and call.function == "cancel":
+        return f"{_command(call, variables)}  # with the id of the new reservation, if it has one"
+    return _with_new_id(call, ids, variables)
+
+
+def _with_new_id(call: Call, ids: dict[Call, Any], variables: dict[str, str]) -> str:
+    """Return a call's command, with a shell variable for the id of the booking that the call changes."""
     if call.booking not in ids or call.function == "reserve":
-        remark = "  # with the id of the new reservation, if it has one" if call.function == "cancel" else ""
-        return _command(call, variables) + remark
+        return _command(call, variables)
+    variable = f"BOOKING_{call.driver}"
     # A point may have the same number as the booking, and usually comes first.
     last_mention = re.compile(rf"(.*)(?<![\w.-]){re.escape(str(ids[call.booking]))}(?![\w.:-])", re.DOTALL)
     path, is_in_path = last_mention.subn(rf"\1{variable}", call.write.path)
@@ -153,8 +163,8 @@ def _times_from_now(calls: list[Call], began_at: datetime, variables: dict[str, 
             yield f'TIME{number}=$(python3 -c "{program}")'
 
 
-def _at_once(calls: list[Call], variables: dict[str, str]) -> list[str]:
-    commands = [_command(call, variables) for call in calls]
+def _at_once(calls: list[Call], ids: dict[Call, Any], variables: dict[str, str]) -> list[str]:
+    commands = [_with_new_id(call, ids, variables) for call in calls]
     if len(calls) == 1 or any(len(call.exchanges) > 1 or call.last.method == METHOD for call in calls):
         return [*(f"{command} &" for command in commands), "wait"]
     # One process sends them together. Two processes start at different times, and may miss the race.

@@ -23,7 +23,7 @@ async def stall_after(race: Race, bench: Bench) -> list[Call] | None:
     Return the first unanswered call of each kind and the further booking; None if there is no stall.
     """
     calls = [call for attempt in race.attempts for call in (attempt, *attempt.cancellations.values())]
-    lost = [call for call in (*calls, *race.rebookings) if call.is_unanswered]
+    lost = [call for call in (*calls, *race.pair, *race.rebookings) if call.is_unanswered]
     if not lost or _may_ignore_losers(lost[0], bench):
         return None
     again = await bench.servers.book(_like(lost[0], bench, 0))

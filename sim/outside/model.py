@@ -1,9 +1,11 @@
 """The reference model of one point. The model knows only places and windows, and never demands a grant."""
 
 from dataclasses import dataclass, field
-from datetime import datetime
+from datetime import UTC, datetime
 
 from sim.outside.windows import Window
+
+_ALL_TIME = datetime.min.replace(tzinfo=UTC)
 
 
 @dataclass(slots=True)
@@ -11,22 +13,22 @@ class Model:
     """The drivers who hold a point's places. A window of None stands for all time."""
 
     places: int
-    from_time: datetime
+    from_time: datetime = _ALL_TIME
     """The first moment that counts: a server may forget a booking that is over."""
     certain: dict[str, Window | None] = field(default_factory=dict)
     """The window of each driver who certainly holds a place. A repeated grant may be the same booking, so it counts once."""
-    possible: set[str] = field(default_factory=set)
-    """The drivers who may hold a place. Such a driver is never evidence against the server."""
 
     def grant(self, driver: str, window: Window | None) -> None:
         """Record a booking, or the new window of a moved booking."""
-        self.possible.add(driver)
+        self.doubt(driver)  # so that the newest grant comes last
         self.certain[driver] = window
 
     def doubt(self, *drivers: str) -> None:
-        """Record that drivers may or may not hold a place, as after a cancellation or an undecided request."""
+        """Record that drivers may or may not hold a place, as after a cancellation or an undecided request.
+
+        Such a driver is never evidence against the server.
+        """
         for driver in drivers:
-            self.possible.add(driver)
             self.certain.pop(driver, None)
 
     def excess(self) -> list[str]:

@@ -3,7 +3,7 @@
 import asyncio
 import random
 import time
-from collections.abc import Sequence
+from collections.abc import Awaitable, Callable, Sequence
 from http import HTTPStatus
 from itertools import cycle, islice
 from math import inf
@@ -20,6 +20,9 @@ _CHURN_CALLS_MAX = 3_000
 _HANDOVER_PAUSE_S = 0.01
 """Pause between the tries of the driver who waits for a cancelled place."""
 _HANDOVER_CHECKS = 10
+
+Play = Callable[[], Awaitable[Race | None]]
+"""A function that plays a race. A function that may run beside others returns its race."""
 
 
 class Racer:
@@ -47,13 +50,19 @@ class Racer:
 
     async def probe(self, owner: str) -> None:
         """Fill a point, and try to book the point once more, and again after the cancellation."""
-        points = [self._bench.tried[owner]] if self._supply.is_scarce else await self._supply.take(owner)
+        points = self._scarce_point_to_probe(owner) if self._supply.is_scarce else await self._supply.take(owner)
         if not points:
             return
         race = self.begin(Kind.PROBE, owner, points)
         race.attempts += await self._bench.overfill(points[0], owner)
         await self._cancel_all(race, rebooks=True)
         race.is_finished = True
+
+    def _scarce_point_to_probe(self, owner: str) -> list[Point]:
+        """Return a point that isn't overbooked, if there is any. A point that no crowd has raced for is preferred."""
+        known = [self._bench.tried[owner], *self._supply.existing[owner]]
+        intact = [point for point in known if not any(point.overbookings())]
+        return sorted(intact, key=lambda point: point.was_contested)[:1]
 
     # Crowds
 
@@ -64,13 +73,14 @@ class Racer:
         """
         async with self.turn:
             points = await self._supply.take(owner)
-        if not points:
-            return None
-        (point,) = points
+        return await self.crowd_at(points[0], through, size) if points else None
+
+    async def crowd_at(self, point: Point, through: Sequence[str], size: int) -> Race:
+        """Let drivers race for a given point, ``size`` drivers for the last place."""
         size += point.room - len(point.holders()) - 1
-        race = self.begin(Kind.CROWD, owner, points, list(islice(cycle(through), size)))
+        race = self.begin(Kind.CROWD, point.owner, [point], list(islice(cycle(through), size)))
         variants = cycle(VARIANTS)
-        calls = [Call("reserve", target, points, variant=next(variants)) for target in race.through]
+        calls = [Call("reserve", target, [point], variant=next(variants)) for target in race.through]
         await self.play_crowd(race, calls)
         return race
 
@@ -118,11 +128,13 @@ class Racer:
 
         Without lists, a cancellation may take ``sync_s`` to have effect, also the cancellation of a sequence.
         """
-        lag_s = 0 if self._adapter.has_lists else self._servers.settings.sync_s
-        since_s = time.perf_counter() - lag_s
-        copies = (race.points[0] for race in self.races if race.kind is Kind.SEQUENCE and race.points[0].id == point.id)
-        is_being_freed = any(copy.most_holders(since_s) > copy.most_holders() for copy in copies)
-        return point.most_holders(since_s) < point.room and not is_being_freed
+        if self._adapter.has_lists:
+            return point.most_holders() < point.room
+        since_s = time.perf_counter() - self._servers.settings.sync_s
+        if point.most_holders(since_s) >= point.room:
+            return False
+        copies = (race.points[0] for race in self.races if race.steps and race.points[0].id == point.id)
+        return not any(copy.most_holders(since_s) > copy.most_holders() for copy in copies)
 
     async def _was_due(self, refused: Call) -> bool:
         """Whether a driver of a wholly refused crowd should have won.
@@ -152,15 +164,8 @@ class Racer:
         return all(reading.is_right for reading in readings)
 
     async def _release_crowd(self, race: Race, calls: list[Call]) -> None:
-        barrier = asyncio.Barrier(len(calls))
-
-        async def drive(call: Call) -> None:
-            await barrier.wait()
-            await self._servers.book(call)
-
-        await together(self._servers.warm(call.target) for call in calls)
         race.attempts += calls
-        await together(map(drive, calls))
+        await self._servers.send_together(calls, self._servers.book)
 
     async def _read_at_once(self, race: Race) -> None:
         """Read the lists of the won point's owner and of the winner's server, right after the race.
@@ -311,6 +316,9 @@ class Racer:
             await together(self._come_and_go(race, letter(number), until_s) for number in drivers)
             calls = [call for attempt in race.attempts for call in (attempt, *attempt.cancellations.values())]
             if not any(call.is_unanswered for call in calls):
+                # A driver whose cancellation was refused must still hold the place.
+                for point in filter(Point.holders, points):
+                    race.attempts += await self._bench.overfill(point, owner)
                 await self._cancel_all(race, rebooks=True)
         race.is_finished = True
         return race
@@ -331,4 +339,4 @@ class Racer:
 
 def _is_bookable(point: Point) -> bool:
     """Whether the server is known to grant a point. An existing point may be closed, or belong to another server."""
-    return point.creation is not None or any(call.is_accepted for call in point.bookings)
+    return point.is_fresh or any(call.is_accepted for call in point.bookings)

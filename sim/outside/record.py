@@ -1,21 +1,26 @@
 """The record of a run: points, calls and races. Times are from ``time.perf_counter``.
 
-A driver *certainly* holds a place from the acknowledgement until the driver sends a cancellation. A driver *may* hold a
-place from sending the request until the request is refused, or the cancellation is acknowledged. A violation
-contradicts these bounds, so a call without a decision never causes a violation.
+A driver *certainly* holds a place from the acknowledgement until the driver sends a cancellation that isn't refused. A
+driver *may* hold a place from sending the request until the request is refused, or the cancellation is acknowledged. A
+violation contradicts these bounds, so a call without a decision never causes a violation.
 """
 
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 from datetime import date, datetime
 from enum import StrEnum, auto
+from itertools import pairwise
 from math import inf
+from operator import attrgetter, itemgetter
 from typing import Any
 from urllib.parse import unquote_plus
 
 from sim.measure.columns import Outcome
 from sim.outside.http import Exchange
+from sim.outside.model import Model
 from sim.outside.windows import Window
+
+CANCELLED_TWICE = "one cancellation sent twice"
 
 
 @dataclass(slots=True, eq=False)
@@ -33,6 +38,8 @@ class Point:
     """Number of places that the list showed as taken before the run used the point."""
     is_doubtful: bool = False
     """Whether a place may be held by somebody who isn't in ``bookings``."""
+    is_reused: bool = False
+    """Whether a created point has served an earlier race, perhaps on another day."""
     bookings: list["Call"] = field(default_factory=list)
     """The reservations and trips that asked for the point, or were granted the point."""
 
@@ -40,6 +47,16 @@ class Point:
     def room(self) -> int:
         """The number of places available to this run."""
         return self.places - self.taken_before
+
+    @property
+    def has_unique_id(self) -> bool:
+        """Whether the point's id is the name that the run has made up, so that no older point can have the id."""
+        return self.creation is not None and self.id == self.name
+
+    @property
+    def is_fresh(self) -> bool:
+        """Whether the run has created the point for the point's present race."""
+        return self.creation is not None and not self.is_reused
 
     def holders(self, from_s: float = inf, to_s: float = inf) -> list["Call"]:
         """Return the bookings that certainly held a place throughout a period, at most one per driver.
@@ -67,14 +84,31 @@ class Point:
         grants = (call for call in self.bookings if call.is_accepted)
         return any(len(self.holders(grant.done_s, grant.done_s)) >= self.room for grant in grants)
 
+    @property
+    def was_contested(self) -> bool:
+        """Whether two bookings of the point were ever under way together."""
+        bookings = sorted(self.bookings, key=attrgetter("sent_s"))
+        return any(later.sent_s < earlier.done_s for earlier, later in pairwise(bookings))
+
     def overbookings(self) -> Iterator[list["Call"]]:
-        """Yield the certain holders, the newest last, after each grant that exceeded the available places."""
-        holders: list[Call] = []
-        for grant in sorted((call for call in self.bookings if call.is_accepted), key=lambda call: call.done_s):
-            holders = [call for call in holders if call.given_up_s > grant.done_s and call.name != grant.name]
-            holders.append(grant)
-            if len(holders) > self.room:
-                yield holders
+        """Yield the certain holders, the newest last, after each grant that exceeded the available places.
+
+        The model gets the point's history in the order that favours the server most: each grant as late as possible,
+        and each cancellation as early as possible.
+        """
+        grants = [call for call in self.bookings if call.is_accepted]
+        history = [(call.given_up_s, "cancel", call) for call in grants]
+        history += [(call.done_s, "grant", call) for call in grants]
+        model = Model(self.room)
+        grant_of: dict[str, Call] = {}
+        for _, event, call in sorted(history, key=itemgetter(0)):
+            if event == "cancel":
+                model.doubt(call.name)
+                continue
+            model.grant(call.name, None)  # all windows of a point's day conflict
+            grant_of[call.name] = call
+            if excess := model.excess():
+                yield [grant_of[name] for name in excess]
 
 
 @dataclass(slots=True, eq=False)
@@ -99,8 +133,8 @@ class Call:
     """Whether the call ended without a response, or the adapter treated the response as a timeout."""
     result: Any = None
     given_up_s: float = inf
-    """The time at which the driver first sent any cancellation: some servers then cancel all of the driver's
-    bookings.
+    """The time at which the driver first sent any cancellation that wasn't refused: some servers then cancel all of the
+    driver's bookings.
     """
     cancellations: dict[Point, "Call"] = field(default_factory=dict)
     booking: "Call | None" = None
@@ -112,6 +146,13 @@ class Call:
         call = Call(function, self.target, self.points, self.driver, window=window, name=self.name, booking=self)
         call.is_repeated = is_repeated
         return call
+
+    @property
+    def step_name(self) -> str:
+        """The name of a booking, a move or a cancellation in reports."""
+        if self.function == "reserve":
+            return "repeated booking" if self.is_repeated else "booking"
+        return "cancellation" if self.function == "cancel" else self.function
 
     @property
     def sent_text(self) -> str:
@@ -145,6 +186,11 @@ class Call:
     def is_refused(self) -> bool:
         """Whether the server refused the request."""
         return self.outcome is Outcome.REFUSED
+
+    @property
+    def is_decided(self) -> bool:
+        """Whether the server accepted or refused the request."""
+        return self.outcome is not Outcome.UNKNOWN
 
     @property
     def is_crashed(self) -> bool:
@@ -231,6 +277,8 @@ class Kind(StrEnum):
     """Requests are sent one at a time."""
     SEQUENCE = auto()
     """Drawn requests are sent one at a time, and compared with a model."""
+    PAIR = auto()
+    """Two drawn requests are sent at the same moment, and further bookings show the state that both have left."""
     CROWD = auto()
     SPREAD = auto()
     """Each driver of a crowd books another point."""
@@ -265,7 +313,9 @@ class Race:
     rebookings: list[Call] = field(default_factory=list)
     """The last attempt to book, within ``sync_s``, each point that was certainly free after a cancellation."""
     steps: list[Call] = field(default_factory=list)
-    """All calls of a sequence, in their order."""
+    """All calls of a sequence or a pair's race, in their order."""
+    pair: list[Call] = field(default_factory=list)
+    """The two steps that were sent at the same moment."""
     excess: list[Call] = field(default_factory=list)
     """The grants of a sequence that, by the model, hold more places than the point has."""
     began_at: datetime | None = None
@@ -288,9 +338,18 @@ class Race:
         """Whether a trip was asked for."""
         return any(call.function == "trip" for call in self.attempts)
 
+    @property
+    def pair_words(self) -> str:
+        """The kind of a pair's race, such as ``a booking and a move``."""
+        first, second = sorted(call.step_name for call in self.pair)
+        if first != second:
+            return f"a {first} and a {second}"
+        is_sent_twice = first == "cancellation" and self.pair[0].booking is self.pair[1].booking
+        return CANCELLED_TWICE if is_sent_twice else f"two {first}s"
+
     def overbookings(self) -> list[list[Call]]:
         """Return the holders after each of the race's grants that exceeded a point's places."""
-        if self.kind is Kind.SEQUENCE:
+        if self.kind in (Kind.SEQUENCE, Kind.PAIR):
             return [self.excess] if self.excess else []
         winners = set(self.winners)
         points = dict.fromkeys(point for call in self.winners for point in call.points)

@@ -18,15 +18,17 @@ from sim.measure.run_metadata import FAIL, INVALID, NO_DATA, PASS
 from sim.outside.advice import advice_for
 from sim.outside.checks import Check, is_decided, tested_by, violations_of, warnings_of
 from sim.outside.commands import curl_lines
+from sim.outside.confidence import RaceCount, confidence_words, race_counts
 from sim.outside.evidence import diagram_of
 from sim.outside.record import Kind, Race
+from sim.outside.reuse import CREATED_MAX
 from sim.outside.servers import Servers
 from sim.outside.trial import Bench
 from sim.report.diagram import Diagram
 from sim.report.figures.sequence import sequence_figures
 from sim.report.wording import visible
 from sim.runs.run_folder import RunFolder
-from sim.scenario.race import RACES_MAX
+from sim.scenario.race import BUDGET_S_MAX
 from sim.wording import count
 
 _NOT_FROM_OUTSIDE = (
@@ -77,6 +79,8 @@ class RaceReport:
     overlapping: int
     """The number of these bookings that overlapped in time with another booking for the same point."""
     checks: list[CheckResult]
+    races: Sequence[RaceCount] = ()
+    """The kinds of race that were played."""
     violations: list[Example]
     """An example for each broken promise."""
     listed_within_s: dict[str, float]
@@ -95,7 +99,11 @@ def build_report(name: str, command: str, bench: Bench, races: Sequence[Race], g
     """Check the races, and return the result. With ``gaps``, the verdict is not ``PASS``."""
     servers = bench.servers
     violations = violations_of(races)
+    # A race whose double booking has a graver cause is listed under that cause, and has kept no promise of one winner.
     tested = {race: tested_by(race) for race in races}
+    for race in filter(Race.overbookings, races):
+        tested[race] = [check for check in tested[race] if check is not Check.ONE_WINNER]
+    counts = race_counts(races)
     checks = []
     examples = []
     for check in Check:
@@ -125,7 +133,8 @@ def build_report(name: str, command: str, bench: Bench, races: Sequence[Race], g
         sentence = f"No violation in {count(len(decided), 'race')}, but the test is incomplete. {' '.join(gaps)}"
     elif decided:
         verdict = PASS
-        sentence = f"No violation in {count(len(decided), 'race')}.{overlap}{_advice(bench, decided)}"
+        sentence = f"No violation in {count(len(decided), 'race')}.{overlap}{confidence_words(counts)}"
+        sentence += _advice(bench, decided)
     else:
         verdict = INVALID
         sentence = f"This run proves nothing: {bench.failure or 'no race was decided'}."
@@ -140,6 +149,7 @@ def build_report(name: str, command: str, bench: Bench, races: Sequence[Race], g
         bookings=bookings,
         overlapping=overlapping,
         checks=checks,
+        races=counts,
         violations=examples,
         listed_within_s=_listed_within_s(crowds),
         warnings=[
@@ -157,10 +167,13 @@ def build_report(name: str, command: str, bench: Bench, races: Sequence[Race], g
 def _advice(bench: Bench, decided: list[Race]) -> str:
     """Return advice on getting more races; empty if no more are possible."""
     planned = bench.servers.settings.points
-    if sum(not race.has_trips for race in decided) >= planned:
-        return f" A rare violation may need more races: --set race.points={RACES_MAX}." if planned < RACES_MAX else ""
     if bench.supply.is_scarce:
         return " Without cancel in the adapter, each free point has only one race."
+    if bench.supply.created >= CREATED_MAX:
+        return f" The races ended at {CREATED_MAX:,} new points. An adapter with cancel can use its points again."
+    if sum(not race.has_trips for race in decided) >= planned:
+        can_go_on = bench.servers.settings.budget_s < BUDGET_S_MAX and not bench.supply.runs_out
+        return f" A rarer fault needs more races: --set race.budget_s={BUDGET_S_MAX}." if can_go_on else ""
     return f" Of the {planned:,} that were planned, the others were undecided, had no free point, or didn't fit into time.duration_s."
 
 

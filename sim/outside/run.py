@@ -1,8 +1,10 @@
-"""Plays a scenario's probes, handovers, sequences, crowds, churn and trips within about a minute, and then the crashes."""
+"""Plays a scenario's probes, handovers, sequences, races, churn and trips within about a minute, then the crashes, and
+then further races for a time budget.
+"""
 
 import asyncio
 import time
-from collections.abc import Awaitable, Callable, Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
 from functools import partial
 from itertools import cycle, islice, product
@@ -10,13 +12,15 @@ from pathlib import Path
 
 from sim.outside.checks import Check, violations_of
 from sim.outside.crashes import play_crash
+from sim.outside.further import FurtherCrowds
 from sim.outside.gaps import Phase, gaps_of
 from sim.outside.hangs import check_alone, stall_after
 from sim.outside.http import NoDecision
-from sim.outside.races import Racer
-from sim.outside.record import Call, Kind, Race
+from sim.outside.races import Play, Racer
+from sim.outside.record import Call, Kind
 from sim.outside.report import RaceReport, build_report, write_history
 from sim.outside.sequences.playing import Sequencer
+from sim.outside.sequences.racing import PairRacer
 from sim.outside.servers import together
 from sim.outside.trial import Bench, tried_servers
 from sim.outside.trips import POINTS_PER_RACE, TripRacer
@@ -32,6 +36,8 @@ _TRIPS_SHARE = 0.4
 """The share of the races' time that trips get, if the adapter has trips."""
 _SEQUENCES_SHARE = 0.25
 """The time in which sequences may begin, as a share of the races' time."""
+_PAIRS_SHARE = 0.25
+"""The share of the races' time, and of the time budget, that races of two steps get."""
 _SPREADS_S = 2.0
 _CROWDS_PER_SPREAD = 16
 """Number of crowds at one point for each crowd over different points."""
@@ -40,8 +46,6 @@ _RELEASE_S = 4.0
 _SHRINK_TRIES = 8
 _SIDE_BY_SIDE = 8
 """Maximum number of races under way at once. Each waiting race reads lists, which must not become a load test."""
-
-Step = Callable[[], Awaitable[Race | None]]
 
 
 async def run_races(
@@ -79,6 +83,8 @@ class _Run:
         trial_s = time.perf_counter() - min((call.sent_s for call in bench.servers.history), default=0)
         left_s = max(_RACES_UNTIL_S - trial_s, _RACES_UNTIL_S / 4)  # a slow trial still leaves the races a quarter
         self._races_s = min(duration_s, left_s)
+        self._until_s = time.perf_counter() + duration_s
+        self._pair_racer: PairRacer | None = None
         self._stall: list[Call] | None = None
         self._is_overbooked = False
         self._phases = [phase for phase in Phase if self._lack_for(phase) is None]
@@ -111,8 +117,9 @@ class _Run:
             self._trip_racer.keep_routes()
         self._set_points_aside(self._phases)
         # The crowds use up the points that can run out.
-        for play_crowds in (self._spreads, self._crowds) if bench.supply.runs_out else (self._crowds, self._spreads):
-            await play_crowds()
+        phases = (self._crowds, self._spreads, self._pairs)
+        for play_races in reversed(phases) if bench.supply.runs_out else phases:
+            await play_races()
         if bench.supply.is_scarce and self._stall is None:  # now that the races have had all points
             await self._probes()
         for phase, play_phase in zip(Phase, (self._churn, self._trips, self._crashes), strict=True):
@@ -123,6 +130,7 @@ class _Run:
             else:
                 self._set_points_aside(self._phases[self._phases.index(phase) + 1 :])
                 await play_phase()
+        await self._spend_budget()
         if self._stall is not None:
             await check_alone(self._stall, self.racer, bench)
         else:
@@ -147,7 +155,7 @@ class _Run:
             return "crashes: these need race.servers, with the commands that start the servers, or --compose FILE"
         return None
 
-    async def _play(self, steps: Iterable[Step], within_s: float, at_once: int = 1) -> None:
+    async def _play(self, steps: Iterable[Play], within_s: float, at_once: int = 1) -> None:
         """Play steps until the run is over. No step begins after ``within_s``."""
         waiting = iter(steps)
         until_s = time.perf_counter() + within_s
@@ -180,13 +188,40 @@ class _Run:
     async def _sequences(self, seed: int) -> None:
         untested = self._bench.untested
         if self._bench.supply.is_scarce:
-            untested.append("sequences of requests: without create or cancel, the races need all points")
+            untested.append(
+                "sequences of requests, and races of two steps: without create or cancel, the races need all points"
+            )
         elif self._servers.chooses_points:
-            untested.append("sequences of requests: the server chooses the points")
+            untested.append("sequences of requests, and races of two steps: the server chooses the points")
         elif not self._is_over:
             sequencer = Sequencer(self.racer, self._bench, seed)
             await self._play(sequencer.sequences(), self._races_s * _SEQUENCES_SHARE)
             untested += sequencer.untested()
+            self._pair_racer = PairRacer(self.racer, self._bench, sequencer, seed)
+
+    async def _pairs(self) -> None:
+        """Race every two steps once, and up to ``race.points`` times in all where that needs few further points."""
+        if self._pair_racer is None or self._is_over:
+            return
+        number = self._pair_racer.races_per_round
+        has_variety = self._adapter.cancel is not None or self._adapter.has_windows
+        if has_variety and not self._bench.supply.runs_out:
+            number = max(number, self._settings.points)
+        await self._play(islice(self._pair_racer.races(), number), self._races_s * _PAIRS_SHARE)
+        if not self._is_over:
+            self._bench.untested += self._pair_racer.untested()
+
+    async def _spend_budget(self) -> None:
+        """Go on with crowds and pairs of steps until the time budget is spent, unless the run has already failed."""
+        budget_s = self._settings.budget_within(self._until_s - time.perf_counter())
+        if budget_s <= 0 or self._is_over or violations_of(self.racer.races):
+            return
+        self._set_points_aside([])
+        if self._pair_racer is not None and self._adapter.cancel is not None:
+            await self._play(self._pair_racer.races(), budget_s * _PAIRS_SHARE)
+            budget_s *= 1 - _PAIRS_SHARE
+        if not self._is_over:
+            await self._play(FurtherCrowds(self.racer, self._bench).races(self._ways()), budget_s, self._at_once)
 
     async def _spreads(self) -> None:
         if self._is_over:
@@ -195,7 +230,7 @@ class _Run:
         if not any(race.kind is Kind.SPREAD for race in self.racer.races):
             self._bench.untested.append("crowds over different points: there are too few free points")
 
-    def _spread_crowds(self) -> Iterator[Step]:
+    def _spread_crowds(self) -> Iterator[Play]:
         """Yield crowds over different points. Where points run out, each owner has one small crowd, if any."""
         supply = self._bench.supply
         rounds = 1 if supply.runs_out else 1 + self._settings.points // _CROWDS_PER_SPREAD
@@ -214,14 +249,18 @@ class _Run:
         others = [target for target in self._servers.targets if target != owner]
         return [owner, *(target for target in others if (owner, target) in self._bench.reserves)]
 
-    async def _crowds(self) -> None:
-        """Play crowds in turn through each owner alone, and through all servers that can reserve the owner's points."""
-        if self._is_over:
-            return
+    def _ways(self) -> list[list[str]]:
+        """Return the servers of each kind of crowd: each owner alone, and all that can reserve the owner's points."""
         ways = []
         for owner in self._bench.owners:
             through = self._servers_for(owner)
             ways += [[owner], through] if len(through) > 1 else [[owner]]
+        return ways
+
+    async def _crowds(self) -> None:
+        if self._is_over:
+            return
+        ways = self._ways()
         planned = islice(cycle(ways), max(self._settings.points, len(ways)))
         affordable = (way for way in planned if self._bench.supply.has_spare(way[0]))
         steps = (partial(self.racer.crowd, way[0], way, self._settings.crowd) for way in affordable)
@@ -247,7 +286,7 @@ class _Run:
         if len(self._servers.targets) > 1 and not any(asked != other for asked, other in self._trip_racer.pairs):
             self._bench.untested.append("trips across servers: no two servers took one")
 
-    def _first_trips(self, within_s: float) -> Iterator[Step]:
+    def _first_trips(self, within_s: float) -> Iterator[Play]:
         pairs = sorted(product(self._bench.owners, repeat=2), key=lambda pair: pair[0] == pair[1])
         for asked, other in pairs:
             if not self._trip_racer.pairs or self._can_afford_trips(asked, other):
@@ -257,7 +296,7 @@ class _Run:
                     f"trips through {asked} with a stop of {other}: there are too few free points"
                 )
 
-    def _trip_crowds(self) -> Iterator[Step]:
+    def _trip_crowds(self) -> Iterator[Play]:
         plans = [(pair, shares_stops) for shares_stops in (False, True) for pair in self._trip_racer.pairs]
         for pair, shares_stops in islice(cycle(plans), max(self._settings.points // 2, len(plans))):
             if self._can_afford_trips(*pair):

@@ -3,11 +3,12 @@
 import asyncio
 import secrets
 import time
-from collections.abc import Coroutine, Iterable, Sequence
+from collections.abc import Awaitable, Callable, Coroutine, Iterable, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from http import HTTPStatus
 from itertools import count
+from math import inf
 from typing import Any, TypeVar
 
 import aiohttp
@@ -165,7 +166,7 @@ class Servers:
             call.name = call.booking.name
         elif self.adapter.login is not None:
             call.name = f"{self.prefix}-{call.driver}"
-        elif first.creation is not None and len(first.bookings) < self.settings.crowd:
+        elif first.is_fresh and len(first.bookings) < self.settings.crowd:
             call.name = f"{first.name}-{call.driver}{len(first.bookings)}"
         else:
             call.name = f"{self.new_name()}-{call.driver}"
@@ -210,13 +211,25 @@ class Servers:
 
     async def cancel(self, won: Call) -> list[Call]:
         """Cancel a reservation at the server that granted it, or each stop of a trip at the stop's owner."""
-        for booking in self._held[won.name]:
-            booking.given_up_s = min(booking.given_up_s, time.perf_counter())
+        given_up = [booking for booking in self._held[won.name] if booking.given_up_s == inf]
+        for booking in given_up:
+            booking.given_up_s = time.perf_counter()
         for point in won.points:
             target = won.target if won.function == "reserve" else point.owner
             call = won.cancellations[point] = Call("cancel", target, [point], won.driver, name=won.name, booking=won)
             await self.change(call)
-        return list(won.cancellations.values())
+        cancellations = list(won.cancellations.values())
+        if all(call.is_refused for call in cancellations) and not self._has_cancelled_twin(won):
+            for booking in given_up:
+                booking.given_up_s = inf
+        return cancellations
+
+    def _has_cancelled_twin(self, won: Call) -> bool:
+        """Whether a booking's point was meanwhile freed on another day or server, which may have ended the booking."""
+        ids = {point.id for point in won.points}
+        later = (call for call in self.history if call.function == "cancel" and call.done_s > won.sent_s)
+        freed = (call.points[0] for call in later if not call.is_refused)
+        return any(point.id in ids and point not in won.points for point in freed)
 
     async def change(self, call: Call) -> Call:
         """Send the cancellation or the move of a booking. A move may give the booking a new id."""
@@ -276,6 +289,17 @@ class Servers:
             if reading.is_right or waited_s >= limit_s:
                 return reading
             await asyncio.sleep(min(0.05 + waited_s / 3, limit_s - waited_s))
+
+    async def send_together(self, calls: Sequence[Call], send: Callable[[Call], Awaitable[Call]]) -> list[Call]:
+        """Open a connection for each call, and then let ``send`` begin all calls at the same moment."""
+        barrier = asyncio.Barrier(len(calls))
+
+        async def drive(call: Call) -> Call:
+            await barrier.wait()
+            return await send(call)
+
+        await together(self.warm(call.target) for call in calls)
+        return await together(map(drive, calls))
 
     async def warm(self, target: str) -> None:
         """Open a connection with a harmless request, so that the next request leaves at once."""

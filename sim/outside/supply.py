@@ -150,9 +150,15 @@ class Supply:
 
     def _days_left(self, owner: str) -> list[date]:
         """Return the days on which an owner's points can still be offered. Without time windows, there are none."""
+        return self._days_after(self._days.get(owner, date.min))
+
+    def day_after(self, point: Point) -> date | None:
+        """Return the races' next day after a point's day; None if there is none."""
+        return next(iter(self._days_after(point.day or date.max)), None)
+
+    def _days_after(self, last_used: date) -> list[date]:
         days = (self._first_day + timedelta(later) for later in range(_LAST_DAY - _FIRST_DAY + 1))
         weekdays = self._adapter.calendar.weekdays
-        last_used = self._days.get(owner, date.min)
         return [day for day in days if self._adapter.has_windows and day.weekday() in weekdays and day > last_used]
 
     def add_day(self, owners: Collection[str]) -> bool:

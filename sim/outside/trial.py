@@ -2,7 +2,7 @@
 
 import asyncio
 from collections.abc import AsyncIterator, Collection, Coroutine, Iterable
-from contextlib import AsyncExitStack, asynccontextmanager
+from contextlib import AsyncExitStack, asynccontextmanager, suppress
 from dataclasses import dataclass, field
 from itertools import permutations
 from pathlib import Path
@@ -32,7 +32,13 @@ Each point may be taken, or belong to another server.
 """
 _SHOWN_S = 1.0
 """How long an owner may take to show a booking that another server has passed on."""
+_SHARED_S = 5.0
+"""Longest wait for a grant to reach an owner that takes any name."""
 _OPEN_FILES = 10_000
+_SEPARATE_BOOKS = (
+    "{} and {} keep separate books: each takes any name as a point of its own. If they are meant to share their points, "
+    "they grant every point twice"
+)
 
 
 @dataclass(slots=True)
@@ -65,18 +71,46 @@ class Bench:
         """Whether an owner has a point to spare for something other than a race."""
         return not self.supply.is_scarce or len(self.supply.existing[owner]) > _SPARE_POINTS
 
-    async def is_held_at_owner(self, point: Point) -> bool:
-        """Whether the owner knows of a booking that another server has granted. An id may mean another point there."""
-        if point.id == point.name and point.creation is not None:
-            return True
-        servers = self.servers
-        within_s = servers.settings.sync_s if point.creation else min(_SHOWN_S, servers.settings.sync_s)
-        if servers.adapter.has_lists:
-            return bool((await servers.watch(point.owner, point, within_s)).is_taken)
-        await asyncio.sleep(min(_SHOWN_S, within_s))
+    async def is_held_at_owner(self, point: Point, asked: str) -> bool:
+        """Whether a booking that ``asked`` has granted is a booking of the owner's point.
+
+        The same id may mean another point at ``asked``.
+        """
+        if point.has_unique_id:
+            return await self._shows_grant(point, 0) or await self._shares_names(point, asked)
+        sync_s = self.servers.settings.sync_s
+        can_watch = point.creation is not None and self.servers.adapter.has_lists
+        return await self._shows_grant(point, sync_s if can_watch else min(_SHOWN_S, sync_s))
+
+    async def _shows_grant(self, point: Point, within_s: float) -> bool:
+        """Whether the owner's list, or else the owner's refusal, shows that a point has been granted."""
+        if self.servers.adapter.has_lists:
+            return bool((await self.servers.watch(point.owner, point, within_s)).is_taken)
+        return await self._refuses_after(point, within_s)
+
+    async def _refuses_after(self, point: Point, wait_s: float) -> bool:
+        await asyncio.sleep(wait_s)
         calls = await self.overfill(point, point.owner)
-        await servers.release(calls)
+        await self.servers.release(calls)
         return calls[-1].is_refused or calls[-1].is_crashed
+
+    async def _shares_names(self, created: Point, asked: str) -> bool:
+        """Whether a new name means the same point at ``asked`` as at the owner, who doesn't show grants at once.
+
+        A server that refuses a name which nobody has created must have learnt of ``created`` from the owner. A server
+        that takes any name shares its points only if the owner refuses that name later.
+        """
+        servers = self.servers
+        name = servers.new_name()
+        unknown = Point(name, created.owner, name, places=created.places, day=created.day)
+        call = Call("reserve", asked, [unknown], "A")
+        with suppress(TargetError):  # an adapter may know only the points that it has created
+            await servers.book(call)
+        # Where drivers sign in, the pairs of servers are tried one after the other, and all waits add up.
+        wait_s = min(servers.settings.sync_s, _SHARED_S if servers.adapter.login is None else _SHOWN_S)
+        is_shared = not call.is_accepted or await self._refuses_after(unknown, wait_s)
+        await servers.release([call])
+        return is_shared
 
     async def overfill(self, point: Point, target: str, busy: Collection[str] = ()) -> list[Call]:
         """Reserve a point's free places one after the other, and then an extra place.
@@ -244,7 +278,7 @@ class _Trial:
         patience_s = None if point.creation else 0
         is_listed = self._adapter.has_lists and (await servers.watch(asked, point, patience_s)).is_right
         call = await self._reserve(point, asked)
-        is_same = call.is_accepted and await bench.is_held_at_owner(call.points[0])
+        is_same = call.is_accepted and await bench.is_held_at_owner(call.points[0], asked)
         await servers.release([call])
         if is_same:
             bench.reserves.add((owner, asked))
@@ -253,10 +287,11 @@ class _Trial:
             self._supply.doubt_twin(point, asked)
             point.bookings = [booking for booking in point.bookings if booking is not call]
             bench.untested.append(f"{races}: the owner doesn't show its grant, so it may have a point with the same id")
+            if point.has_unique_id:
+                bench.warnings.append(_SEPARATE_BOOKS.format(*sorted((owner, asked))))
         else:
             bench.untested.append(f"{races}: it answered {call.last.answer}")
-        has_unique_id = point.id == point.name and point.creation is not None
-        if is_listed and (is_same or has_unique_id):
+        if is_listed and (is_same or point.has_unique_id):
             bench.lists.add((owner, asked))
         elif self._adapter.has_lists and point.creation is not None:
             bench.untested.append(f"the list of {asked} for points of {owner}: none appeared within race.sync_s")

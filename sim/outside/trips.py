@@ -63,7 +63,8 @@ class TripRacer:
             self._bench.untested.append(f"{what}: it answered {call.last.answer}{routes}")
             return
         others = [point for point in call.points if point.owner != asked]
-        is_known = not others or (other, asked) in self._bench.reserves or await self._bench.is_held_at_owner(others[0])
+        is_known = not others or (other, asked) in self._bench.reserves
+        is_known = is_known or await self._bench.is_held_at_owner(others[0], asked)
         await self._racer.release([call])
         if not is_known:
             self._bench.untested.append(f"{what}: that server doesn't show the stop, so its id may mean another point")

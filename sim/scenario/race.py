@@ -7,6 +7,7 @@ from pydantic import Field
 from sim.scenario.quantities import ScenarioModel
 
 RACES_MAX = 500
+BUDGET_S_MAX = 120
 _Text = Annotated[str, Field(min_length=1, max_length=1_000)]
 
 
@@ -26,7 +27,7 @@ class StartedServer(ScenarioModel):
 
 class RaceSettings(ScenarioModel):
     """Races against any reservation server, which `--target` or `servers` names (docs/tutorials/test_your_server.md). Of the other
-    keys only `name`, `seed`, `time.duration_s` and, for `recarga capacity`, `slo` count. Without kills, a run takes about a minute at most.
+    keys only `name`, `seed`, `time.duration_s` and, for `recarga capacity`, `slo` count. Without kills, a default run takes about a minute at most.
     """
 
     adapter: _Text | None = None
@@ -35,9 +36,14 @@ class RaceSettings(ScenarioModel):
     The file is run as a program. Default: the seed API, ``POST /``, ``GET /`` and ``POST /reservar``.
     """
     points: Annotated[int, Field(ge=1, le=RACES_MAX)] = 80
-    """Number of races, each for a free point.
+    """Number of crowds that race, each for a free point. If you set this key, `budget_s` defaults to 0.
 
     Points that the run has created stay on the server. A double booking ends the races early.
+    """
+    budget_s: Annotated[float, Field(ge=0, le=BUDGET_S_MAX, allow_inf_nan=False)] = 10
+    """How long further races go on after all other tests. The default ends with `time.duration_s` at the latest.
+
+    These races use points again where the server allows that, and end when the run has created 1,000 points.
     """
     crowd: Annotated[int, Field(ge=2, le=100)] = 8
     """Number of drivers who ask for a point, or for its last place, at the same moment."""
@@ -55,3 +61,9 @@ class RaceSettings(ScenarioModel):
     """Servers that the run starts itself, and can therefore kill. These servers need no `--target`."""
     kills: Annotated[int, Field(ge=0, le=50)] = 3
     """Number of times that a server is killed during bookings. The entries of `servers` take turns."""
+
+    def budget_within(self, left_s: float) -> float:
+        """Return the seconds for further races, if ``left_s`` are left of the scenario's duration."""
+        if "budget_s" in self.model_fields_set:
+            return self.budget_s
+        return 0 if "points" in self.model_fields_set else min(self.budget_s, left_s)

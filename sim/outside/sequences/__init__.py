@@ -1,9 +1,12 @@
-"""Seeded sequences of requests, which are sent one at a time and compared with a reference model.
+"""Seeded requests that are compared with the reference model: sequences, and races of two steps.
 
-=============  ==============================================================
-``model``      the certain and the possible holders of one point's places
-``drawing``    the kinds of window, and the steps of a sequence
-``playing``    sends the steps to a server, and tells the model the outcomes
-``shrinking``  deletes the steps that a violation doesn't need
-=============  ==============================================================
+=================  ==========================================================
+``drawing``        the kinds of window, and the steps of a sequence
+``playback``       sends the steps to a point, and tells the model the outcomes
+``playing``        plays the sequences of a run
+``shrinking``      deletes the steps that a violation doesn't need
+``pairs``          the kinds of race between two steps, and their plans
+``pair_playback``  sends two steps at once, and probes the state that they leave
+``racing``         plays the races of two steps of a run
+=================  ==========================================================
 """

@@ -1,29 +1,21 @@
 """Plays sequences at a server, one request at a time, and compares the grants with the model."""
 
-import asyncio
 import time
 from collections.abc import Awaitable, Callable, Iterator
-from contextlib import suppress
 from dataclasses import replace
-from datetime import date, datetime, timedelta
+from datetime import date
 from functools import partial
 from random import Random
 
-from sim.errors import TargetError
 from sim.outside.races import Racer
-from sim.outside.record import Call, Kind, Point, Race, letter
-from sim.outside.sequences.drawing import Action, Drawer, Step, WindowKind, kinds_for, origin_of, window_of
-from sim.outside.sequences.model import Model
+from sim.outside.record import Call, Kind, Point, Race
+from sim.outside.sequences.drawing import Action, Drawer, Step, WindowKind, kinds_for
+from sim.outside.sequences.playback import Playback
 from sim.outside.sequences.shrinking import shrink
-from sim.outside.servers import Servers
 from sim.outside.trial import Bench
-from sim.outside.windows import HOUR, Window
+from sim.outside.windows import HOUR
 
 _SHRINK_S = 10.0
-_SEQUENCE_TIME_MAX = timedelta(minutes=5)
-"""Windows that end within this time may be over before their sequence is, and so prove nothing."""
-_BEGUN_S = 0.1
-"""How long after a window's start the server is expected to see the window as begun."""
 
 
 class Sequencer:
@@ -38,14 +30,15 @@ class Sequencer:
         self._kinds = kinds_for(self._adapter.calendar) if self._adapter.has_windows else [WindowKind.USUAL]
         self._untested = dict.fromkeys(self._kinds, "no time or no free point was left, or the run had ended")
         """The reason for each kind of window that isn't tested yet."""
-        self._actions = {Action.BOOK, Action.REPEAT}
+        self.actions = {Action.BOOK, Action.REPEAT}
+        """The steps that the adapter can send, and the model can judge."""
         if self._adapter.move is not None:
-            self._actions.add(Action.MOVE)
+            self.actions.add(Action.MOVE)
         if self._adapter.cancel is not None:
-            self._actions.add(Action.CANCEL)
+            self.actions.add(Action.CANCEL)
         probed = [race.points[0] for race in racer.races if race.kind is Kind.PROBE]
         if probed and all(map(cancellations_name_bookings, probed)):
-            self._actions.add(Action.CANCEL_AGAIN)
+            self.actions.add(Action.CANCEL_AGAIN)
 
     def sequences(self) -> Iterator[Callable[[], Awaitable[None]]]:
         """Yield a function that plays each sequence. Time may run out, so unusual kinds are reversed only at the end."""
@@ -62,20 +55,24 @@ class Sequencer:
                     # A refused kind gets a second try instead: a booking from before the run may have been in the way.
                     yield partial(self._play, owner, kind, is_reversed=kind not in self._untested)
 
+    def granted_kinds(self) -> list[WindowKind]:
+        """Return the kinds of window that the server has granted, without the kinds around the time of the run."""
+        return [kind for kind in self._kinds if kind not in self._untested and not kind.is_now]
+
     def untested(self) -> Iterator[str]:
         """Yield what the sequences have not tested, with the reasons."""
         for reason in dict.fromkeys(self._untested.values()):
             kinds = ", or ".join(kind for kind in self._untested if self._untested[kind] == reason)
             yield f"windows that {kinds}: {reason}" if self._adapter.has_windows else f"sequences: {reason}"
-        if Action.CANCEL in self._actions and Action.CANCEL_AGAIN not in self._actions:
+        if Action.CANCEL in self.actions and Action.CANCEL_AGAIN not in self.actions:
             yield f"{Action.CANCEL_AGAIN}: the requests of cancel don't tell one driver's booking from the next driver's"
-        if self._adapter.has_windows and Action.MOVE not in self._actions:
+        if self._adapter.has_windows and Action.MOVE not in self.actions:
             yield f"{Action.MOVE}: the adapter has no move"
 
     async def _play(self, owner: str, kind: WindowKind, *, is_reversed: bool) -> None:
         """Play a new sequence on a free point. Of a failing sequence, only the shortest form stays in the record."""
         for point in await self._supply.take(owner):
-            steps = Drawer(self._rng, kind, point.room, self._actions).draw(is_reversed=is_reversed)
+            steps = Drawer(self._rng, kind, point.room, self.actions).draw(is_reversed=is_reversed)
             playback = await self._play_on(point, kind, steps)
             race = playback.race
             if race.excess:
@@ -94,7 +91,7 @@ class Sequencer:
         else:
             del self._untested[kind]
 
-    async def _shortest(self, failed: "_Playback", kind: WindowKind) -> Race:
+    async def _shortest(self, failed: Playback, kind: WindowKind) -> Race:
         """Return the shortest replay that fails too, as far as the time and the fresh points last."""
         failures = [failed.race]
         # A repeated request may spoil the server's count of a point's places on all days.
@@ -121,22 +118,22 @@ class Sequencer:
         await shrink(effective if await still_fails(effective) else failed.played, still_fails)
         return failures[-1]
 
-    async def _play_on(self, point: Point, kind: WindowKind, steps: list[Step]) -> "_Playback":
+    async def _play_on(self, point: Point, kind: WindowKind, steps: list[Step]) -> Playback:
         # The races take all bookings of a point's day for rivals, so other windows are recorded on a copy.
         own = point if point.day is None else replace(point, bookings=[])
         race = Race(Kind.SEQUENCE, point.owner, points=[own])
         is_listed = await self._racer.are_listed(race)
-        day = self._day_for(point, kind)
-        playback = _Playback(self._bench.servers, race, kind, day, names_bookings=Action.CANCEL_AGAIN in self._actions)
+        day = self.day_for(point, kind)
+        playback = Playback(self._bench.servers, race, kind, day, names_bookings=Action.CANCEL_AGAIN in self.actions)
         await playback.play(steps if is_listed else [])
         if own is not point and day == point.day and not kind.is_now and own.most_holders():
             self._supply.retire(point)
         return playback
 
-    def _day_for(self, point: Point, kind: WindowKind) -> date | None:
+    def day_for(self, point: Point, kind: WindowKind) -> date | None:
         """Return a sequence's day. Bookings that stay at an existing point must not reach into the races' days."""
         stays_within_day = kind is WindowKind.USUAL and self._adapter.calendar.unit <= HOUR
-        if stays_within_day or not self._supply.runs_out:
+        if (stays_within_day and not point.most_holders()) or not self._supply.runs_out:
             return point.day
         return self._supply.distant_day(point)
 
@@ -149,116 +146,3 @@ def cancellations_name_bookings(probed: Point) -> bool:
     by_driver = {won.name: call for won in probed.bookings for call in won.cancellations.values()}
     requests = {call.sent_text for call in by_driver.values() if len(call.exchanges) == 1}
     return len(requests) == len(by_driver) > probed.room
-
-
-class _Playback:
-    """One sequence on one point."""
-
-    def __init__(
-        self, servers: Servers, race: Race, kind: WindowKind, day: date | None, *, names_bookings: bool
-    ) -> None:
-        self.race = race
-        self.played: list[Step] = []
-        self.refused: list[Step] = []
-        self._servers = servers
-        self._point = race.points[0]
-        self._kind = kind
-        self._names_bookings = names_bookings
-        now = datetime.now().astimezone()
-        self._origin = None if day is None else origin_of(kind, servers.adapter.calendar, day, now.replace(tzinfo=None))
-        self._model = Model(self._point.room, now + _SEQUENCE_TIME_MAX)
-        self._won: dict[int, Call] = {}
-        """The granted bookings, by their number in the steps."""
-        self._grants: dict[str, Call] = {}
-        """The call that gave each driver the current window."""
-        race.began_at = now if kind.is_now else None
-
-    async def play(self, steps: list[Step]) -> None:
-        """Play steps until the point is overbooked or the server is silent, and then cancel the bookings."""
-        for step in steps:
-            self.played.append(step)
-            call = await self._play_step(step)
-            if call is None:
-                continue
-            self.race.steps.append(call)
-            if call.is_refused:
-                self.refused.append(step)
-            self.race.excess = [self._grants[driver] for driver in self._model.excess()]
-            # After a refused first window, further bookings would only block the coming hours for the next sequence.
-            is_pointless = self._kind.is_now and not self._won
-            if self.race.excess or call.is_unanswered or is_pointless:
-                break
-        await self._release()
-        self.race.is_finished = True
-
-    async def _play_step(self, step: Step) -> Call | None:
-        """Play a step, and return its call. Returns None if the step has sent nothing."""
-        won = self._won.get(step.booking)
-        if step.action is Action.BOOK:
-            driver = letter(len(self._model.possible))
-            call = await self._book(Call("reserve", self.race.owner, [self._point], driver, window=self._window(step)))
-            if call.is_accepted:
-                self._won[step.booking] = call
-        elif won is None:
-            return None
-        elif step.action is Action.CANCEL_AGAIN:
-            return await self._cancel_again(won)
-        elif won.driver not in self._model.certain:
-            return None
-        elif step.action is Action.WAIT:
-            assert won.window is not None
-            await asyncio.sleep(won.window.start.timestamp() + _BEGUN_S - time.time())
-            return None
-        else:
-            call = await self._change(won, step)
-        return call if call.exchanges else None
-
-    async def _change(self, won: Call, step: Step) -> Call:
-        """Repeat, move or cancel a booking that is certainly held."""
-        if step.action is Action.REPEAT:
-            return await self._book(won.follow_up("reserve", self._model.certain[won.driver], is_repeated=True))
-        if step.action is Action.MOVE:
-            return self._record(await self._servers.change(won.follow_up("move", self._window(step))))
-        self._model.doubt(*([won.driver] if self._names_bookings else self._model.certain))
-        (cancellation,) = await self._servers.cancel(won)
-        return cancellation
-
-    async def _cancel_again(self, won: Call) -> Call | None:
-        has_twin = any(other.result == won.result for other in self._won.values() if other is not won)
-        if has_twin or not won.cancellations:
-            return None
-        with suppress(TargetError):  # an adapter may have forgotten a booking that it has cancelled
-            return await self._servers.change(won.follow_up("cancel", is_repeated=True))
-        return None
-
-    async def _book(self, call: Call) -> Call:
-        self.race.attempts.append(call)
-        with suppress(TargetError):  # an adapter that has passed the trial may still fail on an unusual request
-            await self._servers.book(call)
-        return self._record(call)
-
-    def _record(self, call: Call) -> Call:
-        """Tell the model the outcome of a booking or a move."""
-        if call.is_accepted and call.points == [self._point] and self._servers.has_carried_window(call):
-            self._model.grant(call.driver, call.window)
-            self._grants[call.driver] = call
-        elif not call.is_refused:
-            self._model.doubt(call.driver)
-        return call
-
-    def _window(self, step: Step) -> Window | None:
-        if self._origin is None:
-            return None
-        return window_of(step.span, self._kind, self._servers.adapter.calendar, self._origin)
-
-    async def _release(self) -> None:
-        """Cancel all bookings. If only one grant of a repeated booking can be cancelled, both were the same booking."""
-        await self._servers.release(self._won.values())
-        for repeat in self.race.winners:
-            if repeat.booking is not None:
-                with suppress(TargetError):
-                    await self._servers.release([repeat])
-                if repeat.was_cancelled(self._point):
-                    repeat.booking.cancellations = repeat.cancellations
-                else:
-                    repeat.cancellations = repeat.booking.cancellations

@@ -45,7 +45,8 @@ def booking(status, *points, sent_s=0):
 
 
 def cancel(won, sent_s, status=200):
-    won.given_up_s = sent_s
+    if status != 409:
+        won.given_up_s = sent_s
     won.cancellations[won.points[0]] = call("cancel", status, sent_s, points=won.points)
 
 

@@ -51,7 +51,8 @@ def test_each_kind_of_server_passes_unless_it_has_a_race(parts: str, places: dic
     said = run(parts, Bays(dict(places), new_places=2, fault=fault))
     assert (said.code, with_verdict("FAIL")) == (len(failed), failed), said
     assert Check.ONE_WINNER in with_verdict("FAIL" if failed else "PASS")
-    assert 0 < report()["overlapping"] <= report()["bookings"]
+    assert report()["races"]
+    assert report()["overlapping"] <= report()["bookings"]
 
 
 @pytest.mark.parametrize(

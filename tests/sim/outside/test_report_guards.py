@@ -18,7 +18,7 @@ async def test_a_pass_says_how_to_get_more_races():
     ample = bench_of(create=returning())
     scarce, _ = await bench_with(["p1"])
     planned = [crowd() for _ in range(ample.servers.settings.points)]
-    assert "A rare violation may need more races" in report_of(ample, *planned).sentence
+    assert "A rarer fault needs more races" in report_of(ample, *planned).sentence
     assert "the others were undecided" in report_of(ample, crowd()).sentence
     assert "each free point has only one race" in report_of(scarce, crowd()).sentence
 

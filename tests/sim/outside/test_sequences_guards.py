@@ -5,8 +5,8 @@ from random import Random
 
 import pytest
 
+from sim.outside.model import Model
 from sim.outside.sequences.drawing import Action, Drawer, WindowKind
-from sim.outside.sequences.model import Model
 from sim.outside.sequences.shrinking import shrink
 from sim.outside.windows import FREE_WINDOWS, HOUR, NIGHTS, Window
 
