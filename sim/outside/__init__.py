@@ -5,6 +5,7 @@
 ``seed``       the adapter for ``POST /``, ``GET /`` and ``POST /reservar``
 ``openapi``    reads a server's routes from the server's OpenAPI document
 ``http``       sends and records an adapter's requests to one target
+``corking``    lets the requests of a race leave together
 ``mqtt``       an adapter's requests over a broker
 ``hiding``     keeps passwords and tokens out of the record
 ``windows``    what a server books: free windows, slots or nights

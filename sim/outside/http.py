@@ -16,6 +16,7 @@ import orjson
 from yarl import URL
 
 from sim.errors import TargetError
+from sim.outside.corking import new_socket
 from sim.outside.hiding import Secrets
 
 BODY_BYTES_MAX = 16_000_000
@@ -283,7 +284,7 @@ def open_session() -> aiohttp.ClientSession:
     """Return a session that shares no cookies, and never lets a request wait for a connection."""
     session = aiohttp.ClientSession(
         # Servers close idle connections after 2 s or more; a request that meets the closing would be lost.
-        connector=aiohttp.TCPConnector(limit=0, keepalive_timeout=1),
+        connector=aiohttp.TCPConnector(limit=0, keepalive_timeout=1, socket_factory=new_socket),
         cookie_jar=aiohttp.DummyCookieJar(),
     )
     # aiohttp would repeat a PUT or DELETE whose response was lost, and the refusal of that would hide the grant.

@@ -1,6 +1,7 @@
 """Races of two steps, the time budget, and what a pass rules out."""
 
 import asyncio
+import socket
 from contextlib import nullcontext
 from pathlib import Path
 from types import SimpleNamespace
@@ -10,6 +11,7 @@ import pytest
 from sim.outside import reuse, trial
 from sim.outside.checks import Check, violations_of
 from sim.outside.confidence import ruled_out
+from sim.outside.corking import CORKED, new_socket
 from sim.outside.record import Kind
 from sim.outside.run import run_races
 from sim.scenario.race import RaceSettings
@@ -240,6 +242,22 @@ def test_a_probe_of_a_point_that_was_raced_for_shows_no_missing_check(sent_s, ch
     booking(409, bay, sent_s=sent_s)
     (violation,) = violations_of([race(Kind.PROBE, booking(200, bay, sent_s=5))])
     assert violation.check is check
+
+
+@pytest.mark.skipif(not hasattr(socket, "TCP_CORK"), reason="only Linux can cork a socket")
+@pytest.mark.parametrize("is_racing", [False, True])
+async def test_only_the_request_of_a_race_waits_for_the_loops_next_turn(is_racing):
+    with (
+        socket.create_server(("127.0.0.1", 0)) as server,
+        new_socket((socket.AF_INET, socket.SOCK_STREAM, 0)) as sender,
+    ):
+        sender.connect(server.getsockname())
+        if is_racing:
+            CORKED.set([])
+        sender.send(b"request")
+        assert sender.getsockopt(socket.IPPROTO_TCP, socket.TCP_CORK) == is_racing
+        await asyncio.sleep(0)
+        assert not sender.getsockopt(socket.IPPROTO_TCP, socket.TCP_CORK)
 
 
 class AnyName(dict):
