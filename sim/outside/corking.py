@@ -20,7 +20,7 @@ CORKED: ContextVar[list[socket.socket]] = ContextVar("corked")
 class RacingSocket(socket.socket):
     """A socket that holds a race's request back until the event loop's next turn."""
 
-    def send(self, *arguments: Any) -> int:  # type: ignore[override]
+    def send(self, *arguments: Any) -> int:
         """Write into the kernel's buffer, as any socket does."""
         corked = CORKED.get(None)
         if corked is not None and _CORK is not None:
