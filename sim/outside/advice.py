@@ -83,18 +83,19 @@ ADVICE = {
 _REMEDY_WITHOUT_UNIQUE_KEY = (
     "Make check and write one step: lock the point's row before the check (SELECT … FOR UPDATE, or BEGIN IMMEDIATE in SQLite), "
     "or hold one lock around both if there is only one process. For one place, PostgreSQL also has exclusion constraints on "
-    "time ranges. A lock for each day misses windows that cross midnight. Let only the point's owner decide."
+    "time ranges. A lock for each day or start misses windows that only overlap. Let only the point's owner decide."
 )
 _OF_PAIRS = Advice(
-    "A move, a cancellation or a booking reads the point's bookings or its count of places, and writes in a second step. "
-    "Another request changes the point between the two steps. A lock or a unique key may cover only some requests.",
+    "One of the two requests reads the point's bookings or its count of places, and writes in a second step. "
+    "The other request changes the point between the two steps. A lock or a unique key may cover only some requests.",
     "Let every request that changes a point take the same lock on that point, before its first read and until its commit.",
 )
 
 
 def advice_for(violation: Violation) -> Advice:
     """Return the advice for a violation. A unique constraint doesn't keep time windows from overlapping."""
-    if any(call.booking is not None for call in violation.race.pair):
+    has_change = any(call.booking is not None for call in violation.race.pair)
+    if has_change and violation.check is not Check.REPEATED:
         return _OF_PAIRS
     advice = ADVICE[violation.check]
     if violation.check is Check.ONE_WINNER and violation.calls[-1].window is not None:

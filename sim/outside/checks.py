@@ -90,7 +90,7 @@ def _of_grants(race: Race) -> Iterator[Violation]:
     if race.kind is Kind.SEQUENCE:
         yield _of_sequence(race, taken)
     elif race.kind is Kind.PAIR:
-        yield _of_pair(race, taken)
+        yield _of_pair(race)
     elif race.kind is Kind.SPREAD:
         yield _of_lost_booking(race, holders, taken)
     elif race.kind is Kind.PROBE and point.was_contested:
@@ -123,13 +123,14 @@ def _of_grants(race: Race) -> Iterator[Violation]:
         yield Violation(Check.ONE_WINNER, summary, race, [*holders[:-1], *refused, last])
 
 
-def _of_pair(race: Race, taken: str) -> Violation:
+def _of_pair(race: Race) -> Violation:
     """Return the violation of two simultaneous steps whose result fits neither of their orders."""
-    cause = f"Race of {race.pair_words}:"
-    if race.steps[-1] in race.pair:
-        summary = f"{cause} both requests were accepted, and one got a point {taken} by then."
-    else:
-        summary = f"{cause} afterwards a driver was granted a point {taken}, whichever request had come first."
+    point = race.points[0]
+    room = "one place" if point.places == 1 else _places(point)
+    summary = (
+        f"Race of {race.pair_words}: {len(race.excess)} drivers then held a point with {room}. "
+        "Neither order of the two requests explains that."
+    )
     check = Check.REPEATED if race.pair_words == CANCELLED_TWICE else Check.ONE_WINNER
     return Violation(check, summary, race, race.steps)
 
@@ -137,7 +138,8 @@ def _of_pair(race: Race, taken: str) -> Violation:
 def _of_lost_place(race: Race) -> Iterator[Violation]:
     for call in race.rebookings:
         if call.is_refused:
-            summary = f"Race of {race.pair_words}: a place stayed taken although all bookings were then cancelled."
+            summary = f"Race of {race.pair_words}: a place stayed taken after all bookings had been cancelled."
+            summary += " The cancellations, and the bookings of the other places, are not shown."
             yield Violation(Check.FREED, summary, race, [*race.steps[: race.steps.index(race.pair[-1]) + 1], call])
 
 

@@ -52,6 +52,6 @@ def confidence_words(counts: Sequence[RaceCount]) -> str:
     rate = count(first.rules_out_once_in, "race")
     words = f" With 95 % confidence, this rules out a fault that strikes once in {rate} of {first.kind}."
     if others:
-        listed = ", ".join(f"{other.kind} ({other.played:,})" for other in others)
-        words += f" For the other kinds of race, the bound is about a third of the number played: {listed}."
+        listed = ", ".join(f"{other.kind} ({count(other.played, 'race')})" for other in others)
+        words += f" Besides, these kinds were played, whose bounds are in report.html: {listed}."
     return words

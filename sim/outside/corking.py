@@ -1,33 +1,43 @@
 """Lets the requests of a race leave this machine directly after each other.
 
 The HTTP client needs about 100 µs for each request, in which a fast server has already decided the previous request. So
-the sockets of a race are corked while the client writes, and are then uncorked in one go. Only Linux has ``TCP_CORK``;
-elsewhere each request leaves when it is written.
+the sockets of a race are corked while the client writes, and are then uncorked in the order of the calls.
+Only Linux has ``TCP_CORK``; elsewhere each request leaves when it is written.
 """
 
 import asyncio
 import socket
 from contextlib import suppress
 from contextvars import ContextVar
-from typing import Any
+from typing import Any, NamedTuple
 
-_CORK: int | None = getattr(socket, "TCP_CORK", None)
+_OPTION: int | None = getattr(socket, "TCP_CORK", None)
 
-CORKED: ContextVar[list[socket.socket]] = ContextVar("corked")
-"""The sockets that hold a request back. The tasks of one race share the list, and other tasks have none."""
+
+class Cork(NamedTuple):
+    """The place of one call in a race."""
+
+    corked: dict[int, socket.socket]
+    """The sockets that hold a request back, by the position of their call. All calls of a race share the dict."""
+    position: int
+
+
+CORK: ContextVar[Cork] = ContextVar("cork")
+"""Set in the tasks of a race's calls."""
 
 
 class RacingSocket(socket.socket):
-    """A socket that holds a race's request back until the event loop's next turn."""
+    """A socket that holds a race's request back for two turns of the event loop."""
 
     def send(self, *arguments: Any) -> int:
         """Write into the kernel's buffer, as any socket does."""
-        corked = CORKED.get(None)
-        if corked is not None and _CORK is not None:
-            if not corked:
-                asyncio.get_running_loop().call_soon(_uncork, corked, _CORK)
-            self.setsockopt(socket.IPPROTO_TCP, _CORK, 1)
-            corked.append(self)
+        cork = CORK.get(None)
+        if cork is not None and _OPTION is not None and cork.corked.get(cork.position, self) is self:
+            if not cork.corked:  # the client may write a request with a body a turn later than one without
+                loop = asyncio.get_running_loop()
+                loop.call_soon(loop.call_soon, _uncork, cork.corked, _OPTION)
+            self.setsockopt(socket.IPPROTO_TCP, _OPTION, 1)
+            cork.corked[cork.position] = self
         return super().send(*arguments)
 
 
@@ -37,8 +47,7 @@ def new_socket(address: tuple[Any, ...]) -> socket.socket:
     return RacingSocket(family, kind, protocol)
 
 
-def _uncork(corked: list[socket.socket], option: int) -> None:
-    for connection in corked:
+def _uncork(corked: dict[int, socket.socket], option: int) -> None:
+    for position in sorted(corked):
         with suppress(OSError):  # the connection may have been closed meanwhile
-            connection.setsockopt(socket.IPPROTO_TCP, option, 0)
-    corked.clear()
+            corked.pop(position).setsockopt(socket.IPPROTO_TCP, option, 0)

@@ -3,6 +3,7 @@
 from collections import Counter
 from collections.abc import Collection, Iterator, Sequence
 from enum import StrEnum, auto
+from http import HTTPStatus
 from math import inf
 
 from sim.measure.columns import Outcome
@@ -45,7 +46,9 @@ def _of_unknown_outcomes(races: Sequence[Race]) -> Iterator[str]:
     if 2 * len(unknown) <= len(bookings):
         return
     status, _ = Counter(call.last.status for call in unknown).most_common(1)[0]
-    if status:
+    if status == HTTPStatus.TOO_MANY_REQUESTS:
+        advice = "Most had status 429. Raise the server's rate limit for the test."
+    elif status:
         advice = f"Most had status {status}. If the server refuses with that status, write REFUSALS = [{status}] in an adapter."
     else:
         advice = "Most got no response. Raise race.timeout_ms, or lower race.crowd."

@@ -127,7 +127,7 @@ def build_report(name: str, command: str, bench: Bench, races: Sequence[Race], g
     overlap = f" {overlapping:,} of {count(bookings, 'booking')} overlapped with another for the same point."
     if violations:
         verdict = FAIL
-        sentence = violations[0].summary + (overlap if bookings else "")
+        sentence = violations[0].summary + (overlap if bookings and not violations[0].race.pair else "")
     elif decided and gaps:
         verdict = INVALID
         sentence = f"No violation in {count(len(decided), 'race')}, but the test is incomplete. {' '.join(gaps)}"

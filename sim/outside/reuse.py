@@ -8,6 +8,8 @@ from sim.outside.trial import Bench
 
 CREATED_MAX = 1_000
 """Number of points after which these races create no further point."""
+_RESTING = 8
+"""Number of points that wait for their next race, so that a late cancellation has time to take effect."""
 _FRUITLESS_MAX = 10
 """Number of races in a row without a grant after which an owner is left alone. The owner may limit the requests."""
 
@@ -27,13 +29,12 @@ class ReusedPoints:
 
     async def take(self, owner: str) -> Point | None:
         """Return a free point; None if the owner has none left, or the run has created enough points."""
-        if self._idle[owner]:
-            return self._idle[owner].pop()
-        can_take = self._supply.created < CREATED_MAX and self._supply.has_spare(owner)
-        points = await self._supply.take(owner) if can_take else []
-        if not points:
+        idle = self._idle[owner]
+        if len(idle) <= _RESTING and self._supply.created < CREATED_MAX and self._supply.has_spare(owner):
+            idle[:0] = await self._supply.take(owner)
+        if not idle:
             self._fruitless[owner] = _FRUITLESS_MAX
-        return points[0] if points else None
+        return idle.pop(0) if idle else None
 
     def give_back(self, point: Point, *, was_granted: bool) -> None:
         """Offer a point for a further race, if the point's race had a grant and the point can be free again."""

@@ -131,6 +131,8 @@ class _Run:
                 self._set_points_aside(self._phases[self._phases.index(phase) + 1 :])
                 await play_phase()
         await self._spend_budget()
+        if self._pair_racer is not None and not self._is_over:
+            bench.untested += self._pair_racer.untested()
         if self._stall is not None:
             await check_alone(self._stall, self.racer, bench)
         else:
@@ -208,8 +210,6 @@ class _Run:
         if has_variety and not self._bench.supply.runs_out:
             number = max(number, self._settings.points)
         await self._play(islice(self._pair_racer.races(), number), self._races_s * _PAIRS_SHARE)
-        if not self._is_over:
-            self._bench.untested += self._pair_racer.untested()
 
     async def _spend_budget(self) -> None:
         """Go on with crowds and pairs of steps until the time budget is spent, unless the run has already failed."""

@@ -17,7 +17,7 @@ import aiohttp
 from sim.errors import TargetError
 from sim.measure.columns import Outcome
 from sim.outside.adapter import Adapter, Driver, adapter_error, takes_window
-from sim.outside.corking import CORKED
+from sim.outside.corking import CORK, Cork
 from sim.outside.hiding import HIDDEN, Secrets
 from sim.outside.http import OPTIONS, OWN_PROTOCOL, Broker, Exchange, Http, NoDecision
 from sim.outside.record import Call, Point, Reading, letter
@@ -295,10 +295,10 @@ class Servers:
     async def send_together(self, calls: Sequence[Call], send: Callable[[Call], Awaitable[Call]]) -> list[Call]:
         """Open a connection for each call, and then let ``send`` begin all calls at the same moment."""
         barrier = asyncio.Barrier(len(calls))
-        corked: list[socket.socket] = []
+        corked: dict[int, socket.socket] = {}
 
         async def drive(call: Call) -> Call:
-            CORKED.set(corked)
+            CORK.set(Cork(corked, calls.index(call)))
             await barrier.wait()
             return await send(call)
 

@@ -24,7 +24,7 @@ class Action(StrEnum):
     CANCEL = "cancellations"
     CANCEL_AGAIN = "repeated cancellations"
     REPEAT = "repeated bookings"
-    MOVE = "moving a booking"
+    MOVE = "moves"
     WAIT = "waiting until the first window has begun"
 
 

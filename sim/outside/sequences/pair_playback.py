@@ -12,8 +12,8 @@ from sim.outside.sequences.drawing import Action, Span, Step
 from sim.outside.sequences.pairs import Plan
 from sim.outside.sequences.playback import Playback
 
-_REBOOKINGS = 4
-"""Number of pauses within ``race.sync_s`` after which a cancelled place is asked for again."""
+_PAUSE_S = 0.05
+"""Pause after which a cancelled place is asked for again."""
 
 
 class PairPlayback(Playback):
@@ -101,10 +101,9 @@ class PairPlayback(Playback):
 
     async def _book_patiently(self, span: Span) -> Call:
         """Book a window again and again within ``race.sync_s``, which a cancellation may take. Return the last try."""
-        sync_s = self._servers.settings.sync_s
-        until_s = time.perf_counter() + sync_s
+        until_s = time.perf_counter() + self._servers.settings.sync_s
         while True:
             call = await self._send(self._new_booking(span))
             if not call.is_refused or call.sent_s >= until_s:
                 return call
-            await asyncio.sleep(sync_s / _REBOOKINGS)
+            await asyncio.sleep(_PAUSE_S)

@@ -39,6 +39,14 @@ class Pairing(NamedTuple):
     shares_booking: bool = False
     """Whether both steps change the same booking."""
     kind: WindowKind = WindowKind.USUAL
+    is_reversed: bool = False
+    """Whether the steps are sent in the other order. A fault shows if the other step falls into the faulty step."""
+
+    @property
+    def words(self) -> str:
+        """The two steps, in the words of the report's list of missing tests."""
+        first, second = (_ACTIONS[role] for role in self.roles)
+        return f"{first} against {second}"
 
     @property
     def holders(self) -> int:
@@ -57,15 +65,24 @@ class Plan(NamedTuple):
     """The windows that are filled afterwards, to see how many places the pair has left."""
 
 
-def pairings(actions: Collection[Action], kinds: Sequence[WindowKind], places: int) -> Iterator[Pairing]:
-    """Yield every two steps that can race at a point. Steps that enter a window also race in the unusual ``kinds``."""
+def pairings(actions: Collection[Action], kinds: Sequence[WindowKind], places: int) -> list[Pairing]:
+    """Return every two steps that can race at a point. Time may run out, so variations come last.
+
+    Steps that enter a window also race in the unusual ``kinds`` of window.
+    """
+    usual = list(_usual_pairings(actions, places))
+    reverses = [pairing._replace(is_reversed=True) for pairing in usual if len(set(pairing.roles)) > 1]
+    entering = [pairing for pairing in usual if not pairing.holders and not pairing.shares_booking]
+    unusual = [pairing._replace(kind=kind) for pairing in entering for kind in kinds if kind is not WindowKind.USUAL]
+    return [*usual, *unusual, *reverses]
+
+
+def _usual_pairings(actions: Collection[Action], places: int) -> Iterator[Pairing]:
     roles = [role for role in Role if _ACTIONS[role] in actions]
     for first, second in combinations_with_replacement(roles, 2):
         pairing = Pairing((first, second))
         if pairing.holders <= places:
             yield pairing
-        if not pairing.holders:
-            yield from (pairing._replace(kind=kind) for kind in kinds if kind is not WindowKind.USUAL)
         is_ambiguous = first is second is Role.CANCEL and Action.CANCEL_AGAIN not in actions
         if first is not Role.BOOK and not is_ambiguous:
             yield pairing._replace(shares_booking=True)
@@ -100,4 +117,6 @@ class PairDrawer(Drawer):
             if _ACTIONS[role] is Action.MOVE:
                 probed.append(aside)
             pair.append(Step(_ACTIONS[role], booking, aside if role is Role.MOVE_OUT else span))
+        if pairing.is_reversed:
+            pair.reverse()
         return Plan(self._kind, self._steps, pair, list(dict.fromkeys(probed)))

@@ -67,7 +67,7 @@ class Sequencer:
         if Action.CANCEL in self.actions and Action.CANCEL_AGAIN not in self.actions:
             yield f"{Action.CANCEL_AGAIN}: the requests of cancel don't tell one driver's booking from the next driver's"
         if self._adapter.has_windows and Action.MOVE not in self.actions:
-            yield f"{Action.MOVE}: the adapter has no move"
+            yield "moving a booking: the adapter has no move"
 
     async def _play(self, owner: str, kind: WindowKind, *, is_reversed: bool) -> None:
         """Play a new sequence on a free point. Of a failing sequence, only the shortest form stays in the record."""

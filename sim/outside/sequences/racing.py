@@ -42,15 +42,20 @@ class PairRacer:
     def races(self) -> Iterator[Play]:
         """Yield a function that plays each race, round after round, until a race fails or the points are used up."""
         while possible := [(owner, pairing) for owner, pairing in self._pairings if self._points.has_more(owner)]:
-            for owner, pairing in possible:
+            for owner, pairing in sorted(possible, key=self._played.__contains__):
                 if self._has_failed:
                     return
                 yield partial(self._play, owner, pairing)
 
     def untested(self) -> Iterator[str]:
-        """Yield a note if some pairings were never played."""
-        if missing := self.races_per_round - len(self._played):
-            yield f"{missing} of {self.races_per_round} races of two steps: no time or no free point was left"
+        """Yield a note about the pairings whose steps were never sent."""
+        missing = [pairing.words for owner, pairing in self._pairings if (owner, pairing) not in self._played]
+        if missing:
+            kinds = ", ".join(dict.fromkeys(missing))
+            yield (
+                f"{len(missing)} of {self.races_per_round} ways in which two steps can race ({kinds}): the server refused "
+                "their bookings, or no point or no time was left; race.budget_s gives more time"
+            )
 
     async def _play(self, owner: str, pairing: Pairing) -> None:
         point = await self._points.take(owner)
@@ -59,8 +64,9 @@ class PairRacer:
         drawer = PairDrawer(self._rng, pairing.kind, point.room, self._sequencer.actions)
         has_overlaps = self._adapter.has_windows and not self._adapter.calendar.has_slots
         plan = drawer.draw_race(pairing, has_overlaps=has_overlaps, is_first=(owner, pairing) not in self._played)
-        self._played.add((owner, pairing))
         race = await self._play_on(point, plan, Kind.PAIR)
+        if race.pair:
+            self._played.add((owner, pairing))
         if _has_failed(race):
             race = await self._with_true_cause(race, plan)
         self._racer.races.append(race)
