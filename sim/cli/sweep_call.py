@@ -130,7 +130,7 @@ def _measures_by_table(report: SweepReport) -> list[Sequence[str]]:
 def _cut_short(report: SweepReport) -> Iterator[str]:
     """Yield warnings about settings with too short runs or too few replications, as on the page."""
     if unsteady := listed(cell.label for cell in report.cells if cell.settled < len(cell.runs)):
-        yield f"no steady state in some runs of {unsteady}: their figures depend on time.duration_s"
+        yield f"no steady state with {unsteady}: the figures depend on time.duration_s"
     if imprecise := listed(cell.label for cell in report.cells if cell.precise is False):
         yield f"intervals of {imprecise} are wider than requested: --replications-max is {report.replications_max}"
 

@@ -123,6 +123,7 @@ def _result(task: Task, loaded: LoadedScenario, found: Measured, started_s: floa
         histograms=found.histograms,
         currency=found.currency,
         later_energy_share=found.later_energy_share,
+        present=found.present,
         from_s=found.from_s,
         settled=found.settled,
         cpu_s=time.process_time() - started_s,

@@ -1,6 +1,7 @@
 """The task and the result of a replication, and the cache of results in the sweep's folder."""
 
 import re
+from collections.abc import Sequence
 from dataclasses import asdict, dataclass, field
 from hashlib import sha256
 from pathlib import Path
@@ -19,7 +20,7 @@ from sim.report.model import Note
 from sim.scenario.schema import Scenario
 from sim.statistics.samples import Histogram
 
-RESULT_SCHEMA = 8
+RESULT_SCHEMA = 9
 """Version of the results, and part of the cache key.
 
 Raise the version when a measure changes its meaning or a sweep needs more of a result: old results are then computed
@@ -123,6 +124,8 @@ class Result:
     """Share of the energy that was delivered after the end of arrivals; None in results of older versions."""
     notes: list[Note] = field(default_factory=list)
     """Notes on limits and defaults that changed the figures."""
+    present: Sequence[float] = ()
+    """``vehicles_present`` of a pilot run; empty for other runs."""
 
     @property
     def failed(self) -> bool:
@@ -136,11 +139,8 @@ class Result:
 
     def to_json(self) -> dict[str, Any]:
         """Return the result as JSON data, without the HTML report."""
-        members = {name: getattr(self, name) for name in _PLAIN}
-        histograms = {name: histogram.to_json() for name, histogram in self.histograms.items()}
-        members |= {"histograms": histograms, "margins": self.margins, "currency": self.currency}
-        return members | {
-            "later_energy_share": self.later_energy_share,
+        return {name: getattr(self, name) for name in _PLAIN} | {
+            "histograms": {name: histogram.to_json() for name, histogram in self.histograms.items()},
             "notes": [note.model_dump() for note in self.notes],
         }
 
@@ -148,26 +148,19 @@ class Result:
     def from_json(cls, data: dict[str, Any]) -> "Result":
         """Return the result of ``to_json``. Raises ``KeyError``, ``TypeError`` or ``ValueError`` for other data."""
         histograms = {str(name): Histogram.from_json(histogram) for name, histogram in data["histograms"].items()}
-        plain = {name: data[name] for name in _PLAIN}
+        plain = {name: data[name] for name in _PLAIN if name in data}  # older versions lack members that have a default
         if not isinstance(plain["figures"], dict) or not isinstance(plain["seed"], int):
             raise TypeError("expected figures and a seed")
+        plain["margins"] = dict(data.get("margins", {}))
         return cls(
             **plain,
             histograms=histograms,
-            margins=dict(data.get("margins", {})),
-            currency=data.get("currency"),
-            later_energy_share=data.get("later_energy_share"),
             notes=[Note.model_validate(note) for note in data.get("notes", ())],
         )
 
 
-_PLAIN = (
-    "key", "seed", "verdict", "explanation", "trace_hash", "scenario_hash", "figures", "from_s", "settled", "cpu_s",
-    "has_report",
-)  # fmt: skip
-assert {*_PLAIN, "histograms", "margins", "currency", "later_energy_share", "notes", "report"} == set(
-    Result.__dataclass_fields__
-)
+_PLAIN = [name for name in Result.__dataclass_fields__ if name not in ("histograms", "notes", "report")]
+"""Members of a result that are JSON data as they are."""
 
 
 _RESULTS = "results"

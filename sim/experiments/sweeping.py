@@ -14,7 +14,14 @@ from nodes.documents import Plain
 from sim.errors import BadSweep
 from sim.experiments.engines import engine_of
 from sim.experiments.grid import Axis, Cell, axes_of, cells_of, repeated
-from sim.experiments.measuring import DEFAULT_MEASURES, OF_NODES, REVENUE, WarmUp, is_terminating, usual_warm_up
+from sim.experiments.measuring import (
+    DEFAULT_MEASURES,
+    OF_NODES,
+    WarmUp,
+    common_warm_up_s,
+    is_terminating,
+    usual_warm_up,
+)
 from sim.experiments.model import SweepReport
 from sim.experiments.page import write_sweep
 from sim.experiments.replication import Result, Results, Task, task_of
@@ -41,6 +48,13 @@ Warn = Callable[[Iterable[str]], None]
 Display = Callable[[Schedule, int], AbstractContextManager[OnProgress]]
 """Takes a schedule and the number of parallel tasks, and returns a context manager that yields the progress
 callback.
+"""
+_PILOTS = 5
+"""Number of pilot runs that find a cell's warm-up. The number is fixed, so that adding replications keeps the warm-up."""
+_FIRST_PILOT = 10_000
+"""Number of the first pilot run, above that of any replication.
+
+MSER-5 tends to cut after a long queue. A warm-up that is chosen from the measured runs therefore shortens their waits.
 """
 
 
@@ -101,15 +115,23 @@ class SweepPlan:
         _check_length(warm_up, cells)
         folder = self.out or Path("runs") / self._folder_name(cells[0], axes, warm_up)
         results = Results(folder, self._identity(cells[0], axes))
-        schedule = self._schedule(cells, warm_up, results)
         options = self._options(axes, warm_up)
-        engine = engine_of(self.engine, self.workers)
-        with display(schedule, engine.slots) as on_progress:
-            try:
-                SweepRunner(schedule, engine, results, on_progress).run()
-            except KeyboardInterrupt:
-                again = f"the results are in {folder}, and the same command goes on from there"
-                raise SweepInterrupted(f"interrupted; {again}") from None
+
+        def run(schedule: Schedule) -> Schedule:
+            engine = engine_of(self.engine, self.workers)
+            with display(schedule, engine.slots) as on_progress:
+                try:
+                    SweepRunner(schedule, engine, results, on_progress).run()
+                except KeyboardInterrupt:
+                    again = f"the results are in {folder}, and the same command goes on from there"
+                    raise SweepInterrupted(f"interrupted; {again}") from None
+            return schedule
+
+        warm_ups: list[WarmUp] = [warm_up] * len(cells)
+        if warm_up == "mser5":
+            pilots = run(self._schedule(cells, warm_ups, results, are_pilots=True))
+            warm_ups = list(map(_warm_up_of, pilots.cells))
+        schedule = run(self._schedule(cells, warm_ups, results))
         report = summarise(options, schedule, lambda result: _link(results, folder, result))
         report = replace(report, warnings=[*ignored, *report.warnings])
         if no_effect:  # an answer would ascribe the result to the setting
@@ -189,14 +211,19 @@ class SweepPlan:
         what = [self.has_nodes, scenario, *(["local"] if self.is_local else [])]
         return sha256(orjson.dumps(what, option=orjson.OPT_SORT_KEYS)).hexdigest()
 
-    def _schedule(self, cells: Sequence[Cell], warm_up: WarmUp, results: Results) -> Schedule:
+    def _schedule(
+        self, cells: Sequence[Cell], warm_ups: Sequence[WarmUp], results: Results, *, are_pilots: bool = False
+    ) -> Schedule:
+        """Return the schedule of the cells' replications, or of their pilot runs. ``warm_ups`` has each cell's rule."""
+
         def make(cell: Cell, number: int) -> Task:
+            number += _FIRST_PILOT if are_pilots else 0
             seed = cell.loaded.scenario.seed + number
             with_report = self.keep_reports == "all" or (self.keep_reports == "first" and number == 0)
             return task_of(
                 cell,
                 seed,
-                warm_up,
+                warm_ups[cell.number],
                 self._command_of(cell, seed),
                 with_report=with_report,
                 has_nodes=self.has_nodes,
@@ -204,12 +231,11 @@ class SweepPlan:
             )
 
         def find(task: Task) -> Result | None:
-            found = results.find(task.key, with_report=task.with_report)
-            return None if found is not None and found.predates_revenue and REVENUE in self.settings.measures else found
+            return results.find(task.key, with_report=task.with_report)
 
-        return Schedule(cells, self._stopping_rule(), make, find)
+        return Schedule(cells, StoppingRule(_PILOTS) if are_pilots else self._stopping_rule(), make, find)
 
-    def _options(self, axes: list[Axis], warm_up: WarmUp) -> SweepOptions:
+    def _options(self, axes: list[Axis], warm_up: float | str) -> SweepOptions:
         def command_of(state: CellState, seed: int) -> str:
             return self._command_of(state.cell, seed)
 
@@ -260,7 +286,12 @@ def _is_released(scenario: Scenario) -> bool:
     return not scenario.network.sites and (replay is None or replay.format == "acn")
 
 
-def _usual_warm_up(cells: Sequence[Cell]) -> WarmUp:
+def _warm_up_of(pilots: CellState) -> float | None:
+    """Return the warm-up of all replications of a cell; None if the cell's pilot runs found no steady state."""
+    return common_warm_up_s((result.present for result in pilots.in_order), pilots.cell.loaded.scenario.time.duration_s)
+
+
+def _usual_warm_up(cells: Sequence[Cell]) -> float | str:
     """Return a common warm-up rule, so that cells are comparable: MSER-5, if all cells can have a steady state."""
     scenarios = [cell.loaded.scenario for cell in cells]
     found = {"none" if is_terminating(scenario) else usual_warm_up(scenario) for scenario in scenarios}
@@ -277,7 +308,7 @@ def _without_value(data: Plain, keys: Sequence[str]) -> Plain:
     return data | {keys[0]: _without_value(data[keys[0]], keys[1:])}
 
 
-def _check_length(warm_up: WarmUp, cells: Sequence[Cell]) -> None:
+def _check_length(warm_up: float | str, cells: Sequence[Cell]) -> None:
     """Raise ``BadSweep`` if nothing would be left to measure after the warm-up."""
     shortest_s = min(cell.loaded.scenario.time.duration_s for cell in cells)
     if not isinstance(warm_up, str) and warm_up >= shortest_s:

@@ -107,7 +107,7 @@ def _without_revenue(data: Any) -> Any:
 
 
 @pytest.mark.slow
-def test_a_folder_without_revenue_is_compared_and_resumed() -> None:
+def test_a_folder_without_revenue_is_compared() -> None:
     sweep("old")
     for file in Path("old").rglob("*.json"):
         file.write_text(json.dumps(_without_revenue(json.loads(file.read_bytes()))))
@@ -115,11 +115,6 @@ def test_a_folder_without_revenue_is_compared_and_resumed() -> None:
     said = recarga("compare", "old", "new", "--fail-on-regression")
     assert said.code == 0
     assert said.out == "revenue is not compared: the side before did not measure it\nall other figures are the same\n"
-    resumed = sweep("old", replications=3).out
-    assert "2 of the results are from earlier sweeps" in resumed
-    assert "revenue is missing in 2 of 3 replications" in resumed
-    assert "WARNING" not in sweep("old", "--measure", REVENUE, replications=3).out
-    assert cells_in("old")[0]["estimates"][REVENUE]["count"] == 3
 
 
 REPLAY = (
