@@ -45,6 +45,8 @@ def add_power_sites(
     for path, site in _sites_of(city, scenario, locate):
         city.power_sites.append(site)
         city.power_site_of |= dict.fromkeys(site.points, site)
+        prices = {city.prices[point] for point in site.points if point in city.prices}
+        site.tariff_weekdays = sorted({weekdays for of_point in prices for weekdays in of_point.weekdays()})
         is_costed = path[1] == "sites" and _check_economics(city, site, scenario, path[:-1], locate)
         if scenario.asking_classes and path[1] == "sites" and not (site.power and site.power.has_limit):
             _add_to_file(city, site, scenario, {"id": site.slug, "name": _printable(site.name), "points": _slugs(site)})

@@ -58,8 +58,10 @@ class PowerSite:
     """Steps of the maximum power that the grid may give, by the limit and its schedule."""
     file_hours: dict[str, Json] = field(default_factory=dict)
     """``RunSeries.hours`` of each data file, by key."""
-    returns: list[Step] = field(default_factory=list)
-    """The times at which a timetable's vehicles return in the first week, each with the energy of the duties."""
+    returns: list[tuple[float, ...]] = field(default_factory=list)
+    """``Timetable.first_week`` of the site's timetable."""
+    tariff_weekdays: list[tuple[int, ...]] = field(default_factory=list)
+    """The sets of weekdays to which elements of the points' tariffs, and of their groups' tariffs, are restricted."""
     timetable_s: tuple[float, float] | None = None
     """Begin and end of a timetable whose dates cover only a part of the run."""
 
@@ -104,6 +106,7 @@ class PowerSite:
                 "ends_s": self.ends_s,
                 "file_hours": self.file_hours,
                 "returns": self.returns,
+                "tariff_weekdays": self.tariff_weekdays,
                 "timetable_s": self.timetable_s,
                 "curves": dict(self.curves),
                 "connection": self.connection,

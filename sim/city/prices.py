@@ -1,6 +1,6 @@
 """A point's tariffs as drivers know them, to estimate costs and idle fees."""
 
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from math import inf
 
@@ -37,6 +37,11 @@ class PointPrices:
     def tariff_of(self, group: str | None) -> Tariff:
         """Return the tariff that the drivers of a group pay by."""
         return self.tariff if group is None else self.of_groups.get(group, self.tariff)
+
+    def weekdays(self) -> Iterator[tuple[int, ...]]:
+        """Yield the weekdays of each element of the tariffs. Monday is 0, and an element for all days has none."""
+        for tariff in (self.tariff, *self.of_groups.values()):
+            yield from (restrictions.weekdays for _, restrictions in tariff.elements)
 
     def free_idle_s(self, group: str | None, start_ms: int, charging_s: float, energy_wh: int) -> float:
         """Return for how long the vehicle can stand after such a charge until that costs a fee."""

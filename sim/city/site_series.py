@@ -14,7 +14,7 @@ from nodes.sites.prices import prices_of
 from sim.power_log import Json
 from sim.scenario.power import Power
 from sim.scenario.schema import Time
-from sim.scenario.week import Step
+from sim.scenario.week import Step, levels
 from sim.wording import count, duration, numeral
 
 _DAY_S = 86_400
@@ -33,7 +33,9 @@ class RunSeries(NamedTuple):
     warnings: tuple[str, ...] = ()
     currency: str | None = None
     hours: Json | None = None
-    """Hourly means that show whether the run is typical: the file's ``values`` from ``from_s`` on, and those ``in_run``."""
+    """Hourly figures that show whether the run is typical: from ``from_s`` on, the file's mean ``values`` and its highest
+    quarters of an hour (``peaks``); and the means ``in_run``.
+    """
 
 
 def run_prices(power: Power, time: Time, end_s: float, currency: str) -> RunSeries:
@@ -98,15 +100,21 @@ def _hours(series: Series, until_s: float, time: Time, in_run: list[Step], *, re
         from_s = 0
         length_s = _WEEK_S
         steps = _repeated(series, until_s, time, _WEEK_S)
-    values = _hourly_means(steps, from_s, length_s)
-    return {"from_s": from_s, "values": values, "in_run": _hourly_means(in_run, 0, time.duration_s)}
+    hours = _quarters_by_hour(steps, from_s, length_s)
+    return {
+        "from_s": from_s,
+        "values": list(map(fmean, hours)),
+        "peaks": list(map(max, hours)),
+        "in_run": list(map(fmean, _quarters_by_hour(in_run, 0, time.duration_s))),
+    }
 
 
-def _hourly_means(steps: list[Step], from_s: float, length_s: float) -> list[float]:
-    """Return the mean of each whole hour, from the values at its quarters."""
-    times_s = [at_s - from_s for at_s, _ in steps]
-    quarters = [steps[bisect_right(times_s, at_s, 1) - 1][1] for at_s in range(0, int(length_s), 900)]
-    return [round(fmean(quarters[at : at + 4]), 5) for at in range(0, len(quarters) - 3, 4)]
+def _quarters_by_hour(steps: list[Step], from_s: float, length_s: float) -> list[list[float]]:
+    """Return the means of the four quarters of each whole hour."""
+    quarters = [
+        round(mean, 5) for _, mean, _ in levels(steps, [from_s + at_s for at_s in range(0, int(length_s) + 1, 900)])
+    ]
+    return [quarters[at : at + 4] for at in range(0, len(quarters) - 3, 4)]
 
 
 def _check_watts(series: Series) -> None:

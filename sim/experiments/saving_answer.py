@@ -26,10 +26,11 @@ def saving_answer(axes: Sequence[AxisRow], cells: Sequence[CellRow]) -> str:
 
     The result is empty if bills can't be compared, or if the sweep compares margins instead.
     """
-    is_comparable = all(_BILL in cell.estimates and MARGIN not in cell.estimates for cell in cells)
+    allowed = [cell for cell in cells if hold_all(cell, list(cell.margins))]
+    is_comparable = all(_BILL in cell.estimates and MARGIN not in cell.estimates for cell in allowed)
     if not axes or not is_comparable or not all(_OWNERS_CHOICE.search(axis.path) for axis in axes):
         return ""
-    allowed = sorted((cell for cell in cells if hold_all(cell, list(cell.margins))), key=_bill_minor)
+    allowed.sort(key=_bill_minor)
     if len(allowed) < 2 or _bill_minor(allowed[0]) == _bill_minor(allowed[-1]):
         return ""
     best = allowed[0]

@@ -1,4 +1,4 @@
-"""The load of a site over time, from the segments of its charges: energy, peak and level of a step function per interval.
+"""The load of a site over time, from the segments of its charges: energy and peak per interval.
 
 A segment is ``(from_s, until_s, first_w, last_w, energy_wh)``: power is constant, or falls exponentially. ``edges`` are rising
 times; interval ``n`` lasts from ``edges[n]`` to just before ``edges[n + 1]``.
@@ -7,7 +7,6 @@ times; interval ``n`` lasts from ``edges[n]`` to just before ``edges[n + 1]``.
 from bisect import bisect_left, bisect_right
 from collections import defaultdict
 from collections.abc import Iterable, Sequence
-from itertools import pairwise
 from math import ceil, expm1, floor, log
 
 Segment = Sequence[float]
@@ -111,23 +110,6 @@ def _decay(segment: Segment) -> float:
 def _taper_w(segment: Segment, now_s: float) -> float:
     from_s, until_s, first_w, _, _ = segment
     return first_w * (1 + expm1(_decay(segment) * (now_s - from_s) / (until_s - from_s)))
-
-
-def levels(steps: Steps, edges: Sequence[float]) -> list[tuple[float, float, float]]:
-    """Return the lowest, the mean and the highest value of a step function in each interval.
-
-    The first value also holds before the first step.
-    """
-    times = [from_s for from_s, _ in steps]
-    found = []
-    for from_s, until_s in pairwise(edges):
-        first = max(0, bisect_right(times, from_s) - 1)
-        last = max(first + 1, bisect_left(times, until_s))
-        values = [value for _, value in steps[first:last]]
-        bounds = [from_s, *times[first + 1 : last], until_s]
-        area = sum(value * (bounds[at + 1] - bounds[at]) for at, value in enumerate(values))
-        found.append((min(values), area / (until_s - from_s), max(values)))
-    return found
 
 
 def values_at(steps: Steps, times_s: Sequence[float]) -> list[float]:

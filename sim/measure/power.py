@@ -19,7 +19,7 @@ from sim.measure.balance.figures import (
     with_days,
 )
 from sim.measure.balance.meter import Meter
-from sim.measure.load import energies_wh, levels, peaks_w
+from sim.measure.load import energies_wh, peaks_w
 from sim.measure.own_vehicles import OwnVehicles, own_vehicles
 from sim.measure.site_log import DAY_S, QUARTER_S, LoadProfile, SiteLog
 from sim.measure.vehicle_outcomes import ClassOutcomes
@@ -29,6 +29,7 @@ from sim.scenario.economics import is_yearly
 from sim.scenario.limits import Limit
 from sim.scenario.schema import Scenario
 from sim.scenario.vehicle_class import is_satisfied
+from sim.scenario.week import levels
 
 _PROFILES_MAX = 6
 """Maximum number of sites with a load chart."""

@@ -6,10 +6,11 @@ from math import inf
 from operator import sub
 
 from nodes.domain.amounts import minor_digits
-from sim.measure.load import Segment, Steps, clock_edges, energies_wh, levels, peaks_w, values_at
+from sim.measure.load import Segment, Steps, clock_edges, energies_wh, peaks_w, values_at
 from sim.power_log import Json
 from sim.scenario.power import Power
 from sim.scenario.schema import Scenario
+from sim.scenario.week import levels
 
 QUARTER_S = 900
 DAY_S = 86_400

@@ -1,8 +1,8 @@
 """Turns a site's run into a year. Every yearly figure is a sum with the weights of a ``Year``.
 
 Weekdays with the same inputs are one kind of day. An hour of the run stands for the same hour of all days of its kind:
-by time for building, solar power and battery, and by the expected demand for vehicles. If an hour that matters has no
-such stand-in, or a file shows another season, the run gives no year.
+by time for building, solar power and battery, and by the expected demand for vehicles that stay equally long. If an hour
+that matters has no such stand-in, or a file shows another season or another billed peak, the run gives no year.
 """
 
 from collections import defaultdict
@@ -14,12 +14,13 @@ from operator import mul
 from statistics import fmean
 
 from sim.measure.balance.meter import Meter
-from sim.measure.load import Segment, Steps, energies_wh, levels
+from sim.measure.load import Segment, Steps, energies_wh
 from sim.measure.site_log import DAY_S, SiteLog
 from sim.power_log import Json
 from sim.scenario.power import Power
 from sim.scenario.schema import Scenario
-from sim.scenario.week import steps_by_time
+from sim.scenario.vehicle_class import is_satisfied
+from sim.scenario.week import levels, next_clock_time, steps_by_time
 
 YEAR_DAYS = 365
 YEAR_S = YEAR_DAYS * DAY_S
@@ -29,17 +30,21 @@ _WEEK_H = 7 * 24
 _WEEKDAYS = ("Monday", "Tuesday", "Wednesday", "Thursday", "Friday", "Saturday", "Sunday")
 _SEASONAL = {"prices": "prices", "load": "load", "solar": "sun"}
 _DAYS_DIFFERENCE_MAX = 0.05
-"""Share by which the hours of two weekdays of one kind may differ. Measured days are never exactly equal."""
+"""Share by which a file's hours may differ on two weekdays of one kind. Measured days are never exactly equal."""
 _SEASONS_DIFFERENCE_MAX = 0.1
-"""Share by which the run's mean day may differ from the mean day of a longer file."""
+"""Share by which the run's mean day, or its billed peak, may differ from that of a longer file."""
 _IDLE_S_MAX = 3 * DAY_S
 """Time at the start and end of a replay that may have no sessions, such as a long weekend."""
 _UTILISATION_MAX = 0.5
 """Share of the chargers or of the power up to which twice the vehicles are taken to buy twice the energy."""
+_ROUNDING = 1e-9
 _ALWAYS: Steps = [(0.0, 1.0)]
+_NO_STAYS = [None] * _WEEK_H
 
 _Week = list[float]
 """A value for each hour of the week, from Monday 00:00. ``nan`` is an unknown value."""
+_Input = tuple[_Week, float]
+"""An input's week, and the share by which the input may differ on two days of one kind."""
 
 
 class Year:
@@ -113,23 +118,68 @@ class Year:
     def _fill_week(self) -> None:
         """Set the weights of a run that is shorter than a week."""
         log = self._log
-        time = log.scenario.time
-        inputs = [week for key, week in self._file_weeks.items() if key != "solar"]  # the sun has no weekdays
-        outages = [kind.out_of_service for kind in log.described.charger_kinds] if log.described else []
-        for schedule in filter(None, (log.power.schedule, *outages)):
-            marked = {times: value + 1 for times, value in schedule.items()}  # 0 is for the times without an entry
-            inputs.append(self._by_hour(steps_by_time(marked, time.start, WEEK_S, time.zone)))
         visitors, own = _demands(log, self.until_s + WEEK_S)
-        kinds = _kinds_of_days(inputs)
-        kinds_with_demand = _kinds_of_days([*inputs, self._by_hour(visitors), self._by_hour(own)])
+        inputs = list(self._inputs(is_demand_known=visitors is not _ALWAYS))
+        with_demand = inputs + [(self._by_hour(demand), _DAYS_DIFFERENCE_MAX) for demand in (visitors, own)]
         if log.curves:
-            self._of_time = self._weights(_ALWAYS, kinds_with_demand if _battery_serves_vehicles(log) else kinds)
+            self._of_time = self._weights(
+                _ALWAYS, _kinds_of_days(with_demand if _battery_serves_vehicles(log) else inputs)
+            )
         if not all(map(self._grows_in_proportion, (visitors, own))):
-            kinds = kinds_with_demand
-        self._of_visitors = self._weights(visitors, kinds)
-        self._of_own_vehicles = self._weights(own, kinds)
+            inputs = with_demand
+        # A vehicle that stays past midnight meets the inputs of the following days too.
+        kinds = _kinds_of_days(inputs, max([24, *map(self._hours_until_leaving, log.visits)]))
+        stays = self._stays()
+        self._of_visitors = self._weights(visitors, kinds, stays)
+        # Energy that an own vehicle didn't get is added to a later return, so no day is known to be like another.
+        carries_over = any(visit.get("own") and not _is_satisfied(visit) for visit in log.visits)
+        self._of_own_vehicles = self._weights(own, range(7) if carries_over else kinds, stays)
 
-    def _weights(self, demand: Steps, kinds: Sequence[int]) -> _Week:
+    def _inputs(self, *, is_demand_known: bool) -> Iterator[_Input]:
+        """Yield every input of the site that can differ by weekday, except for the vehicles' demand and stays.
+
+        Without ``is_demand_known``, the run can't be scaled to a day with other arrivals, so arrivals are an input too.
+        """
+        log = self._log
+        time = log.scenario.time
+        for key, week in self._file_weeks.items():
+            if key != "solar":  # the sun has no weekdays
+                yield week, _DAYS_DIFFERENCE_MAX
+        for weekdays in log.site.get("tariff_weekdays", ()):
+            yield [hour // 24 in weekdays for hour in range(_WEEK_H)], 0
+        schedules: list[object] = [log.power.schedule, log.scenario.fleet.arrivals]
+        if site := log.described:
+            schedules += (kind.out_of_service for kind in site.charger_kinds)
+            if not is_demand_known:
+                schedules += site.arrivals, site.vehicles_per_day, site.vehicles_per_h
+        for schedule in schedules:
+            if isinstance(schedule, dict):
+                marked = {times: value + 1 for times, value in schedule.items()}  # 0 is for the times without an entry
+                yield self._by_hour(steps_by_time(marked, time.start, WEEK_S, time.zone)), _ROUNDING
+
+    def _stays(self) -> list[set[object]]:
+        """Return, for each hour of the week, the stays that begin in the hour and end by ``ready_by`` or a timetable.
+
+        A timetable's stay includes the duty's energy, because fees by session or by time don't grow with the energy.
+        """
+        log = self._log
+        stays: list[set[object]] = [set() for _ in range(_WEEK_H)]
+        for back_s, *stay in log.site.get("returns", ()):
+            stays[self._hour(back_s)].add(tuple(stay))
+        for kind in log.scenario.fleet.classes:
+            if kind.ready_by is not None:
+                for at_s in range(0, WEEK_S, _HOUR_S):
+                    now = self._local(at_s)
+                    stays[self._hour(at_s)].add(next_clock_time(kind.ready_by, now, log.scenario.time.zone, 0.5) - now)
+        return stays
+
+    def _hours_until_leaving(self, visit: Json) -> int:
+        """Return the hours from the midnight before a vehicle's arrival until the vehicle has left."""
+        since_midnight_s: float = (self._start_in_week_s + visit["arrival_s"]) % DAY_S
+        stay_s: float = visit["unplugged_s"] - visit["arrival_s"]
+        return ceil((since_midnight_s + stay_s) / _HOUR_S)
+
+    def _weights(self, demand: Steps, kinds: Sequence[int], stays: Sequence[object] = _NO_STAYS) -> _Week:
         """Return the year's demand divided by the run's demand, for each hour of each kind of day.
 
         Hours with a demand for which the run has no stand-in are added to ``_missing_hours``.
@@ -140,7 +190,8 @@ class Year:
         mean = fsum(in_week) / (fsum(in_run) or inf)
         weights = []
         for hour in range(_WEEK_H):
-            alike = [24 * day + hour % 24 for day in range(7) if kinds[day] == kinds[hour // 24]]
+            same_time = range(hour % 24, _WEEK_H, 24)
+            alike = [at for at in same_time if kinds[at // 24] == kinds[hour // 24] and stays[at] == stays[hour]]
             played = fsum(in_run[other] for other in alike)
             if in_week[hour] and not played:
                 self._missing_hours.append(hour)
@@ -176,6 +227,7 @@ class Year:
             if length_s >= self.until_s + WEEK_S and self._is_other_season(key):
                 reason = f"the file of {key} has other seasons than the run"
                 yield self._sentence(reason, file["from_s"], length_s)
+        yield from self._gaps_of_peaks()
         if dates_s := self._log.site.get("timetable_s"):
             weeks = ceil((dates_s[1] - dates_s[0]) / WEEK_S)
             yield self._sentence("the timetable covers only a part of the run", dates_s[0], weeks * WEEK_S)
@@ -183,6 +235,36 @@ class Year:
         if self._missing_hours:
             day, hour = divmod(min(self._missing_hours), 24)
             yield self._sentence(f"no part of the run is known to be like {_WEEKDAYS[day]} at {hour:02}:00", 0, WEEK_S)
+
+    def _gaps_of_peaks(self) -> Iterator[str]:
+        """Yield a sentence if the files give a month or year another peak for the demand charge than the run has."""
+        log = self._log
+        files = {key: file for key, file in self._files.items() if key != "prices" and file.get("peaks")}
+        if not log.demand_charge_per_kw or "load" not in files:
+            return
+        longest = max(files.values(), key=lambda file: len(file["values"]))
+        length_s = len(longest["values"]) * _HOUR_S
+        if length_s <= self.until_s:
+            return
+        meter = Meter(log, log.segments, self.from_s)
+        played_w = max(meter.bill(meter.others_w).peaks_w.values())
+        billed_w = max(meter.bill(meter.grid_w).peaks_w.values())
+        # A run that has nearly all months of the files pays on the mean of their peaks, so only the highest is compared.
+        is_monthly = log.demand_charge_period == "month" and length_s >= self.until_s + WEEK_S
+        periods = ceil(12 * length_s / YEAR_S) if is_monthly else 1
+        peaks_w = [0.0] * periods
+        for later_s in range(0, length_s, _HOUR_S):
+            at_s = longest["from_s"] + later_s
+            solar_w = _value_at(files["solar"], "values", at_s) if "solar" in files else 0
+            period = later_s * periods // length_s
+            peaks_w[period] = max(peaks_w[period], _value_at(files["load"], "peaks", at_s) - solar_w)
+        peak_w = max(peaks_w, key=lambda peak_w: abs(peak_w - played_w))
+        if abs(peak_w - played_w) > _SEASONS_DIFFERENCE_MAX * billed_w:
+            reason = (
+                f"the file of load gives a {log.demand_charge_period} a peak of {peak_w / 1000:.0f} kW "
+                f"for the demand charge, and the run has {played_w / 1000:.0f} kW"
+            )
+            yield self._sentence(reason, longest["from_s"], length_s)
 
     def _gaps_of_replay(self) -> Iterator[str]:
         """Yield a sentence if recorded sessions lack weekdays of their file, or leave a part of the run empty."""
@@ -278,7 +360,10 @@ def _demands(log: SiteLog, until_s: float) -> tuple[Steps, Steps]:
     visitors = _ALWAYS
     if site is not None and fleet.replay is None and not fleet.mean_vehicles(time.duration_s):
         visitors = site.arrival_rates(time.start, until_s, time.zone)
-    returns = [(back_s, back_s, energy_wh) for back_s, energy_wh in log.site.get("returns", ())]
+    returning_wh: dict[float, float] = defaultdict(float)
+    for back_s, energy_wh, *_ in log.site.get("returns", ()):
+        returning_wh[back_s] += energy_wh
+    returns = [(back_s, back_s, returning_wh[back_s]) for back_s in sorted(returning_wh)]
     if site is not None and site.own_vehicles is not None:
         returns += [
             (begin_s, end_s, 1) for _, begin_s, end_s in site.own_vehicles.periods(time.start, until_s, time.zone)
@@ -288,6 +373,16 @@ def _demands(log: SiteLog, until_s: float) -> tuple[Steps, Steps]:
         length_s = max(1, end_s - begin_s)
         own += [(begin_s, amount / length_s), (begin_s + length_s, 0.0)]
     return visitors, own
+
+
+def _is_satisfied(visit: Json) -> bool:
+    return is_satisfied(fsum(segment[4] for segment in visit["segments"]), visit["wanted_wh"])
+
+
+def _value_at(file: Json, member: str, at_s: float) -> float:
+    """Return one of a file's hourly values. Outside of the file, the values repeat."""
+    hour = round((at_s - file["from_s"]) / _HOUR_S)
+    return float(file[member][hour % len(file[member])])
 
 
 def _battery_serves_vehicles(log: SiteLog) -> bool:
@@ -300,17 +395,18 @@ def _battery_serves_vehicles(log: SiteLog) -> bool:
     return charged_wh >= _DAYS_DIFFERENCE_MAX * building_w * log.end_s / _HOUR_S
 
 
-def _kinds_of_days(inputs: Sequence[_Week]) -> list[int]:
-    """Return, for each weekday, the first weekday with the same inputs."""
-    days = [[week[24 * day : 24 * (day + 1)] for week in inputs] for day in range(7)]
+def _kinds_of_days(inputs: Sequence[_Input], hours: int = 24) -> list[int]:
+    """Return, for each weekday, the first weekday with the same inputs in the ``hours`` from its midnight on."""
+    days = [[(week * 2)[24 * day :][: min(hours, _WEEK_H)] for week, _ in inputs] for day in range(7)]
+    shares = [share for _, share in inputs]
     kinds: list[int] = []
     for day in range(7):
-        alike = (kind for kind in kinds if all(map(_are_alike, days[day], days[kind])))
+        alike = (kind for kind in kinds if all(map(_are_alike, days[day], days[kind], shares)))
         kinds.append(next(alike, day))
     return kinds
 
 
-def _are_alike(hours: Sequence[float], others: Sequence[float], share: float = _DAYS_DIFFERENCE_MAX) -> bool:
+def _are_alike(hours: Sequence[float], others: Sequence[float], share: float) -> bool:
     """Whether two days differ by at most a share, hour by hour. A day with an unknown hour is like no other."""
     difference = fsum(abs(value - other) for value, other in zip(hours, others, strict=True))
     return difference <= share * fsum(map(abs, others))

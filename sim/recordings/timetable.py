@@ -1,7 +1,6 @@
 """The timetable of a site's own vehicles: a row for each duty (docs/guides/charge_a_fleet_by_timetable.md)."""
 
 import re
-from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
 from datetime import date, datetime, timedelta
@@ -190,16 +189,18 @@ class Timetable:
         """Return the first departure and the last return, if the timetable's dates cover only a part of the run."""
         return self._span_s() if self._idle_parts() else None
 
-    def first_week(self) -> list[tuple[float, float]]:
-        """Return the times at which vehicles return in the seven days from the start, each with the duties' energy.
+    def first_week(self) -> list[tuple[float, ...]]:
+        """Return the returns in the seven days from the start: the time, the duty's energy, and the length of the stay.
 
-        The energy only compares days with each other, so a kilometre counts as a kilowatt-hour.
+        The energy only compares days with each other, so a kilometre counts as a kilowatt-hour. The stay after a
+        vehicle's last duty has no positive length.
         """
-        energies_wh: dict[float, float] = defaultdict(float)
-        for duty in chain(*self.duties.values()):
-            if 0 <= duty.back_s < 7 * 86_400:
-                energies_wh[duty.back_s] += duty.energy_wh + 1000 * duty.km
-        return sorted(energies_wh.items())
+        return [
+            (duty.back_s, duty.energy_wh + 1000 * duty.km, after.out_s - duty.back_s)
+            for duties in self.duties.values()
+            for duty, after in pairwise([*duties, *duties[-1:]])
+            if 0 <= duty.back_s < 7 * 86_400
+        ]
 
     def _span_s(self) -> tuple[float, float]:
         duties = list(chain(*self.duties.values()))

@@ -4,10 +4,11 @@ The notation is that of OpenStreetMap's opening hours, as far as it names weekda
 """
 
 import re
+from bisect import bisect_left, bisect_right
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from datetime import date, datetime, time, timedelta, tzinfo
 from functools import lru_cache
-from itertools import count
+from itertools import count, pairwise
 from math import ceil
 from typing import Annotated, TypeVar
 
@@ -258,6 +259,23 @@ def mean_arrivals(rates: Sequence[Step], duration_s: float) -> float:
     """Return the sum over a run of rates per second, given as steps."""
     ends = [*(from_s for from_s, _ in rates[1:]), duration_s]
     return sum((min(end_s, duration_s) - from_s) * rate for (from_s, rate), end_s in zip(rates, ends, strict=True))
+
+
+def levels(steps: Sequence[Step], edges: Sequence[float]) -> list[tuple[float, float, float]]:
+    """Return the lowest, the mean and the highest value of a step function in each interval.
+
+    The first value also holds before the first step.
+    """
+    times = [from_s for from_s, _ in steps]
+    found = []
+    for from_s, until_s in pairwise(edges):
+        first = max(0, bisect_right(times, from_s) - 1)
+        last = max(first + 1, bisect_left(times, until_s))
+        values = [value for _, value in steps[first:last]]
+        bounds = [from_s, *times[first + 1 : last], until_s]
+        area = sum(value * (bounds[at + 1] - bounds[at]) for at, value in enumerate(values))
+        found.append((min(values), area / (until_s - from_s), max(values)))
+    return found
 
 
 def _steps(pieces: Iterable[_Piece], duration_s: float) -> list[Step]:

@@ -12,8 +12,8 @@ from typing import NamedTuple
 from nodes.domain.amounts import minor_digits
 from nodes.sites.optimum import LinearProgram
 from sim.measure.balance.storage import Storage
-from sim.measure.load import levels
 from sim.measure.site_log import QUARTER_S
+from sim.scenario.week import levels
 
 _TIME_LIMIT_S = 30.0
 _QUARTER_H = QUARTER_S / 3_600

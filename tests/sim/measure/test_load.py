@@ -5,7 +5,8 @@ from random import Random
 
 import pytest
 
-from sim.measure.load import clock_edges, energies_wh, levels, peaks_w
+from sim.measure.load import clock_edges, energies_wh, peaks_w
+from sim.scenario.week import levels
 
 
 def segment(from_s: float, until_s: float, first_w: float, last_w: float | None = None) -> list[float]:
