@@ -72,7 +72,7 @@ def test_a_battery_changes_none_of_the_chargers_costs(tmp_path):
     assert with_battery.balance.battery.saving_per_year_minor > 0
 
 
-@pytest.mark.parametrize(("first", "days"), [(1, 7), (5, 2), (5, 3), (1, 6), (6, 9), (1, 12)])
+@pytest.mark.parametrize(("first", "days"), [(1, 7), (3, 4), (3, 5), (1, 6), (6, 9), (1, 12)])
 @pytest.mark.parametrize("saturday_kwh", [0, 60])
 def test_any_run_with_each_kind_of_day_gives_the_same_year(tmp_path, first, days, saturday_kwh):
     """Vans rest at weekends or have a busy Saturday. The building never rests, and weekends are cheaper."""
