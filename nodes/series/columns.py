@@ -32,7 +32,8 @@ MISSING = ("", "-", "--", "n/e", "N/A", "n/a", "#N/A", "NA", "NaN", "nan", "NAN"
            "unavailable", "unknown")  # fmt: skip
 """The texts that downloads have in place of a missing value."""
 _END_WORDS = word_set("end ende ended ending until bis to tot hasta fim fin til till slut")
-_JOINED_END = r"(delivery|valid|datum|date|time|zeit|interval|period)?(ende?|until|bis|to)(time|timestamp|date|datum|(uhr)?zeit)?(utc)?"
+_JOINED = r"(delivery|valid|datum|date|time|zeit|interval|period)?({})(time|timestamp|date|datum|(uhr)?zeit)?(utc)?"
+"""Pattern of a name in which a word for the start or the end is joined to other words."""
 _WEATHER_WORDS = word_set(
     "temperature temperatur temperatura temperatuur buitentemperatuur irradiance irradiation radiation poa ghi"
 )
@@ -50,10 +51,14 @@ _PERIOD_NAME = "from|time|tunti|timme|godzina|he|(settlement|trading)?period[oe]
 """Pattern of the names of a column that numbers a day's periods, provided that the numbers fill a day."""
 _NUMBERED_SHARE_MIN = 0.9
 _START_WORDS = word_set(
-    "start started from fra fran von van vanaf begin beginn inicio starttime startdate startdatum startzeit startuhrzeit"
+    "start starts started starting from fra fran von ab van vanaf begin beginn beginning inicio desde debut inizio"
 )
 _TIME_WORDS = (
-    _START_WORDS | _END_WORDS | word_set("time timestamp datetime date datum data zeit zeitstempel unix epoch")
+    _START_WORDS
+    | _END_WORDS
+    | word_set(
+        "time timestamp datetime date datum data zeit zeitstempel unix epoch starttime startdate startdatum startzeit startuhrzeit"
+    )
 )
 _TIME_AS_NUMBER = re.compile(r"(1\d{9}(\d{3})?|[345]\d{4}|20\d{6})(\.\d+)?")
 _WITH_CLOCK = re.compile(r":|\dT\d|^1\d{9}|^\d{5}\.\d")
@@ -75,8 +80,11 @@ def layout_of(table: Table, quantity: Quantity | None = None) -> Layout:
     def has(pattern: str) -> bool:
         return not pattern or any(re.fullmatch(pattern, name) for name in names)
 
-    layout = next((layout for layout in LAYOUTS.values() if has(layout.mark) and has(layout.value)), Layout())
-    return layout if quantity in (None, layout.quantity) else replace(layout, value="", unit="")
+    fitting = (layout for layout in LAYOUTS.values() if has(layout.mark) and has(layout.value))
+    layout = next((layout for layout in fitting if re.search(layout.title, str(table.titles))), Layout())
+    if quantity in (None, layout.quantity):
+        return layout
+    return replace(layout, value="", keys=layout.keys | {"unit": None})
 
 
 def index_of(table: Table, column: Column) -> int:
@@ -113,7 +121,8 @@ class Numbers:
             ambiguous = next(filter(_TWO_MEANINGS.fullmatch, texts), None)
             if ambiguous:
                 mark_of_all_rows = table.without_broken_rows().decimal_mark(column)
-                self._mark = mark_of_all_rows or self._likely_mark(ambiguous, is_watts=is_watts)
+                has_whole_numbers = any(text.isdecimal() and int(text) for text in texts)
+                self._mark = mark_of_all_rows or self._likely_mark(ambiguous, is_watts, has_whole_numbers)
 
     def of(self, row: Row) -> float:
         """Return a row's number, or ``nan`` if the value is missing. Raises ``DocumentError``."""
@@ -131,18 +140,19 @@ class Numbers:
             raise self._table.error(row.line, self._column, f"expected a number, found {found(text)}")
         return value
 
-    def _likely_mark(self, text: str, *, is_watts: bool) -> DecimalMark | None:
+    def _likely_mark(self, text: str, is_watts: bool, has_whole_numbers: bool) -> DecimalMark | None:
         """Guess the decimal mark of ``1,883`` or ``1.883`` when no other number shows the mark, and add a note.
 
-        No meter reports thousandths of a watt, and spreadsheets separate by semicolons where the comma is the decimal
-        mark. Returns None if neither rule applies.
+        No meter reports thousandths of a watt, and a column with three decimals has them in every number. Spreadsheets
+        separate by semicolons where the comma is the decimal mark. Returns None if no rule applies.
         """
         has_comma = "," in text
+        has_thousands = is_watts or has_whole_numbers
         mark: DecimalMark
-        if is_watts and has_comma:
+        if self._table.separator == ";" and not (is_watts and has_comma):
+            mark = "," if has_comma or has_thousands else "."
+        elif has_comma and has_thousands:
             mark = "."
-        elif self._table.separator == ";" and (is_watts or has_comma):
-            mark = ","
         else:
             return None
         self.notes.append(f"{found(text)} is read as {number(text, mark):g}")
@@ -252,7 +262,7 @@ class Candidates:
             lambda at: not clocks or not self._is_coarser(at, clocks[0]),
             self._has_clock,
             lambda at: "utc" in self.words[at],
-            lambda at: self.words[at] & _START_WORDS,
+            self.is_start,
             lambda at: self.words[at] & _TIME_WORDS,
         )
         ways = [[day] if self._has_clock(day) else [day, *clocks[:1]] for day in days]
@@ -269,8 +279,12 @@ class Candidates:
 
     def is_end(self, at: int) -> bool:
         """Whether a column is named as the end of an interval."""
-        is_named_so = bool(self.words[at] & _END_WORDS) or self.is_named(at, _JOINED_END)
-        return is_named_so and not self.words[at] & _START_WORDS
+        is_named_so = bool(self.words[at] & _END_WORDS) or self.is_named(at, _JOINED.format("ende?|until|bis|to"))
+        return is_named_so and not self.is_start(at)
+
+    def is_start(self, at: int) -> bool:
+        """Whether a column is named as the start of an interval."""
+        return bool(self.words[at] & _START_WORDS) or self.is_named(at, _JOINED.format("start|beginn?|from|von"))
 
     def counts_hours(self, at: int) -> bool:
         """Whether a column numbers the hours of a day, or its shorter periods from 1. A few rows may be sums."""

@@ -1,6 +1,6 @@
 """A value of a series with its interval, and operations on lists of such values."""
 
-from bisect import bisect_left, bisect_right
+from bisect import bisect_left
 from itertools import pairwise
 from math import fsum, inf, isnan
 from statistics import median_low
@@ -23,22 +23,6 @@ class Entry(NamedTuple):
     """The end of the interval, or ``inf`` if the file states no end."""
     value: float
     """The value; ``nan`` for an empty cell, until such entries are left out."""
-
-
-def less(entries: list[Entry], others: list[Entry]) -> list[Entry]:
-    """Subtract from each entry's power the mean power of ``others`` in the same interval.
-
-    A gap in ``others`` counts as 0.
-    """
-    starts_s = [other.from_s for other in others]
-    result = []
-    for entry in entries:
-        until_s = entry.until_s if entry.until_s < inf else entry.from_s + 1
-        meanwhile = others[max(0, bisect_right(starts_s, entry.from_s) - 1) : bisect_left(starts_s, until_s)]
-        shared_s = (max(0, min(other.until_s, until_s) - max(other.from_s, entry.from_s)) for other in meanwhile)
-        energy = fsum(other.value * length_s for other, length_s in zip(meanwhile, shared_s, strict=True))
-        result.append(entry._replace(value=round(entry.value - energy / (until_s - entry.from_s), 6)))
-    return result
 
 
 def added(parts: list[list[Entry]]) -> list[Entry]:
@@ -95,3 +79,11 @@ def with_pauses(entries: list[Entry], step_s: float, *, is_at_end: bool) -> list
 def hours_of(entries: list[Entry]) -> float:
     """Return the time that entries cover, without an entry that has no end."""
     return fsum(entry.until_s - entry.from_s for entry in entries if entry.until_s < inf) / HOUR_S
+
+
+def dark_times(entries: list[Entry], from_s: float, until_s: float) -> list[Entry]:
+    """Return an entry without power for each gap in a period that is longer than an hour, and shorter than a day."""
+    ends = [(from_s, entries[0].line), *((entry.until_s, entry.line) for entry in entries)]
+    starts_s = [*(entry.from_s for entry in entries), until_s]
+    gaps = (Entry(end_s, line, start_s, 0.0) for (end_s, line), start_s in zip(ends, starts_s, strict=True))
+    return [gap for gap in gaps if HOUR_S < gap.until_s - gap.from_s < SHORTEST_DAY_S]

@@ -3,9 +3,8 @@
 Words are without case and accents. Patterns match a whole name, also without spaces and punctuation.
 """
 
-from dataclasses import dataclass
-
-from nodes.documents.table_cells import DateOrder
+from dataclasses import dataclass, field
+from typing import Any
 
 
 def word_set(text: str) -> frozenset[str]:
@@ -87,7 +86,7 @@ REGISTER_WORDS = word_set("zahlerstand zaehlerstand reading register counter cum
 class Layout:
     """The format of a known source's downloads.
 
-    A file has the format if its column names match both ``mark`` and ``value``.
+    A file has the format if its column names match both ``mark`` and ``value``, and a title matches ``title``.
     """
 
     mark: str = ""
@@ -95,36 +94,49 @@ class Layout:
     """Pattern of the column with the values. Empty: the column is found as in any file."""
     preferred: str = ""
     """Pattern that chooses among several columns that match ``value``."""
-    unit: str = ""
-    """Default unit, for a file that names no unit."""
-    zone: str = ""
-    """Default time zone, for times without a zone."""
-    order: DateOrder | None = None
-    is_stamped_at_end: bool = False
+    title: str = ""
+    """Pattern of a part of the rows above the header. Case and punctuation count."""
+    keys: dict[str, Any] = field(default_factory=dict)
+    """The members of ``SeriesFile`` that the source's files have, unless a file states something else."""
     has_footer: bool = False
     has_vat: bool = False
+    auction_column: str = ""
+    """Name of the column that numbers a day's auctions. The second auction is left out."""
+    refusal: str = ""
+    """The reason why the source's files are of no use, unless the user names a column."""
     quantity: Quantity = PRICE
     """The quantity in the column ``value``."""
 
 
 _OF_SMARD = r".*mwh(original|berechnete|calculated).*"
-ENTSO_E = Layout("mtu.*", "dayaheadprice.*", order="dmy")
-PVWATTS = Layout("month", "acsystemoutputw", quantity=SOLAR)
+_STAMPED_AT_END = {"time_is": "end"}
+_ONLY_WEATHER = "expected PVGIS's hourly data with PV power, found only the weather; download it with PV power"
 LAYOUTS = {
-    "ENTSO-E": ENTSO_E,
-    "PVWatts": PVWATTS,
+    "ENTSO-E": Layout("mtu.*", "dayaheadprice.*", keys={"date_order": "dmy"}, auction_column="sequence"),
+    "PVWatts": Layout("month", "acsystemoutputw", keys={"time_column": ["Month", "Day", "Hour"]}, quantity=SOLAR),
     "OMIE": Layout("omiestart", "precio.*"),
-    "SMARD": Layout(_OF_SMARD, _OF_SMARD, zone="Europe/Berlin"),
-    "Nord Pool": Layout("deliverystart.*", ".*price(eur|sek|nok|dkk|gbp|pln)|entryperarea.+", unit="/MWh"),
-    "aWATTar": Layout("starttimestamp", "marketprice", unit="EUR/MWh"),
+    "SMARD": Layout(_OF_SMARD, _OF_SMARD, keys={"time_zone": "Europe/Berlin"}),
+    "Nord Pool": Layout("deliverystart.*", ".*price(eur|sek|nok|dkk|gbp|pln)|entryperarea.+", keys={"unit": "/MWh"}),
+    "aWATTar": Layout("starttimestamp", "marketprice", keys={"unit": "EUR/MWh"}),
     "Energy-Charts": Layout("dat(e|um).*|unixseconds", "dayaheadau[ck]tion.*"),
-    "Tibber": Layout("startsat", "total", unit="/kWh", has_vat=True),
-    "Octopus": Layout("validfrom", "value(exc|inc)vat", "valueexcvat", "GBP p/kWh"),
-    "Octopus consumption": Layout("intervalstart", "consumption", unit="kWh", quantity=LOAD),
-    "Energinet": Layout("(hour|time)(utc|dk)", "(spot|dayahead)price(dkk|eur)", ".*dkk", "/MWh", "Europe/Copenhagen"),
-    "PVGIS": Layout("hsun|gi", "p", unit="W", has_footer=True, quantity=SOLAR),
-    "a meter's readings": Layout("(mess|ablese)zeitpunkt|dateetheuredereleve.*", is_stamped_at_end=True),
+    "Tibber": Layout("startsat", "total", keys={"unit": "/kWh"}, has_vat=True),
+    "Octopus": Layout("validfrom", "value(exc|inc)vat", "valueexcvat", keys={"unit": "GBP p/kWh"}),
+    "Octopus consumption": Layout("intervalstart", "consumption", keys={"unit": "kWh"}, quantity=LOAD),
+    "Energinet": Layout(
+        "(hour|time)(utc|dk)",
+        "(spot|dayahead)price(dkk|eur)",
+        ".*dkk",
+        keys={"unit": "/MWh", "time_zone": "Europe/Copenhagen"},
+    ),
+    "PVGIS": Layout("hsun|gi", "p", keys={"unit": "W"}, has_footer=True, quantity=SOLAR),
+    "PVGIS's weather": Layout("t2m", "ws10m", refusal=_ONLY_WEATHER, quantity=SOLAR),
+    "a meter's readings": Layout("(mess|ablese)zeitpunkt|dateetheuredereleve.*", keys=_STAMPED_AT_END),
+    "SMA Sunny Explorer": Layout(title=r"\|Tool SE\|", keys=_STAMPED_AT_END),
+    "Renewables.ninja": Layout(title=r"Units: time in UTC", keys={"time_zone": "UTC"}),
 }
+
+PLANT_SIZE = r"(?:\(kWp\)|DC System Size \(kW\)):?\s+(\d+(?:\.\d+)?)"
+"""Pattern of the plant's size in the titles of PVGIS and PVWatts."""
 
 AREAS = {
     "Europe/Berlin": "(deutschland|germany).*",

@@ -12,31 +12,34 @@ from pathlib import Path
 from typing import Any
 
 from nodes.documents.problems import DocumentError, Problem
+from nodes.documents.table_cells import decimal_mark
+from nodes.documents.tables import Table
+from nodes.series.columns import layout_of
 from nodes.series.layouts import PRICE, Quantity
 from nodes.series.reading import ContradictionError, OverlapError, Series, read_recognised
 from nodes.series.recognition import Recognition, UncertainFileError
-from nodes.series.remedies import remedies_for
 from nodes.series.series_file import SeriesFile
-from nodes.series.shapes import likely_day_columns
-from nodes.series.sources import table_of
+from nodes.series.shapes import ReshapedTable, likely_day_columns
+from nodes.series.sources import parts_of, rows_of, table_of
 from nodes.series.summary import Summary, summary_of
+from nodes.series.time_formats import likely_time_keys
 
 _TRIALS_MAX = 16
 _TRIALS_MIN = 3
 _ROWS_TRIED_MAX = 300_000
 """Number of rows that the trials of other readings may read together, so that a large file is refused in seconds."""
+_SAMPLED_ROWS_MIN = 10_000
+"""Number of rows from which a file's other readings are worked out from a sample. A year in hours is read whole."""
+_SAMPLE_BLOCKS = 16
+_BLOCK_ROWS = 200
 _PEAK_W_MIN = 200
 """Lowest peak at which a unit, a column or a kind of rows is advised. Even a flat has more."""
 _PEAK_W_MAX = 100_000_000
 """Highest peak at which a reading is advised, unless its unit is MW or MWh. Some loggers call watts kW."""
 _COVERED_SHARE_MIN = 0.8
-"""Share of another reading's intervals that the advised column or rows must have."""
+"""Share of another reading's time that the advised column or rows must have."""
 _SELECTING = ("column", "rows", "header_line")
 """Keys that select other values, whose unit and kind have to be recognised anew."""
-
-
-class ClashingRowsError(UncertainFileError):
-    """A file needs further keys, unless its repeated or overlapping times are a clock change in another zone."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -58,27 +61,24 @@ class Reader:
     """Chooses the column if a file has prices in several currencies."""
     has_site: bool = True
     """False if a file is only shown. Then hours are told by the file's own clock, and a load may be below 0."""
+    sample: Table | None = None
+    """Some rows of a large file, which are read in place of the file."""
+    rows_per_sampled_row: float = 1
 
     def read(self, file: SeriesFile) -> Series:
         """Read a file. Raises ``UncertainFileError`` if further keys would help, otherwise ``DocumentError``."""
         try:
             recognition = self._recognise(file)
             if recognition.doubts:
-                raise self._refusal(file, recognition)
-            series = read_recognised(recognition, self.zone, self.quantity)
+                raise self._refusal(recognition)
+            return self._read({}, recognition).series
         except DocumentError as error:
             advice = self._refusal_of_days(file) or self._refusal_of_duplicates(file, error)
             raise advice or self._with_remedies(file, error) from None
-        summary = self.summary(series)
-        if summary.not_solar:
-            series.notes.append(f"{summary.not_solar}; check column and time_zone")
-        if summary.spike:
-            series.notes.append(summary.spike)
-        return series
 
     def summary(self, series: Series) -> Summary:
         """Return the total, the peak and the hour of the peak."""
-        return summary_of(series, self.quantity, has_site=self.has_site)
+        return summary_of(series, self.quantity, self.rows_per_sampled_row, has_site=self.has_site)
 
     def trial(self, keys: dict[str, Any]) -> Trial | None:
         """Read a file as a scenario with these keys does, with the likeliest answer added for each open question.
@@ -89,33 +89,53 @@ class Reader:
             # An answer sets a key that was open, so the questions come to an end.
             while (recognition := self._recognise(SeriesFile(**keys))).doubts:
                 keys = recognition.answers()
-            series = read_recognised(recognition, self.zone, self.quantity)
-            return Trial(keys, series, self.summary(series))
+            return self._read(keys, recognition)
         return None
 
     def other_readings(self, file: SeriesFile) -> list[str]:
         """Return a comment for each other reading of a file that is read without a question."""
         recognition = self._recognise(file)
-        return [self._comment(recognition.answers(), other) for other in self._other_trials(file, recognition)]
+        return [self._comment(recognition.answers(), other) for other in self._other_trials(recognition)]
+
+    def _read(self, keys: dict[str, Any], recognition: Recognition) -> Trial:
+        series = read_recognised(recognition)
+        summary = self.summary(series)
+        if summary.not_solar:
+            series.notes.append(f"{summary.not_solar}; check column and time_zone")
+        if summary.spike:
+            series.notes.append(summary.spike)
+        return Trial(keys, series, summary)
+
+    def _sampling(self, recognition: Recognition) -> "Reader":
+        """Return a reader of some blocks of rows from all over a large file, unless the file's rows are to be chosen."""
+        rows = recognition.rows
+        if len(rows) < _SAMPLED_ROWS_MIN or recognition.file.rows or recognition.file.header_line:
+            return self
+        starts = range(0, len(rows), len(rows) // _SAMPLE_BLOCKS)
+        sampled = [row for at in starts for row in rows[at : at + _BLOCK_ROWS]]
+        with_units = list(filter(None, [recognition.unit_row, *sampled]))
+        sample = ReshapedTable.of(recognition.table, recognition.table.header, lambda _: iter(with_units))
+        return replace(self, sample=sample, rows_per_sampled_row=len(rows) / len(sampled))
 
     def _recognise(self, file: SeriesFile) -> Recognition:
-        recognition = Recognition(table_of(file), file, self.quantity, self.zone)
+        recognition = Recognition(self.sample or table_of(file), file, self.quantity, self.zone)
         recognition.complete(self.currency, asks_for_sign=self.has_site)
         return recognition
 
-    def _other_trials(self, file: SeriesFile, recognition: Recognition) -> Iterator[Trial]:
-        given = file.model_dump(exclude_unset=True)
+    def _other_trials(self, recognition: Recognition) -> Iterator[Trial]:
+        given = recognition.given.model_dump(exclude_unset=True)
         answers = recognition.answers()
         changes = [(key, value) for key, values in recognition.alternatives.items() for value in values]
-        affordable = max(_TRIALS_MIN, _ROWS_TRIED_MAX // recognition.row_count)
+        reader = self._sampling(recognition)
+        affordable = _TRIALS_MAX if reader.sample else max(_TRIALS_MIN, _ROWS_TRIED_MAX // recognition.row_count)
         # The keys take turns, so that many columns leave room for another unit.
         in_turns = sorted(changes, key=lambda change: recognition.alternatives[change[0]].index(change[1]))
         for key, value in sorted(in_turns[: min(_TRIALS_MAX, affordable)], key=changes.index):
             kept = given if key in _SELECTING else answers
-            if trial := self.trial(kept | {key: value}):
+            if trial := reader.trial(kept | {key: value}):
                 yield trial
 
-    def _refusal(self, file: SeriesFile, recognition: Recognition, reason: str = "") -> DocumentError:
+    def _refusal(self, recognition: Recognition, reason: str = "") -> DocumentError:
         """Return an error with all doubts, the likeliest reading as a line of YAML, and the others as comments.
 
         If the likeliest reading fails, its own error is raised: another column would be no advice, but a guess.
@@ -126,10 +146,11 @@ class Reader:
         problem = table.problem(table.header_line, doubts[0].column if doubts else None, reasons)
         best = self.trial(recognition.answers())
         if best is None:
-            read_recognised(recognition, self.zone, self.quantity)
+            read_recognised(recognition)
             return DocumentError([problem])
-        others = list(self._other_trials(file, recognition))
-        if self.quantity is not PRICE and (recognition.is_guess or _is_implausible(best, others, recognition)):
+        others = list(self._other_trials(recognition))
+        is_guess = any(doubt.is_guess for doubt in doubts)
+        if self.quantity is not PRICE and (is_guess or _is_implausible(best, others, recognition)):
             return self._choice(problem, [best, *others])
         lines = [f"Check the total and the peak of this reading, and {self._how_to_use()}:", self._line(best)]
         lines.append(f"# gives {best.summary}")
@@ -159,12 +180,9 @@ class Reader:
         readable = [(SeriesFile(**keys), trial) for keys, trial in tried if trial]
         trials = []
         for remedied, trial in readable:
-            others = self._other_trials(remedied, self._recognise(remedied))
+            others = self._other_trials(self._recognise(remedied))
             trials += [trial, *islice(others, _TRIALS_MAX // len(readable) - 1)]
-        if not trials:
-            return error
-        choice = self._choice(error.problems[0], trials)
-        return ClashingRowsError(choice.problems) if isinstance(error, ContradictionError | OverlapError) else choice
+        return self._choice(error.problems[0], trials) if trials else error
 
     def _refusal_of_days(self, file: SeriesFile) -> DocumentError | None:
         """Return the advice to set ``day_columns``, if a refused file can be read with a day in each row."""
@@ -172,7 +190,7 @@ class Reader:
             if columns := likely_day_columns(table_of(file)):
                 by_days = file.model_copy(update={"day_columns": columns})
                 reason = "each row seems to be a day, with a column for each interval"
-                return self._refusal(by_days, self._recognise(by_days), reason)
+                return self._refusal(self._recognise(by_days), reason)
         return None
 
     def _refusal_of_duplicates(self, file: SeriesFile, error: DocumentError) -> DocumentError | None:
@@ -184,13 +202,12 @@ class Reader:
         last = self.trial(given | {"duplicates": "last"})
         if first is None or last is None or not _agree(first.summary, last.summary):
             return None
-        by_last = file.model_copy(update={"duplicates": "last"})
-        recognition = self._recognise(by_last)
+        recognition = self._recognise(file.model_copy(update={"duplicates": "last"}))
         if len(last.series.entries) < _COVERED_SHARE_MIN * len(recognition.rows):  # rather two meters
             return None
         contradiction = error.problems[0]
         reason = f"beside {recognition.table.place(contradiction.line)}, {contradiction.message}"
-        return ClashingRowsError(self._refusal(by_last, recognition, reason).problems)
+        return self._refusal(recognition, reason)
 
     def _comment(self, keys: dict[str, Any], other: Trial) -> str:
         """Return a comment with another reading: the one key that differs from ``keys``, or else the whole line."""
@@ -203,6 +220,26 @@ class Reader:
     def _line(self, trial: Trial) -> str:
         path = Path(trial.keys["file"]).absolute()
         return f"{self.quantity.key}: {_yaml(trial.keys | {'file': str(path)})}"
+
+
+def remedies_for(file: SeriesFile) -> Iterator[dict[str, Any]]:
+    """Yield sets of further keys with which a refused file may be readable."""
+    with suppress(DocumentError):
+        yield from parts_of(file)
+        table = table_of(file)
+        if file.header_line is None and _has_unnamed_columns(table):
+            yield {"header_line": 0}
+        if not file.time_format and not file.time_column:
+            rows = rows_of(table, layout_of(table), file.footer_rows or 0)
+            yield from likely_time_keys([row for row in rows if any(map(str.isdecimal, "".join(row.cells)))])
+
+
+def _has_unnamed_columns(table: Table) -> bool:
+    """Whether all rows have more cells than the header, and decimal commas aren't the reason."""
+    if any(table.without_broken_rows().rows()):
+        return False
+    numbered = table_of(SeriesFile(file=table.path, header_line=0))
+    return table.separator != "," or decimal_mark(cell for row in numbered.rows() for cell in row.cells) == "."
 
 
 def _with_lines(problem: Problem, lines: list[str]) -> DocumentError:
@@ -228,7 +265,7 @@ def _is_implausible(best: Trial, others: list[Trial], recognition: Recognition) 
     by_other_times = (other for other in others if other.series.columns.time != best.series.columns.time)
     if any(other.summary.peak_at != best.summary.peak_at for other in by_other_times):
         return True
-    covers_less = any(len(best.series.entries) < _COVERED_SHARE_MIN * len(other.series.entries) for other in others)
+    covers_less = any(best.summary.hours < _COVERED_SHARE_MIN * other.summary.hours for other in others)
     return not open_keys.isdisjoint(_SELECTING) and (best.summary.is_never_dark or covers_less)
 
 

@@ -13,14 +13,18 @@ from typing import NamedTuple
 from nodes.documents.problems import DocumentError, found
 from nodes.documents.tables import Row, Table
 from nodes.series.columns import Numbers, index_of, indices_of
-from nodes.series.entries import HOUR_S, SHORTEST_DAY_S, Entry, added, held, hours_of, less, with_pauses
-from nodes.series.layouts import PRICE, Quantity
+from nodes.series.entries import HOUR_S, SHORTEST_DAY_S, Entry, added, dark_times, held, hours_of, with_pauses
+from nodes.series.layouts import SOLAR
 from nodes.series.recognition import Recognition
 from nodes.series.registers import differences
 from nodes.series.series_file import SeriesFile
 from nodes.series.times import MONDAY, Times
 from nodes.series.units import Unit, given_unit
 
+_TOO_COARSE = (
+    "expected the energy of each quarter of an hour, or values at least every hour. Longer intervals are too coarse, because "
+    "they hide the peaks. If the file has such values, check unit, and set time_column to the columns of date and time of day"
+)
 _ROWS_ORDERED = 200
 _STEADY_STEPS_MIN = 4
 """Number of equal steps in a row that show a meter's interval, and no missing rows."""
@@ -88,16 +92,16 @@ _Stamped = Sequence[tuple[Row, datetime, float]]
 """Rows, each with its time as written and its value."""
 
 
-def read_recognised(recognition: Recognition, zone: tzinfo, quantity: Quantity) -> Series:
-    """Read a file whose keys are complete, for a site in a time zone. Raises ``DocumentError``."""
+def read_recognised(recognition: Recognition) -> Series:
+    """Read a file whose keys are complete. Raises ``DocumentError``."""
     longest, *others = recognition.rows_of_labels()
     if not others:
-        return _read_net(recognition, longest, zone, quantity, None)
-    if quantity is PRICE:  # a missing price must never count as 0
+        return _read_net(recognition, longest, None)
+    if recognition.is_price:  # a missing price must never count as 0
         raise recognition.error("rows: expected one label for prices; only load and solar power are added")
-    main = _read_net(recognition, longest, zone, quantity, inf)
+    main = _read_net(recognition, longest, inf)
     step_s = median_low(entry.until_s - entry.from_s for entry in main.entries)
-    parts = [main, *(_read_net(recognition, rows, zone, quantity, step_s) for rows in others)]
+    parts = [main, *(_read_net(recognition, rows, step_s) for rows in others)]
     entries = added([part.entries for part in parts])
     notes = list(dict.fromkeys(note for part in parts for note in part.notes))
     notes.append(f"the rows of {len(parts)} labels are added")
@@ -108,42 +112,35 @@ def read_recognised(recognition: Recognition, zone: tzinfo, quantity: Quantity) 
     return replace(main, entries=entries, notes=notes)
 
 
-def _read_net(
-    recognition: Recognition, rows: list[Row], zone: tzinfo, quantity: Quantity, step_s: float | None
-) -> Series:
+def _read_net(recognition: Recognition, rows: list[Row], step_s: float | None) -> Series:
     """Read the rows of one label, and subtract the columns in ``minus``.
 
     ``step_s`` is the interval of the label with the most rows: ``inf`` for that label itself, and None if no labels
     are added.
     """
-    table = recognition.table
-    complete = recognition.file
-    series = _read(table, rows, complete, zone, recognition.notes, step_s, is_price=quantity is PRICE)
-    if not complete.minus:
+    file = recognition.file
+    series = _read(recognition, rows, file, step_s)
+    if not file.minus:
         return series
     # The subtracted columns are a series of their own, because the difference of two registers doesn't only rise.
-    first, *others = complete.minus
-    of_minus = complete.model_copy(update={"column": first, "plus": others, "fees": None})
-    subtracted = _read(table, rows, of_minus, zone, [], step_s, is_price=quantity is PRICE)
-    return replace(series, entries=less(series.entries, subtracted.entries))
+    first, *others = file.minus
+    subtracted = _read(
+        recognition, rows, file.model_copy(update={"column": first, "plus": others, "fees": None}), step_s
+    )
+    negated = [entry._replace(value=-entry.value) for entry in subtracted.entries]
+    return replace(series, entries=added([series.entries, negated]))
 
 
-def _read(
-    table: Table,
-    rows: list[Row],
-    file: SeriesFile,
-    zone: tzinfo,
-    notes: list[str],
-    step_s: float | None,
-    *,
-    is_price: bool,
-) -> Series:
+def _read(recognition: Recognition, rows: list[Row], file: SeriesFile, step_s: float | None) -> Series:
     assert file.column is not None
     assert file.time_column is not None
-    assert file.unit is not None
+    table = recognition.table
+    zone = recognition.zone
+    is_price = recognition.is_price
+    notes = list(recognition.notes)
     end = index_of(table, file.end_column) if file.end_column else None
     columns = Columns(indices_of(table, file.time_column), end, index_of(table, file.column))
-    unit = given_unit(table, file.unit, is_price=is_price)
+    unit = recognition.unit()
     if file.running_total and not unit.is_energy:
         raise table.error(table.header_line, columns.value, "running_total: expected a unit of energy, such as kWh")
 
@@ -154,29 +151,34 @@ def _read(
     if not is_price:  # a price must be known for every hour, so a zone that doesn't fit is an error
         stamped = _without_skipped_hour(stamped, times, is_end=file.time_is == "end")
     if not stamped:
-        raise table.error(table.header_line, columns.time[0], f"its times don't exist in {times.zone}; check time_zone")
+        raise times.error(f"its times don't exist in {times.zone}; check time_zone")
     if unit.is_energy and not file.running_total:
         stamped = _without_spacer_rows(stamped, notes)
     if file.duplicates is not None:
         stamped = _without_duplicates(stamped, times, notes, keeps_last=file.duplicates == "last")
     if file.time_is == "end":
-        entries = _by_ends(table, columns, times, stamped)
+        entries = _by_ends(times, columns, stamped)
     else:
-        entries = _by_starts(table, columns, times, stamped, notes, is_energy=unit.is_energy, is_price=is_price)
+        entries = _by_starts(times, columns, stamped, notes, is_energy=unit.is_energy, is_price=is_price)
     if file.running_total:
         entries = differences(entries, notes, is_at_end=file.time_is == "end" or end is not None)
     elif step_s is not None and end is None:
         entries = with_pauses(entries, step_s, is_at_end=file.time_is == "end")
-    entries = _with_ends(table, columns, entries, zone, is_typical=bool(times.typical_days), is_price=is_price)
+    entries = _with_ends(times, entries, is_price=is_price)
+    first_s = min((entry.from_s for entry in entries), default=0)
+    last_s = max((entry.until_s for entry in entries), default=0)
     entries = [entry for entry in entries if not isnan(entry.value)]
     if not entries:
-        raise table.error(table.header_line, columns.value, "expected values at least every hour")
+        raise times.error(_TOO_COARSE)
     if unit.is_energy:
-        entries = _as_power(table, columns, entries)
+        entries = _as_power(times, entries)
+    if recognition.quantity is SOLAR and (nights := dark_times(entries, first_s, last_s)):
+        notes.append(f"it has no values for {hours_of(nights):,.0f} h in all, as at night, and then gives no power")
+        entries = sorted(entries + nights)
     if not is_price and (peak_w := max(entry.value for entry in entries)) > _PLAUSIBLE_PEAK_W:
         notes.append(f"read as {unit.text}, its peak is {peak_w / 1000:,.0f} kW; check the unit")
     if times.typical_days:
-        entries = _closed(table, columns, entries, times)
+        entries = _closed(times, entries)
     local_zone = times.zone if times.has_local else None
     peak_line = max(entries, key=attrgetter("value")).line
     written_zone = next((written.tzinfo for row, written, _ in stamped if row.line == peak_line), None)
@@ -308,9 +310,8 @@ def _without_spacer_rows(stamped: _Stamped, notes: list[str]) -> _Stamped:
 
 
 def _by_starts(
-    table: Table,
-    columns: Columns,
     times: Times,
+    columns: Columns,
     stamped: _Stamped,
     notes: list[str],
     *,
@@ -322,7 +323,7 @@ def _by_starts(
     for row, written, value in stamped:
         from_s = times.start_s(row, written)
         until_s = inf
-        # Where clocks change, ends are often wrong: SMARD's is a day early. The next start says it.
+        # Where clocks change, ends are often wrong, even by a day. The next start says it.
         is_at_change = offset_at(from_s, times.zone) != offset_at(from_s + HOUR_S, times.zone)
         if columns.end is not None and row.cells[columns.end] and not is_at_change and not times.typical_days:
             written_end = times.written(row, [columns.end])[0]
@@ -335,27 +336,32 @@ def _by_starts(
         notes.append(f"its sums of whole days are left out: {len(entries) - len(within_days):,} of its rows")
         entries = within_days
 
-    # A time may be repeated, as in joined exports, as long as its values agree or one is empty.
     # A logger that takes the power at any second may do so twice in one second; then its later value counts.
     are_snapshots = not is_energy and sum(entry.from_s % 60 > 0 for entry in entries) > len(entries) / 2
-    by_time: dict[float, Entry] = {}
-    for entry in entries:
-        other = by_time.setdefault(entry.from_s, entry)
-        if isnan(other.value) or (are_snapshots and not isnan(entry.value)):
-            by_time[entry.from_s] = entry
-        elif other.value != entry.value and not isnan(entry.value):
-            if not is_price and times.is_near_change(entry.from_s):
-                times.irregular_lines.append(entry.line)
-                continue
-            raise _contradiction(table, columns, entry.line, other.line, time_words(entry.from_s, times.zone))
-    in_order = sorted(by_time.values())
+    in_order = _one_per_time(times, columns, entries, is_strict=is_price, keeps_last=are_snapshots)
     return held(in_order) if are_snapshots and columns.end is None and not is_price else in_order
 
 
-def _contradiction(table: Table, columns: Columns, line: int, other_line: int, when: str) -> DocumentError:
-    advice = "check rows, time_zone and time_column, or keep one of them with duplicates: first or last"
-    message = f"{table.place(other_line)} has another value for {when}; {advice}"
-    return ContradictionError([table.problem(line, columns.value, message)])
+def _one_per_time(
+    times: Times, columns: Columns, entries: list[Entry], *, is_strict: bool, keeps_last: bool
+) -> list[Entry]:
+    """Return the entries by time. A time may be repeated, as in joined exports, if its values agree or one is empty.
+
+    Unless ``is_strict``, the values may also differ near a change of the clocks.
+    """
+    by_time: dict[float, Entry] = {}
+    for entry in entries:
+        other = by_time.setdefault(entry.from_s, entry)
+        if isnan(other.value) or (keeps_last and not isnan(entry.value)):
+            by_time[entry.from_s] = entry
+        elif other.value != entry.value and not isnan(entry.value):
+            if is_strict or not times.is_near_change(entry.from_s):
+                advice = "check rows, time_zone and time_column, or keep one of them with duplicates: first or last"
+                when = time_words(entry.from_s, times.zone)
+                message = f"{times.table.place(other.line)} has another value for {when}; {advice}"
+                raise ContradictionError([times.table.problem(entry.line, columns.value, message)])
+            times.irregular_lines.append(entry.line)
+    return sorted(by_time.values())
 
 
 def _exclusive_end_s(from_s: float, until_s: float) -> float:
@@ -364,12 +370,12 @@ def _exclusive_end_s(from_s: float, until_s: float) -> float:
     return until_s + missing_s if missing_s in (1, 60) else until_s
 
 
-def _by_ends(table: Table, columns: Columns, times: Times, stamped: _Stamped) -> list[Entry]:
+def _by_ends(times: Times, columns: Columns, stamped: _Stamped) -> list[Entry]:
     """Return the entries of rows that are stamped with the end of the interval.
 
     No interval is longer than the median step, unless the meter keeps to a longer step of at most an hour.
     """
-    by_end: dict[float, tuple[Row, float]] = {}
+    ends = []
     until_s = -inf
     before = stamped[0][1]
     for row, written, value in stamped:
@@ -378,34 +384,22 @@ def _by_ends(table: Table, columns: Columns, times: Times, stamped: _Stamped) ->
         if not ends_its_day:  # the midnight may be repeated
             before = written
         until_s = times.end_s(written + timedelta(days=ends_its_day), until_s)
-        other_row, other = by_end.setdefault(until_s, (row, value))
-        if isnan(other):
-            by_end[until_s] = (row, value)
-        elif value != other and not isnan(value):
-            if not times.is_near_change(until_s):
-                raise _contradiction(table, columns, row.line, other_row.line, time_words(until_s, times.zone))
-            times.irregular_lines.append(row.line)
-    ends_s = [-inf, *sorted(by_end)]
-    kept = [by_end[end_s] for end_s in ends_s[1:]]
-    lengths_s = [after - before for before, after in pairwise(ends_s)]
+        ends.append(Entry(until_s, row.line, until_s, value))
+    ends = _one_per_time(times, columns, ends, is_strict=False, keeps_last=False)
+    lengths_s = [inf, *(after.until_s - before.until_s for before, after in pairwise(ends))]
     usual_s = median_low(lengths_s)
     if usual_s == inf:
-        raise table.error(table.header_line, columns.time[0], "expected several rows, or a column with the start")
+        raise times.error("expected several rows, or a column with the start")
     covered_s: list[float] = []
     for length_s, run in groupby(lengths_s):
         steps = len(list(run))
         is_new_interval = steps >= _STEADY_STEPS_MIN and length_s <= HOUR_S
         interval_s = length_s if is_new_interval else min(length_s, usual_s)
         covered_s += [interval_s] * steps
-    return [
-        Entry(until_s - length_s, row.line, until_s, value)
-        for (row, value), until_s, length_s in zip(kept, ends_s[1:], covered_s, strict=True)
-    ]
+    return [end._replace(from_s=end.until_s - length_s) for end, length_s in zip(ends, covered_s, strict=True)]
 
 
-def _with_ends(
-    table: Table, columns: Columns, entries: list[Entry], zone: tzinfo, *, is_typical: bool, is_price: bool
-) -> list[Entry]:
+def _with_ends(times: Times, entries: list[Entry], *, is_price: bool) -> list[Entry]:
     """Give each entry its end. Raises ``DocumentError`` at an overlap.
 
     In a series of equal steps of an hour or less, a longer step is a gap. In a list of changes, such as a tariff, each
@@ -414,7 +408,7 @@ def _with_ends(
     # Decide which of the two it is, by how regular the steps are.
     steps = [after.from_s - before.from_s for before, after in pairwise(entries)]
     repeated = sum(step == following and step <= HOUR_S for step, following in pairwise(steps))
-    if is_typical:  # people write these by hand, with a row for each change
+    if times.typical_days:  # people write these by hand, with a row for each change
         is_series = repeated > 0 and len(set(steps)) == 1
     else:  # a missing price is an error, so even a short file is taken for a series if half of its steps are short
         is_mostly_short = is_price and 2 * sum(step <= HOUR_S for step in steps) >= len(steps)
@@ -424,8 +418,8 @@ def _with_ends(
     for at, entry in enumerate(entries):
         next_s = entries[at + 1].from_s if at < len(steps) else inf
         if next_s < entry.until_s < inf:
-            message = f"{table.place(entry.line)} lasts until {time_words(entry.until_s, zone)}, after this begins; check end_column"
-            raise OverlapError([table.problem(entries[at + 1].line, columns.time[0], message)])
+            message = f"{times.table.place(entry.line)} lasts until {time_words(entry.until_s, times.zone)}, after this begins; check end_column"
+            raise OverlapError(times.error(message, entries[at + 1].line).problems)
         until_s = min(entry.until_s, next_s)
         if entry.until_s == inf and is_series:  # a market may change from hours to quarters within the file
             neighbours = steps[max(0, at - 1) : at] + steps[at + 1 : at + 2]
@@ -435,22 +429,18 @@ def _with_ends(
     return ended
 
 
-def _as_power(table: Table, columns: Columns, entries: list[Entry]) -> list[Entry]:
+def _as_power(times: Times, entries: list[Entry]) -> list[Entry]:
     """Return the mean power of each interval's energy."""
     lengths_s = [entry.until_s - entry.from_s for entry in entries]
     if not 0 < min(lengths_s) <= max(lengths_s) <= HOUR_S:
-        message = (
-            "expected the energy of each quarter of an hour, or at least of each hour; longer intervals hide the peaks. "
-            "If the file has such values, check time_column and unit"
-        )
-        raise table.error(table.header_line, columns.time[0], message)
+        raise times.error(_TOO_COARSE)
     return [
         entry._replace(value=entry.value * HOUR_S / length_s)
         for entry, length_s in zip(entries, lengths_s, strict=True)
     ]
 
 
-def _closed(table: Table, columns: Columns, entries: list[Entry], times: Times) -> list[Entry]:
+def _closed(times: Times, entries: list[Entry]) -> list[Entry]:
     """Extend a typical day or week to cover the period from midnight to midnight.
 
     The last value holds until the first row.
@@ -463,7 +453,7 @@ def _closed(table: Table, columns: Columns, entries: list[Entry], times: Times) 
     first_again_s = end_s + first.from_s - begin_s  # when the first row repeats
     if last.value and last.until_s < first_again_s:  # rows may be missing after a 0, as in the night of solar power
         message = f"expected rows for the whole {'day' if times.typical_days == 1 else 'week'}; add those that follow this one"
-        raise table.error(last.line, columns.time[0], message)
+        raise times.error(message, last.line)
     before = [last._replace(from_s=begin_s, until_s=first.from_s)] if first.from_s > begin_s else []
     return [*before, *entries[:-1], last._replace(until_s=end_s)]
 

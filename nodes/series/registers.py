@@ -48,15 +48,7 @@ def differences(entries: list[Entry], notes: list[str], *, is_at_end: bool) -> l
         for entry in entries
         if not isnan(entry.value)
     ]
-    readings = _without_glitches(readings, notes)
-
-    # Drop the readings that are too low for a short while. Taken for resets, they would add a huge step afterwards.
-    kept = readings[:1]
-    for at, reading in enumerate(readings[1:], 1):
-        soon = (later for later in readings[at : at + _DIP_ROWS_MAX] if later.from_s <= reading.from_s + HOUR_S)
-        is_dip = reading.value < kept[-1].value and any(later.value >= kept[-1].value for later in soon)
-        if not is_dip:
-            kept.append(reading)
+    kept = _without_glitches(readings, notes)
 
     # Where some readings are missing, the energy is known, and only its time isn't.
     usual_s = median_low([after.from_s - before.from_s for before, after in pairwise(kept)] or [inf])
@@ -97,16 +89,20 @@ def _without_glitches(readings: list[Entry], notes: list[str]) -> list[Entry]:
 def _end_of_glitch(readings: list[Entry], first: int) -> int:
     """Return the index after a glitch that begins at ``first``, or ``first`` if no glitch begins there.
 
-    A glitch ends with a jump back. After a reset, a register comes back step by step.
+    A glitch ends with a jump back, or is a dip that ends within an hour. After a reset, a register comes back slowly.
     """
     before = readings[first - 1].value
-    jump = abs(readings[first].value - before)
+    from_s, _, _, glitch = readings[first]
+    jump = abs(glitch - before)
     for at in range(first, len(readings) - 1):
-        if abs(readings[at].value - readings[first].value) >= jump / 2:
+        if abs(readings[at].value - glitch) >= jump / 2:
             goes_on = 0 < before <= readings[at].value <= readings[at + 1].value
             real_rise = readings[at + 1].value - before
-            return at if goes_on and jump > _GLITCH_FACTOR * real_rise else first
-    return first
+            if goes_on and jump > _GLITCH_FACTOR * real_rise:
+                return at
+            break
+    soon = enumerate(readings[first : first + _DIP_ROWS_MAX], first)
+    return next((at for at, later in soon if later.value >= before and later.from_s <= from_s + HOUR_S), first)
 
 
 def _with_ticks_spread(energies: list[Entry], tick: float) -> list[Entry]:

@@ -2,8 +2,9 @@
 
 import re
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field, replace
+from functools import partial
 from itertools import groupby, islice
 
 from nodes.documents.table_cells import is_value
@@ -42,56 +43,51 @@ def numbered_header(rows: list[Row]) -> Row | None:
 
 
 @dataclass(frozen=True, slots=True)
-class _DaysTable(Table):
-    """Presents a table with a row per day as a table with a row per interval.
+class ReshapedTable(Table):
+    """Presents the rows of another table in the shape of a series. Each row keeps its line number."""
 
-    Each interval keeps the line number of the day.
+    source: Table = field(kw_only=True)
+    reshape: Callable[[Table], Iterator[Row]] = field(kw_only=True)
+
+    @classmethod
+    def of(cls, source: Table, header: list[str], reshape: Callable[[Table], Iterator[Row]]) -> Table:
+        """Return a table with another header, whose rows ``reshape`` makes from the source."""
+        place = source.header_line, source.separator, source.encoding
+        return cls(source.path, header, *place, b"", titles=source.titles, source=source, reshape=reshape)
+
+    def rows(self) -> Iterator[Row]:
+        """Yield the reshaped rows."""
+        return self.reshape(replace(self.source, broken=self.broken))
+
+
+def _intervals(date_column: int, columns: range, days: Table) -> Iterator[Row]:
+    """Yield a row for each interval of each day, with the date, the start, the value and a label.
+
+    The label distinguishes days with the same date. The label is the text of the day's other cells, or else of the
+    last row without a date, which begins a section.
     """
-
-    days: Table | None = None
-    date_column: int = 0
-    interval_columns: range = field(default=range(0))
-
-    def rows(self) -> Iterator[Row]:
-        """Yield a row for each interval, with the date, the start, the value and a label.
-
-        The label distinguishes days with the same date. The label is the text of the day's other cells, or else of the
-        last row without a date, which begins a section.
-        """
-        assert self.days is not None
-        columns = self.interval_columns
-        starts = range(0, _DAY_MINUTES, _DAY_MINUTES // len(columns))
-        clocks = [f"{minute // 60:02}:{minute % 60:02}" for minute in starts]
-        section = ""
-        for row in replace(self.days, header_line=0, titles=()).without_broken_rows().rows():
-            date = row.cells[self.date_column]
-            if not is_time(date):
-                section = _text_of(row.cells) if sum(not is_value(cell) for cell in row.cells if cell) > 2 else section
-                continue
-            label = (
-                _text_of([cell for cell in row.cells[: columns.start] if cell != date and not is_value(cell)])
-                or section
-            )
-            day = f"{date[:4]}-{date[4:6]}-{date[6:]}" if date.isdecimal() else _MIDNIGHT.sub("", date)
-            for clock, at in zip(clocks, columns, strict=True):
-                yield Row(row.line, [day, clock, row.cells[at], label])
+    starts = range(0, _DAY_MINUTES, _DAY_MINUTES // len(columns))
+    clocks = [f"{minute // 60:02}:{minute % 60:02}" for minute in starts]
+    section = ""
+    for line, cells in replace(days, header_line=0, titles=()).without_broken_rows().rows():
+        date = cells[date_column]
+        if not is_time(date):
+            section = _text_of(cells) if sum(not is_value(cell) for cell in cells if cell) > 2 else section
+            continue
+        label = _text_of([cell for cell in cells[: columns.start] if cell != date and not is_value(cell)])
+        day = f"{date[:4]}-{date[4:6]}-{date[6:]}" if date.isdecimal() else _MIDNIGHT.sub("", date)
+        for clock, at in zip(clocks, columns, strict=True):
+            yield Row(line, [day, clock, cells[at], label or section])
 
 
-@dataclass(frozen=True, slots=True)
-class _SectionsTable(Table):
-    """Presents a table whose rows stand below headings, such as "Phase A", with the heading as a further column."""
-
-    sections: Table | None = None
-
-    def rows(self) -> Iterator[Row]:
-        """Yield the rows without the headings."""
-        assert self.sections is not None
-        heading = ""
-        for row in replace(self.sections, broken=self.broken).rows():
-            if _is_heading(row):
-                heading = row.cells[0]
-            else:
-                yield Row(row.line, [*row.cells, heading])
+def _with_headings(sections: Table) -> Iterator[Row]:
+    """Yield the rows below headings such as "Phase A", each with its heading as a further cell."""
+    heading = ""
+    for row in sections.rows():
+        if _is_heading(row):
+            heading = row.cells[0]
+        else:
+            yield Row(row.line, [*row.cells, heading])
 
 
 def _is_heading(row: Row) -> bool:
@@ -103,10 +99,7 @@ def with_section_column(table: Table) -> Table:
     first = next(table.without_broken_rows().rows(), None)
     if first is None or not table.separator or not _is_heading(first):
         return table
-    header = [*table.header, "section"]
-    return _SectionsTable(
-        table.path, header, table.header_line, table.separator, table.encoding, b"", table, titles=table.titles
-    )
+    return ReshapedTable.of(table, [*table.header, "section"], _with_headings)
 
 
 def _text_of(cells: list[str]) -> str:
@@ -135,18 +128,10 @@ def with_row_per_interval(table: Table, file: SeriesFile) -> Table:
             raise table.error(table.header_line, None, "day_columns: expected a column with the date before these")
         return table
     unit, doubt = stated_unit([table.header[columns[0]]], is_price=False)
-    return _DaysTable(
-        table.path,
-        ["date", "start", "value", "label"],
-        table.header_line,
-        table.separator,
-        table.encoding,
-        b"",
+    return replace(
+        ReshapedTable.of(table, ["date", "start", "value", "label"], partial(_intervals, date_column, columns)),
         warnings=(*table.warnings, f"each row is read as a day of {len(columns)} intervals"),
         titles=table.titles if unit is None or doubt else (*table.titles, [unit.text]),
-        days=table,
-        date_column=date_column,
-        interval_columns=columns,
     )
 
 

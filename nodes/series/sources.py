@@ -1,27 +1,24 @@
 """Reads the file of a series as a table.
 
-CSV files and workbooks are tables already. JSON, XML and OMIE's reports are converted to a row for each value.
+CSV files and workbooks are tables already. JSON and the known ``formats`` are converted to a row for each value.
 """
 
-import csv
 import re
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from dataclasses import replace
-from datetime import UTC, datetime, timedelta
 from itertools import groupby, islice
 from typing import Any
-from xml.etree import ElementTree as ET
-from zoneinfo import ZoneInfo
 
-from nodes.documents.parsing import Mark, fail
-from nodes.documents.problems import DocumentError, Path, one_line
+from nodes.documents.parsing import fail
+from nodes.documents.problems import DocumentError, Path
 from nodes.documents.table_cells import is_total, is_value
 from nodes.documents.table_json import JsonTable, is_json, parse_json
 from nodes.documents.tables import Row, Table, parse_table, read_content
 from nodes.documents.validation import value_at
 from nodes.documents.workbooks import is_workbook, parse_workbook, tables_in
-from nodes.series import green_button, inverters, json_rows, nem12, sdat
-from nodes.series.layouts import ENTSO_E, Layout
+from nodes.series import json_rows
+from nodes.series.formats import rows_in_format
+from nodes.series.layouts import Layout
 from nodes.series.series_file import SeriesFile
 from nodes.series.shapes import numbered_header, with_row_per_interval, with_section_column
 from nodes.series.times import CLOCK, CLOCKS, TIME
@@ -47,13 +44,11 @@ _TIME_FORMAT = re.compile(r"\W*($|dd|yy|mm\W|tt\W|hh|[\w/]+ \([-+]\d\d:\d\d\)$)"
 """Matches the cell that a row of units has in the column of times: nothing, a format such as ``dd.mm.yyyy``, or a zone."""
 
 
-def table_of(file: str | SeriesFile) -> Table:
+def table_of(given: SeriesFile) -> Table:
     """Read a file as a table with a row for each interval. Raises ``DocumentError``."""
-    given = SeriesFile(file=file) if isinstance(file, str) else file
     table = _parsed(given)
-    if (
-        given.header_line
-    ):  # a row that equals a title is skipped, so the readings of an earlier table must not be titles
+    if given.header_line:
+        # A row that equals a title is skipped, so the readings of an earlier table must not be titles.
         table = replace(table, titles=tuple(cells for cells in table.titles if not _is_reading(cells)))
     table = with_row_per_interval(table, given)
     has_chosen_table = given.header_line is not None and "section" not in (given.rows or {})
@@ -79,24 +74,12 @@ def _is_reading(cells: list[str]) -> bool:
 def _parsed(file: SeriesFile) -> Table:
     path = file.file
     content = read_content(path, _BYTES_MAX)
-    if is_json(content):
-        return _from_json(content, path, file.records)
     if is_workbook(content):
         return _from_workbook(content, file)
-    beginning = content[:1000].lstrip(b"\xef\xbb\xbf \t\r\n")
-    if re.match(rb"<\?xml|<(\w+:)?(Publication_MarketDocument|feed|entry|ValidatedMeteredData)", beginning):
-        return _as_table(path, b"", (), _from_xml(content, path))
-    if re.match(rb"OM(IE|EL) - [^\n]*;Precio ", beginning):
-        return _as_table(path, b"", (), _from_omie(content, path))
-    if beginning.startswith(inverters.SOLAR_LOG_BEGINNING):
-        readings = inverters.solar_log_readings(content.decode("utf-8-sig", "replace"))
-        return _as_table(path, b"", (), _meter_rows(readings, "Solar-Log", path))
-    is_read_as_days = file.rows or file.day_columns or file.column == "value"  # keys that name the plain table
-    if beginning.startswith(b"100,NEM12") and not is_read_as_days:
-        try:
-            return _as_table(path, b"", (), nem12.readings_of(content.decode("utf-8-sig")))
-        except (ValueError, LookupError, ZeroDivisionError, csv.Error) as error:
-            fail(path, f"expected NEM12's records 200 and 300: {one_line(str(error))}; day_columns reads a plain table")
+    if rows := rows_in_format(content, file, _ROWS_MAX + 1):  # rows_of refuses a longer file
+        return _as_table(path, b"", (), rows)
+    if is_json(content):
+        return _from_json(content, path, file.records)
     try:
         return parse_table(content, path, _header_finder(file))
     except DocumentError:
@@ -112,7 +95,7 @@ def _header_finder(file: SeriesFile) -> _FindHeader:
 
 
 def rows_of(table: Table, layout: Layout, footer_rows: int = 0) -> list[Row]:
-    """Return the rows without totals, a footer, and ENTSO-E's second auction. Raises ``DocumentError``."""
+    """Return the rows without totals, a footer, and a market's second auction. Raises ``DocumentError``."""
     readable = table.without_broken_rows() if layout.has_footer else table
     rows = list(islice(readable.rows(), _ROWS_MAX + 1))
     if len(rows) > _ROWS_MAX:
@@ -120,7 +103,7 @@ def rows_of(table: Table, layout: Layout, footer_rows: int = 0) -> list[Row]:
     rows = rows[: max(0, len(rows) - footer_rows)]
     if layout.has_footer:
         return [row for row in rows if row.cells[0][:1].isdigit()]
-    if layout is ENTSO_E and (sequence := table.find("sequence")) is not None:
+    if layout.auction_column and (sequence := table.find(layout.auction_column)) is not None:
         rows = [row for row in rows if not row.cells[sequence].endswith("2")] or rows
     return [row for row in rows if not any(map(is_total, row.cells[:2]))]
 
@@ -181,30 +164,6 @@ def _from_workbook(content: bytes, file: SeriesFile) -> Table:
     return replace(table, header=header.cells, header_line=header.line, titles=titles)
 
 
-def _from_omie(content: bytes, path: str) -> list[_Object]:
-    """Return the prices of a report that has a row for each country, and a column for each period of a day in Spain."""
-    try:
-        text = content.decode()
-    except UnicodeDecodeError:
-        text = content.decode("latin-1")
-    lines = [line.rstrip("; ").split(";") for line in text.splitlines() if line.strip("; ")]
-    try:
-        title, (_, *periods), *rows = lines
-        midnight = datetime.strptime(title[3], "%d/%m/%Y").replace(tzinfo=ZoneInfo("Europe/Madrid")).astimezone(UTC)
-        hours = [int(period) - 1 for period in periods]
-    except (ValueError, IndexError) as error:
-        fail(path, f"expected OMIE's prices for the hours of a day: {one_line(str(error))}")
-    if not all(0 <= hour < 25 for hour in hours):
-        fail(path, "expected OMIE's prices for the hours of a day, found shorter periods")
-    of_eve = hours.index(0) if 0 in hours else 0  # an intraday session begins on the evening before
-    hours[:of_eve] = range(-of_eve, 0)
-    objects = [{"omie_start": str(midnight + timedelta(hours=hour)), "currency": "EUR"} for hour in hours]
-    for name, *cells in rows:
-        for row, cell in zip(objects, cells, strict=False):
-            row[name] = cell.replace(".", "").replace(",", ".")
-    return objects
-
-
 def _as_table(path: str, content: bytes, at: Path, objects: list[_Object]) -> Table:
     header = list(dict.fromkeys(key for row in objects for key in row))
     return JsonTable(path, header, 0, "", "utf-8", content, at, objects)
@@ -213,11 +172,9 @@ def _as_table(path: str, content: bytes, at: Path, objects: list[_Object]) -> Ta
 def _from_json(content: bytes, path: str, records: str | None) -> Table:
     text, data = parse_json(content, path)
     members = data if isinstance(data, dict) else {}
-    if "Body" in members and inverters.FRONIUS_ENERGY in text:
-        return _as_table(path, b"", (), _meter_rows(inverters.fronius_readings(data), "Fronius", path))
     lists = json_rows.lists_of_rows(data, path, records)
     objects = [item for _, items in lists for item in json_rows.unnested(items)]
-    if not lists:  # Energy-Charts has a list for each column
+    if not lists:  # a list for each column
         columns = {key: value for key, value in members.items() if isinstance(value, list)}
         if len(set(map(len, columns.values()))) != 1:
             fail(
@@ -225,79 +182,15 @@ def _from_json(content: bytes, path: str, records: str | None) -> Table:
                 "expected a list of objects with a time and a value, or two lists of equal length; or export the values as CSV",
             )
         objects = [dict(zip(columns, row, strict=True)) for row in zip(*columns.values(), strict=True)]
-    if len(objects) > _ROWS_MAX:
-        fail(path, f"expected at most {_ROWS_MAX:,} rows")
     rows_at = lists[0][0] if lists else ()
     parents = (value_at(data, rows_at[:depth]) for depth in range(max(1, len(rows_at))))
     shared = {
         key: parent[key] for parent in parents for key in _FOR_ALL_ROWS if isinstance(parent, dict) and key in parent
     }
-    table = _as_table(path, text.encode(), rows_at, [shared | json_rows.flattened(item) for item in objects])
+    table = _as_table(
+        path, text.encode(), rows_at, [shared | json_rows.flattened(item) for item in objects[: _ROWS_MAX + 1]]
+    )
     if len({at[:-1] for at, _ in lists}) > 1:  # unlike today and tomorrow, these may be different meters
         table = replace(table, warnings=(f"its {len(lists)} lists are joined; records chooses one",))
     size = re.search(r'"peak_power": *([\d.]+)', text[:10_000])  # of PVGIS
     return table if size is None else replace(table, titles=(["(kWp)", size[1]],))
-
-
-def _meter_rows(readings: Iterator[_Object], source: str, path: str) -> list[_Object]:
-    try:
-        rows = list(islice(readings, _ROWS_MAX + 1))  # rows_of refuses a longer file
-    except (ValueError, OverflowError, OSError) as error:
-        fail(path, f"expected {source}'s readings with start, duration and value: {one_line(str(error))}")
-    if not rows:
-        fail(path, f"expected {source}'s readings of electrical energy, found none")
-    return rows
-
-
-def _from_xml(content: bytes, path: str) -> list[_Object]:
-    if b"<!DOCTYPE" in content:  # its entities could fill the memory
-        fail(path, "expected ENTSO-E's or Green Button's XML, found a document with a DOCTYPE")
-    objects: list[_Object] = []
-    try:
-        root = ET.fromstring(content)  # noqa: S314 - without a DOCTYPE there are no entities
-        if green_button.has_readings(root):
-            return _meter_rows(green_button.readings_of(root), "Green Button", path)
-        if "ValidatedMeteredData" in root.tag:
-            return _meter_rows(sdat.readings_of(root), "SDAT", path)
-        for series in root.iterfind("{*}TimeSeries"):
-            shared = {
-                "unit": f"{_text(series, 'currency_Unit.name')}/{_text(series, 'price_Measure_Unit.name')}",
-                "sequence": _text(series, "classificationSequence_AttributeInstanceComponent.position"),
-            }
-            for period in series.iterfind("{*}Period"):
-                for row in _rows_of(period, fills=_text(series, "curveType") == "A03"):
-                    objects.append(shared | row)
-                    if len(objects) > _ROWS_MAX:
-                        fail(path, f"expected at most {_ROWS_MAX:,} prices")
-    except ET.ParseError as error:
-        fail(path, f"expected ENTSO-E's or Green Button's XML: {error}", Mark(error.position[0], error.position[1] + 1))
-    except (ValueError, OverflowError, LookupError) as error:  # the last: an unknown encoding
-        fail(path, f"expected ENTSO-E's periods with start, end, resolution and positions: {one_line(str(error))}")
-    if not objects and "MarketDocument" not in root.tag and root.find("{*}Reason") is None:
-        fail(path, "expected ENTSO-E's or Green Button's XML, found another kind; export the values as CSV")
-    if not objects:  # the platform answers a query without data with a document that gives the reason
-        fail(
-            path, f"expected ENTSO-E's day-ahead prices, found none. {one_line(_text(root, 'Reason/{*}text'))}".strip()
-        )
-    return [row for row in objects if row["sequence"] != "2"] or objects  # Germany and Austria have a second auction
-
-
-def _text(element: ET.Element, name: str) -> str:
-    return element.findtext(f"{{*}}{name}", "").strip()
-
-
-def _rows_of(period: ET.Element, *, fills: bool) -> Iterator[_Object]:
-    """Yield the rows of an ENTSO-E period.
-
-    ``fills`` says that the curve type omits a price which equals the previous price.
-    """
-    start, end = (datetime.fromisoformat(_text(period, f"timeInterval/{{*}}{name}")) for name in ("start", "end"))
-    resolution = re.fullmatch(r"PT([1-9]\d*)([MH])", _text(period, "resolution"))
-    if resolution is None:
-        raise ValueError("a resolution is such as PT15M")
-    step = timedelta(minutes=int(resolution[1]) * (60 if resolution[2] == "H" else 1))
-    prices = {int(_text(point, "position")): _text(point, "price.amount") for point in period.iterfind("{*}Point")}
-    price = ""
-    for before in range((end - start) // step):
-        price = prices.get(before + 1, price if fills else "")
-        yield {"start": str(start + before * step), "end": str(start + (before + 1) * step), "price": price}

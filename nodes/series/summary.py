@@ -24,6 +24,10 @@ class Summary:
 
     quantity: Quantity
     total: float
+    hours: float
+    """The time that has values."""
+    is_estimated: bool
+    """Whether ``total`` and ``hours`` are scaled up from a sample of the rows, and the peak is that of the sample."""
     mean: float
     lowest: float
     peak: float
@@ -49,6 +53,8 @@ class Summary:
         if self.quantity is PRICE:
             return f"a mean of {self.mean:.5g} per kWh, with a peak of {self.peak:.5g} at {self.peak_at:%H:%M}"
         text = f"{self.total / 1000:,.3f} kWh, with a peak of {self.peak / 1000:,.3f} kW at {self.peak_at:%H:%M}"
+        if self.is_estimated:
+            text = f"about {text}, judged by a sample"
         if self.spike:
             text = f"{text}; {self.spike}"
         if self.is_like_solar:
@@ -56,10 +62,14 @@ class Summary:
         return f"{text}; {self.not_solar}" if self.not_solar else text
 
 
-def summary_of(series: Series, quantity: Quantity, *, has_site: bool) -> Summary:
+def summary_of(series: Series, quantity: Quantity, rows_per_sampled_row: float = 1, *, has_site: bool) -> Summary:
     """Return the figures of a series, by the site's clocks, or without a site by the clock of the file's times."""
     entries = series.entries
     spans = [(entry.value, (entry.until_s - entry.from_s) / HOUR_S) for entry in entries if entry.until_s < inf]
+    if quantity is not PRICE and rows_per_sampled_row == 1:  # as in a run, the value before a gap holds
+        longest_s = max(24 * HOUR_S, series.file.gap_s_max or 0)
+        gaps = ((before.value, after.from_s - before.until_s) for before, after in series.gaps())
+        spans += [(value, length_s / HOUR_S) for value, length_s in gaps if length_s <= longest_s]
     total = fsum(value * hours for value, hours in spans)
     all_hours = fsum(hours for _, hours in spans)
     lowest = min(entry.value for entry in entries)
@@ -74,7 +84,9 @@ def summary_of(series: Series, quantity: Quantity, *, has_site: bool) -> Summary
     is_shown_load = quantity is LOAD and not has_site and all_hours >= 24
     return Summary(
         quantity=quantity,
-        total=total,
+        total=total * rows_per_sampled_row,
+        hours=all_hours * rows_per_sampled_row,
+        is_estimated=rows_per_sampled_row > 1,
         mean=total / all_hours if all_hours else peak.value,
         lowest=lowest,
         peak=peak.value,

@@ -8,7 +8,7 @@ from datetime import UTC, datetime, timedelta, tzinfo
 from math import inf
 from typing import get_args
 
-from nodes.documents.problems import found
+from nodes.documents.problems import DocumentError, found
 from nodes.documents.table_cells import DateOrder, date_order, formatted_time, time_zone, written_time
 from nodes.documents.tables import Row, Table, simplified
 from nodes.series.layouts import ZONES
@@ -37,9 +37,10 @@ _OF_PVGIS = re.compile(r"(\d{8}):(\d\d)\d\d")
 
 The minutes tell when the satellite's image was taken, but the value is for the whole hour.
 """
-_WEEKDAY_BEFORE_DATE = re.compile(r"^[^\W\d]{2,12}\.?,? (?=\d\d?([-/.])\d\d?\1\d\d)")
-_BETWEEN_DATE_AND_CLOCK = re.compile(r"^([\d./-]{8,10}) (?:-|[^\W\d]{1,3}\.?) (?=\d\d?:)")
-"""Matches a date that a dash, a weekday or a word such as "kl." separates from the time of day."""
+_BESIDE_DATE = re.compile(
+    r"^[^\W\d]{2,12}\.?,? (?=\d{1,4}[-/.]\d\d?[-/.]\d\d)|(?<=[-/.\d]{8}) (-|[^\W\d]{1,3}\.?)(?= \d\d?:)"
+)
+"""Matches a weekday before a date; or a dash, a weekday or a word such as "kl." between a date and a time of day."""
 _SECOND = timedelta(seconds=1)
 _TYPICAL_YEAR = 2023
 """The year assumed for times that have only a month, a day and an hour. Like such files, the year has no leap day."""
@@ -67,7 +68,7 @@ class Times:
     """Reads the times in some columns of a table. Methods raise ``DocumentError``."""
 
     def __init__(self, table: Table, first: Row, columns: list[int], file: SeriesFile, zone: tzinfo) -> None:
-        self._table = table
+        self.table = table
         self._columns = columns
         self._site_zone = zone
         typical = _TYPICAL.fullmatch(time_text(first, columns))
@@ -99,10 +100,14 @@ class Times:
         if lines := self.irregular_lines:
             yield (
                 f"its times don't follow the clock changes of {self.zone}, and are read by the wall clock, without "
-                f"{len(lines):,} of its values, the first in {self._table.place(min(lines))}"
+                f"{len(lines):,} of its values, the first in {self.table.place(min(lines))}"
             )
         for offset, line in list(self._offsets.items())[:1]:
-            yield f"its times have the offset {offset} ({self._table.place(line)}), and are converted to {self._site_zone}"
+            yield f"its times have the offset {offset} ({self.table.place(line)}), and are converted to {self._site_zone}"
+
+    def error(self, message: str, line: int | None = None) -> DocumentError:
+        """Return an error at the time in a line, or else at the name of the column of times."""
+        return self.table.error(line or self.table.header_line, self._columns[0], message)
 
     def written(self, row: Row, columns: list[int] | None = None) -> list[datetime]:
         """Return a row's time as written.
@@ -114,7 +119,7 @@ class Times:
         typical = _TYPICAL.fullmatch(text) if self.typical_days else None
         if self.typical_days and typical is None:
             message = f"expected a time of day without a date, as in the first row, found {found(text)}"
-            raise self._table.error(row.line, columns[0], message)
+            raise self.table.error(row.line, columns[0], message)
         try:
             if typical is not None:
                 days = weekdays(typical["days"]) if self.typical_days > 1 else [0]
@@ -127,7 +132,7 @@ class Times:
                 return [midnight.astimezone(UTC) + int(row.cells[columns[1]]) * self._period]
             return [_rounded(_written(text, self._order))]
         except (ValueError, OverflowError) as error:
-            raise self._table.error(row.line, columns[0], f"{error}; see time_format and time_column") from None
+            raise self.table.error(row.line, columns[0], f"{error}; see time_format and time_column") from None
 
     def is_skipped(self, time: datetime) -> bool:
         """Whether a local time is skipped when summer time begins."""
@@ -155,7 +160,7 @@ class Times:
                 f"{found(time_text(row, self._columns))} doesn't exist in {self.zone}, where summer time begins; if the "
                 "file has another time zone, set time_zone beside file"
             )
-            raise self._table.error(row.line, self._columns[0], message)
+            raise self.error(message, row.line)
         self.has_local = True
         self._local[time] += 1
         is_repeated = self._local[time] > 1
@@ -201,8 +206,7 @@ def time_text(row: Row, columns: list[int]) -> str:
         return f"{cells[0]} {clocks['clock']}"
     if len(cells) == 2 and cells[1].isdecimal():
         return f"{cells[0]} {cells[1]}:00"
-    text = _WEEKDAY_BEFORE_DATE.sub("", " ".join(cells))
-    return _BETWEEN_DATE_AND_CLOCK.sub(lambda parts: f"{parts[1]} ", text)
+    return _BESIDE_DATE.sub("", " ".join(cells))
 
 
 def _rounded(time: datetime) -> datetime:
@@ -213,7 +217,7 @@ def _rounded(time: datetime) -> datetime:
 def _written(text: str, order: DateOrder | None) -> datetime:
     if of_pvgis := _OF_PVGIS.fullmatch(text):
         return datetime.strptime(of_pvgis[1] + of_pvgis[2], "%Y%m%d%H").replace(tzinfo=UTC)
-    start = re.split(r"\s(?:-|\u2013|to|bis)\s", text)[0]  # ENTSO-E writes "start (CEST) - end"
+    start = re.split(r"\s(?:-|\u2013|to|bis)\s", text)[0]  # as in "start (CEST) - end"
     start = start.removesuffix(" DST")  # marks summer time, and names no zone
     start = re.sub(r" [A-Z]{3,4}(?=[-+]\d{4}$)", " ", start)  # of "CEST+0200", the offset says it all
     return written_time(re.sub(r"(?<=:\d\d) \(([A-Z]+)\)$", r" \1", start), order)
@@ -231,15 +235,13 @@ def zone_in(header: str) -> str | None:
     return next((name for pattern, name in ZONES.items() if re.search(rf"\b({pattern})\b", words)), None)
 
 
-def order_of_dates(texts: list[str]) -> DateOrder | None:
-    """Return the order of day and month in dates, or None if the order is ambiguous.
+def consecutive_order(texts: list[str]) -> DateOrder | None:
+    """Return the order of day and month, if only one order makes the days consecutive.
 
-    If no date shows the order, the only order that makes the days consecutive is chosen. The first days of consecutive
-    months would look consecutive too, so this rule needs several rows a day.
+    The first days of consecutive months would look consecutive too, so this rule needs several rows a day.
     """
-    shown = date_order(texts)
-    if shown or not re.match(r"\d\d?[-/]", texts[0]):
-        return shown
+    if date_order(texts) or not re.match(r"\d\d?[-/]", texts[0]):
+        return None
     fitting = []
     for order in get_args(DateOrder):
         with suppress(ValueError):

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any, Literal, TypeAlias
 
 import typer
 
-from sim.cli.terminal import console, say
+from sim.cli.terminal import BadOption, console, say
 from sim.wording import numeral
 
 if TYPE_CHECKING:
@@ -42,6 +42,10 @@ _SERIES_KEYS = (
     "day_columns",
 )
 """Keys of ``--set`` by which the user declares a file to be a series."""
+_TIMETABLE_ADVICE = (
+    "this looks like a timetable; name it in a site's own_vehicles.duties, and check the scenario with 'recarga validate'. "
+    "If it has charging sessions instead:"
+)
 _ROWS_COMPARED = 20
 _ROWS = 10
 """Number of a file's rows that are printed."""
@@ -78,10 +82,23 @@ def _show_table(path: Path, kind: _Kind, changes: list[str], *, json: bool) -> N
             _show_points(path, json=json)
         else:
             show_sessions(path, changes, json=json)
-    except DocumentError:
+    except DocumentError as error:
+        if _is_timetable(path):
+            raise BadOption(f"{path}: {_TIMETABLE_ADVICE}\n{error}") from None
         if not reads_as_series(path):
             raise
         show_series(path, changes, json=json)
+
+
+def _is_timetable(path: Path) -> bool:
+    from nodes.documents import DocumentError
+    from nodes.documents.table_json import read_records
+    from sim.recordings.timetable import has_duties
+
+    try:
+        return has_duties(read_records(str(path)))
+    except DocumentError:
+        return False
 
 
 def _kind_of(path: Path) -> _Kind:

@@ -3,27 +3,26 @@
 from collections import Counter
 from contextlib import suppress
 from datetime import UTC, datetime
-from itertools import islice, pairwise, product
+from itertools import islice, pairwise
 from math import inf
 from pathlib import Path
+from typing import Any
 from zoneinfo import ZoneInfo
 
 import typer
 
 from nodes.documents import DocumentError, parse_document
 from nodes.documents.problems import Plain
-from nodes.documents.table_cells import is_value
+from nodes.documents.table_cells import date_order, is_value
 from nodes.documents.tables import Row, Table
 from nodes.series.columns import Candidates, indices_of, layout_of
 from nodes.series.layouts import LAYOUTS, LOAD, PRICE, SOLAR, Layout, Quantity, word_set
-from nodes.series.reader import ClashingRowsError, Reader
+from nodes.series.reader import Reader, Trial, remedies_for
 from nodes.series.reading import Series
-from nodes.series.recognition import UncertainFileError
-from nodes.series.remedies import remedies_for
 from nodes.series.series_file import SeriesFile
 from nodes.series.shapes import likely_day_columns
 from nodes.series.sources import rows_of, table_of
-from nodes.series.times import Times, order_of_dates, time_text
+from nodes.series.times import Times, consecutive_order, time_text
 from nodes.series.units import stated_unit, words_of
 from sim.cli.terminal import say
 from sim.wording import count, duration, numeral
@@ -49,7 +48,7 @@ Local times are shown in the first zone whose clock changes fit the file.
 
 def has_series(table: Table) -> bool:
     """Whether a table is a known download, has only times and one value, or has times like a meter's."""
-    if layout_of(table).mark or table.find("T2m") is not None or likely_day_columns(table):
+    if layout_of(table).mark or likely_day_columns(table):
         return True
     rows = list(islice(table.without_broken_rows().rows(), 1, _ROWS_COMPARED))
     rows = [row for row in rows if any(map(is_value, row.cells))] or rows
@@ -71,8 +70,9 @@ def has_series(table: Table) -> bool:
 def reads_as_series(path: Path) -> bool:
     """Whether a site could read a file as load, at once or with advice, and its intervals follow each other evenly."""
     remedies = islice(remedies_for(SeriesFile(file=str(path))), _REMEDIES_TRIED)
-    for keys, name in product([{}, *remedies], _ZONES):
-        if trial := Reader(ZoneInfo(name), LOAD, has_site=False).trial({"file": str(path), **keys}):
+    reader = Reader(UTC, LOAD, has_site=False)
+    for keys in [{}, *remedies]:
+        if trial := reader.trial({"file": str(path), "duplicates": "first", **keys}):  # an hour repeats in autumn
             entries = trial.series.entries
             is_gapless = 10 * len(list(trial.series.gaps())) < len(entries)
             is_even = _has_equal_steps([entry.from_s for entry in entries])
@@ -83,7 +83,8 @@ def reads_as_series(path: Path) -> bool:
 def _stamps_s(table: Table, rows: list[Row], columns: list[int]) -> list[float]:
     """Return the times of the rows with a readable time, in seconds since 1970."""
     timed = [row for row in rows if row.cells[columns[0]]]
-    order = order_of_dates([time_text(row, columns) for row in timed]) or "dmy"
+    texts = [time_text(row, columns) for row in timed]
+    order = date_order(texts) or consecutive_order(texts) or "dmy"
     times = Times(table, timed[0], columns, SeriesFile(file=table.path, date_order=order), UTC)
     stamps_s = []
     for row in timed:
@@ -109,14 +110,15 @@ def show_series(path: Path, changes: list[str], *, json: bool, site_key: str = "
 
     ``changes`` set members of a ``SeriesFile``. ``site_key`` names the quantity, which is otherwise recognised.
     """
-    members = {"file": str(path)} | dict(map(_member_of, changes))
+    members: dict[str, Any] = {"file": str(path)} | dict(map(_member_of, changes))
     file = parse_document("{}", "--set").with_data(members).validate(SeriesFile)
     quantity = LOAD
     with suppress(DocumentError):  # the reader reports the error, with advice
         quantity = _QUANTITIES.get(site_key) or _quantity_of(table_of(file), file)
-    series = _in_fitting_zone(file, quantity)
+    trial = _in_fitting_zone(members, quantity)
+    reader = Reader(UTC if trial is None else trial.series.zone, quantity, has_site=False)
+    series = trial.series if trial and trial.keys == members else reader.read(file)  # raises, with advice
     entries = series.entries
-    reader = Reader(series.zone, quantity, has_site=False)
     summary = reader.summary(series)
     others = reader.other_readings(file)
     gaps = [(before.until_s, after.from_s) for before, after in series.gaps()]
@@ -146,6 +148,8 @@ def show_series(path: Path, changes: list[str], *, json: bool, site_key: str = "
     else:
         figures = {"total_kwh": round(summary.total / 1000, 6), "peak_kw": summary.peak / 1000}
         result = f"total: {summary}"
+    if gaps and quantity is not PRICE:
+        lines["gaps"] += "; the value before a gap holds for up to a day, also in the total"
     for note in series.notes:
         typer.echo(f"warning: {path}: {note}", err=True)
     if json:
@@ -217,25 +221,17 @@ def _is_market_of_energy(candidates: Candidates, layout: Layout) -> bool:
     return layout is LAYOUTS["SMARD"] and not any(candidates.has_unit(at, PRICE) for at in candidates.numbers)
 
 
-def _in_fitting_zone(file: SeriesFile, quantity: Quantity) -> Series:
-    """Read a file in the zone that leaves the fewest gaps. Raises ``DocumentError``."""
-    readings: list[Series] = []
-    errors: list[DocumentError] = []
+def _in_fitting_zone(keys: dict[str, Any], quantity: Quantity) -> Trial | None:
+    """Return the likeliest reading in the zone that leaves the fewest gaps; None if no zone allows a reading."""
+    trials: list[Trial] = []
     for name in _ZONES:
-        try:
-            series = Reader(ZoneInfo(name), quantity, has_site=False).read(file)
-        except DocumentError as error:
-            if isinstance(error, UncertainFileError) and not isinstance(error, ClashingRowsError):
-                raise
-            errors.append(error)
-            continue
-        readings.append(series)
-        has_gap_of_an_hour = any(after.from_s - before.until_s == 3_600 for before, after in series.gaps())
-        if series.local_zone is None or series.file.time_zone or not (has_gap_of_an_hour or _lacks_an_hour(series)):
-            break
-    if not readings:
-        raise errors[0]
-    return min(readings, key=lambda series: (len(list(series.gaps())), -len(series.entries)))
+        if trial := Reader(ZoneInfo(name), quantity, has_site=False).trial(keys):
+            trials.append(trial)
+            series = trial.series
+            has_gap_of_an_hour = any(after.from_s - before.until_s == 3_600 for before, after in series.gaps())
+            if series.local_zone is None or series.file.time_zone or not (has_gap_of_an_hour or _lacks_an_hour(series)):
+                break
+    return min(trials, key=lambda trial: (len(list(trial.series.gaps())), -len(trial.series.entries)), default=None)
 
 
 def _lacks_an_hour(series: Series) -> bool:

@@ -10,7 +10,7 @@ from typing import NamedTuple
 from nodes.documents.problems import found, suggestion
 from nodes.documents.table_cells import DecimalMark, date_order, is_total, moment, number
 from nodes.documents.table_json import read_records
-from nodes.documents.tables import Row
+from nodes.documents.tables import Row, Table
 from nodes.series.columns import index_of
 from nodes.series.times import weekdays
 from nodes.series.units import stated_unit, words_of
@@ -59,6 +59,11 @@ _AMOUNT_MAX = 5_000
 """Maximum kWh or km of a duty."""
 _MARGIN_DAYS = 8
 """Number of days after the run for which duties are generated, so that each stay has a next duty."""
+
+
+def has_duties(table: Table) -> bool:
+    """Whether a table has columns that are named like a timetable's."""
+    return all(table.find(*_NAMES[key]) is not None for key in ("vehicle", "out", "back"))
 
 
 class Duty(NamedTuple):

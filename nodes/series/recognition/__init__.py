@@ -7,10 +7,9 @@ from nodes.documents.problems import DocumentError
 from nodes.documents.tables import Row
 from nodes.series.columns import MISSING
 from nodes.series.layouts import LOAD, PRICE, SOLAR
-from nodes.series.recognition import selection, timing, unit, values
+from nodes.series.recognition import parts, selection, timing, unit, values
 from nodes.series.recognition.draft import Draft
 from nodes.series.times import TIME, time_text
-from nodes.series.units import given_unit
 
 _ONLY_OF = {"fees": PRICE, "vat": PRICE, "kwp": SOLAR, "file_kwp": SOLAR, "negative": SOLAR, "signed": LOAD}
 
@@ -39,16 +38,13 @@ class Recognition(Draft):
         selection.choose_table(self, value, times)
         selection.choose_rows(self, value, times)
         if self.quantity is not PRICE:
-            value = selection.add_parts(self, value)
+            value = parts.add_parts(self, value)
         self.alternatives["column"] = [self.name(at) for at in self.listed if at != value]
         self.rows = [row for row in self.rows if _is_reading(row, value, times)]
         values.find_error_codes(self, value)
         timing.find_zone_and_order(self, times)
         unit.find_unit(self, value)
-        assert self.file.unit is not None
-        is_energy = given_unit(self.table, self.file.unit, is_price=self.quantity is PRICE).is_energy
-        if is_energy:
-            timing.refuse_days(self, times)
+        is_energy = self.unit().is_energy
         timing.find_start_or_end(self, times, value, is_energy=is_energy)
         if is_energy:
             values.find_running_total(self, value)

@@ -1,4 +1,4 @@
-"""The state that the steps of a recognition share."""
+"""The state that the steps of a recognition share, and the order in which evidence counts (``Draft.settle``)."""
 
 from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress
@@ -15,7 +15,7 @@ from nodes.series.series_file import Column, SeriesFile
 from nodes.series.sources import rows_of
 from nodes.series.spellings import split_units, with_dates, with_usual_spellings
 from nodes.series.times import TIME
-from nodes.series.units import is_unit
+from nodes.series.units import Unit, given_unit, is_unit
 
 
 class Doubt(NamedTuple):
@@ -24,6 +24,8 @@ class Doubt(NamedTuple):
     key: str
     reason: str
     column: int | None
+    is_guess: bool
+    """Whether nothing in the file makes the proposed value likelier than another."""
 
 
 class Draft:
@@ -34,12 +36,11 @@ class Draft:
         self.given = given
         self.file = given
         self.quantity = quantity
+        self.is_price = quantity is PRICE
         self.zone = zone
         self.layout = layout_of(table, quantity)
         self.titles = [cell for cells in table.titles for cell in cells if cell]
         self.doubts: list[Doubt] = []
-        self.is_guess = False
-        """Whether nothing in the file makes one unit, column or kind of rows likelier than another."""
         self.alternatives: dict[str, list[object]] = {}
         """Other values that the filled keys may have."""
         self.notes = list(table.warnings)
@@ -55,11 +56,11 @@ class Draft:
         """The columns that may be meant."""
         self.currency = ""
         if not self.rows:
-            raise self.error(f"the file has no {'prices' if quantity is PRICE else 'values'}")
-        if quantity is not PRICE and not given.time_format:
+            raise self.error(f"the file has no {'prices' if self.is_price else 'values'}")
+        if not self.is_price and not given.time_format:
             self.rows = with_usual_spellings(self.rows)
         self.keep_rows(given.rows or {})
-        if self.unit_row is None and quantity is not PRICE:
+        if self.unit_row is None and not self.is_price:
             self.unit_row, self.rows = split_units(self.rows)
         self.candidates = Candidates(table, self.rows, indices_of(table, given.time_column or []))
         self.unit_columns = [at for at in range(len(table.header)) if self._has_units(at)]
@@ -69,8 +70,24 @@ class Draft:
         keys = {"column", "unit", *self.given.model_fields_set, *(doubt.key for doubt in self.doubts)}
         return self.file.model_dump(include=keys, exclude_none=True)
 
+    def settle(self, key: str, stated: Any, by_shape: Any = None) -> Any:
+        """Set a member of the record by the strongest evidence, and return the member.
+
+        The user's key comes first, then what the file has ``stated`` in its names and units, then the layout of a known
+        source, and last what follows ``by_shape`` of the data. None is no evidence.
+        """
+        self.fill(key, stated or self.layout.keys.get(key) or by_shape)
+        return getattr(self.file, key)
+
     def fill(
-        self, key: str, best: object, doubt: str = "", alternatives: Sequence[object] = (), column: int | None = None
+        self,
+        key: str,
+        best: object,
+        doubt: str = "",
+        alternatives: Sequence[object] = (),
+        column: int | None = None,
+        *,
+        is_guess: bool = False,
     ) -> None:
         """Set a member of the record, unless the user has set it.
 
@@ -79,13 +96,14 @@ class Draft:
         if getattr(self.given, key) is None:
             self.file = self.file.model_copy(update={key: best})
             if doubt:
-                self.doubts.append(Doubt(key, doubt, column))
+                self.doubts.append(Doubt(key, doubt, column, is_guess))
                 self.alternatives[key] = [other for other in alternatives if other != best]
 
     def suggest(self, key: str, value: object, reason: str) -> None:
-        """Note that a key may need another value. ``recarga show`` tries the value."""
-        self.alternatives[key] = [value]
-        self.notes.append(f"{reason}; recarga show prints what {key} would change")
+        """Note that a key which the user has left out may need another value, which ``recarga show`` tries."""
+        if getattr(self.given, key) is None:
+            self.alternatives[key] = [value]
+            self.notes.append(f"{reason}; recarga show prints what {key} would change")
 
     def empty_cells(self, texts: list[str]) -> None:
         """Empty the cells that have one of the texts."""
@@ -95,7 +113,7 @@ class Draft:
     def all_numbers(self, column: int) -> list[float]:
         """Return a column's numbers for a comparison, or ``[0]`` if a cell is not a number."""
         with suppress(DocumentError):
-            return self.numbers(column, self.rows)
+            return self.numbers(column)
         return [0]
 
     def keep_rows(self, texts: Mapping[str, str | list[str]]) -> None:
@@ -134,12 +152,17 @@ class Draft:
         if self.candidates.is_named(at, "units?|(mass)?einheit|unidade?|uom"):
             return True
         may_be_status = len(first) == 1 and "unit" not in self.candidates.words[at]  # German meters mark true values W
-        return not may_be_status and is_unit(first, is_price=self.quantity is PRICE)
+        return not may_be_status and is_unit(first, is_price=self.is_price)
 
-    def numbers(self, column: int, rows: list[Row]) -> list[float]:
-        """Return a column's numbers in some rows, or ``[0]`` if there are none."""
+    def numbers(self, column: int, rows: list[Row] | None = None) -> list[float]:
+        """Return a column's numbers in some rows or in all, or ``[0]`` if there are none."""
+        rows = self.rows if rows is None else rows
         numbers = Numbers(self.table, rows, column, is_watts=not self.candidates.words[column].isdisjoint({"w", "wh"}))
         return [number for number in map(numbers.of, rows) if not isnan(number)] or [0]
+
+    def unit(self) -> Unit:
+        """Return the unit that the record names."""
+        return given_unit(self.table, self.file.unit or "", is_price=self.is_price)
 
     def name(self, at: int) -> Column:
         """Return a column as a ``SeriesFile`` names it: by name if the name is unique, otherwise by number."""

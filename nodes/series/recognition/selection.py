@@ -5,11 +5,10 @@ from itertools import chain, takewhile
 
 from nodes.documents.problems import DocumentError, found
 from nodes.series.columns import index_of, indices_of, narrowed
-from nodes.series.labels import telling_labels
-from nodes.series.layouts import AREAS, OTHER_MEDIA, PRICE, PVWATTS, SOLAR
+from nodes.series.labels import rival_tables, telling_labels, without_other_tables
+from nodes.series.layouts import AREAS, OTHER_MEDIA
 from nodes.series.recognition.draft import Draft
-from nodes.series.stacked import rival_tables, without_other_tables
-from nodes.series.sums import namesakes, parts_with, without_double_counting
+from nodes.series.recognition.parts import parts_with
 from nodes.series.times import TIME, time_text
 
 
@@ -22,10 +21,8 @@ def choose_value_column(draft: Draft, currency: str) -> int:
         if not candidates.cells[value]:
             raise draft.error("the column has no values", value)
         return value
-    if not draft.layout.value and table.find("T2m") is not None and table.find("WS10m") is not None:
-        raise draft.error(
-            "expected PVGIS's hourly data with PV power, found only the weather; download it with PV power"
-        )
+    if draft.layout.refusal:
+        raise draft.error(draft.layout.refusal)
     area_hint = AREAS.get(str(draft.zone), "")
     currency_hint = f".*{re.escape(currency.lower())}" if currency else ""
     hints = (area_hint, currency_hint)
@@ -44,8 +41,7 @@ def choose_value_column(draft: Draft, currency: str) -> int:
     elif rivals and not candidates.is_named(value, draft.quantity.own_column):
         draft.notes.append(f"the column {found(table.header[value])} is read, not {found(table.header[rivals[0]])}")
     draft.listed = list(dict.fromkeys(columns + rivals))
-    draft.is_guess |= _has_equal(draft, value, columns)
-    draft.fill("column", draft.name(value), doubt, [draft.name(at) for at in draft.listed])
+    draft.fill("column", draft.name(value), doubt, is_guess=_has_equal(draft, value, columns))
     return value
 
 
@@ -65,19 +61,15 @@ def _has_equal(draft: Draft, value: int, columns: list[int]) -> bool:
 
 def choose_time_columns(draft: Draft, value: int) -> list[int]:
     """Return the columns with the time."""
-    ways, end = draft.candidates.times(value)
-    if draft.given.time_column is not None:
-        ways = [indices_of(draft.table, draft.given.time_column)]
-    elif draft.layout is PVWATTS:
-        ways = [indices_of(draft.table, ["Month", "Day", "Hour"])]
-    else:
-        ways = [_with_parts_of_time(draft, way) for way in ways]
+    found_ways, end = draft.candidates.times(value)
+    named = draft.settle("time_column", None)
+    ways = [indices_of(draft.table, named)] if named else [_with_parts_of_time(draft, way) for way in found_ways]
     if not ways:
         raise _missing_columns(draft)
     names = [[draft.name(at) for at in way] if way[1:] else draft.name(way[0]) for way in ways]
     is_open = bool(ways[1:]) and not draft.layout.value
     draft.fill("time_column", names[0], "several columns may be the time" if is_open else "", names)
-    is_found_start = ways[0] in draft.candidates.times(value)[0] and draft.given.time_is != "end"
+    is_found_start = ways[0] in found_ways and draft.given.time_is != "end"
     if end is not None and is_found_start:
         draft.fill("end_column", draft.name(end))
     return ways[0]
@@ -127,9 +119,8 @@ def choose_table(draft: Draft, value: int, times: list[int]) -> None:
     chosen = max(totals, key=totals.__getitem__) if draft.given.header_line is None else min(tables)
     listed = ", ".join(f"{total:,.1f} below {draft.table.place(line)}" for line, total in totals.items())
     doubt = f"it has several tables for the same times, which add up to {listed}"
-    draft.fill("header_line", chosen, doubt, list(tables))
     may_be_phases = len(set(totals.values())) > 2
-    draft.is_guess |= may_be_phases and draft.given.header_line is None
+    draft.fill("header_line", chosen, doubt, list(tables), is_guess=may_be_phases)
     draft.rows = tables[chosen]
     draft.notes.append(f"of its tables for the same times, the one below {draft.table.place(chosen)} is read")
 
@@ -150,51 +141,13 @@ def choose_rows(draft: Draft, value: int, times: list[int]) -> None:
             return
         alternatives = [chosen | {name: kind} for kind in labels.kinds]
         likeliest, *equals = labels.fitting(draft.quantity)
-        draft.is_guess |= bool(equals)
         parts = labels.addable(draft.quantity)
-        if parts[1:] and draft.quantity is not PRICE:
+        if parts[1:] and not draft.is_price:
             alternatives.insert(0, chosen | {name: parts})
         chosen = chosen | {name: likeliest}
         doubt = f"each time has several rows, which differ in {found(name)}"
-        draft.fill("rows", chosen, doubt, alternatives, labels.column)
+        draft.fill("rows", chosen, doubt, alternatives, labels.column, is_guess=bool(equals))
         draft.keep_rows({name: chosen[name]})
-
-
-def add_parts(draft: Draft, value: int) -> int:
-    """Propose adding the columns of further rates or phases.
-
-    Returns the main column, to which the others are added.
-    """
-    given = draft.given
-    parts = parts_with(value, draft.table, draft.candidates.numbers)
-    if draft.quantity is SOLAR and len(parts) == 1:
-        parts = _inverters_with(draft, value)
-    if given.plus is not None or draft.layout.value or len(parts) == 1:
-        return value
-    # Inverter 1 may happen to give as much as inverters 2 and 3, but a total has no such number.
-    are_numbered = len({re.sub(r"[1-9]\d*", "1", draft.table.header[at]) for at in parts}) == 1
-    are_distinct = draft.table.header.count(draft.table.header[value]) == 1
-    first, *others = parts if are_numbered and are_distinct else without_double_counting(parts, draft.all_numbers)
-    if given.column is not None:
-        if others:
-            names = [draft.name(at) for at in parts if at != value]
-            draft.suggest("plus", names, "only one column is read, without the other rates or phases")
-        return value
-    draft.listed = list(dict.fromkeys(parts + draft.listed))
-    draft.fill("column", draft.name(first))
-    if others:
-        words = draft.candidates.words
-        may_include_another = any(words[one] < words[other] for one in parts for other in parts)  # usage, peak usage
-        draft.is_guess |= may_include_another and not are_numbered
-        doubt = "its columns seem to be rates or phases, or inverters, which have to be added"
-        draft.fill("plus", [draft.name(at) for at in others], doubt, [[]], first)
-    return first
-
-
-def _inverters_with(draft: Draft, value: int) -> list[int]:
-    """Return the columns that have the name and the unit of ``value``, as SMA's and Solar-Log's inverters have."""
-    units = draft.table.header if draft.unit_row is None else draft.unit_row.cells
-    return [at for at in namesakes(value, draft.table) if units[at] == units[value]]
 
 
 def _missing_columns(draft: Draft) -> DocumentError:

@@ -6,10 +6,10 @@ from statistics import median
 
 from nodes.documents.problems import found
 from nodes.series.columns import MISSING
-from nodes.series.layouts import OTHER_MEDIA, POWER_WORDS, PRICE, SOLAR, SUM_WORDS
+from nodes.series.layouts import OTHER_MEDIA, POWER_WORDS, SOLAR, SUM_WORDS
 from nodes.series.recognition.draft import Draft
 from nodes.series.registers import only_rises
-from nodes.series.units import Stated, Unit, given_unit, is_unit, stated_unit, words_of
+from nodes.series.units import Stated, Unit, is_unit, stated_unit, words_of
 
 _PER_KWH_MAX = 10.0
 """Highest typical price that a column just called ``price`` is taken to have per kWh, in a currency of low value.
@@ -38,36 +38,36 @@ _PLAIN_PRICE = "(energy)?price|preis|preco|prix|prijs|precio|pris"
 
 def find_unit(draft: Draft, value: int) -> None:
     """Fill in the unit, with a doubt unless the file states the unit."""
-    is_price = draft.quantity is PRICE
     unit, doubt = _stated_unit(draft, value)
     if draft.given.unit is not None:
-        given = given_unit(draft.table, draft.given.unit, is_price=is_price)
+        given = draft.unit()
         if unit is not None and not doubt and (unit.factor, unit.is_energy) != (given.factor, given.is_energy):
             draft.notes.append(f"the file says {unit.text}, and is read as {given.text}")
         return
-    if is_price:
+    if draft.is_price:
         _price_unit(draft, value, Stated(unit, doubt))
         return
     is_labelled_power = any(map(_POWER_LABEL.fullmatch, draft.rows[0].cells))
     is_power = is_labelled_power or not draft.candidates.words[value].isdisjoint(POWER_WORDS)
     best = "kW" if is_power else "kWh"
+    is_guess = False
     is_own_watts = draft.candidates.is_named(value, "powerw|w|watts")
-    peak_w = max(draft.numbers(value, draft.rows)) if is_own_watts else 0
+    peak_w = max(draft.numbers(value)) if is_own_watts else 0
     if unit is None and not OTHER_MEDIA.isdisjoint(words_of(" ".join(_unit_cells(draft, value)))):
         raise draft.error("its unit is one of gas or water; expected electrical power or energy", value)
     if unit is None:
         doubt = doubt or "is it power or energy? The column names no unit"
         mentioned = _only_unit_in([*draft.titles, *draft.rows[0].cells])
-        best = _by_size(draft, best, value) if mentioned is None else mentioned.text
-        draft.is_guess |= mentioned is None and _is_guess(draft, best, value, is_power=is_power)
+        best = _by_size(best, draft.numbers(value)) if mentioned is None else mentioned.text
+        is_guess = mentioned is None and _is_guess(draft, best, value, is_power=is_power)
     elif not doubt and 0 < peak_w < _PEAK_W_MIN:
         doubt = f"the peak is {peak_w:g} W; are these kilowatts?"
         best = "kW"
     else:
         best = unit.text
-    is_register = bool(doubt) and not is_power and only_rises(draft.numbers(value, draft.rows))
+    is_register = bool(doubt) and not is_power and only_rises(draft.numbers(value))
     others = ["kWh", "Wh", "MWh"] if is_register else ["kWh", "kW", "Wh", "W", "MWh", "MW"]
-    draft.fill("unit", best, doubt, others, value)
+    draft.fill("unit", best, doubt, others, value, is_guess=is_guess)
 
 
 def _only_unit_in(texts: list[str]) -> Unit | None:
@@ -82,7 +82,7 @@ def _is_guess(draft: Draft, unit: str, value: int, *, is_power: bool) -> bool:
     A meter's small numbers are nearly always kWh. But large numbers are watts as often as watt-hours, and inverters
     log power as often as energy. ``is_power`` says whether the file calls the values a power.
     """
-    numbers = draft.numbers(value, draft.rows)
+    numbers = draft.numbers(value)
     if not is_power and only_rises(numbers):
         return False
     is_energy = unit.endswith("h") and not draft.candidates.words[value].isdisjoint(_ENERGY_WORDS)
@@ -92,9 +92,8 @@ def _is_guess(draft: Draft, unit: str, value: int, *, is_power: bool) -> bool:
     return max(numbers) > _SURELY_KILO_MAX or (draft.quantity is SOLAR and not is_kind_named)
 
 
-def _by_size(draft: Draft, unit: str, value: int) -> str:
+def _by_size(unit: str, numbers: list[float]) -> str:
     """Return a smaller unit in place of kW or kWh if the numbers would otherwise amount to megawatts."""
-    numbers = draft.numbers(value, draft.rows)
     is_register = only_rises(numbers)
     if is_register:
         numbers = [after - before for before, after in pairwise(numbers)]
@@ -110,7 +109,7 @@ def _price_unit(draft: Draft, value: int, stated: Stated) -> None:
     if stated.unit is not None and not stated.doubt:
         draft.fill("unit", stated.unit.text)
         return
-    typical = median(map(abs, draft.numbers(value, draft.rows)))
+    typical = median(map(abs, draft.numbers(value)))
     cells = [draft.table.header[value], *_unit_cells(draft, value)]
     per_kwh = stated_unit([*cells, "per kWh"], is_price=True).unit
     assert per_kwh is not None
@@ -137,16 +136,16 @@ def _price_unit(draft: Draft, value: int, stated: Stated) -> None:
 def _stated_unit(draft: Draft, column: int) -> Stated:
     """Return the unit stated in a column's name and unit cells.
 
-    The fallback is the layout's unit, or a unit above the header.
+    The fallback is a unit above the header, or else the layout's unit.
     """
-    is_price = draft.quantity is PRICE
+    is_price = draft.is_price
     names = [draft.table.header[column], "" if draft.unit_row is None else draft.unit_row.cells[column]]
     cells = _unit_cells(draft, column)
     stated = stated_unit(names, cells, is_price=is_price)
     if stated.unit is not None or stated.doubt:
         return stated
     titles = [cell for cell in draft.titles if is_unit(cell, is_price=is_price)]
-    fallback = [draft.layout.unit] if draft.layout.unit else titles
+    fallback = titles or [draft.layout.keys.get("unit") or ""]
     return stated_unit(names, [*cells, *fallback], is_price=is_price)
 
 
@@ -156,7 +155,7 @@ def _unit_cells(draft: Draft, value: int) -> list[str]:
     Of several columns of units, the next after the value counts, or else the last.
     """
     columns = [at for at in draft.unit_columns if at > value][:1] or draft.unit_columns[-1:]
-    if draft.quantity is PRICE and (currency := draft.table.find("currency")) is not None:
+    if draft.is_price and (currency := draft.table.find("currency")) is not None:
         columns.append(currency)
     cells: list[str] = []
     for at in columns:

@@ -5,7 +5,7 @@ from itertools import pairwise
 
 from nodes.documents.problems import found
 from nodes.series.columns import MISSING
-from nodes.series.layouts import PRICE, REGISTER_WORDS
+from nodes.series.layouts import PLANT_SIZE, REGISTER_WORDS
 from nodes.series.recognition.draft import Draft, has_no_values
 from nodes.series.registers import only_rises
 from nodes.series.units import words_of
@@ -17,7 +17,6 @@ _WITH_VAT = re.compile(
 )
 _ERROR_CODE = re.compile(r"-(9{3,7}|1000000)(\.0{1,6})?")
 _MISSING_WORDS_MAX = 3
-_PLANT_SIZE = re.compile(r"(?:\(kWp\)|DC System Size \(kW\)):?\s+(\d+(?:\.\d+)?)")
 
 
 def find_error_codes(draft: Draft, value: int) -> None:
@@ -27,7 +26,7 @@ def find_error_codes(draft: Draft, value: int) -> None:
     cells = {row.cells[value] for row in draft.rows if not has_no_values(row)}.difference(MISSING)
     words = sorted(cell for cell in cells if not re.search(r"\d", cell))
     are_few_words = len(words) <= _MISSING_WORDS_MAX and len(words) < len(cells)
-    missing = words if are_few_words and draft.quantity is not PRICE else []
+    missing = words if are_few_words and not draft.is_price else []
     if codes := sorted(filter(_ERROR_CODE.fullmatch, cells)):
         others = draft.numbers(value, [row for row in draft.rows if row.cells[value] not in codes + missing])
         if -float(codes[0]) > 10 * max(map(abs, others)):
@@ -39,9 +38,7 @@ def find_error_codes(draft: Draft, value: int) -> None:
 
 def find_running_total(draft: Draft, value: int) -> None:
     """Ask whether the energy is a meter's running total, if the name or the numbers suggest that."""
-    if draft.given.running_total is not None:
-        return
-    numbers = draft.numbers(value, draft.rows)
+    numbers = draft.numbers(value)
     rises = only_rises(numbers) or only_rises(numbers[::-1])
     steps = {round(abs(after - before), 9) for before, after in pairwise(numbers)}
     is_ramp = len(steps) == 1 and min(numbers) < 100 * min(steps)  # as in invented files
@@ -69,7 +66,7 @@ def find_sign(draft: Draft, value: int, *, asks: bool) -> None:
     """
     if draft.given.signed is not None or not any(row.cells[value].startswith(("-", "\u2212")) for row in draft.rows):
         return
-    lowest = min(draft.numbers(value, draft.rows))
+    lowest = min(draft.numbers(value))
     reason = f"it has values down to {lowest:g}; with signed: true, these are what existing solar power feeds in"
     if lowest < 0 and asks:
         draft.fill("signed", best=True, doubt=reason, column=value)
@@ -79,7 +76,7 @@ def find_sign(draft: Draft, value: int, *, asks: bool) -> None:
 
 def find_negative_solar(draft: Draft, value: int) -> None:
     """Decide what solar power below 0 means. Small values are what an inverter draws at night."""
-    numbers = draft.numbers(value, draft.rows)
+    numbers = draft.numbers(value)
     lowest = min(numbers)
     if lowest >= 0 or draft.given.negative is not None:
         return
@@ -103,7 +100,7 @@ def note_vat(draft: Draft, value: int) -> None:
 
 def find_plant_size(draft: Draft) -> None:
     """Fill in the size of the solar plant that the file describes."""
-    stated = _PLANT_SIZE.search(" ".join(draft.titles))
+    stated = re.search(PLANT_SIZE, " ".join(draft.titles))
     if stated is not None and float(stated[1]) > 0:
         draft.fill("file_kwp", float(stated[1]))
         if draft.given.kwp is None and draft.given.scale == 1:

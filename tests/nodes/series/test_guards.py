@@ -93,9 +93,9 @@ def test_a_given_start_is_not_noted_as_an_end(read):
     assert (spans_of(series), series.notes) == (QUARTERS, [])
 
 
-@pytest.mark.parametrize(("name", "quantity"), [("power_kw", LOAD), ("Preis (ct/kWh)", PRICE)])
-def test_only_a_meters_export_is_taken_to_have_ends(read, name, quantity):
-    series = read(quarters(f"time;{name}", "{b};{v}", [2] * 96), quantity)
+@pytest.mark.parametrize(("name", "quantity", "rows"), [("power_kw", LOAD, 95), ("Preis (ct/kWh)", PRICE, 96)])
+def test_only_a_meters_export_is_taken_to_have_ends(read, name, quantity, rows):
+    series = read(quarters(f"time;{name}", "{b};{v}", [2] * rows), quantity)
     assert series.entries[0].from_s == START.timestamp() + 900
 
 

@@ -5,8 +5,8 @@ import json
 import pytest
 
 from nodes.documents import DocumentError
-from nodes.series.inverters import FRONIUS_ENERGY
 from nodes.series.layouts import LOAD, SOLAR
+from nodes.series.meter_formats import FRONIUS_ENERGY
 from tests.nodes.series.exports import QUARTERS, START, export, quarters, spans_of, total_and_peak_hour
 
 
@@ -15,7 +15,7 @@ def test_an_archive_counts_seconds_from_its_start(read):
     devices = {"inverter/1": {"Start": START.isoformat(), "Data": {FRONIUS_ENERGY: channel}}, "meter": {"Data": {}}}
     text = json.dumps({"Body": {"Data": devices}})
     assert spans_of(read(text, SOLAR)) == QUARTERS
-    with pytest.raises(DocumentError, match="each with Start and Data"):
+    with pytest.raises(DocumentError, match="needs Start and Data"):
         read(text.replace("Start", "Begin"), SOLAR)
 
 

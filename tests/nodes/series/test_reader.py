@@ -32,7 +32,9 @@ def test_a_row_in_the_skipped_hour_leaves_the_peak_in_the_evening(read, header, 
 
 
 def test_a_surplus_row_is_left_out_only_where_clocks_change(read):
-    assert result(read(day("time,kWh", "{a},{v}", "2026-10-25") + "\n2026-10-25 03:00,2")) == EVENING
+    assert result(read(day("time,kWh", "{a},{v}", "2026-10-25") + "\n2026-10-25 03:00,2")) == EVENING.replace(
+        "28", "29"
+    )
     with pytest.raises(DocumentError, match="another value"):
         read(day("time,kWh", "{a},{v}", "2026-10-25") + "\n2026-10-25 13:00,2")
 

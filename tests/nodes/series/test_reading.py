@@ -122,8 +122,8 @@ def test_a_grid_fee_is_added(read):
         ("time,power_kw\n08:00,5\n2026-02-02 09:00,6", LOAD, "3:1: .*without a date"),
         ('<?xml version="1.0"?><!DOCTYPE a [<!ENTITY b "c">]><a/>', PRICE, "DOCTYPE"),
         ('<?xml version="1.0"?><a><Reason><text>No matching data</text></Reason></a>', PRICE, "No matching data"),
-        (market_document(([(1, 50)],))[:-30], PRICE, "expected ENTSO-E's or Green Button's XML"),
-        (market_document(([("x", 50)],)), PRICE, "periods with start"),
+        (market_document(([(1, 50)],))[:-30], PRICE, "or Green Button's XML"),
+        (market_document(([("x", 50)],)), PRICE, "day-ahead prices"),
         ({"error": "no such area"}, PRICE, "expected a list of objects"),
     ],
 )

@@ -143,7 +143,7 @@ def test_an_inverters_output_is_read_and_not_its_input(read):
 
 def test_quarters_that_begin_at_a_quarter_past_midnight_are_stamped_at_their_ends(read):
     rows = [f"2026-06-15 {clock},1" for clock in ("00:15", "00:30", "00:45")]
-    assert read("\n".join(["time,usage (kW)", *rows])).file.time_is == "end"
+    assert read("\n".join(["timestamp,usage (kW)", *rows])).file.time_is == "end"
 
 
 def test_the_rows_below_another_header_are_not_mixed_in(read):
@@ -231,7 +231,7 @@ def test_energy_from_the_middle_of_a_day_may_be_stamped_at_its_ends_but_a_price_
 def test_a_meter_that_stamps_ends_may_change_its_interval(read):
     minutes = [*range(30, 301, 30), *range(360, 541, 60)]
     rows = [f"2026-06-15 {minute // 60:02}:{minute % 60:02},1" for minute in minutes]
-    assert list(read("\n".join(["time,usage (kW)", *rows])).gaps()) == []
+    assert list(read("\n".join(["timestamp,usage (kW)", *rows])).gaps()) == []
 
 
 def test_a_sixth_channel_is_added_and_an_idle_channel_is_not_advised(paste, choose):
@@ -244,5 +244,5 @@ def test_a_sixth_channel_is_added_and_an_idle_channel_is_not_advised(paste, choo
 def test_readings_hours_apart_do_not_lengthen_the_interval_of_a_meter(read):
     minutes = [*range(30, 301, 30), *range(420, 781, 120)]
     rows = [f"2026-06-15 {minute // 60:02}:{minute % 60:02},1" for minute in minutes]
-    gaps = read("\n".join(["time,usage (kW)", *rows])).gaps()
+    gaps = read("\n".join(["timestamp,usage (kW)", *rows])).gaps()
     assert [after.from_s - before.until_s for before, after in gaps] == [90 * 60] * 4

@@ -77,8 +77,8 @@ def test_repeated_times_with_an_offset_are_not_reordered_in_autumn(read):
     assert values_of(read("\n".join(["end;kW", *rows]))) == [1_000, 2_000]
 
 
-def test_a_typical_week_of_daily_energy_is_refused_without_the_advice_to_export(read):
-    with pytest.raises(DocumentError, match="longer intervals hide the peaks"):
+def test_a_typical_week_of_daily_energy_is_refused(read):
+    with pytest.raises(DocumentError, match="they hide the peaks"):
         read("time;kWh\nMo-Fr 00:00;50\nSa-Su 00:00;20")
 
 

@@ -109,3 +109,12 @@ def test_the_size_of_a_roof_can_be_set(tmp_path, solar, change):
 def test_less_than_a_kilowatt_is_taken_if_the_unit_is_certain(tmp_path, key):
     at, _ = curve(tmp_path, key, "time,power_kw\n00:00,0\n10:00,0.76\n14:00,0\n", "2026-06-01 00:00", 1)
     assert at("2026-06-01 12:00") == 760
+
+
+@pytest.mark.parametrize("has_night_rows", [True, False])
+def test_solar_power_without_values_at_night_is_dark_at_night(tmp_path, has_night_rows):
+    text = hourly("time,PV (kWh)", "2026-06-15", 72, lambda at: 10 if 6 <= at.hour <= 18 else "")
+    rows = [row for row in text.splitlines() if has_night_rows or not row.endswith(",")]
+    day = 15 if has_night_rows else 16
+    at, _ = curve(tmp_path, "solar", "\n".join(rows), f"2026-06-{day} 00:00", 1)
+    assert [at(f"2026-06-{day} {time}") for time in ("03:00", "18:30", "19:30")] == [0, 10_000, 0]

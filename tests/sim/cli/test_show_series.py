@@ -22,10 +22,10 @@ def test_show_says_how_a_meters_export_is_read(tmp_path: Path) -> None:
         "time: Zeit, each interval's start",
         "zone: the site's; here Europe/Berlin",
         "period: 2026-10-25 01:00+0200 until 2026-10-25 05:00+0100",
-        "gaps: 1 of 1 h in all, the first at 2026-10-25 03:00+0100",
-        "total: 10.000 kWh, with a peak of 4.000 kW at 04:00",
+        "gaps: 1 of 1 h in all, the first at 2026-10-25 03:00+0100; the value before a gap holds for up to a day, also in the total",
+        "total: 11.000 kWh, with a peak of 4.000 kW at 04:00",
         "# or time_is: end",
-        "#   gives 10.000 kWh, with a peak of 4.000 kW at 03:00",
+        "#   gives 11.000 kWh, with a peak of 4.000 kW at 03:00",
     ]
 
 
@@ -33,7 +33,7 @@ def test_show_takes_what_a_file_leaves_open(tmp_path: Path) -> None:
     path = meter(tmp_path, "Verbrauch")
     assert recarga("show", path).code == 2
     (event,) = recarga("show", path, "--set", "unit=Wh", "--json").events
-    assert (event["kind"], event["total_kwh"]) == ("load", 0.01)
+    assert (event["kind"], event["total_kwh"]) == ("load", 0.011)
 
 
 def test_show_gives_the_mean_of_prices(tmp_path: Path) -> None:
@@ -88,3 +88,11 @@ def test_other_zones_are_tried_before_another_sheet_is_offered(tmp_path: Path) -
         peaks.append(line.split(";"))
     book.save(path := tmp_path / "meter.xlsx")
     assert "total: 9.000 kWh" in recarga("show", path).out
+
+
+def test_show_says_where_a_timetable_belongs(tmp_path: Path) -> None:
+    path = tmp_path / "duties.csv"
+    path.write_text("vehicle,out,back,kwh\nVan 1,06:00,10:00,50\n")
+    said = recarga("show", path)
+    assert said.code == 2
+    assert "own_vehicles.duties" in said.err
