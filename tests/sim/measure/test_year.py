@@ -282,3 +282,10 @@ def test_a_log_without_peaks_stays_and_tariffs_still_gives_a_year(tmp_path):
     del log.site["file_hours"]["load"]["peaks"]
     log.site["returns"] = [entry[:2] for entry in log.site["returns"]]
     assert not year_of(log).gap
+
+
+def test_a_run_of_the_whole_files_has_their_peak(tmp_path):
+    """The hourly means of solar power hide the cloud that sets the peak."""
+    roof = {"roof.csv": "time,power_kw\n00:00,0\n10:00,40\n12:00,0\n12:15,40\n14:00,0\n"}
+    site = works(tmp_path, YEARLY | {"solar": "roof.csv"}, spike(90, "06-03 12:00"), file_days=7, files=roof)
+    assert site.bill_per_year_minor
