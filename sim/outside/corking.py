@@ -1,7 +1,7 @@
 """Lets the requests of a race leave this machine directly after each other.
 
 The HTTP client needs about 100 µs for each request, in which a fast server has already decided the previous request. So
-the sockets of a race are corked while the client writes, and are then uncorked in the order of the calls.
+the sockets of a race are corked while the client writes, and are then uncorked, the last call first as at a barrier.
 Only Linux has ``TCP_CORK``; elsewhere each request leaves when it is written.
 """
 
@@ -48,6 +48,6 @@ def new_socket(address: tuple[Any, ...]) -> socket.socket:
 
 
 def _uncork(corked: dict[int, socket.socket], option: int) -> None:
-    for position in sorted(corked):
+    for position in sorted(corked, reverse=True):
         with suppress(OSError):  # the connection may have been closed meanwhile
             corked.pop(position).setsockopt(socket.IPPROTO_TCP, option, 0)
