@@ -34,6 +34,7 @@ MISSING = ("", "-", "--", "n/e", "N/A", "n/a", "#N/A", "NA", "NaN", "nan", "NAN"
 _END_WORDS = word_set("end ende ended ending until bis to tot hasta fim fin til till slut")
 _JOINED = r"(delivery|valid|datum|date|time|zeit|interval|period)?({})(time|timestamp|date|datum|(uhr)?zeit)?(utc)?"
 """Pattern of a name in which a word for the start or the end is joined to other words."""
+_JOINED_START = ".*(start|beginn|anfang).*|" + _JOINED.format("begin|from|von")
 _WEATHER_WORDS = word_set(
     "temperature temperatur temperatura temperatuur buitentemperatuur irradiance irradiation radiation poa ghi"
 )
@@ -121,8 +122,9 @@ class Numbers:
             ambiguous = next(filter(_TWO_MEANINGS.fullmatch, texts), None)
             if ambiguous:
                 mark_of_all_rows = table.without_broken_rows().decimal_mark(column)
-                has_whole_numbers = any(text.isdecimal() and int(text) for text in texts)
-                self._mark = mark_of_all_rows or self._likely_mark(ambiguous, is_watts, has_whole_numbers)
+                as_decimal = abs(float(ambiguous.replace(",", ".")))
+                has_larger_numbers = any(text.isdecimal() and float(text) > 10 * as_decimal for text in texts)
+                self._mark = mark_of_all_rows or self._likely_mark(ambiguous, is_watts, has_larger_numbers)
 
     def of(self, row: Row) -> float:
         """Return a row's number, or ``nan`` if the value is missing. Raises ``DocumentError``."""
@@ -140,14 +142,14 @@ class Numbers:
             raise self._table.error(row.line, self._column, f"expected a number, found {found(text)}")
         return value
 
-    def _likely_mark(self, text: str, is_watts: bool, has_whole_numbers: bool) -> DecimalMark | None:
+    def _likely_mark(self, text: str, is_watts: bool, has_larger_numbers: bool) -> DecimalMark | None:
         """Guess the decimal mark of ``1,883`` or ``1.883`` when no other number shows the mark, and add a note.
 
-        No meter reports thousandths of a watt, and a column with three decimals has them in every number. Spreadsheets
+        No meter reports thousandths of a watt, and none has three decimals only in its small numbers. Spreadsheets
         separate by semicolons where the comma is the decimal mark. Returns None if no rule applies.
         """
         has_comma = "," in text
-        has_thousands = is_watts or has_whole_numbers
+        has_thousands = is_watts or has_larger_numbers
         mark: DecimalMark
         if self._table.separator == ";" and not (is_watts and has_comma):
             mark = "," if has_comma or has_thousands else "."
@@ -284,7 +286,7 @@ class Candidates:
 
     def is_start(self, at: int) -> bool:
         """Whether a column is named as the start of an interval."""
-        return bool(self.words[at] & _START_WORDS) or self.is_named(at, _JOINED.format("start|beginn?|from|von"))
+        return bool(self.words[at] & _START_WORDS) or self.is_named(at, _JOINED_START)
 
     def counts_hours(self, at: int) -> bool:
         """Whether a column numbers the hours of a day, or its shorter periods from 1. A few rows may be sums."""

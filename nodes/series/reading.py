@@ -25,6 +25,7 @@ _TOO_COARSE = (
     "expected the energy of each quarter of an hour, or values at least every hour. Longer intervals are too coarse, because "
     "they hide the peaks. If the file has such values, check unit, and set time_column to the columns of date and time of day"
 )
+_DAY_S = 24 * HOUR_S
 _ROWS_ORDERED = 200
 _STEADY_STEPS_MIN = 4
 """Number of equal steps in a row that show a meter's interval, and no missing rows."""
@@ -172,9 +173,8 @@ def _read(recognition: Recognition, rows: list[Row], file: SeriesFile, step_s: f
         raise times.error(_TOO_COARSE)
     if unit.is_energy:
         entries = _as_power(times, entries)
-    if recognition.quantity is SOLAR and (nights := dark_times(entries, first_s, last_s)):
-        notes.append(f"it has no values for {hours_of(nights):,.0f} h in all, as at night, and then gives no power")
-        entries = sorted(entries + nights)
+    if recognition.quantity is SOLAR and dark_times(entries, first_s, last_s):
+        entries = _with_nights(entries, first_s, last_s, zone, notes)
     if not is_price and (peak_w := max(entry.value for entry in entries)) > _PLAUSIBLE_PEAK_W:
         notes.append(f"read as {unit.text}, its peak is {peak_w / 1000:,.0f} kW; check the unit")
     if times.typical_days:
@@ -438,6 +438,15 @@ def _as_power(times: Times, entries: list[Entry]) -> list[Entry]:
         entry._replace(value=entry.value * HOUR_S / length_s)
         for entry, length_s in zip(entries, lengths_s, strict=True)
     ]
+
+
+def _with_nights(entries: list[Entry], first_s: float, last_s: float, zone: tzinfo, notes: list[str]) -> list[Entry]:
+    """Give solar power the value 0 at night. A file that leaves its nights out begins at dawn, and ends at dusk."""
+    from_s = first_s - (first_s + offset_at(first_s, zone).total_seconds()) % _DAY_S
+    until_s = last_s + -(last_s + offset_at(entries[-1].from_s, zone).total_seconds()) % _DAY_S
+    nights = dark_times(entries, from_s, until_s)
+    notes.append(f"it has no values for {hours_of(nights):,.0f} h in all, as at night, and then gives no power")
+    return sorted(entries + nights)
 
 
 def _closed(times: Times, entries: list[Entry]) -> list[Entry]:

@@ -33,6 +33,8 @@ _DAYS_DIFFERENCE_MAX = 0.05
 """Share by which a file's hours may differ on two weekdays of one kind. Measured days are never exactly equal."""
 _SEASONS_DIFFERENCE_MAX = 0.1
 """Share by which the run's mean day, or its billed peak, may differ from that of a longer file."""
+_HIDDEN_PEAK_MAX = 0.25
+"""Share of the chargers' peak that another peak of the building may hide. The peaks of ordinary months differ a little."""
 _IDLE_S_MAX = 3 * DAY_S
 """Time at the start and end of a replay that may have no sessions, such as a long weekend."""
 _UTILISATION_MAX = 0.5
@@ -259,7 +261,11 @@ class Year:
             period = later_s * periods // length_s
             peaks_w[period] = max(peaks_w[period], _value_at(files["load"], "peaks", at_s) - solar_w)
         peak_w = max(peaks_w, key=lambda peak_w: abs(peak_w - played_w))
-        if abs(peak_w - played_w) > _SEASONS_DIFFERENCE_MAX * billed_w:
+        difference_w = abs(peak_w - played_w)
+        changes_bill = difference_w > _SEASONS_DIFFERENCE_MAX * billed_w
+        # Another peak of the building may hide what the chargers add to the run's peak.
+        changes_margin = min(difference_w, billed_w - played_w) > _HIDDEN_PEAK_MAX * max(meter.chargers_w)
+        if changes_bill or changes_margin:
             reason = (
                 f"the file of load gives a {log.demand_charge_period} a peak of {peak_w / 1000:.0f} kW "
                 f"for the demand charge, and the run has {played_w / 1000:.0f} kW"

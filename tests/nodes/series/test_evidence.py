@@ -17,7 +17,8 @@ DAY = [2] * 96
     [
         ("Zeit;kWh", "{b};{v}", {}, "end"),
         ("Interval start;kWh", "{b};{v}", {}, "start"),
-        ("periodstart;kWh", "{b};{v}", {}, "start"),
+        ("Periodenbeginn;kWh", "{b};{v}", {}, "start"),
+        ("validfrom;kWh", "{b};{v}", {}, "start"),
         ("Zeit;kWh", "{b} - {b};{v}", {}, "start"),
         ("Messzeitpunkt;kWh", "{a};{v}", {}, "end"),
         ("Version|Tool SE|1\nZeit;kWh", "{a};{v}", {}, "end"),
@@ -53,7 +54,7 @@ def test_a_stated_order_of_dates_beats_days_that_would_follow_each_other(read):
         ("kW", ("960", "1.440"), [960_000, 1_440_000]),
         ("kWh", ("85", "1.440", "85"), [340_000, 5_760_000, 340_000]),
         ("kW", ("2.125", "1.440"), [2_125, 1_440]),
-        ("kW", ("0", "1.440"), [0, 1_440]),
+        ("kW", ("1", "1.440"), [1_000, 1_440]),
         ("kW", ("960", "1,440"), [960_000, 1_440]),
     ],
 )

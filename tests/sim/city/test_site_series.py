@@ -115,6 +115,5 @@ def test_less_than_a_kilowatt_is_taken_if_the_unit_is_certain(tmp_path, key):
 def test_solar_power_without_values_at_night_is_dark_at_night(tmp_path, has_night_rows):
     text = hourly("time,PV (kWh)", "2026-06-15", 72, lambda at: 10 if 6 <= at.hour <= 18 else "")
     rows = [row for row in text.splitlines() if has_night_rows or not row.endswith(",")]
-    day = 15 if has_night_rows else 16
-    at, _ = curve(tmp_path, "solar", "\n".join(rows), f"2026-06-{day} 00:00", 1)
-    assert [at(f"2026-06-{day} {time}") for time in ("03:00", "18:30", "19:30")] == [0, 10_000, 0]
+    at, _ = curve(tmp_path, "solar", "\n".join(rows), "2026-06-15 00:00", 3)
+    assert [at(f"2026-06-15 {time}") for time in ("03:00", "18:30", "19:30")] == [0, 10_000, 0]

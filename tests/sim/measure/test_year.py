@@ -240,6 +240,7 @@ MONTHLY = {"demand_charge_per_kw": 10}
     ("power", "kw_at", "words"),
     [
         (YEARLY, spike(60), "a year a peak of 60 kW for the demand charge, and the run has 50 kW"),
+        (YEARLY, spike(55), "a peak of 55 kW"),  # under a tenth of the bill, but half of what the chargers add
         (MONTHLY, spike(60), "a month a peak of 60 kW"),
         (MONTHLY, spike(60, "06-03 07:00"), "a month a peak of 50 kW for the demand charge, and the run has 60 kW"),
     ],
@@ -257,10 +258,10 @@ def test_a_peak_that_the_run_misses_gives_no_year(tmp_path, power, kw_at, words)
     [
         ({}, spike(150), {}),
         (YEARLY, spike(150, "06-03 07:00"), {}),
-        (YEARLY, spike(55.5), {}),  # over a tenth of the building's peak, but not of the billed 60 kW
+        (YEARLY, spike(52), {}),
         (MONTHLY, lambda at: round(Random(str(at)).gauss(50, 2), 1), {}),
         (MONTHLY, spike(150, "06-03 07:00"), {"days": 56}),
-        (YEARLY, spike(110, "06-10 07:00"), {"step_min": 1, "file_days": 14}),  # 54 kW in its quarter of an hour
+        (YEARLY, spike(80, "06-10 07:00"), {"step_min": 1, "file_days": 14}),  # 52 kW in its quarter of an hour
     ],
 )
 def test_peaks_that_hardly_change_the_bill_keep_the_year(tmp_path, power, kw_at, options):
