@@ -8,14 +8,17 @@ from itertools import takewhile
 
 from sim.audit.point_model import Anomaly, PointLog
 from sim.audit.rows import Event
-from sim.audit.run_metadata import RunMetadata
+from sim.audit.run_metadata import LEAP_MIN_S, RunMetadata
 
 SLACK_MS = 600_000
 """Allowance for the skew of a node's clock, and for its small jumps."""
+_SKEW_MS = 10_000
 
 
 def is_explained_by_leap(metadata: RunMetadata, log: PointLog, anomaly: Anomaly) -> bool:
     """Whether an anomaly is only a held reservation that is overdue, or that gives way to another booking."""
+    if anomaly.kind == "no-show" and _follows_correction(metadata, anomaly.event):
+        return True
     leaps = metadata.leaps(log.point_id.partition(".")[0])
     if anomaly.kind not in ("no-show", "overlap") or not leaps or metadata.civil_start_ms is None:
         return False
@@ -30,6 +33,19 @@ def is_explained_by_leap(metadata: RunMetadata, log: PointLog, anomaly: Anomaly)
     has_leapt = event.at_ms - log.about[name][0].at_ms > min(abs(leap.jump_s) for leap in leaps) * 1000 - SLACK_MS
     is_ahead = event.at_ms > metadata.civil_start_ms + metadata.end_ns // 1_000_000 + SLACK_MS
     return has_leapt or is_ahead or _is_charging(log, event)
+
+
+def _follows_correction(metadata: RunMetadata, event: Event) -> bool:
+    """Whether a node that has restarted writes an event soon after its slow clock was corrected.
+
+    A node that starts believes a clock that is hours behind, and so takes the correction for a leap forward.
+    """
+    node_id = event.point_id.partition(".")[0]
+    jumps = [fault for fault in metadata.faults if fault.kind == "clock_jump" and fault.node == node_id]
+    if event.epoch == 1 or metadata.civil_start_ms is None or not any(fault.jump_s < -LEAP_MIN_S for fault in jumps):
+        return False
+    ends_ms = (metadata.civil_start_ms + fault.time_ns // 1_000_000 for fault in jumps if fault.state == "mending")
+    return any(-_SKEW_MS <= event.at_ms - end_ms <= SLACK_MS for end_ms in ends_ms)
 
 
 def same_transaction(log: PointLog, event: Event) -> list[Event]:

@@ -10,7 +10,7 @@ from sim.history import HistoryError, Json, read_history
 
 _BELIEVED_JUMP_S = 3_600.0
 """Largest jump of its clock that a node believes."""
-_LEAP_MIN_S = 300.0
+LEAP_MIN_S = 300.0
 _BELIEVED_AT_START_S = 86_400.0
 """Largest jump that a node with bookings takes for the time for which it was off."""
 
@@ -178,7 +178,7 @@ class RunMetadata:
 
         A node believes a jump back of up to an hour, and so takes the end of that jump for a leap forward.
         """
-        large = (fault for fault in self.faults if fault.node == node_id and abs(fault.jump_s) >= _LEAP_MIN_S)
+        large = (fault for fault in self.faults if fault.node == node_id and abs(fault.jump_s) >= LEAP_MIN_S)
         return [fault for fault in large if fault.is_from_boot or fault.jump_s >= -_BELIEVED_JUMP_S]
 
     def believed_error_s(self, node_id: str, *, across_restart: bool = False) -> float:
