@@ -28,8 +28,11 @@ _TRIALS_MAX = 16
 _TRIALS_MIN = 3
 _ROWS_TRIED_MAX = 300_000
 """Number of rows that the trials of other readings may read together, so that a large file is refused in seconds."""
-_SAMPLED_ROWS_MIN = 10_000
-"""Number of rows from which a file's other readings are worked out from a sample. A year in hours is read whole."""
+_SAMPLED_ROWS_MIN = 30_000
+"""Number of rows from which a file's other readings are worked out from a sample.
+
+Even rows of minutes then have a day between two blocks, across which a register's energy isn't counted.
+"""
 _SAMPLE_BLOCKS = 16
 _BLOCK_ROWS = 200
 _PEAK_W_MIN = 200

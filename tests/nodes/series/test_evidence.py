@@ -65,7 +65,8 @@ def test_thousands_are_read_in_every_unit_and_always_named(read, unit, values, w
 
 
 @pytest.mark.slow
-def test_the_other_readings_of_a_large_file_come_from_a_sample_and_the_likeliest_from_all_rows(read):
+def test_the_other_readings_of_a_large_file_come_from_a_sample_and_the_likeliest_from_all_rows(read, monkeypatch):
+    monkeypatch.setattr("nodes.series.reader._SAMPLED_ROWS_MIN", 10_000)
     rows = (f"{START + n * timedelta(minutes=15)},2" for n in range(10_000))
     with pytest.raises(UncertainFileError) as refusal:
         read("\n".join(rows))
