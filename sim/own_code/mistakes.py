@@ -4,8 +4,9 @@ import random
 import signal
 import sys
 import threading
+import time
 import traceback
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
 from types import FrameType
@@ -19,6 +20,9 @@ _STEP_CPU_S_MAX = 5.0
 """CPU time after which a step between two waits counts as an endless loop."""
 _STEP_S_MAX = 15.0
 _BLOCKS = f"has blocked the whole run for {_STEP_S_MAX:.0f} s; use asyncio's locks and queues, not those of threading"
+_BLOCKED_CPU_S_MAX = 0.5
+"""CPU time up to which a step that doesn't end counts as blocked. On a busy machine, a loop gets only a part of a core."""
+_LOOPS = "has computed for {:.0f} s without a pause, probably in an endless loop"
 _DEBUGGERS = ("bdb", "pydevd")
 _SHARED_RANDOM = getattr(random.random, "__self__", None)
 """The generator behind the functions of the module ``random``, which no seed of a scenario controls."""
@@ -62,9 +66,8 @@ def reported(address: str, cpu_s_max: float) -> Iterator[None]:
 
     A ``StopIteration`` must be caught within the context.
     """
-    problem = f"has computed for {cpu_s_max:.0f} s without a pause, probably in an endless loop"
     try:
-        with _limited(signal.ITIMER_VIRTUAL, signal.SIGVTALRM, cpu_s_max, problem):
+        with _limited(signal.ITIMER_VIRTUAL, signal.SIGVTALRM, cpu_s_max, lambda: _LOOPS.format(cpu_s_max)):
             yield
     except OwnCodeError:
         raise
@@ -76,7 +79,12 @@ def reported(address: str, cpu_s_max: float) -> Iterator[None]:
 def guarded(address: str) -> Iterator[None]:
     """Context manager for one step of a user's code within a run: ``reported``, and without real sleep or chance."""
     is_profiled = sys.getprofile() is not None  # Python has room for only one such function
-    with reported(address, _STEP_CPU_S_MAX), _limited(signal.ITIMER_REAL, signal.SIGALRM, _STEP_S_MAX, _BLOCKS):
+    began_cpu_s = time.thread_time()
+
+    def why_endless() -> str:
+        return _LOOPS.format(_STEP_S_MAX) if time.thread_time() - began_cpu_s > _BLOCKED_CPU_S_MAX else _BLOCKS
+
+    with reported(address, _STEP_CPU_S_MAX), _limited(signal.ITIMER_REAL, signal.SIGALRM, _STEP_S_MAX, why_endless):
         try:
             if not is_profiled:
                 sys.setprofile(_refuse_sleep_and_chance)
@@ -116,7 +124,7 @@ def _refuse_sleep_and_chance(_frame: FrameType, event: str, function: Any) -> No
 
 
 @contextmanager
-def _limited(timer: int, number: signal.Signals, seconds: float, problem: str) -> Iterator[None]:
+def _limited(timer: int, number: signal.Signals, seconds: float, problem: Callable[[], str]) -> Iterator[None]:
     """Context manager that raises ``Forbidden`` when an interval timer's signal comes, unless a debugger is at work.
 
     Only the main thread can be interrupted. Somebody else's timer goes on afterwards.
@@ -124,7 +132,7 @@ def _limited(timer: int, number: signal.Signals, seconds: float, problem: str) -
 
     def interrupt(*_: object) -> None:
         if not any(frame.f_globals.get("__name__") in _DEBUGGERS for frame, _ in traceback.walk_stack(None)):
-            raise Forbidden(problem)
+            raise Forbidden(problem())
 
     if threading.current_thread() is not threading.main_thread():
         yield
