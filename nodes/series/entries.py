@@ -1,6 +1,6 @@
 """A value of a series with its interval, and operations on lists of such values."""
 
-from bisect import bisect_left
+from bisect import bisect_left, bisect_right
 from itertools import pairwise
 from math import fsum, inf, isnan
 from statistics import median_low
@@ -23,6 +23,22 @@ class Entry(NamedTuple):
     """The end of the interval, or ``inf`` if the file states no end."""
     value: float
     """The value; ``nan`` for an empty cell, until such entries are left out."""
+
+
+def less(entries: list[Entry], others: list[Entry]) -> list[Entry]:
+    """Subtract from each entry's power the mean power of ``others`` in the same interval.
+
+    A gap in ``others`` counts as 0.
+    """
+    starts_s = [other.from_s for other in others]
+    result = []
+    for entry in entries:
+        until_s = entry.until_s if entry.until_s < inf else entry.from_s + 1
+        meanwhile = others[max(0, bisect_right(starts_s, entry.from_s) - 1) : bisect_left(starts_s, until_s)]
+        shared_s = (max(0, min(other.until_s, until_s) - max(other.from_s, entry.from_s)) for other in meanwhile)
+        energy = fsum(other.value * length_s for other, length_s in zip(meanwhile, shared_s, strict=True))
+        result.append(entry._replace(value=round(entry.value - energy / (until_s - entry.from_s), 6)))
+    return result
 
 
 def added(parts: list[list[Entry]]) -> list[Entry]:

@@ -13,7 +13,7 @@ from typing import NamedTuple
 from nodes.documents.problems import DocumentError, found
 from nodes.documents.tables import Row, Table
 from nodes.series.columns import Numbers, index_of, indices_of
-from nodes.series.entries import HOUR_S, SHORTEST_DAY_S, Entry, added, dark_times, held, hours_of, with_pauses
+from nodes.series.entries import HOUR_S, SHORTEST_DAY_S, Entry, added, dark_times, held, hours_of, less, with_pauses
 from nodes.series.layouts import SOLAR
 from nodes.series.recognition import Recognition
 from nodes.series.registers import differences
@@ -128,8 +128,7 @@ def _read_net(recognition: Recognition, rows: list[Row], step_s: float | None) -
     subtracted = _read(
         recognition, rows, file.model_copy(update={"column": first, "plus": others, "fees": None}), step_s
     )
-    negated = [entry._replace(value=-entry.value) for entry in subtracted.entries]
-    return replace(series, entries=added([series.entries, negated]))
+    return replace(series, entries=less(series.entries, subtracted.entries))
 
 
 def _read(recognition: Recognition, rows: list[Row], file: SeriesFile, step_s: float | None) -> Series:

@@ -80,6 +80,12 @@ def test_the_export_register_is_subtracted_from_the_import_register(read_as):
     assert [entry.value for entry in series.entries] == [8_000] * 4 + [-12_000] * 4
 
 
+def test_a_subtracted_column_does_not_fill_a_gap_in_the_main_column(read_as):
+    text = table("time,in,out", lambda row: ",1" if row == 10 else "5,1")
+    series = read_as(text, column="in", minus=["out"], unit="kW")
+    assert [entry.value for entry in series.entries] == [4_000] * 95
+
+
 def test_a_load_below_zero_is_read_only_if_the_user_says_so(as_advised):
     series = as_advised(table("time,Grid power (kW)", lambda row: 6 if row < 48 else -2))
     assert (series.file.signed, kwh(series)) == (True, 48)
