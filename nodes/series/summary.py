@@ -51,7 +51,8 @@ class Summary:
 
     def __str__(self) -> str:
         if self.quantity is PRICE:
-            return f"a mean of {self.mean:.5g} per kWh, with a peak of {self.peak:.5g} at {self.peak_at:%H:%M}"
+            text = f"a mean of {self.mean:.5g} per kWh, with a peak of {self.peak:.5g} at {self.peak_at:%H:%M}"
+            return f"{text}, judged by a sample" if self.is_estimated else text
         text = f"{self.total / 1000:,.3f} kWh, with a peak of {self.peak / 1000:,.3f} kW at {self.peak_at:%H:%M}"
         if self.is_estimated:
             text = f"about {text}, judged by a sample"
