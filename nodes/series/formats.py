@@ -114,4 +114,4 @@ _FORMATS: list[tuple[str, str, Callable[[bytes], Any], Callable[[Any], Iterable[
     ("Fronius's readings", rf'(?=\{{.*?"Body").*{FRONIUS_ENERGY}', json.loads, fronius_readings),
     ("NEM12's records 200 and 300, or day_columns for a plain table", "100,NEM12", _decoded, nem12_readings),
 ]
-"""For each format: its name in errors, the pattern of a file's beginning, its parser, and the reader of its rows."""
+"""The known formats, each with its name in errors, the pattern of a file's beginning, its parser and its row reader."""

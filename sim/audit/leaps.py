@@ -13,6 +13,7 @@ from sim.audit.run_metadata import LEAP_MIN_S, RunMetadata
 SLACK_MS = 600_000
 """Allowance for the skew of a node's clock, and for its small jumps."""
 _SKEW_MS = 10_000
+"""Allowance for an event that a slow clock dates before the correction."""
 
 
 def is_explained_by_leap(metadata: RunMetadata, log: PointLog, anomaly: Anomaly) -> bool:

@@ -9,7 +9,7 @@ from sim.outside.sequences.drawing import Action, Drawer, Span, Step, WindowKind
 
 _CONTESTED = Span(0, 2)
 _ASIDES = (_CONTESTED.after(2), _CONTESTED.after(4))
-"""For each step of a pair, the window from which or to which the step moves a booking."""
+"""The windows from which or to which the steps of a pair move a booking, one for each step."""
 
 
 class Role(Enum):

@@ -217,7 +217,7 @@ def test_vehicles_that_count_by_time_need_each_day_with_other_arrivals(tmp_path,
 
 def works(folder, power, kw_at, *, days=7, file_days=61, step_min=15, files=None):
     """Return a site whose building takes ``kw_at`` of each time, in a file from 1 June on."""
-    times = [datetime(2026, 6, 1) + timedelta(minutes=at) for at in range(0, file_days * 1_440, step_min)]  # noqa: DTZ001
+    times = [datetime(2026, 6, 1) + timedelta(minutes=at) for at in range(0, file_days * 1_440, step_min)]  # noqa: DTZ001 - a file's local times
     rows = "".join(f"{at:%Y-%m-%d %H:%M},{kw_at(at)}\n" for at in times)
     site = DEMANDS["daily"] | {
         "power": {"limit_w": 300_000, "prices": 0.3, "period_s": 900, "load": "works.csv"} | power
