@@ -16,7 +16,7 @@ from bench.node import node
 from bench.release import unpack
 from bench.result import Options, Result, Row
 
-RELEASE = "9155e372"
+RELEASE = "d0634c5b"
 CONNECTIONS = (32, 256)
 
 
