@@ -27,7 +27,7 @@ class ScenarioError(Error, ValueError):
     ::
 
         >>> recarga.run("rush_hour", set={"fleet.vehicles": -1})
-        recarga.ScenarioError: fleet.vehicles: expected at least 1, found -1
+        recarga.ScenarioError: fleet.vehicles: expected at least 0, found -1
     """
 
 

@@ -13,8 +13,9 @@ network:
   strategy: mailbox       # or row_lock, optimistic; none double-books
 fleet:
   vehicles: 40            # ordinary drivers, who search, reserve, charge and leave
-  crowds_per_hour: 120    # each crowd is a race: its drivers ask for one point at the same moment
-  crowd_size: 10
+  crowds:                 # each crowd is a race: its drivers ask for one point at the same moment
+    - {drivers: 10, every_s: 1m}
+    - {drivers: 10, every_s: 70s, windows: overlapping}
   classes:
     - lead_s: {uniform: [1m, 10m]}  # how far ahead an ordinary driver reserves
       stay_s: {uniform: [5m, 10m]}
@@ -22,5 +23,6 @@ fleet:
 faults:
   - {kind: crash, node: server1, at_s: 12m, for_s: 2m}  # kill -9, and a restart two minutes later
 slo:                      # limits, besides the promises that every run audits
-  - goodput >= 70 %                 # the dead node decides nothing
+  - races > 0                       # the run has really tested contention
+  - error_rate < 1 % until 10m      # before the crash; afterwards, errors depend on how long a restart takes
   - {limit: p99(reserve) < 250ms, strict: false}  # only warns: on real processes, it depends on the machine

@@ -11,7 +11,7 @@ network:
   points_per_node: 4
 fleet:
   vehicles: 60
-  crowds_per_hour: 30 # several drivers ask for one point at once
+  crowds: [{drivers: 8, every_s: 2m}] # several drivers ask for one point at once
   classes:
     - stay_s: {uniform: [300, 600]}
       lead_s: {uniform: [0, 600]}

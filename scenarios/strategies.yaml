@@ -3,7 +3,7 @@
 name: strategies
 description: >-
   Compares the concurrency strategies (docs/explanation/concurrency.md). Two nodes with two points each; crowds of drivers want one
-  point at the same moment, half of them for the same window, half for consecutive windows, which could all be granted.
+  point at the same moment, for the same window, for overlapping windows, or for separate windows, which could all be granted.
 seed: 1
 time:
   start: 2026-05-04T17:00:00Z

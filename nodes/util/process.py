@@ -15,6 +15,8 @@ from typing import NamedTuple
 from nodes.errors import ConfigError
 
 _STARTED_S = time.monotonic()
+_MACOS_FILES_MAX = 10_240
+"""The limit of open files that macOS always grants (``OPEN_MAX``). It may refuse more, whatever the hard limit says."""
 _OTHER_FILES = 1_024
 """Allowance for open files beside clients' connections: connections to other nodes, the broker and the database."""
 
@@ -66,21 +68,27 @@ def check_exposure(host: str, advice: str, *, is_guarded: bool = False) -> None:
         )
 
 
-def allow_open_files(wanted: int) -> None:
-    """Raise the process's limit of open files to ``wanted``, or as far as the system allows."""
+def allow_open_files(wanted: int) -> int:
+    """Raise the process's limit of open files to ``wanted``, or as far as the system allows.
+
+    Returns how many of the wanted files may be open.
+    """
     soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
-    if soft != resource.RLIM_INFINITY and soft < wanted:
-        allowed = wanted if hard == resource.RLIM_INFINITY else min(wanted, hard)
-        resource.setrlimit(resource.RLIMIT_NOFILE, (allowed, hard))
+    if soft == resource.RLIM_INFINITY or soft >= wanted:
+        return wanted
+    highest = wanted if hard == resource.RLIM_INFINITY else min(wanted, hard)
+    for allowed in (highest, max(soft, min(highest, _MACOS_FILES_MAX))):
+        with contextlib.suppress(ValueError, OSError):
+            resource.setrlimit(resource.RLIMIT_NOFILE, (allowed, hard))
+            return allowed
+    return soft
 
 
 def allow_connections(connections: int, files_each: int = 1) -> None:
     """Raise the limit of open files for a server, and warn if the system allows too few."""
     wanted = connections * files_each + _OTHER_FILES
-    with contextlib.suppress(ValueError, OSError):  # macOS has a limit below the hard one
-        allow_open_files(wanted)
-    allowed, _ = resource.getrlimit(resource.RLIMIT_NOFILE)
-    if allowed != resource.RLIM_INFINITY and allowed < wanted:
+    allowed = allow_open_files(wanted)
+    if allowed < wanted:
         logging.getLogger(__name__).warning(
             "this process may open %s files, but %s connections need %s: raise the limit (ulimit -Hn, LimitNOFILE of "
             "systemd, --ulimit nofile of Docker), or lower --max-connections",

@@ -1,7 +1,7 @@
-"""Base of the clients besides the vehicles, which act at random times: crowds, the operator, the misbehaving client."""
+"""Base of the clients besides the vehicles, which act at random times, such as the operator and the misbehaving client."""
 
 from abc import ABC, abstractmethod
-from collections.abc import Generator
+from collections.abc import Callable, Generator
 from random import Random
 from typing import Any, ClassVar
 
@@ -15,6 +15,8 @@ class BackgroundClient(ABC):
 
     class_name: ClassVar[str]
     """The client's class in the history, a key of ``SingleUseIdentities.FIRST_PROCESSES``."""
+    rate_key: ClassVar[str] = ""
+    """The scenario's key of ``per_hour``, under which the report compares the actions with the rate."""
 
     def __init__(self, client: FleetClient, rng: Random, *, per_hour: float, until_s: float) -> None:
         self._client = client
@@ -25,12 +27,20 @@ class BackgroundClient(ABC):
 
     def run(self) -> Generator[Event, Any, None]:
         """The SimPy process. One action is completed before the next begins."""
+        return self._repeat(self._act, self._rng, self._per_hour, self.rate_key)
+
+    def _repeat(
+        self, act: Callable[[], Generator[Event, Any, None]], rng: Random, per_hour: float, rate_key: str
+    ) -> Generator[Event, Any, None]:
+        """Act at random times, and count the actions."""
+        if per_hour <= 0:
+            return
         environment = self._client.environment
-        while self._per_hour > 0:
-            yield environment.timeout(self._rng.expovariate(self._per_hour / 3600))
-            if environment.now >= self._until_s:
-                return
-            yield from self._act()
+        self._client.actions[rate_key] = 0
+        while (pause_s := rng.expovariate(per_hour / 3600)) < self._until_s - environment.now:
+            yield environment.timeout(pause_s)
+            self._client.actions[rate_key] += 1
+            yield from act()
 
     @abstractmethod
     def _act(self) -> Generator[Event, Any, None]:

@@ -1,100 +1,199 @@
-"""Flash crowds: many drivers who want the same point at the same moment."""
+"""Crowds: many drivers who want the same point at the same moment, at listed or at random times."""
 
-from collections.abc import Generator
+from collections.abc import Generator, Sequence
+from dataclasses import dataclass
+from functools import partial
+from itertools import count, cycle
 from random import Random
 from typing import Any, ClassVar
 
-from simpy.events import AllOf, Event
+from simpy.events import Event
 
 from nodes.domain.commands import Cancel, Reserve
-from nodes.domain.point import Terms
 from nodes.requests.request import Request
-from sim.background.background_client import BackgroundClient
-from sim.city.city import City
-from sim.client.fleet_client import FleetClient
+from sim.city.city import CityPoint
+from sim.city.free_time import FreeTime, window_ms
+from sim.client.fleet_client import FleetClient, SingleUseIdentities
 from sim.client.request_outcome import RequestOutcome
+from sim.client.volley import Call, Volleys
+from sim.scenario.crowds import Crowd, Windows
 
-_BURST_S = (0.0, 0.002, 0.05)
-"""Time within which all drivers of a crowd send their requests."""
+_WITHIN_S = (0.0, 0.002, 0.05)
+"""Times within which all drivers of a random crowd send their requests."""
+_WINDOWS: tuple[Windows, ...] = ("same", "same", "overlapping", "overlapping", "separate")
+"""Most random crowds race. The others fill mailboxes and commits."""
 _AHEAD_S = (60.0, 900.0)
 _HOLD_S = (0.0, 3.0)
-"""How long a driver keeps a reservation before cancelling it."""
+"""How long the winner of a random crowd keeps the reservation."""
+_CANCELS_AT_ONCE = 32
+"""Number of a crowd's winners who cancel together. Thousands at once would be a second crowd, which nobody wrote."""
 _MS = 1000
 
+_Process = Generator[Event, Any, None]
 
-class Crowds(BackgroundClient):
-    """Flash crowds: ``size`` drivers reserve the same point at once, as after a concert, ``per_hour`` times on
-    average.
 
-    They all want the same window, or consecutive ones. Who succeeds cancels soon, so that vehicles lose no capacity.
-    Crowds fill mailboxes, meet conflicting reservations that are not durable yet, and race cancellations with
-    reservations.
+@dataclass(frozen=True, slots=True)
+class _Arrival:
+    """One coming of a crowd."""
+
+    crowd: Crowd
+    entry: int | None
+    """The crowd's place in ``fleet.crowds``, or None for a random crowd."""
+    due_s: float
+    point: CityPoint
+    start_ms: int
+    """Start of the first driver's window."""
+    length_ms: int
+
+    def window_of(self, driver: int) -> tuple[int, int]:
+        """Return the start and the end of a driver's window."""
+        steps_ms = {"same": 0, "overlapping": self.length_ms // self.crowd.drivers, "separate": self.length_ms}
+        start_ms = self.start_ms + driver * steps_ms[self.crowd.windows]
+        return start_ms, start_ms + self.length_ms
+
+
+class Crowds:
+    """Plays the ``listed`` crowds, and random crowds of ``size`` drivers ``per_hour`` times on average.
+
+    Every crowd is a SimPy process of its own, so crowds come on time whatever the nodes answer.
+
+    A listed crowd asks for free time, and its winners cancel when the whole crowd has finished. A random crowd asks
+    for the next minutes, and its winners cancel early, so that reservations also race with vehicles and cancellations.
     """
 
     class_name: ClassVar = "crowd"
 
-    def __init__(self, client: FleetClient, rng: Random, *, per_hour: float, size: int, until_s: float) -> None:
-        super().__init__(client, rng, per_hour=per_hour, until_s=until_s)
+    def __init__(
+        self,
+        client: FleetClient,
+        rng: Random,
+        *,
+        per_hour: float,
+        size: int,
+        until_s: float,
+        listed: Sequence[Crowd] = (),
+        volleys: Volleys | None = None,
+    ) -> None:
+        self._client = client
+        self._environment = client.environment
+        self._rng = rng
+        self._per_hour = per_hour
         self._size = size
-        self._crowds = 0
+        self._until_s = until_s
+        self._listed = listed
+        self._volleys = volleys or Volleys(client)
+        self._identities = SingleUseIdentities(self.class_name)
+        self._numbers = count(1)
+        self._nodes = cycle(client.city.node_ids)
+        self._free_time = FreeTime()
+        self._unfinished: dict[Event, None] = {}
         self.latest: Event | None = None
         """Triggers when all drivers of the latest crowd have finished; None: there was none yet."""
 
     @classmethod
-    def of_scenario(cls, client: FleetClient) -> "Crowds":
+    def of_scenario(cls, client: FleetClient, volleys: Volleys | None = None) -> "Crowds":
         """Return the crowds that the client's scenario asks for."""
         scenario = client.scenario
-        until_s = scenario.time.duration_s
-        rng = client.randomness.stream("crowds")
-        return cls(client, rng, per_hour=scenario.crowds_per_hour, size=scenario.crowd_size, until_s=until_s)
-
-    def _act(self) -> Generator[Event, Any, None]:
-        """Run one crowd: its drivers all want the same point, and the same window or consecutive ones."""
-        rng = self._rng
-        client = self._client
-        if client.closing.triggered:
-            return
-        self._crowds += 1
-        length_s = rng.randint(60, 600)
-        start_ms = client.civil_ms() + int(rng.uniform(*_AHEAD_S) * _MS)
-        point_id = client.city.favourite(rng).id
-        spread_s = rng.choice(_BURST_S)
-        terms = _terms_of(client.city, point_id)
-        length_s = max(terms.min_window_s, min(terms.max_window_s, length_s))
-        step_ms = rng.choice((0, length_s * _MS))
-        drivers = []
-        for number in range(self._size):
-            name = f"crowd-{self._crowds}-{number}{client.driver_suffix}"
-            from_ms = start_ms + number * step_ms
-            action = Reserve(name, from_ms, from_ms + length_s * _MS)
-            nodes = [rng.choice(client.city.node_ids) for _ in range(2)]
-            delays_s = rng.uniform(0, spread_s), rng.uniform(*_HOLD_S)
-            drivers.append(client.environment.process(self._driver(point_id, action, nodes, delays_s)))
-        self.latest = AllOf(client.environment, drivers)
-        yield self.latest
-
-    def _driver(
-        self, point_id: str, action: Reserve, nodes: list[str], delays_s: tuple[float, float]
-    ) -> Generator[Event, Any, None]:
-        """Reserve after the first delay; if that succeeds, cancel after the second."""
-        client = self._client
-        key = f"{self._client.run_id}-{action.driver_id}"
-        yield client.environment.timeout(delays_s[0])
-        value = {"driver_id": action.driver_id, "start_ms": action.start_ms, "end_ms": action.end_ms}
-        request = Request(point_id, action, f"{key}-reserve")
-        outcome: RequestOutcome = yield client.send_as_event(
-            self._identities.new(), "reserve", nodes[0], request, value
+        return cls(
+            client,
+            client.randomness.stream("crowds"),
+            per_hour=scenario.crowds_per_hour,
+            size=scenario.crowd_size,
+            until_s=scenario.time.duration_s,
+            listed=scenario.fleet.crowds,
+            volleys=volleys,
         )
-        if outcome.kind != "ok":
+
+    def run(self) -> _Process:
+        """The SimPy process. It ends when no further crowd will come, and all crowds have finished."""
+        environment = self._environment
+        schedules = [self._schedule_listed(entry, crowd) for entry, crowd in enumerate(self._listed)]
+        schedules.append(self._schedule_random())
+        yield environment.all_of(map(environment.process, schedules)) | self._client.closing
+        yield environment.all_of(self._unfinished)
+
+    def _schedule_listed(self, entry: int, crowd: Crowd) -> _Process:
+        city = self._client.city
+        rng = self._client.randomness.stream(f"crowds.{entry}")
+        for due_s in crowd.times_s(self._until_s):
+            yield self._volleys.time_to_prepare(due_s, crowd.drivers)
+            if self._client.closing.triggered:
+                return
+            point = city.favourite(rng) if crowd.point is None else city.by_id[crowd.point]
+            self._start(self._play_listed(entry, crowd, due_s, point))
+
+    def _schedule_random(self) -> _Process:
+        rng = self._rng
+        due_s = max(0.0, self._environment.now)
+        while self._per_hour and (due_s := due_s + rng.expovariate(self._per_hour / 3600)) < self._until_s:
+            yield self._volleys.time_to_prepare(due_s, self._size)
+            if self._client.closing.triggered:
+                return
+            crowd = Crowd(drivers=self._size, within_s=rng.choice(_WITHIN_S), windows=rng.choice(_WINDOWS))
+            point = self._client.city.favourite(rng)
+            start_ms = self._client.start_ms + int((due_s + rng.uniform(*_AHEAD_S)) * _MS)
+            arrival = _Arrival(crowd, None, due_s, point, start_ms, window_ms(point, rng.randint(60, 600) * _MS))
+            holds_s = [rng.uniform(*_HOLD_S) for _ in range(crowd.drivers)]
+            self._start(self._play_random(arrival, holds_s))
+
+    def _start(self, playing: _Process) -> None:
+        self.latest = self._environment.process(playing)
+        self._unfinished[self.latest] = None
+        self.latest.callbacks.append(self._unfinished.pop)
+
+    def _play_listed(self, entry: int, crowd: Crowd, due_s: float, point: CityPoint) -> _Process:
+        environment = self._environment
+        slots = self._free_time.take(point, crowd, due_s)
+        if slots is None:  # the report finds the crowd missing, and calls the run invalid
             return
-        yield client.environment.timeout(delays_s[1])
-        identifier = outcome.body["id"]
-        request = Request(point_id, Cancel(identifier, action.driver_id), f"{key}-cancel")
-        yield client.send_as_event(self._identities.new(), "cancel", nodes[1], request, {"id": identifier})
+        start_ms = self._client.start_ms + slots.start * window_ms(point)
+        asked = yield from self._ask(_Arrival(crowd, entry, due_s, point, start_ms, window_ms(point)))
+        yield environment.all_of(answer for _, answer in asked)
+        are_free = all(answer.value.kind != "info" for _, answer in asked)
+        winners = [(call, answer) for call, answer in asked if answer.value.kind == "ok"]
+        for first in range(0, len(winners), _CANCELS_AT_ONCE):
+            cancels = [environment.process(self._cancel(*won)) for won in winners[first : first + _CANCELS_AT_ONCE]]
+            yield environment.all_of(cancels)
+            are_free = are_free and all(cancel.value for cancel in cancels)
+        self._free_time.give_back(point, slots, are_free=are_free)
 
+    def _play_random(self, arrival: _Arrival, holds_s: list[float]) -> _Process:
+        def cancel_soon(call: Call, answer: Event, hold_s: float) -> _Process:
+            outcome: RequestOutcome = yield answer
+            if outcome.kind == "ok":
+                yield self._environment.timeout(hold_s)
+                yield from self._cancel(call, answer)
 
-def _terms_of(city: City, point_id: str) -> Terms:
-    """Return a point's own terms. Those of points files and of remote nodes are not the scenario's."""
-    node_id, _, slug = point_id.partition(".")
-    entry = next(entry for entry in city.files[node_id]["points"] if entry["id"] == slug)
-    return Terms(**entry.get("terms", {}))
+        asked = yield from self._ask(arrival)
+        drivers = (cancel_soon(call, answer, hold_s) for (call, answer), hold_s in zip(asked, holds_s, strict=False))
+        yield self._environment.all_of(map(self._environment.process, drivers))
+
+    def _ask(self, arrival: _Arrival) -> Generator[Event, Any, list[tuple[Call, Any]]]:
+        """Send every driver's request when it is due. Return the calls, each with the event of its outcome."""
+        crowd = arrival.crowd
+        calls = map(partial(self._call_of, arrival, next(self._numbers)), range(crowd.drivers))
+        return self._volleys.send(calls, crowd.drivers, arrival.due_s, crowd.within_s)
+
+    def _call_of(self, arrival: _Arrival, number: int, driver: int) -> Call:
+        client = self._client
+        driver_id = f"crowd-{number}-{driver}{client.driver_suffix}"
+        start_ms, end_ms = arrival.window_of(driver)
+        key = f"{client.run_id}-{driver_id}-reserve"
+        request = Request(arrival.point.id, Reserve(driver_id, start_ms, end_ms), key)
+        value = {"driver_id": driver_id, "start_ms": start_ms, "end_ms": end_ms, "crowd": [arrival.entry, number]}
+        return Call(self._identities.new(), "reserve", next(self._nodes), request, value)
+
+    def _cancel(self, call: Call, answer: Any) -> Generator[Event, Any, bool]:
+        """Cancel a winner's reservation, with the vehicles' retries. Return whether the time is free again."""
+        client = self._client
+        driver_id = call.value["driver_id"]
+        identifier = answer.value.body["id"]
+        request = Request(call.request.point_id, Cancel(identifier, driver_id), f"{client.run_id}-{driver_id}-cancel")
+        for _ in range(1 + client.scenario.client.retries_max):
+            outcome: RequestOutcome = yield client.send_as_event(
+                self._identities.new(), "cancel", call.node_id, request, {"id": identifier}
+            )
+            if not outcome.may_be_retried:
+                return outcome.kind == "ok"
+            yield self._environment.timeout(outcome.retry_after_s * client.scale)
+        return False

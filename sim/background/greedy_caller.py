@@ -17,6 +17,7 @@ class GreedyCaller(BackgroundClient):
     """Asks the first node for its largest page of points, in bursts of ``fleet.greedy_burst_size`` lists at once."""
 
     class_name: ClassVar = "greedy"
+    rate_key: ClassVar = "fleet.greedy_bursts_per_hour"
 
     @classmethod
     def of_scenario(cls, client: FleetClient) -> "GreedyCaller":

@@ -25,6 +25,7 @@ class Hoarder(BackgroundClient):
     """
 
     class_name: ClassVar = "hoarder"
+    rate_key: ClassVar = "virtual.hoarding_per_hour"
 
     def __init__(self, client: FleetClient) -> None:
         scenario = client.scenario
@@ -36,8 +37,6 @@ class Hoarder(BackgroundClient):
     def _act(self) -> Generator[Event, Any, None]:
         """Ask for a point, or now and then cancel the oldest reservation."""
         client = self._client
-        if client.closing.triggered:
-            return
         if self._held and self._rng.random() < _CANCEL_SHARE:
             oldest = self._held.pop(0)
             yield self._send("cancel", point_of(oldest), Cancel(oldest, self.class_name), {"id": oldest})

@@ -23,6 +23,7 @@ class LateRepeater(BackgroundClient):
     """
 
     class_name: ClassVar = "repeater"
+    rate_key: ClassVar = "virtual.late_repeats_per_hour"
 
     def __init__(self, client: FleetClient, rng: Random, *, per_hour: float, until_s: float) -> None:
         super().__init__(client, rng, per_hour=per_hour, until_s=until_s)

@@ -34,6 +34,7 @@ class MisbehavingClient(BackgroundClient):
     """Visits a popular point ``per_hour`` times on average, until ``until_s``, each time as another driver."""
 
     class_name: ClassVar = "nuisance"
+    rate_key: ClassVar = "virtual.nuisance_per_hour"
 
     def __init__(self, client: FleetClient, rng: Random, *, per_hour: float, until_s: float) -> None:
         super().__init__(client, rng, per_hour=per_hour, until_s=until_s)

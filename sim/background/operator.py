@@ -47,6 +47,7 @@ class Operator(BackgroundClient):
     """
 
     class_name: ClassVar = "operator"
+    rate_key: ClassVar = "virtual.operator_acts_per_hour"
 
     def __init__(self, client: FleetClient, rng: Random, *, per_hour: float, until_s: float) -> None:
         super().__init__(client, rng, per_hour=per_hour, until_s=until_s)
@@ -74,8 +75,8 @@ class Operator(BackgroundClient):
         """Retire a point and bring it back after a while, ``per_hour`` times on average."""
         client = self._client
         environment = self._client.environment
-        while (pause_s := rng.expovariate(per_hour / 3600)) < self._until_s - environment.now:
-            yield environment.timeout(pause_s)
+
+        def retire() -> Generator[Event, Any, None]:
             point_id = self._choose_point(rng)
             self._taken_out[point_id, "retirement"] = None
             yield from self._send(point_id, ChangePoint(retired=True), {"maintenance": True, "retired": True})
@@ -83,16 +84,19 @@ class Operator(BackgroundClient):
             yield from self._send(point_id, *_UNDO["retirement"])
             client.queue.freed(point_id)
 
+        return self._repeat(retire, rng, per_hour, "virtual.retirements_per_hour")
+
     def relocate_points(self, rng: Random, per_hour: float) -> Generator[Event, Any, None]:
         """Give a point new coordinates, ``per_hour`` times on average."""
         client = self._client
-        environment = self._client.environment
-        while (pause_s := rng.expovariate(per_hour / 3600)) < self._until_s - environment.now:
-            yield environment.timeout(pause_s)
+
+        def relocate() -> Generator[Event, Any, None]:
             place = place_in(client.scenario.network.area, rng)
             location = {"lat": place.lat, "lon": place.lon}
             move = ChangePoint(location=tuple(location.items()))
             yield from self._send(rng.choice(client.city.points).id, move, {"location": location})
+
+        return self._repeat(relocate, rng, per_hour, "virtual.relocations_per_hour")
 
     def _choose_point(self, rng: Random) -> str:
         city = self._client.city

@@ -113,6 +113,7 @@ class CapacityPlan:
             f"time.duration_s={self.load_s * scale:f}",
             "time.drain_s=0",
             f"time.scale={scale:f}",
+            "fleet.crowds=[]",
             "faults=[]",
             "random_faults={}",
             "slo=[]",  # they are judged over the measured time only

@@ -89,11 +89,13 @@ def init(
         mode = " --mode model" if re.search(r"(?m)^ +power:", text) else ""  # with nodes, sharing power takes a minute
         mode += " --target URL" if re.search(r"(?m)^race:", text) else ""
         commands = {f"recarga run {quoted}{mode}": "simulate it, and write a report"}
-        if source == "contention":
+        has_crowds = re.search(r"(?m)^ +crowds", text) is not None
+        if has_crowds:
             commands[f"recarga run {quoted} --control"] = "also run it without the mailbox, to see double bookings"
-            commands[f"recarga run {quoted} --mode local"] = "run it on real processes, with a real kill"
+            commands[f"recarga run {quoted} --mode local"] = "run it on real processes"
         if re.search(r"(?m)^sweep:", text):
-            commands[f"recarga sweep {quoted} --mode model"] = "compare the settings listed at its end"
+            sweep_mode = "" if has_crowds else " --mode model"
+            commands[f"recarga sweep {quoted}{sweep_mode}"] = "compare the settings listed at its end"
         commands["recarga show --keys WORD"] = "search the keys that a scenario can have"
         width = max(map(len, commands))
         console().print(f"{file}: {summary_of(copied)}")

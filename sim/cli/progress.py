@@ -136,6 +136,7 @@ def _text(progress: "RunProgress", speed: float | None) -> str:
     if (recent := progress.recent) is not None:
         p99 = f"p99 {milliseconds(recent.p99_ms)} ms"
         done = f"{progress.departed:,}/{count(progress.vehicles, 'vehicle')} done"
+        done = done if progress.vehicles else f"{progress.reserved:,} reserved"
         done += f"; {progress.stations}" if progress.stations else ""
         return f"{recent.requests_per_s:,.0f} requests/s, {p99}, {count(recent.errors, 'error')}, {done}"
     hours, minutes = divmod(int(progress.civil_s) // 60, 60)

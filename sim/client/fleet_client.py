@@ -70,7 +70,6 @@ class SingleUseIdentities:
     """
 
     FIRST_PROCESSES: ClassVar = {
-        "crowd": -2_000_000,
         "aftermath": -3_000_000,
         "nuisance": -4_000_000,
         "operator": -5_000_000,
@@ -78,6 +77,7 @@ class SingleUseIdentities:
         "greedy": -7_000_000,
         "hoarder": -8_000_000,
         "repeater": -9_000_000,
+        "crowd": -10_000_000,
     }
     """Process numbers count down from here, by class. Vehicles and read-only clients use higher numbers."""
 
@@ -164,6 +164,8 @@ class FleetClient:
     fleet_size: int
     counts: Counter[str] = field(default_factory=Counter)
     """Number of vehicles by outcome, and of requests by kind, outcome and error."""
+    actions: Counter[str] = field(default_factory=Counter, kw_only=True)
+    """Number of actions of each client that acts at a rate, by the scenario's key of the rate."""
     lateness: Lateness = field(default_factory=Lateness)
     """How much later than intended each request was sent."""
     unknown: dict[str, UnknownOutcome] = field(default_factory=dict)
@@ -342,12 +344,15 @@ class FleetClient:
         intended_ns: int | None,
         invoke: Json,
         request: Request | None = None,
+        sent_ns: int | None = None,
     ) -> RequestOutcome:
         """Record the request, await its answer, and record the outcome.
 
         ``intended_ns`` is when the request was due; None: now. Latencies count from then, to avoid coordinated omission.
+        ``sent_ns`` is given for a request that has already left.
         """
-        sent_ns = self.bridge.elapsed_ns()
+        if sent_ns is None:
+            sent_ns = self.bridge.elapsed_ns()
         if intended_ns is None:
             intended_ns = sent_ns
         else:

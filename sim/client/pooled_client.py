@@ -11,6 +11,7 @@ from nodes.requests.request import Request
 from nodes.responses.answer import Answer
 from sim.client.fleet_client import FleetClient, Identity, ObservedVersion
 from sim.client.request_outcome import RequestOutcome
+from sim.client.volley import Call
 from sim.engine.pacing import Pacer
 from sim.history import Json
 
@@ -24,6 +25,8 @@ class PooledClient(FleetClient):
     timeout.
     """
 
+    connections_max: int | None = field(default=None, kw_only=True)
+    """Replaces ``client.connections_max``, whose default doesn't allow for crowds."""
     connection_waits: int = field(init=False, default=0)
     """Number of scheduled requests that found no free connection."""
     _connections: dict[str, asyncio.Semaphore] = field(init=False, default_factory=dict)
@@ -35,7 +38,16 @@ class PooledClient(FleetClient):
 
         The target must await only futures, as ``HttpTarget`` does.
         """
-        sending = self.send(caller, f, node_id, request, value, seen=seen)
+        return self._event_of(self.send(caller, f, node_id, request, value, seen=seen))
+
+    def record_sent(self, call: Call, sent_ns: int, answering: Coroutine[Any, Any, Answer]) -> Event:
+        """Record a call that is due now, and that left at ``sent_ns``; the event gets the ``RequestOutcome``."""
+        caller, f, node_id, request, value = call
+        due_ns = self.bridge.due_ns(self.environment.now)
+        invoke = {"value": value, "point": request.point_id, "key": request.key}
+        return self._event_of(self._send_and_record(caller, f, node_id, answering, due_ns, invoke, request, sent_ns))
+
+    def _event_of(self, sending: Coroutine[Any, Any, RequestOutcome]) -> Event:
         bridge = self.bridge
         return bridge.event_without_task(sending) if isinstance(bridge, Pacer) else bridge.event_of(sending)
 
@@ -48,16 +60,19 @@ class PooledClient(FleetClient):
         intended_ns: int | None,
         invoke: Json,
         request: Request | None = None,
+        sent_ns: int | None = None,
     ) -> RequestOutcome:
         if node_id not in self._connections:
-            self._connections[node_id] = asyncio.Semaphore(self.scenario.client.connections_max)
+            self._connections[node_id] = asyncio.Semaphore(self.connections_max or self.scenario.client.connections_max)
         connections = self._connections[node_id]
+        if connections.locked() and sent_ns is not None:  # a request that has left must be recorded at once
+            connections = asyncio.Semaphore()
         if connections.locked() and intended_ns is not None:
             self.connection_waits += 1
         try:
             async with connections:
                 return await FleetClient._send_and_record(  # noqa: SLF001 - ``super()`` fails in a dataclass with slots
-                    self, caller, f, node_id, answering, intended_ns, invoke, request
+                    self, caller, f, node_id, answering, intended_ns, invoke, request, sent_ns
                 )
         finally:
             answering.close()  # never started if the run ended during the wait

@@ -34,7 +34,7 @@ def is_scheduler(path: str) -> bool:
 
 def shapes_contention(path: str) -> bool:
     """Whether the setting chooses the nodes' strategy, or describes the crowds that race for a point."""
-    return path == STRATEGY or path.rpartition(".")[2].startswith("crowd")
+    return path == STRATEGY or path.startswith(("fleet.crowd", "virtual.crowd"))
 
 
 def has_no_order(path: str) -> bool:

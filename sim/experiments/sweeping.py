@@ -35,6 +35,7 @@ from sim.scenario.modes import (
     check_local,
     refuse_asking,
     refuse_companies,
+    refuse_only_crowds,
     warnings_in_mode,
     warnings_without_nodes,
     without_effect,
@@ -105,6 +106,7 @@ class SweepPlan:
             refuse_companies(cells[0].loaded)
             for cell in cells:
                 refuse_asking(cell.loaded)
+                refuse_only_crowds(cell.loaded)
         city = Fleet(cells[0].loaded.scenario, cells[0].loaded.problem).city  # reads the files that the scenario names
         ignored = [] if self.has_nodes else self._warnings_without_nodes(cells[0].loaded.scenario)
         ignored += self._check_local(cells) if self.is_local else []

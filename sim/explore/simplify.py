@@ -176,8 +176,17 @@ def with_end(data: Json, end_s: float) -> Json:
     ]
     return with_faults(data, faults) | {
         "time": {**time, "duration_s": end_s + _RUSH_S},
-        "fleet": {**fleet, "arrivals": arrivals},
+        "fleet": {**fleet, "arrivals": arrivals, **_crowds_until(fleet, end_s)},
     }
+
+
+def _crowds_until(fleet: Json, end_s: float) -> Json:
+    """Return the fleet's keys that leave out the listed crowds from ``end_s`` on."""
+    if not fleet.get("crowds"):
+        return {}
+    early = [crowd for crowd in fleet["crowds"] if crowd.get("at_s", 0) + crowd.get("within_s", 0) < end_s]
+    cut = [crowd | {"until_s": min(crowd["until_s"], end_s)} if crowd.get("until_s") else crowd for crowd in early]
+    return {"crowds": cut or [{"drivers": 1}]}  # without any crowd, the default of fleet.vehicles would change
 
 
 def with_drain(data: Json, drain_s: float) -> Json:

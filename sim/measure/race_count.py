@@ -2,7 +2,7 @@
 
 from array import array
 from collections import defaultdict
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from math import inf
 from typing import Any, NamedTuple
@@ -17,17 +17,14 @@ class Races:
     """Counts of races.
 
     A race is a set of concurrent requests for the same point and overlapping times, all of which reached the point's
-    owner.
+    owner. A race counts only if it had a winner: for time that is taken, even a broken node refuses everybody.
     """
 
     count: int = 0
     requests: int = 0
     """Number of requests in all races."""
     won: int = 0
-    """Number of races in which a request was accepted.
-
-    In the other races the time was already taken, so nobody could win.
-    """
+    """Number of races in which a request was accepted, which equals ``count``."""
 
 
 class Claim(NamedTuple):
@@ -82,31 +79,59 @@ def _windows(invoked: Json) -> list[tuple[str, Mapping[str, Any]]]:
 def count_races(claims: Claims, operations: Operations) -> Races:
     """Count the races of a run."""
     races = find_races(claims, operations)
-    won = sum(any(operations.outcome[claim.row] == Outcome.ACCEPTED for claim in race) for race in races)
-    return Races(len(races), len({claim.row for race in races for claim in race}), won)
+    return Races(len(races), len({claim.row for race in races for claim in race}), len(races))
 
 
 def find_races(claims: Iterable[Claim], operations: Operations) -> list[list[Claim]]:
-    """Return the claims of each race. ``claims`` are in the order of sending.
+    """Return the claims of each race, in the order of sending.
 
-    A request joins the race of the first rival that is already in a race, or else begins a new race.
+    A point's claims are split wherever no request was under way, and wherever no window lies, until no gap is left.
+    Comparing the claims in pairs would take minutes for a crowd of thousands.
     """
-    under_way: defaultdict[int, list[Claim]] = defaultdict(list)
-    race_of: dict[Claim, Claim] = {}  # a race is known by the claim that began it
+
+    def under_way(claim: Claim) -> tuple[float, float]:
+        return operations.sent_ns[claim.row], operations.done_ns[claim.row]
+
+    by_point: defaultdict[int, list[Claim]] = defaultdict(list)
     for claim in claims:
-        if not _reached_owner(operations, claim.row):
-            continue
-        sent_ns = operations.sent_ns[claim.row]
-        others = [other for other in under_way[claim.point] if operations.done_ns[other.row] > sent_ns]
-        under_way[claim.point] = [*others, claim]
-        if rivals := [other for other in others if are_rivals(other, claim)]:
-            race = next((race_of[rival] for rival in rivals if rival in race_of), claim)
-            for member in (*rivals, claim):
-                race_of.setdefault(member, race)
-    members = defaultdict(list)
-    for claim, race in race_of.items():
-        members[race].append(claim)
-    return list(members.values())
+        if _reached_owner(operations, claim.row):
+            by_point[claim.point].append(claim)
+    races = []
+    groups = list(by_point.values())
+    while groups:
+        group = groups.pop()
+        parts = [part for burst in _split(group, under_way) for part in _split(burst, _window)]
+        if len(parts) != 1 or len(parts[0]) < len(group):
+            groups += parts
+        elif _has_contested_winner(group, operations):
+            races.append(sorted(group))
+    return sorted(races)
+
+
+def _window(claim: Claim) -> tuple[float, float]:
+    return claim.start_ms, claim.end_ms
+
+
+def _split(claims: list[Claim], span_of: Callable[[Claim], tuple[float, float]]) -> list[list[Claim]]:
+    """Return the groups of two or more claims whose spans overlap, directly or through other claims."""
+    groups: list[list[Claim]] = []
+    reach = -inf
+    for claim in sorted(claims, key=span_of):
+        begin, end = span_of(claim)
+        if begin >= reach:
+            groups.append([])
+        groups[-1].append(claim)
+        reach = max(reach, end)
+    return [group for group in groups if len(group) > 1]
+
+
+def _has_contested_winner(claims: list[Claim], operations: Operations) -> bool:
+    """Whether a request was accepted while a request for some of the same time was under way."""
+    sent_ns = operations.sent_ns
+    done_ns = operations.done_ns
+    winners = (claim for claim in claims if operations.outcome[claim.row] == Outcome.ACCEPTED)
+    pairs = ((winner.row, other.row) for winner in winners for other in claims if are_rivals(winner, other))
+    return any(sent_ns[first] < done_ns[second] and sent_ns[second] < done_ns[first] for first, second in pairs)
 
 
 def _reached_owner(operations: Operations, row: int) -> bool:

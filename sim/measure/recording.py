@@ -1,6 +1,6 @@
 """Reads a history once and collects everything that the figures need."""
 
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -69,6 +69,8 @@ class Recording:
     point_waits: PointWaits = field(default_factory=PointWaits)
     arrived: set[int] = field(default_factory=set)
     """Numbers of the fleet's vehicles that have sent a request."""
+    crowd_rows: defaultdict[int | None, dict[int, list[int]]] = field(default_factory=lambda: defaultdict(dict))
+    """Rows of the crowds' requests to reserve, by the entry of ``fleet.crowds`` (None: random) and the crowd's number."""
 
     @property
     def is_cut_short(self) -> bool:
@@ -222,28 +224,7 @@ class Recorder:
         key = line.get("key")
         identity = (line["process"], f, point, key)
         if line["type"] == "invoke":
-            if key in self._undecided and operations.outcome[self._undecided[key]] == Outcome.UNKNOWN:
-                self.recording.repeats += 1
-            if line.get("vehicle", 0) < 0 and line.get("class") in OBSERVERS:
-                self._open[identity] = None, -1, line
-                return
-            if line.get("vehicle", -1) >= 0:
-                self.recording.arrived.add(line["vehicle"])
-            row = operations.send(
-                f,
-                line.get("node", ""),
-                point or "",
-                line["intended_ns"],
-                line["time_ns"],
-                line.get("class", ""),
-                retried=key in self._undecided,
-            )
-            if key in self._undecided and line["process"] not in _AFTERMATH:
-                operations.retry_of[row] = self._undecided[key]
-            if self.recording.begin.has_nodes:
-                self.recording.claims.add(operations, row, line, self.recording.civil_ms(line["time_ns"]))
-            first_stop = operations.stop_at(wishes_of(line.get("value") or {})) if f == _TRIP else -1
-            self._open[identity] = row, first_stop, line
+            self._open[identity] = *self._take_invoke(line, f, key), line
             return
         if identity not in self._open:
             raise ValueError(f"process {line['process']} completes a {f} that it never invoked")
@@ -268,6 +249,34 @@ class Recorder:
             self.recording.outages.add(point, invoked.get("value") or {}, key, at_ms)
         else:
             self._take_view(line, invoked, outcome)
+
+    def _take_invoke(self, line: Json, f: str, key: str | None) -> tuple[int | None, int]:
+        """Add a request that was sent. Return its row and the row of its first stop, as ``_open`` keeps them."""
+        operations = self.recording.operations
+        if key in self._undecided and operations.outcome[self._undecided[key]] == Outcome.UNKNOWN:
+            self.recording.repeats += 1
+        if line.get("vehicle", 0) < 0 and line.get("class") in OBSERVERS:
+            return None, -1
+        if line.get("vehicle", -1) >= 0:
+            self.recording.arrived.add(line["vehicle"])
+        row = operations.send(
+            f,
+            line.get("node", ""),
+            line.get("point") or "",
+            line["intended_ns"],
+            line["time_ns"],
+            line.get("class", ""),
+            retried=key in self._undecided,
+        )
+        if key in self._undecided and line["process"] not in _AFTERMATH:
+            operations.retry_of[row] = self._undecided[key]
+        if line.get("class") == "crowd" and "crowd" in line.get("value", ()):
+            entry, number = line["value"]["crowd"]
+            self.recording.crowd_rows[entry].setdefault(number, []).append(row)
+        if self.recording.begin.has_nodes:
+            self.recording.claims.add(operations, row, line, self.recording.civil_ms(line["time_ns"]))
+        first_stop = operations.stop_at(wishes_of(line.get("value") or {})) if f == _TRIP else -1
+        return row, first_stop
 
     def _take_waiting(self, line: Json, outcome: Outcome) -> None:
         """Note whether an answer makes a driver wait, for a point or in a site's line."""

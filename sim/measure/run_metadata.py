@@ -1,6 +1,6 @@
 """Metadata of a run: the ``begin`` and ``end`` lines, the nodes' gauges, and the load generator's health."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any, TypeVar
 
@@ -52,6 +52,8 @@ class RunBegin:
     """Probable mistakes in the scenario's demand, and in the files that the scenario names."""
     cpu: str | None = None
     """Name of the CPU profile of a virtual run, or None if computing took no time."""
+    marks_crowds: bool = False
+    """Whether each request of a crowd names its crowd. False without nodes, and in histories of older versions."""
 
     @property
     def has_nodes(self) -> bool:
@@ -91,6 +93,8 @@ class RunEnd:
     """Whether somebody who watched the run has ended it early."""
     ended_early_s: float | None = None
     """When a limit or a spectator ended the run, in the scenario's time. The history goes on while vehicles unplug."""
+    actions: dict[str, int] = field(default_factory=dict)
+    """Number of actions of each client that acts at a rate, by the scenario's key of the rate."""
 
     @property
     def is_early(self) -> bool:
@@ -241,15 +245,19 @@ def generator_health(
     begun_share: float | None = None,
     begun_share_max: float = 1.0,
     failed_by_lateness: Sequence[str] = (),
+    unplayed: Iterable[str] = (),
 ) -> GeneratorHealth:
     """Judge the load generator by the run's ``end`` line, and by the share of windows that had begun on arrival.
 
     ``failed_by_lateness`` lists the strict limits that fail only because of the delay before requests were sent.
+    ``unplayed`` describes the crowds that were written but not played.
     """
     if end is None:
         reasons = ["the history has no end line: the run was interrupted"]
         return GeneratorHealth(INVALID, reasons, None, None, None, None)
     reasons = [f"the load generator lost {worker}" for worker in end.lost_workers]
+    if not end.is_early and not end.lost_workers:
+        reasons += unplayed
     if end.late_ms_p99 > end.late_ms_p99_max:
         reasons.append(
             f"1 % of the requests were sent at least {end.late_ms_p99:,.0f} ms late "

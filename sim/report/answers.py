@@ -16,6 +16,7 @@ from sim.measure.points import most_contended
 from sim.measure.run_metadata import FAIL, INVALID, MODEL, NO_DATA, PASS, VIRTUAL
 from sim.measure.vehicle_outcomes import GAVE_UP, GOT_ONE
 from sim.report.challenges import untested_sentence
+from sim.report.crowds import OVERLOAD_KEYS
 from sim.report.model import Report
 from sim.report.stations import NOBODY_ACCEPTED, NOT_CHECKED
 from sim.report.verdict import NOTHING_DECIDED, PROMISES, Promise, failed_words, kept_sentence, why_failed
@@ -66,8 +67,8 @@ _FAILED_SHOWN = 3
 
 
 def is_about_servers(report: Report) -> bool:
-    """Whether the run measured real servers, so that the report puts the servers' figures first."""
-    return report.run.mode not in (VIRTUAL, MODEL)
+    """Whether the run had real servers or crowds, so that the report puts the servers' figures first."""
+    return report.run.mode not in (VIRTUAL, MODEL) or bool(report.crowds)
 
 
 def outcome_words(name: str) -> str:
@@ -265,18 +266,21 @@ def broken_promises(report: Report) -> list[str]:
 def undecided_sentence(report: Report) -> str:
     """Return how many requests got no decision, and why."""
     total = all_requests(report)
+    overloads = [note.text for note in report.notes if note.key in OVERLOAD_KEYS]
+    state = "busy or unavailable" if overloads else "unavailable"
     parts = [
-        f"{total.unavailable:,} found the server unavailable" if total.unavailable else "",
+        f"{total.unavailable:,} found the server {state}" if total.unavailable else "",
         f"{total.unknown:,} got no clear response" if total.unknown else "",
     ]
     undecided = count(total.unavailable + total.unknown, "request")
     match [part for part in parts if part]:
         case []:
-            return "Every request got a decision."
+            counted = "Every request got a decision."
         case [only]:
-            return f"{undecided} {only.partition(' ')[2]}."
+            counted = f"{undecided} {only.partition(' ')[2]}."
         case found:
-            return f"{undecided} got no decision: {listed(found)}."
+            counted = f"{undecided} got no decision: {listed(found)}."
+    return " ".join([counted, *overloads])
 
 
 def all_requests(report: Report) -> Tally:

@@ -120,10 +120,10 @@ def longest_fault(report: Report) -> str:
 def races_words(report: Report) -> str:
     """Return sentences on the number of races, with the definition of a race."""
     races = report.races or Races()
-    meaning = "requests for one point and overlapping times that were under way at once"
+    meaning = "requests for one point and overlapping, free time that were under way at once"
     if not races.count:
         return f"There was no race: no {meaning}."
-    return f"{count(races.count, 'race')}: {races.requests:,} {meaning}. {races.won:,} of the races had a winner."
+    return f"{count(races.count, 'race')}: {races.requests:,} {meaning}."
 
 
 def world_words(report: Report) -> str:

@@ -5,6 +5,8 @@ Without such an event, a ``PASS`` says little.
 
 from bisect import bisect_right
 from collections.abc import Sequence
+from dataclasses import replace
+from typing import Any
 
 from nodes.domain.ids import owner_of
 from sim.measure.columns import Operations, Outcome
@@ -18,7 +20,10 @@ from sim.report.model import Report
 from sim.report.verdict import NOT_TESTED, PROMISES, Challenge, Promise
 from sim.report.wording import listed
 from sim.scenario.modes import is_ignored
+from sim.scenario.schema import Scenario
 
+RACE_NEEDS = "simultaneous requests for overlapping, free time"
+_CROWDS = "fleet.crowds"
 _KILLS = ("crash", "takeover", "failover", "restore", "restart")
 """Kinds of fault that end a node's process."""
 _JUST_BEFORE_S = 1.0
@@ -29,14 +34,25 @@ _OVERLOAD_ERRORS = ("node-busy", "too-many-requests", "deadline-passed")
 
 
 def with_challenges(
-    report: Report, recording: Recording, databases: Sequence[NodeDatabase], strategy: str
+    report: Report, recording: Recording, databases: Sequence[NodeDatabase], scenario: Scenario
 ) -> dict[str, Promise]:
     """Return the report's promises, with the challenge added to each promise that was checked."""
-    challenges = _challenges(report, recording, databases, strategy)
+    challenges = _challenges(report, recording, databases, scenario.network.strategy)
+    given = scenario.model_dump(exclude_unset=True, warnings=False)
+    for name, challenge in challenges.items():
+        challenges[name] = replace(challenge, is_key_set=_is_set(given, challenge.key))
     return {
         name: promise if promise.verdict == NO_DATA else promise.model_copy(update={"challenge": challenges[name]})
         for name, promise in report.promises.items()
     }
+
+
+def _is_set(given: Any, key: str) -> bool:
+    """Whether the scenario's data has a value other than zero or empty at a dotted key."""
+    for part in key.split("."):
+        members = {str(place): item for place, item in enumerate(given)} if isinstance(given, list) else given
+        given = members.get(part) or {}
+    return bool(given)
 
 
 def _challenges(
@@ -46,7 +62,7 @@ def _challenges(
     has_peers = len(report.nodes) > 1
     sessions = sum(node.sessions for node in report.nodes)
     lost_connections = report.stations.lost if report.stations is not None and sessions else 0
-    races = _races(report.races or Races())
+    races = Challenge("race", (report.races or Races()).count, _CROWDS)
     tight_sites = sum(
         site.lowest_limit_w < site.installed_w
         for site in report.power
@@ -111,16 +127,6 @@ def _injected_kills(report: Report) -> int:
     return sum(report.run.figures.get(name, 0) for name in ("crash_at_commit", "crash_at_answer"))
 
 
-def _races(races: Races) -> Challenge:
-    """Return the challenge of races.
-
-    A race for a time that was already taken can't end in a double booking, so at least one race must have a winner.
-    """
-    if races.count and not races.won:
-        return Challenge("race with a winner", 0, "fleet.crowds_per_hour")
-    return Challenge("race", races.count, "fleet.crowds_per_hour")
-
-
 def _lies(lies: int, roaming_charges: int) -> Challenge:
     """Return the challenge of lies between companies.
 
@@ -143,7 +149,7 @@ def _forwarded(operations: Operations) -> int:
 
 
 def challenge_words(promise: Promise, mode: str) -> str:
-    """Describe a promise's challenge: ``58 races``, or ``no race: set fleet.crowds_per_hour``.
+    """Describe a promise's challenge: ``58 races``, or ``no race: set fleet.crowds``.
 
     Empty if the promise wasn't checked.
     """
@@ -152,8 +158,13 @@ def challenge_words(promise: Promise, mode: str) -> str:
         return ""
     if challenge.count:
         return challenge.words
-    where = " in a virtual run" if mode != VIRTUAL and is_ignored(challenge.key, mode) else ""
-    return f"{challenge.words}: set {challenge.key}{where}"
+    if mode != VIRTUAL and is_ignored(challenge.key, mode):
+        return f"{challenge.words}: set {challenge.key} in a virtual run"
+    if not challenge.is_key_set:
+        return f"{challenge.words}: set {challenge.key}"
+    if challenge.key == _CROWDS:
+        return f"{challenge.words}, which needs {RACE_NEEDS}"
+    return f"{challenge.words} with this value of {challenge.key}"
 
 
 def untested_sentence(report: Report) -> str:

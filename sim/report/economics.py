@@ -7,6 +7,7 @@ from math import inf
 from nodes.domain.amounts import minor_digits
 from sim.measure.economics import SiteEconomics, total_of, years_to_pay_back
 from sim.report.answers import Figure
+from sim.report.crowds import OVERLOAD_KEYS
 from sim.report.economics_notes import is_of_economics
 from sim.report.model import Report
 from sim.report.wording import NOTHING, duration, figure, power, whole
@@ -157,8 +158,9 @@ def assumptions(report: Report) -> list[str]:
 
 
 def other_assumptions(report: Report) -> list[str]:
-    """Return the assumptions that aren't about economics."""
-    return [note.text for note in report.notes if not is_of_economics(note) and not note.is_warning]
+    """Return the assumptions that stand neither with the economics nor with the servers' errors."""
+    assumptions = (note for note in report.notes if not note.is_warning)
+    return [note.text for note in assumptions if not is_of_economics(note) and note.key not in OVERLOAD_KEYS]
 
 
 def lines(report: Report) -> list[str]:

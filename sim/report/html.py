@@ -21,7 +21,19 @@ from sim.measure.nodes import total_revenue
 from sim.measure.points import most_contended
 from sim.measure.run_metadata import Gauge
 from sim.measure.vehicle_outcomes import FATES, ClassOutcomes
-from sim.report import answers, captions, companies, economics, key_figures, lines, power, stations, takeovers, wording
+from sim.report import (
+    answers,
+    captions,
+    companies,
+    crowds,
+    economics,
+    key_figures,
+    lines,
+    power,
+    stations,
+    takeovers,
+    wording,
+)
 from sim.report.captions import WAY_PARTS
 from sim.report.challenges import challenge_words
 from sim.report.charts import chart_data, drawings, first_charts
@@ -206,6 +218,7 @@ def _environment() -> Environment:
         "station_words": stations,
         "company_words": companies,
         "line_words": lines,
+        "crowd_words": crowds,
         "key_figures": key_figures,
         "outcomes": list(Outcome),
     }
@@ -294,6 +307,8 @@ def _sections(report: Report) -> list[str]:
     shown = {"latency": report.run.has_nodes, "contention": reserved, "faults": broke}
     if has_only_stations:
         shown |= {"drivers": False, "latency": bool(report.latency_ms)}
+    if report.has_only_crowds:
+        shown |= {"drivers": False, "occupancy": False}
     shown["power"] = bool(report.power)
     shown["companies"] = bool(report.companies)
     shown["lines"] = bool(report.lines)
@@ -309,6 +324,9 @@ def _answers(report: Report) -> Mapping[str, object]:
     asked = asked[::-1] if is_broken or answers.is_about_servers(report) else asked
     if report.stations is not None and (not report.run.vehicles or answers.is_about_servers(report)):
         asked = [*(asked if report.run.vehicles else ()), "answer_stations"]
+    if report.crowds:
+        others = [name for name in asked if name != "answer_servers" and not report.has_only_crowds]
+        asked = ["answer_crowds", "answer_servers", *others]
     outcomes = answers.outcomes_by_cause(report)
     days = answers.day_rows(report)
     order = sorted(outcomes, key=lambda name: (name != "served", -outcomes[name], name))

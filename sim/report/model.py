@@ -9,6 +9,7 @@ from pydantic import BaseModel, ConfigDict
 from sim.measure.columns import Tally
 from sim.measure.companies import CompanyCharges
 from sim.measure.contention import Concentration, Fairness
+from sim.measure.crowds import CrowdFigures
 from sim.measure.drivers import Drivers
 from sim.measure.economics import SiteEconomics
 from sim.measure.faults import Fault
@@ -246,6 +247,13 @@ class Report(BaseModel):
     """p50, p95 and p99 of the same requests as in ``heatmap``, or None if there were no such requests or the file
     is of an older version.
     """
+    crowds: list[CrowdFigures] = []
+    """The results of each entry of ``fleet.crowds``, and of the random crowds."""
+
+    @property
+    def has_only_crowds(self) -> bool:
+        """Whether crowds were the whole load, so that there is nothing to say about charging."""
+        return bool(self.crowds) and not self.run.vehicles and self.stations is None
 
     def to_json(self) -> dict[str, Any]:
         """Return the content of ``report.json``."""

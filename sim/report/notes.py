@@ -7,7 +7,9 @@ from nodes.documents.problems import dotted
 from nodes.domain.amounts import NO_CURRENCY
 from sim.power_log import Json
 from sim.report.balance_notes import balance_notes, replay_notes, timetable_notes, year_notes
+from sim.report.challenges import RACE_NEEDS
 from sim.report.control import Control
+from sim.report.crowds import load_notes
 from sim.report.default_notes import default_notes
 from sim.report.economics_notes import economics_notes
 from sim.report.mode_notes import mode_notes
@@ -18,6 +20,7 @@ from sim.report.wording import count, duration, listed
 from sim.scenario.deviations import deviations
 from sim.scenario.plausibility import probable_mistakes
 from sim.scenario.power import Power
+from sim.scenario.schema import Scenario
 from sim.scenario.tariffs import has_tariffs
 from sim.wording import numeral, percent
 
@@ -33,29 +36,19 @@ def notes_of(files: RunFiles) -> list[Note]:
     if files.ocpp is not None and mode == "ocpp":  # each of Recarga's nodes counts its own ids
         of_stations += shared_id_notes(files.ocpp.load)
     if mode == "ocpp" or (files.ocpp is not None and not files.recording.begin.vehicles):
-        return [*of_stations, *mode_notes(files)]
-    return sorted(
-        [
-            *of_stations,
-            *input_notes(files),
-            *mode_notes(files),
-            *default_notes(files),
-            *power_notes(files),
-            *price_notes(files),
-            *economics_notes(files),
-        ],
-        key=lambda note: not note.is_warning,
-    )
+        return [*of_stations, *mode_notes(files), *load_notes(files)]
+    notes = [*of_stations, *input_notes(files), *mode_notes(files), *load_notes(files)]
+    if files.scenario.has_vehicles:
+        notes += [*default_notes(files), *power_notes(files), *price_notes(files), *economics_notes(files)]
+    return sorted(notes, key=lambda note: not note.is_warning)
 
 
-def control_notes(control: Control | None) -> Iterator[Note]:
+def control_notes(control: Control | None, scenario: Scenario) -> Iterator[Note]:
     """Yield a warning if the control run has found nothing."""
     if control is not None and not control.double_bookings:
-        text = (
-            "The control run has no double booking, so this run doesn't show that concurrency control works. "
-            "Add races with fleet.crowds_per_hour, or watch_share in fleet.classes."
-        )
-        yield Note(key="fleet.crowds_per_hour", text=text)
+        text = "The control run has no double booking, so this run doesn't show that concurrency control works."
+        advice = f"A race needs {RACE_NEEDS}." if scenario.fleet.crowds else "Add races with fleet.crowds."
+        yield Note(key="fleet.crowds", text=f"{text} {advice}")
 
 
 def input_notes(files: RunFiles) -> Iterator[Note]:

@@ -184,6 +184,8 @@ class Challenge:
     count: int
     key: str
     """The scenario key that makes a run contain this kind of event, with a suggested value if few values work."""
+    is_key_set: bool = False
+    """Whether the scenario already sets ``key``."""
 
     @property
     def words(self) -> str:

@@ -127,10 +127,11 @@ class LivenessPhase:
     def _new_identity(self, unknown: UnknownOutcome | None) -> Identity:
         """Return a single-use identity.
 
-        When repeating a request, the identity has the original sender's vehicle and class.
+        When repeating a request, the identity has the original sender's vehicle and class. The drivers of a crowd ask
+        only once, so a repetition of their requests is no part of the load.
         """
         identity = self._identities.new()
-        if unknown is not None:
+        if unknown is not None and unknown.class_name != "crowd":
             identity.vehicle = unknown.vehicle
             identity.class_name = unknown.class_name
         return identity

@@ -17,7 +17,7 @@ from sim.runs.limit_watch import LimitWatch
 from sim.runs.progress import OnProgress
 from sim.runs.run_folder import RunFolder, RunRecord
 from sim.scenario.load import LoadedScenario
-from sim.scenario.modes import refuse_asking, refuse_companies
+from sim.scenario.modes import refuse_asking, refuse_companies, refuse_only_crowds
 from sim.worlds.model.client import ModelClient, NoNodes
 from sim.worlds.model.points import ModelPoints
 from sim.worlds.model.tables import ModelTables
@@ -54,6 +54,7 @@ class ModelRun:
         """Plan the fleet. Raises ``DocumentError`` for invalid files that the scenario names."""
         refuse_companies(loaded)
         refuse_asking(loaded)
+        refuse_only_crowds(loaded)
         self._loaded = loaded
         self._scenario = loaded.scenario
         self._folder = folder

@@ -30,6 +30,7 @@ from sim.worlds.containers.running_project import RunningProject
 from sim.worlds.containers.running_world import RunningProjectWorld
 from sim.worlds.credentials import Credentials
 from sim.worlds.http_target import HttpTarget
+from sim.worlds.http_volleys import try_connections
 from sim.worlds.remote import RemoteError, RemoteWorld
 
 _HEAD_START_S = 5.0
@@ -93,7 +94,8 @@ class RemoteRun:
         self._folder.write_scenario(self._loaded.resolved)
         scenario = self._loaded.scenario
         has_drivers = scenario.fleet.mean_vehicles(scenario.time.duration_s) or scenario.network.sites
-        needs_points = has_drivers or scenario.fleet.replay or scenario.crowds_per_hour
+        needs_points = has_drivers or scenario.fleet.replay or scenario.has_crowds
+        await try_connections(self._loaded, world.urls)
         changes = [*self._changes, *(await self._points() if needs_points else ())]
         async with guest_stations(scenario, world, self._warn) as stations:
             await self._play(changes, stations)
@@ -135,7 +137,10 @@ class RemoteRun:
         Raises ``DocumentError`` if the scenario names points that do not exist.
         """
         if isinstance(self._world, RunningProjectWorld):
-            city = await asyncio.to_thread(lambda: Fleet(self._loaded.scenario, self._loaded.problem).city)
+            scenario = self._loaded.scenario
+            # Crowds may name points that only the running nodes have.
+            without_crowds = scenario.model_copy(update={"fleet": scenario.fleet.model_copy(update={"crowds": []})})
+            city = await asyncio.to_thread(lambda: Fleet(without_crowds, self._loaded.problem).city)
             if filled := await self._world.fill_empty_nodes(city):
                 self._warn([f"{listed(filled)} had no points, so the run has added the scenario's; they will stay"])
         files = await self._world.fetch_points()

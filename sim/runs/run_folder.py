@@ -269,6 +269,7 @@ class RunRecord:
             "points": len(self._fleet.city.points),
             "versions": VERSIONS,
             "warnings": self._fleet.city.warnings,
+            "marks_crowds": self._client.has_nodes,
         }
         if mode == "virtual":
             defaults = Limits()

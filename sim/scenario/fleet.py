@@ -4,6 +4,7 @@ from typing import Annotated
 
 from pydantic import Field, model_validator
 
+from sim.scenario.crowds import Crowd
 from sim.scenario.quantities import PerHour, ScenarioModel, Seconds
 from sim.scenario.ramp import RATE_PER_S_MAX, RampPoint, vehicles_of_ramp
 from sim.scenario.replay import Replay
@@ -36,10 +37,10 @@ class RateStep(ScenarioModel):
 class Fleet(ScenarioModel):
     """The vehicles and their arrivals."""
 
-    vehicles: Annotated[int, Field(ge=1, le=VEHICLES_MAX)] | None = 100
+    vehicles: Annotated[int, Field(ge=0, le=VEHICLES_MAX)] | None = 100
     """Number of vehicles that arrive in ``time.duration_s``, besides the vehicles that come to a particular site.
 
-    Default if sites have their own demand: none. With ``null`` and ``network.stations``, only stations are simulated.
+    Default with ``crowds``, or if sites have their own demand: none. With ``null`` and ``network.stations``, only stations are simulated.
     """
     rate_per_h: Annotated[float, Field(gt=0, le=3_600 * RATE_PER_S_MAX, allow_inf_nan=False)] | None = None
     """Mean arrivals per hour of ``time.duration_s``, as a Poisson process. If given, ``vehicles`` is ignored."""
@@ -49,14 +50,16 @@ class Fleet(ScenarioModel):
     arrivals: list[RateStep] | ByTime = [RateStep(from_s=0, weight=1)]
     """Arrival rate over time, in relative weights: by weekday and clock time, such as ``{Mo-Fr 07:00-09:00: 3, Sa: 1}``,
     or in steps by seconds after the start. Within a step arrivals are uniformly distributed."""
+    crowds: Annotated[list[Crowd], Field(max_length=1_000)] = []
+    """Crowds at written times. Crowds make the races that put P1 to the test, in every mode with nodes."""
     crowds_per_hour: PerHour = 0
-    """How often a crowd of drivers requests the same point at the same moment, for the same window or consecutive
-    windows. Crowds make the races that put P1 to the test, in every mode with nodes.
+    """How often a crowd comes at a random time, on average, as explorations need it. For a load test, use ``crowds``.
 
-    Drivers who get a reservation cancel it. The time to the next crowd counts from when the previous crowd has left.
+    Such a crowd asks for the same, overlapping or separate windows in the next minutes, which may be taken. Its
+    winners cancel within three seconds.
     """
     crowd_size: CrowdSize = 8
-    """Number of drivers in a crowd, who come in addition to ``vehicles``."""
+    """Number of drivers in a random crowd, who come in addition to ``vehicles``."""
     greedy_bursts_per_hour: PerHour = 0
     """How often one greedy caller sends a burst of lists to the first node, each for 1,000 points within 50 km.
 
@@ -96,6 +99,11 @@ class Fleet(ScenarioModel):
         if self.ramp is not None:
             return vehicles_of_ramp(self.ramp, duration_s)
         return float(self.vehicles or 0) if self.rate_per_h is None else self.rate_per_h * duration_s / 3_600
+
+    @model_validator(mode="before")
+    @classmethod
+    def _default_for_crowds(cls, data: object) -> object:
+        return {"vehicles": 0} | data if isinstance(data, dict) and data.get("crowds") else data
 
     @model_validator(mode="after")
     def _is_consistent(self) -> "Fleet":

@@ -26,6 +26,7 @@
     ramp: [{at_s: 0, rate_per_s: 0}, {at_s: 3600, rate_per_s: 0.01}]
     look_radius_m: 1000
     near_points: true
+    crowds: [{drivers: 500, at_s: 5, every_s: 10, until_s: 60, within_s: 1, point: server1.p1, windows: overlapping}]
     greedy_bursts_per_hour: 60
     greedy_burst_size: 50
     only: [3, 17]

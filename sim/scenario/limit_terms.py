@@ -59,7 +59,8 @@ ACTIONS = (
 _OF_NODES = (
     OF_REQUESTS
     | set(OF_STATIONS)
-    | {"unavailable", "unknown", "timed_out", "retried", "goodput", "staleness_ms", "recovery_s", "double_bookings"}
+    | {"unavailable", "unknown", "timed_out", "retried", "goodput", "staleness_ms", "recovery_s"}
+    | {"double_bookings", "races"}
 )
 SCALARS: dict[str, str] = {
     "jain_fairness": "Jain's index of the shares of each class's vehicles that got a charger; 1: all classes alike",
@@ -74,6 +75,7 @@ SCALARS: dict[str, str] = {
     "idle_share": "of the points' time, the share in which a vehicle had its energy and was still plugged in",
     "recovery_s": "longest time from a fault's end to full recovery, by the history's clock",
     "double_bookings": "reservations that were granted although another reservation held some of their time",
+    "races": "groups of simultaneous requests for overlapping, free time at one point",
     **OF_POWER,
     **OF_ECONOMICS,
 }

@@ -74,7 +74,7 @@ _PLAYED_IN: dict[str, frozenset[str]] = {
     **_each("network.sites[].chargers", "ocpp", _VIRTUAL),
     **_each("fleet", "vehicles rate_per_h arrivals popularity_zipf_s candidates look_radius_m meter_every_s", _ALL),
     **_each("fleet", "ramp classes replay only near_points", _ALL),
-    **_each("fleet", "crowds_per_hour crowd_size", _WITH_NODES),
+    **_each("fleet", "crowds crowds_per_hour crowd_size", _WITH_NODES),
     **_each("fleet", "greedy_bursts_per_hour greedy_burst_size", _VIRTUAL),
     **_each("", "faults", _WITH_NODES),
     **_each("", "random_faults", _VIRTUAL),
@@ -141,6 +141,7 @@ def _ignored_at_central_system(scenario: Scenario) -> list[str]:
         "network.power": scenario.network.power,
         "network.stations.reserve_share": stations.reserve_share and "reserve_share" in stations.model_fields_set,
         "network.stations.app_share": stations.app_share and "app_share" in stations.model_fields_set,
+        "fleet.crowds": scenario.fleet.crowds,
         "fleet.crowds_per_hour": scenario.crowds_per_hour,
         "fleet.greedy_bursts_per_hour": scenario.fleet.greedy_bursts_per_hour,
     }
@@ -182,6 +183,7 @@ def ignored_without_nodes(scenario: Scenario) -> list[str]:
     given = {
         "faults": bool(scenario.faults),
         "random_faults": any(rate.per_hour for _, rate in scenario.random_faults.rates()),
+        "fleet.crowds": scenario.fleet.crowds,
         "fleet.crowds_per_hour": scenario.fleet.crowds_per_hour,
         "fleet.greedy_bursts_per_hour": scenario.fleet.greedy_bursts_per_hour,
         "virtual": scenario.virtual != Virtual(),
@@ -213,6 +215,13 @@ def refuse_companies(loaded: LoadedScenario) -> None:
         key = "companies" if network.companies else "parties"
         message = "works in virtual runs only; use --mode virtual, or remove this key"
         raise DocumentError([loaded.problem(("network", key), message, on_key=True)])
+
+
+def refuse_only_crowds(loaded: LoadedScenario) -> None:
+    """Raise ``DocumentError`` if the whole load is crowds, which a run without nodes doesn't play."""
+    if loaded.scenario.has_crowds and not loaded.scenario.has_vehicles:
+        message = "has only crowds, and crowds race only at nodes; use --mode virtual, or add vehicles"
+        raise DocumentError([loaded.problem(("fleet",), message, on_key=True)])
 
 
 def refuse_asking(loaded: LoadedScenario) -> None:

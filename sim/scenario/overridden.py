@@ -50,7 +50,7 @@ def _overridden(scenario: Scenario, *, has_nodes: bool) -> Iterator[Overridden]:
     virtual = scenario.virtual
     # these clients choose among all points by popularity, also those that no vehicle comes to
     has_others = has_nodes and bool(
-        scenario.crowds_per_hour
+        scenario.has_crowds
         or virtual.operator_acts_per_hour
         or virtual.retirements_per_hour
         or virtual.nuisance_per_hour

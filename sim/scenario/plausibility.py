@@ -104,8 +104,8 @@ def _durations(scenario: Scenario) -> Iterator[Finding]:
     fleet = scenario.fleet
     if scenario.race is not None:
         return  # races take seconds
-    if scenario.network.stations.per_node and not fleet.mean_vehicles(time.duration_s) and not scenario.visited_sites:
-        return  # a load test of stations may be short
+    if not scenario.has_vehicles:
+        return  # a load test of stations or crowds may be short
     if time.duration_s < _SHORT_S:
         yield ("time", "duration_s"), f"vehicles arrive for {count(time.duration_s, 'second')} only; an hour is 3600"
     if 0 < time.drain_s < _SHORT_S:
@@ -136,7 +136,12 @@ def _crowds(scenario: Scenario) -> Iterator[Finding]:
         if key in in_fleet and key in in_virtual:
             yield ("fleet", key), f"has no effect, because virtual.{key} is the same setting; remove one of the two"
     if "crowd_size" in in_fleet and "crowds_per_hour" not in in_fleet | in_virtual:
-        yield ("fleet", "crowd_size"), "no crowd comes; set fleet.crowds_per_hour"
+        yield ("fleet", "crowd_size"), "no random crowd comes; set fleet.crowds_per_hour"
+    if "classes" in in_fleet and scenario.fleet.crowds and not scenario.has_vehicles:
+        yield (
+            ("fleet", "classes"),
+            "has no effect, because only crowds come; for vehicles, give fleet.vehicles a number",
+        )
 
 
 def _greedy_caller(scenario: Scenario) -> Iterator[Finding]:

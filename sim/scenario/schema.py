@@ -10,6 +10,7 @@ from typing import Annotated
 
 from pydantic import Field, model_validator
 
+from sim.scenario.crowds import check_schedule
 from sim.scenario.economics import OF_ECONOMICS, PAYBACK, Investment
 from sim.scenario.faults import STANDBY_KINDS, BaseFault, Fault
 from sim.scenario.fleet import VEHICLES_MAX, Fleet, RateStep
@@ -66,8 +67,11 @@ class Client(ScenarioModel):
 
     After a timeout, the vehicle doesn't know whether the request had an effect.
     """
-    connections_max: Annotated[int, Field(ge=1, le=1_000)] = 64
-    """Maximum number of connections to a node. Further requests wait for a free connection, and count as sent late."""
+    connections_max: Annotated[int, Field(ge=1, le=16_000)] = 64
+    """Maximum number of connections to a node. Further requests wait for a free connection, and count as sent late.
+
+    The default is raised so that each driver of a crowd has a connection.
+    """
     retries_max: Annotated[int, Field(ge=0, le=20)] = 4
     """Retries with the same idempotency key after a timeout, a 429 or a 503."""
     follows_owner: bool = False
@@ -173,6 +177,34 @@ class Scenario(ScenarioModel):
         ]
         return data | {"fleet": {"vehicles": None} | fleet | {"classes": visitors}}
 
+    @model_validator(mode="after")
+    def _has_playable_crowds(self) -> "Scenario":
+        check_schedule(self.fleet.crowds, self.time.duration_s)
+        if self.fleet.crowds and not self.has_vehicles and "scale" not in self.time.model_fields_set:
+            # The model is frozen, and the key must not count as given.
+            object.__setattr__(
+                self, "time", Time.model_construct(self.time.model_fields_set, **dict(self.time, scale=1))
+            )
+        return self
+
+    @property
+    def has_vehicles(self) -> bool:
+        """Whether vehicles come, besides crowds and the drivers of stations."""
+        return bool(self.fleet.mean_vehicles(self.time.duration_s) or self.fleet.replay or self.visited_sites)
+
+    @property
+    def has_crowds(self) -> bool:
+        """Whether the scenario asks for listed or random crowds."""
+        return bool(self.fleet.crowds or self.crowds_per_hour)
+
+    @property
+    def crowds_until_s(self) -> float:
+        """Time until which the drivers of crowds may come, in seconds after the start."""
+        duration_s = self.time.duration_s
+        return max(
+            [duration_s if self.crowds_per_hour else 0, *(crowd.end_s(duration_s) for crowd in self.fleet.crowds)]
+        )
+
     @property
     def crowds_per_hour(self) -> float:
         """Number of crowds per hour, from either of the two keys that can give the number."""
@@ -253,8 +285,8 @@ class Scenario(ScenarioModel):
         if mean > VEHICLES_MAX:
             key = "rate_per_h" if fleet.ramp is None else "ramp"
             raise ValueError(f"fleet.{key}: expected at most {VEHICLES_MAX} vehicles in time.duration_s")
-        if not mean and not visited and not self.network.stations.per_node:
-            raise ValueError("fleet.vehicles: expected a whole number, found nothing (null)")
+        if not self.has_vehicles and not self.has_crowds and not self.network.stations.per_node:
+            raise ValueError("fleet.vehicles: expected at least 1, as the scenario has no crowds and no stations")
         if visited and fleet.replay is not None:
             raise ValueError("fleet.replay: expected sites without vehicles_per_day, vehicles_per_h and own_vehicles")
         names = [site.name for site in self.network.sites]

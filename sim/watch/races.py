@@ -1,4 +1,4 @@
-"""The sentence about a race, which tells several lawful winners from a double booking."""
+"""The sentence about a race, which says whether several winners got different times or booked twice."""
 
 from collections.abc import Sequence
 from itertools import combinations
@@ -6,6 +6,8 @@ from itertools import combinations
 from sim.measure.columns import Operations, Outcome
 from sim.measure.race_count import Claim, are_rivals
 
+_WINNERS_COMPARED_MAX = 20
+"""Number of a race's first winners that are compared in pairs. Without a lock, a crowd has thousands of winners."""
 _RELEASES = ("cancel", "move", "stop")
 """Kinds of request by which a winner can give a time back."""
 
@@ -14,9 +16,9 @@ def race_result(race: Sequence[Claim], operations: Operations) -> str:
     """Return the end of the sentence about a race, such as ``and 1 got it``."""
     winners = [claim for claim in race if operations.outcome[claim.row] == Outcome.ACCEPTED]
     if len(winners) < 2:
-        return "and 1 got it" if winners else "but all were refused"
+        return "and 1 got it"
     winners.sort(key=lambda claim: operations.done_ns[claim.row])
-    overlapping = [pair for pair in combinations(winners, 2) if are_rivals(*pair)]
+    overlapping = [pair for pair in combinations(winners[:_WINNERS_COMPARED_MAX], 2) if are_rivals(*pair)]
     if not overlapping:
         return f"and {len(winners):,} got different times"
     at_once = [pair for pair in overlapping if not _has_release_between(*pair, operations)]

@@ -8,8 +8,11 @@ import asyncio
 import re
 import ssl
 import time
-from collections.abc import Collection, Mapping
+from collections.abc import Callable, Collection, Mapping
+from contextlib import suppress
+from dataclasses import dataclass
 from functools import cache, partial
+from math import inf
 from typing import cast
 from urllib.parse import quote
 
@@ -27,6 +30,8 @@ _IDLE_S = 15.0
 Servers and proxies close idle connections after about a minute, and a request that crosses the close has an unknown
 outcome.
 """
+LEAD_S_MAX = 5.0
+"""Longest time between preparing a request and sending it. A node closes a new connection after ten silent seconds."""
 _RESPONSE_BYTES_MAX = 64 << 20
 """Size limit of a response. A node's largest response, a search for 1,000 points, has about 1 MB."""
 _escape = partial(re.compile(r"[^!-~]").sub, lambda found: quote(found[0]))
@@ -47,6 +52,8 @@ class HttpClient:
         self._idle: list[_Connection] = []
         """Idle connections. The most recently used connection is taken first, so that surplus connections expire."""
         self._open: set[_Connection] = set()
+        self._connections_max = connections_max or inf
+        self._opening: set[asyncio.Task[None]] = set()
 
     async def request(
         self, method: str, path: str, headers: Mapping[str, str], body: bytes, timeout_s: float
@@ -67,14 +74,40 @@ class HttpClient:
         try:
             return await connection.send(message, timeout_s)
         finally:
-            if connection.is_reusable:
-                self._idle.append(connection)
-            else:
-                connection.abort()
+            self._give_back(connection)
             self._slots.release()
+
+    def prepare(
+        self, method: str, path: str, headers: Mapping[str, str], body: bytes, timeout_s: float
+    ) -> "PreparedRequest":
+        """Encode a request that is due within ``LEAD_S_MAX``, and set a connection aside for it, or begin to open one."""
+        prepared = PreparedRequest(self._encode(method, path, headers, body), timeout_s, self._give_back)
+        prepared.connection = self._take_idle(time.monotonic())
+        if prepared.connection is None and len(self._open) + len(self._opening) < self._connections_max:
+            prepared.opening = asyncio.create_task(self._open_for(prepared))
+            self._opening.add(prepared.opening)
+            prepared.opening.add_done_callback(self._opening.discard)
+        return prepared
+
+    async def wait_for_connections(self) -> None:
+        """Wait until the prepared requests have their connections, for a few seconds at most."""
+        if self._opening:
+            await asyncio.wait(self._opening, timeout=LEAD_S_MAX / 2)
+
+    async def _open_for(self, prepared: "PreparedRequest") -> None:
+        with suppress(OSError):
+            prepared.connection = await self._connect()
+
+    def _give_back(self, connection: "_Connection") -> None:
+        if connection.is_reusable:
+            self._idle.append(connection)
+        else:
+            connection.abort()
 
     async def close(self) -> None:
         """Close all connections. Requests under way raise ``NoAnswerError``."""
+        for opening in self._opening:
+            opening.cancel()
         for connection in list(self._open):
             connection.abort()
         await asyncio.sleep(0)  # transports close their sockets in the loop's next turn
@@ -117,6 +150,28 @@ class HttpClient:
         context = _tls_context() if url.scheme == "https" else None
         _, connection = await asyncio.get_running_loop().create_connection(new, url.raw_host, url.port, ssl=context)
         return connection
+
+
+@dataclass(slots=True)
+class PreparedRequest:
+    """An encoded request, with a connection of its own once that is open."""
+
+    message: bytes
+    timeout_s: float
+    give_back: "Callable[[_Connection], None]"
+    connection: "_Connection | None" = None
+    opening: asyncio.Task[None] | None = None
+
+    def send(self) -> asyncio.Future[Response] | None:
+        """Write the request now, and return the future of its response. Returns None if no connection is open."""
+        connection = self.connection
+        if connection is None or not connection.is_reusable:
+            if self.opening is not None:
+                self.opening.cancel()
+            return None
+        response = connection.send(self.message, self.timeout_s)
+        response.add_done_callback(lambda _: self.give_back(connection))
+        return response
 
 
 @cache
@@ -169,6 +224,7 @@ class _Connection(asyncio.Protocol):
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         self._transport = cast("asyncio.Transport", transport)
+        self._transport.set_write_buffer_limits(0)  # or uvloop would keep a request until the end of the loop's turn
         self._open_connections.add(self)
 
     def data_received(self, data: bytes) -> None:

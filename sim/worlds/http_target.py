@@ -1,5 +1,7 @@
 """The fleet's requests as HTTP."""
 
+import asyncio
+from collections.abc import Awaitable
 from urllib.parse import urlencode
 
 from nodes.cluster.peers.http_encoding import EPOCH_HEADER, TIMING_HEADER, answer_from, deadline_ms, http_request
@@ -7,7 +9,7 @@ from nodes.requests.request import Request
 from nodes.responses.answer import Answer
 from sim.client.target import PointSearch
 from sim.worlds.credentials import Credentials
-from sim.worlds.http_client import HttpClient
+from sim.worlds.http_client import HttpClient, PreparedRequest, Response
 
 _ANSWER_HEADERS = ("ETag", "Location", "Retry-After", "Server-Timing", EPOCH_HEADER)
 """The response headers that ``answer_from`` reads."""
@@ -36,12 +38,26 @@ class HttpTarget:
 
     async def ask(self, node_id: str, request: Request, timeout_ms: int) -> Answer:
         """Send a request to a node over HTTP, with the credentials that the request needs, and return the answer."""
-        http = http_request(request, deadline_ms(timeout_ms))
-        headers = {**http.headers, **self._credentials.of(request)}
-        response = await self._clients[node_id].request(http.method, http.path, headers, http.body, timeout_ms / 1000)
-        answer = answer_from(*response)
+        return await self.answer_to(request, self._clients[node_id].request(*self._as_http(request, timeout_ms)))
+
+    def prepare(self, node_id: str, request: Request, timeout_ms: int) -> PreparedRequest:
+        """Encode a request that is due soon, and get a connection for it."""
+        return self._clients[node_id].prepare(*self._as_http(request, timeout_ms))
+
+    async def wait_for_connections(self) -> None:
+        """Wait until the prepared requests have their connections, for a few seconds at most."""
+        await asyncio.gather(*(client.wait_for_connections() for client in self._clients.values()))
+
+    async def answer_to(self, request: Request, response: Awaitable[Response]) -> Answer:
+        """Wait for the response to a request, and return the answer."""
+        answer = answer_from(*await response)
         self._credentials.learn(request, answer)
         return answer
+
+    def _as_http(self, request: Request, timeout_ms: int) -> tuple[str, str, dict[str, str], bytes, float]:
+        http = http_request(request, deadline_ms(timeout_ms))
+        headers = {**http.headers, **self._credentials.of(request)}
+        return http.method, http.path, headers, http.body, timeout_ms / 1000
 
     async def search_points(self, node_id: str, search: PointSearch, timeout_ms: int) -> Answer:
         """Search for points with ``GET /v1/points`` at a node, using the operator's credentials."""

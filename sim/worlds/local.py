@@ -64,6 +64,7 @@ class LocalWorld:
         strategy: str = "mailbox",
         keep_history_s: int | None = None,
         variables: Mapping[str, str] | None = None,
+        node_options: Sequence[str] = (),
     ) -> None:
         self.urls: dict[str, str] = {}
         self.credentials = Credentials()
@@ -77,6 +78,7 @@ class LocalWorld:
         self._strategy = strategy
         self._keep_history_s = keep_history_s
         self._variables = variables or {}
+        self._node_options = node_options
         self._brokers: list[Child] = []
         """The broker, or the members of its cluster."""
         self._rabbitmq: RabbitCluster | None = None
@@ -258,6 +260,7 @@ class LocalWorld:
         for peer_id, url in self.urls.items():
             if peer_id != node_id:
                 arguments += ["--peer", f"{peer_id}={url}"]
+        arguments += self._node_options
         if self._keep_history_s is not None:
             arguments += ["--keep-history", f"{self._keep_history_s}s", "--archive", str(self._folder / FOLDER)]
         if self._civil_time.exists():

@@ -88,7 +88,7 @@ def test_the_report_is_shown_in_a_frame_of_its_own(run: recarga.Run) -> None:
     [
         ({"scenario": {**SATURDAY, "flet": {}}}, r"^flet: unknown key 'flet'; did you mean 'fleet'\?$"),
         ({"scenario": "nowhere.yaml"}, "nowhere.yaml"),
-        ({"scenario": SATURDAY, "set": {"fleet.vehicles": -1}}, r"^fleet.vehicles: expected at least 1, found -1$"),
+        ({"scenario": SATURDAY, "set": {"fleet.vehicles": -1}}, r"^fleet.vehicles: expected at least 0, found -1$"),
         ({"scenario": SATURDAY, "set": {"fleet": object()}}, "a scenario cannot hold this: object"),
         ({"scenario": SATURDAY, "mode": "local"}, "mode: expected virtual or model, found 'local'"),
     ],

@@ -48,7 +48,7 @@ def test_a_relative_path_starts_in_the_current_folder(tmp_path: Path, monkeypatc
 
 def test_every_problem_is_reported_at_once() -> None:
     with pytest.raises(recarga.ScenarioError) as error:
-        recarga.scenario(time={"duration": 600}, fleet={"vehicles": 0})
+        recarga.scenario(time={"duration": 600}, fleet={"vehicles": -1})
     lines = str(error.value).splitlines()
     assert [line.split(": ")[0] for line in lines] == ["time.duration_s", "time.duration", "fleet.vehicles"]
 

@@ -40,7 +40,7 @@ print(sweep.headline, sweep.report())
 @pytest.mark.parametrize(
     ("arguments", "message"),
     [
-        ({"set": {"fleet.vehicles": [-1, 3]}}, "^fleet.vehicles: expected at least 1, found -1$"),
+        ({"set": {"fleet.vehicles": [-1, 3]}}, "^fleet.vehicles: expected at least 0, found -1$"),
         ({"set": {"fleet.vehicles": "3..1"}}, "expected a range that rises"),
         ({"replications": 0}, "^replications: expected at least 1, found 0$"),
         ({"mode": "remote"}, "mode: expected virtual, local or model"),

@@ -2,7 +2,7 @@
 
 import asyncio
 import shutil
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Sequence
 from contextlib import AsyncExitStack
 from pathlib import Path
 from typing import Any
@@ -47,13 +47,21 @@ class ComposeWorld:
     ``run_folder`` gets the project in ``compose/``, and each container's log and each node's database in ``nodes/``.
     """
 
-    def __init__(self, city: City, network: Network, run_folder: Path, on_phase: Callable[[str], None]) -> None:
+    def __init__(
+        self,
+        city: City,
+        network: Network,
+        run_folder: Path,
+        on_phase: Callable[[str], None],
+        node_options: Sequence[str] = (),
+    ) -> None:
         self.urls: dict[str, str] = {}
         self.credentials = Credentials()
         self.name = ""
         """The name of the Compose project, once the world has started."""
         self._city = city
         self._network = network
+        self._node_options = node_options
         self._folder = run_folder / "compose"
         # ``docker cp`` takes a relative path with a colon for a container.
         self._nodes_folder = run_folder.absolute() / "nodes"
@@ -83,9 +91,8 @@ class ComposeWorld:
         self._cleanup.push_async_callback(ledger.undo)
         self.name = ledger.name
         ports = [free_port() for _ in self._city.node_ids]
-        plan = ProjectPlan(
-            tag, ports, free_port(), ["--civil-time", f"/{SETTINGS}/{_CIVIL_TIME}"], self.name, can_build=False
-        )
+        options = ["--civil-time", f"/{SETTINGS}/{_CIVIL_TIME}", *self._node_options]
+        plan = ProjectPlan(tag, ports, free_port(), options, self.name, can_build=False)
         write_project(self._city, self._network, plan, self._folder)
         if ":" in str(self._folder.resolve()):  # Docker can't mount a folder with a colon in its path
             self._folder = shutil.copytree(self._folder, ledger.folder / "compose")

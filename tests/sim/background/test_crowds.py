@@ -53,8 +53,7 @@ def test_without_a_rate_there_are_no_crowds() -> None:
 def test_a_crowd_keeps_the_terms_of_its_point() -> None:
     """Those of a points file or a remote node, which the scenario's don't describe."""
     city = ScriptedCity()
-    for file in city.client.city.files.values():
-        for entry in file["points"]:
-            entry["terms"] = {"min_window_s": 1_800}
+    for point in city.client.city.points:
+        point.terms["min_window_s"] = 1_800
     gathered(city)
     assert {request.action.end_ms - request.action.start_ms for _, request in city.asked(Reserve)} == {1_800_000}

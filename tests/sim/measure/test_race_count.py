@@ -50,4 +50,4 @@ def test_a_crowd_is_one_race_and_needs_a_free_window_to_be_won(tmp_path):
     run.request(1.0, value=window(20, 30))
     for at_s in (1.001, 1.002, 1.0115, 5.0, 5.001):
         run.refused(at_s, value=window(20, 30))
-    assert races_of(run, tmp_path) == Races(count=2, requests=6, won=1)
+    assert races_of(run, tmp_path) == Races(count=1, requests=4, won=1)

@@ -1,6 +1,7 @@
 """The summary after a run."""
 
 import io
+import re
 from pathlib import Path
 from typing import Any
 
@@ -130,11 +131,11 @@ def test_races_that_nobody_could_win_test_nothing(tmp_path: Path) -> None:
     run = MadeRun()
     run.refused(1.0)
     run.refused(1.001)
-    assert "no race with a winner: set fleet.crowds_per_hour" in _printed(tmp_path, run, KEPT, terminal=False)
+    assert "no race: set fleet.crowds" in _printed(tmp_path, run, KEPT, terminal=False)
 
 
 def test_the_summary_of_real_servers_has_their_latency_and_no_table_of_requests(reported: Reported) -> None:
     file = io.StringIO()
     print_report(*reported("ordinary"), Console(file=file), details=False)
-    assert "2,800 requests; reserve: p50 " in file.getvalue()
+    assert re.search(r"2,800 requests, \d+ errors.*; reserve: p50 ", file.getvalue())
     assert "Offered" not in file.getvalue()

@@ -61,7 +61,7 @@ async def test_faults_end_before_the_processes_are_stopped_when_a_run_fails(tmp_
     """The end of a crash starts the process again, which nothing would stop any more."""
     late = "fleet.arrivals=[{from_s: 600, weight: 1}]"
     fault = "faults=[{at_s: 0, kind: crash, node: server1, for_s: 600}]"
-    loaded = load_scenario(SMOKE, ["time.scale=1", late, fault])
+    loaded = load_scenario(SMOKE, ["time.scale=1", "fleet.crowds=[]", late, fault])
     world: Any = FailingWorld()
     with pytest.raises(ChildError, match="server2 ended"):
         await LocalRun(loaded, RunFolder(tmp_path / "run"), "test", lambda _: None, remote=world).play()

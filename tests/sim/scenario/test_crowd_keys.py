@@ -35,7 +35,7 @@ def test_an_option_replaces_the_sweeps_setting_of_the_other_name():
     ("text", "warning"),
     [
         ("fleet: {crowds_per_hour: 9}\nvirtual: {crowds_per_hour: 1}", "virtual.crowds_per_hour is the same setting"),
-        ("fleet: {crowd_size: 9}", "no crowd comes; set fleet.crowds_per_hour"),
+        ("fleet: {crowd_size: 9}", "no random crowd comes; set fleet.crowds_per_hour"),
     ],
 )
 def test_a_key_of_crowds_without_effect_is_named(tmp_path, text, warning):

@@ -37,7 +37,7 @@ def test_every_scenario_of_the_project_is_valid_and_names_its_schema(path: Path,
     assert loaded.scenario.name == path.stem
     assert loaded.scenario.description
     fleet = Fleet(loaded.scenario)
-    assert fleet.size + len(fleet.city.stations) >= 1
+    assert fleet.size + len(fleet.city.stations) >= 1 or "crowds:" in path.read_text()
 
 
 @pytest.mark.slow
@@ -110,7 +110,7 @@ def test_descriptions_come_from_the_fields() -> None:
         ("seed: -1", False),
         ("seed: x", False),
         ("nope: 1", False),
-        ("fleet: {vehicles: 0}", False),
+        ("fleet: {vehicles: -1}", False),
         ("fleet: {meter_every: 3}", False),
         ("fleet: {classes: []}", False),
         ("fleet: {classes: [{no_show_share: 2}]}", False),

@@ -19,7 +19,7 @@ from tests.sim.scenario.scenario_files import refusal_of
         ("assertions: []", "did you mean slo?"),
         ("vus: 10", "did you mean fleet.vehicles?"),
         ("fleet: {spawn_rate: 10}", "did you mean fleet.rate_per_h?"),
-        ("fleet: {atOnceUsers: 10}", "did you mean fleet.crowd_size?"),
+        ("fleet: {atOnceUsers: 10}", "did you mean fleet.crowds?"),
         ("stages: []", "did you mean fleet.ramp?"),
         ("fleet: {ramp: [{at_s: 0, rate_per_s: 1, target: 9}]}", "did you mean fleet.ramp[].rate_per_s?"),
         ("faults: [{kind: broker_crash, at_s: 1, duration: 9}]", "did you mean faults[].for_s?"),

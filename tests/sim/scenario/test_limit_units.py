@@ -95,5 +95,12 @@ def test_only_figures_that_count_something_are_counts():
     """A new figure gets its unit from the end of its name, or else needs an entry in ``sim.scenario.limit_units``."""
     counts = {name for name in (*DISTRIBUTIONS, *SCALARS, *OF_STATIONS) if unit_of(Figure(name)) == "count"}
     of_stations = {f"ocpp.{name}" for name in ("calls", "refused", "errors", "accepted_stations", "lost_connections")}
-    assert counts == {"double_bookings", "missed_duties", "vehicles_without_energy", "longest_queue", *of_stations}
+    assert counts == {
+        "double_bookings",
+        "races",
+        "missed_duties",
+        "vehicles_without_energy",
+        "longest_queue",
+        *of_stations,
+    }
     assert {unit_of(Figure(name)) for name in COUNTS} == {"count"}

@@ -81,7 +81,7 @@ def test_an_invalid_site_is_reported_at_its_position(tmp_path: Path, line: str, 
         ("time: {duration_s: 60, start: 2026-07-04T08:00:00}", "2:31: time.start: expected a UTC offset, such as 2026-07-04T08:00:00-03:00, or the key time_zone"),
         ("time: {duration_s: 60, time_zone: Lisbon}", "2:35: time.time_zone: expected an IANA time zone"),
         ("time: {duration_s: 60}\nfleet: {arrivals: {Sa: 1}}", "3:19: fleet.arrivals: expected a weight above 0 before time.duration_s"),
-        ("time: {duration_s: 60}\nfleet: {vehicles: null}", "3:19: fleet.vehicles: expected a whole number, found nothing"),
+        ("time: {duration_s: 60}\nfleet: {vehicles: null}", "3:19: fleet.vehicles: expected at least 1"),
     ],
 )  # fmt: skip
 def test_an_invalid_time_or_arrival_is_reported_at_its_position(tmp_path: Path, text: str, message: str) -> None:

@@ -69,7 +69,7 @@ def test_requests_and_races_add_up_to_those_of_the_report(folder):
         assert sum(frame["outcomes"][position] for frame in frames) == reported
     kinds = Counter(notice["kind"] for frame in frames for notice in frame["notices"])
     assert kinds == {"race": report["races"]["count"], "fault": 1, "recovery": 1}
-    assert max(peak for frame in frames for node in frame["nodes"] for _, peak in node["contended"]) == 10
+    assert max(peak for frame in frames for node in frame["nodes"] for _, peak in node["contended"]) == 20
     assert not any(place[1 + Use.DOUBLE_BOOKED] for frame in frames for place in frame["places"])
 
 

@@ -1,0 +1,92 @@
+"""The report's words about crowds, about a full mailbox, and about load that was written but not played."""
+
+from collections.abc import Iterator
+from math import sqrt
+from operator import attrgetter
+
+from nodes.config import Limits
+from sim.measure.crowds import RANDOM, CrowdFigures, crowd_figures
+from sim.measure.exchanges import BUSY
+from sim.measure.run_metadata import VIRTUAL
+from sim.report.model import Note
+from sim.report.run_files import RunFiles
+from sim.report.wording import NOTHING, count, milliseconds, whole
+from sim.wording import numeral
+
+COLUMNS = ("Crowd", "Played", "Sent in", "Won", "Lost", "Too many", "No answer", "p50", "p99")
+OVERLOAD_KEYS = ("mailbox_capacity", "requests_max")
+"""Keys of the notes that explain why nodes turned requests away."""
+
+
+def row(entry: CrowdFigures) -> list[str]:
+    """Return an entry's cells for ``COLUMNS``."""
+    is_random = entry.key == RANDOM
+    name = "random" if is_random else entry.key.removeprefix("fleet.")
+    times_ms = entry.sending_ms, entry.p50_ms, entry.p99_ms
+    sending, *latencies = (NOTHING if ms is None else f"{milliseconds(ms)} ms" for ms in times_ms)
+    asked = f"about {numeral(entry.asked, 2)}" if is_random else f"{entry.asked:,.0f}"
+    return [
+        f"{name}: {count(entry.drivers, 'driver')}",
+        f"{entry.played:,} of {asked}",
+        sending,
+        *map(whole, (entry.won, entry.lost, entry.turned_away, entry.unanswered)),
+        *latencies,
+    ]
+
+
+def load_notes(files: RunFiles) -> Iterator[Note]:
+    """Yield the notes about overload, and about every source of load that played less than was written."""
+    yield from _about_overload(files)
+    if not files.recording.is_cut_short:
+        yield from _about_crowds(files)
+        yield from _about_waiting_clients(files)
+
+
+def _about_overload(files: RunFiles) -> Iterator[Note]:
+    """Yield a note for each limit of the nodes that has turned requests away."""
+    operations = files.recording.operations
+    is_virtual = files.recording.begin.mode == VIRTUAL
+    limits = files.scenario.virtual.node_limits() if is_virtual else Limits()
+    prefix = "virtual.limits." if is_virtual else "the node's limit "
+    at_points, at_nodes = (operations.error.count(operations.errors.get(error, -1)) for error in (BUSY, "node-busy"))
+    if at_points and files.scenario.network.strategy == "mailbox":
+        text = (
+            f"{count(at_points, 'request')} got 429 because a point's mailbox was full: it holds "
+            f"{count(limits.mailbox_capacity, 'waiting request')} ({prefix}mailbox_capacity)."
+        )
+        yield Note.assumption("mailbox_capacity", text)
+    if at_nodes:
+        text = (
+            f"{count(at_nodes, 'request')} got 503 from a busy node. A node works on {limits.requests_max:,} at once "
+            f"({prefix}requests_max), and forwards {limits.peer_requests_max:,} to each peer (peer_requests_max)."
+        )
+        yield Note.assumption("requests_max", text)
+
+
+def _about_crowds(files: RunFiles) -> Iterator[Note]:
+    for entry in crowd_figures(files.scenario, files.recording):
+        if entry.key == RANDOM and not entry.played:
+            text = (
+                f"No random crowd came, by chance: {RANDOM} brings {numeral(entry.asked, 2)} in such a run on average. "
+                "The crowds in fleet.crowds come at their written times."
+            )
+            yield Note(key=entry.key, text=text)
+        elif entry.key != RANDOM and entry.refused_crowds:
+            text = (
+                f"In {count(entry.refused_crowds, 'crowd')} of {entry.key}, every driver was refused, so there was no "
+                "race. The point may have been out of service, restricted, or booked by another client."
+            )
+            yield Note(key=entry.key, text=text)
+
+
+def _about_waiting_clients(files: RunFiles) -> Iterator[Note]:
+    """Yield a warning for each client that acts at a rate, but acted less often than chance explains."""
+    end = files.recording.end
+    for key, played in end.actions.items() if end else ():
+        mean = attrgetter(key)(files.scenario) * files.scenario.time.duration_s / 3600
+        if played < mean - 2 * sqrt(mean) or not played:
+            text = (
+                f"{key} asks for {numeral(mean, 2)} actions on average, but the run played {played:,}. This client "
+                "acts at random times, and finishes one action before it waits for the next."
+            )
+            yield Note(key=key, text=text)
