@@ -28,6 +28,7 @@ BENCHMARKS = {
     "fairness": "p99 of reservations beside each of four greedy callers, in CPU time of the event loop (3 min)",
     "stations": "OCPP messages a second, compared with a server that only answers; 1,000 stations (2 min)",
     "generator": "requests per CPU second of the load generator, beside Locust and k6 (1 min)",
+    "crowds": "time to send 500 and 5,000 drivers, beside k6 and plain sockets; their cost in virtual time (7 min)",
     "station_load": "memory and CPU time of 5,000 simulated stations in one process (1 min)",
     "virtual": "speed of virtual time, compared with real time and with runs without nodes, --mode model (6 min)",
     "cpu": "CPU time that a calibrated profile gives each kind of request, beside that of real nodes (3 min)",

@@ -8,7 +8,7 @@ import os
 import sys
 import tempfile
 import time
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from functools import partial
 from pathlib import Path
@@ -33,17 +33,18 @@ def node(
     server: Postgres | None = None,
     broker: int | None = None,
     tree: Path = ROOT,
+    arguments: Sequence[str] = (),
 ) -> Iterator[Contestant]:
     """Start a node that owns ``points`` points. Requests are for the first ``among`` of them; None: all.
 
     Its database is SQLite, or a new one on ``server``, whose CPU time then counts as the node's. With the port of a
-    ``broker``, it publishes gossip. ``tree`` has its source.
+    ``broker``, it publishes gossip. ``tree`` has its source. ``arguments`` are added to its command line.
     """
     with tempfile.TemporaryDirectory(prefix="recarga-node-") as folder:
         port = free_port()
         file = points_file(Path(folder), points)
         argv = [sys.executable, "-P", "-m", "nodes", "node", "--id", "server1", "--port", str(port)]
-        argv += ["--points", str(file)]
+        argv += ["--points", str(file), *arguments]
         argv += ["--data", folder] if server is None else ["--database-url", server.new_database(f"node_{port}")]
         argv += [] if broker is None else ["--broker", f"mqtt://127.0.0.1:{broker}"]
         helper_cpu_s = nothing_else if server is None else server.cpu_s
