@@ -13,10 +13,10 @@ imported modules and loaded history, and a node a fifth of the start.
 
 
 @contextmanager
-def infrequent_gc() -> Iterator[None]:
-    """Context manager that lowers the frequency of garbage collections."""
+def infrequent_gc(thresholds: tuple[int, ...] = GC_THRESHOLDS) -> Iterator[None]:
+    """Context manager that lowers the frequency of garbage collections. The thresholds ``(0,)`` allow none."""
     before = gc.get_threshold()
-    gc.set_threshold(*GC_THRESHOLDS)
+    gc.set_threshold(*thresholds)
     try:
         yield
     finally:

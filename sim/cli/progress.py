@@ -143,7 +143,7 @@ def _text(progress: "RunProgress", speed: float | None) -> str:
     parts = [
         f"{hours}:{minutes:02d} h",
         *([] if speed is None else [f"{speed:,.0f}x"]),
-        f"{progress.departed:,}/{count(progress.vehicles, 'vehicle')} done",
+        *([f"{progress.departed:,}/{count(progress.vehicles, 'vehicle')} done"] if progress.vehicles else []),
         count(progress.requests, "request"),
         f"{progress.reserved:,} reserved",
         f"{progress.refused:,} refused",

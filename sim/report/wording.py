@@ -5,7 +5,7 @@ Also re-exports the formatters of ``sim.wording``.
 
 import re
 from collections.abc import Mapping
-from datetime import UTC, datetime, timedelta, tzinfo
+from datetime import UTC, date, datetime, timedelta, tzinfo
 
 from nodes.domain.amounts import minor_digits
 from nodes.responses.problem_types import PROBLEM_TYPES
@@ -166,13 +166,14 @@ day.
 """
 
 
-def in_zone(message: str, zone: tzinfo) -> str:
-    """Return a message of the audit with its times in the scenario's time zone, without dates."""
+def in_zone(message: str, zone: tzinfo, today: date | None = None) -> str:
+    """Return a message of the audit with its times in the scenario's time zone. Only days other than ``today`` are named."""
 
     def localise(found: re.Match[str]) -> str:
         day, *times_of_day = filter(None, found.groups())
-        moments = (datetime.fromisoformat(f"{day}T{time}Z").astimezone(zone) for time in times_of_day)
-        return ", ".join(local.time().isoformat("milliseconds") for local in moments)
+        moments = [datetime.fromisoformat(f"{day}T{time}Z").astimezone(zone) for time in times_of_day]
+        times = ", ".join(local.time().isoformat("milliseconds") for local in moments)
+        return times if today in (None, moments[0].date()) else f"{moments[0].day} {moments[0]:%b} {times}"
 
     return _AUDIT_TIMES.sub(localise, message)
 

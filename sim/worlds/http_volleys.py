@@ -9,6 +9,7 @@ from simpy.events import Event
 from nodes.config import Limits
 from nodes.documents import DocumentError
 from nodes.domain.frozen import replaced
+from nodes.util.infrequent_gc import infrequent_gc
 from nodes.util.process import allow_open_files
 from sim.client.pooled_client import PooledClient
 from sim.client.volley import Call, Volleys
@@ -50,6 +51,7 @@ class HttpVolleys(Volleys):
         timed = replaced(call.request, is_timed=True)
         self._prepared[timed.key] = self._target.prepare(call.node_id, timed, self._client.scenario.client.timeout_ms)
 
+    @infrequent_gc(thresholds=(0,))  # a collection can take longer than all the writes
     def _fire(self, calls: list[Call]) -> list[Event]:
         client = self._client
         written = []
