@@ -1,9 +1,10 @@
 """Crowds: many drivers who want the same point at the same moment, at listed or at random times."""
 
+from collections import Counter
 from collections.abc import Generator, Sequence
 from dataclasses import dataclass
 from functools import partial
-from itertools import count, cycle
+from itertools import count
 from random import Random
 from typing import Any, ClassVar
 
@@ -84,7 +85,8 @@ class Crowds:
         self._volleys = volleys or Volleys(client)
         self._identities = SingleUseIdentities(self.class_name)
         self._numbers = count(1)
-        self._nodes = cycle(client.city.node_ids)
+        self._drivers: Counter[int | None] = Counter()
+        """Number of drivers so far, by entry. The drivers of each entry ask the nodes in turn."""
         self._free_time = FreeTime()
         self._unfinished: dict[Event, None] = {}
         self.latest: Event | None = None
@@ -171,17 +173,20 @@ class Crowds:
     def _ask(self, arrival: _Arrival) -> Generator[Event, Any, list[tuple[Call, Any]]]:
         """Send every driver's request when it is due. Return the calls, each with the event of its outcome."""
         crowd = arrival.crowd
-        calls = map(partial(self._call_of, arrival, next(self._numbers)), range(crowd.drivers))
+        first_turn = self._drivers[arrival.entry]
+        self._drivers[arrival.entry] += crowd.drivers
+        calls = map(partial(self._call_of, arrival, next(self._numbers), first_turn), range(crowd.drivers))
         return self._volleys.send(calls, crowd.drivers, arrival.due_s, crowd.within_s)
 
-    def _call_of(self, arrival: _Arrival, number: int, driver: int) -> Call:
+    def _call_of(self, arrival: _Arrival, number: int, first_turn: int, driver: int) -> Call:
         client = self._client
         driver_id = f"crowd-{number}-{driver}{client.driver_suffix}"
         start_ms, end_ms = arrival.window_of(driver)
         key = f"{client.run_id}-{driver_id}-reserve"
         request = Request(arrival.point.id, Reserve(driver_id, start_ms, end_ms), key)
         value = {"driver_id": driver_id, "start_ms": start_ms, "end_ms": end_ms, "crowd": [arrival.entry, number]}
-        return Call(self._identities.new(), "reserve", next(self._nodes), request, value)
+        node_ids = client.city.node_ids
+        return Call(self._identities.new(), "reserve", node_ids[(first_turn + driver) % len(node_ids)], request, value)
 
     def _cancel(self, call: Call, answer: Any) -> Generator[Event, Any, bool]:
         """Cancel a winner's reservation, with the vehicles' retries. Return whether the time is free again."""

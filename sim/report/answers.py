@@ -230,7 +230,7 @@ def server_figures(report: Report) -> list[Figure]:
     """Return the figures about the servers: broken promises, requests answered, latency, recovery."""
     total = all_requests(report)
     decided = total.accepted + total.refused
-    found = [Figure(share(decided, total.offered), "of the requests answered", f"{decided:,} of {total.offered:,}")]
+    found = [Figure(share(decided, total.offered), "of the requests decided", f"{decided:,} of {total.offered:,}")]
     if broken := broken_promises(report):
         found.insert(0, Figure("No", f"{count(len(broken), 'promise')} broken", listed(broken)))
     pair = report.latency_ms.get(report.main_booking, {}).get(ALL)

@@ -7,14 +7,15 @@ from operator import attrgetter
 from nodes.config import Limits
 from sim.measure.crowds import RANDOM, CrowdFigures, crowd_figures
 from sim.measure.exchanges import BUSY
-from sim.measure.run_metadata import VIRTUAL
+from sim.measure.limits import Measured, judge_limit
+from sim.measure.run_metadata import FAIL, PASS, VIRTUAL
 from sim.report.model import Note
 from sim.report.run_files import RunFiles
 from sim.report.wording import NOTHING, count, milliseconds, whole
 from sim.wording import numeral
 
 COLUMNS = ("Crowd", "Played", "Sent in", "Won", "Lost", "Too many", "No answer", "p50", "p99")
-OVERLOAD_KEYS = ("mailbox_capacity", "requests_max")
+OVERLOAD_KEYS = ("mailbox_capacity", "network.strategy", "requests_max")
 """Keys of the notes that explain why nodes turned requests away."""
 
 
@@ -39,6 +40,7 @@ def load_notes(files: RunFiles) -> Iterator[Note]:
     yield from _about_overload(files)
     if not files.recording.is_cut_short:
         yield from _about_crowds(files)
+        yield from _about_diluted_limits(files)
         yield from _about_waiting_clients(files)
 
 
@@ -55,6 +57,9 @@ def _about_overload(files: RunFiles) -> Iterator[Note]:
             f"{count(limits.mailbox_capacity, 'waiting request')} ({prefix}mailbox_capacity)."
         )
         yield Note.assumption("mailbox_capacity", text)
+    elif at_points:
+        text = f"{count(at_points, 'request')} got 429 because the strategy found the point busy (network.strategy)."
+        yield Note.assumption("network.strategy", text)
     if at_nodes:
         text = (
             f"{count(at_nodes, 'request')} got 503 from a busy node. A node works on {limits.requests_max:,} at once "
@@ -77,6 +82,20 @@ def _about_crowds(files: RunFiles) -> Iterator[Note]:
                 "race. The point may have been out of service, restricted, or booked by another client."
             )
             yield Note(key=entry.key, text=text)
+
+
+def _about_diluted_limits(files: RunFiles) -> Iterator[Note]:
+    """Yield a warning for each limit that the crowds' requests to reserve miss, but that holds with the cancellations."""
+    scenario = files.scenario
+    of_all = Measured(files.recording, load_s=scenario.time.duration_s)
+    of_reserving = Measured(files.recording, load_s=scenario.time.duration_s, usual_kind="reserve")
+    for limit in scenario.slo if scenario.has_crowds and not scenario.has_vehicles else ():
+        if (judge_limit(limit, of_all).verdict, judge_limit(limit, of_reserving).verdict) == (PASS, FAIL):
+            text = (
+                f"{limit.limit} holds only because the winners' cancellations count as requests too. To judge the "
+                "crowds' requests to reserve, name their kind, as in p95(reserve) or reserve.error_rate."
+            )
+            yield Note(key="slo", text=text)
 
 
 def _about_waiting_clients(files: RunFiles) -> Iterator[Note]:

@@ -52,7 +52,8 @@ def with_hint(problem: Problem) -> Problem:
     if is_key_of_other_faults or is_misspelt:
         return problem
     section = path.rpartition(".")[0]
-    meant = _paths_for_synonym(key, section) or _paths_with_name(key, section)
+    same_name = _paths_with_name(key, section)
+    meant = _in_section(same_name, section) or _paths_for_synonym(key, section) or same_name
     if meant:
         return replace(problem, message=f"{complaint}; did you mean {' or '.join(meant)}?")
     if similar_key is not None and not section:

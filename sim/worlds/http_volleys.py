@@ -86,7 +86,10 @@ def provide_connections(loaded: LoadedScenario) -> int:
         remedy = "raise client.connections_max, or remove that key" if is_given else "use more nodes"
         raise _refusal(loaded, f"a node gets at most {wanted:,}; {remedy}")
     if needed > possible:
-        raise _refusal(loaded, f"this process may open only {files:,} files; raise the hard limit (ulimit -Hn)")
+        total = nodes * needed + _OTHER_FILES
+        raise _refusal(
+            loaded, f"that takes {total:,} open files, and {files:,} are allowed; raise the hard limit (ulimit -Hn)"
+        )
     return possible
 
 
@@ -117,7 +120,7 @@ async def try_connections(loaded: LoadedScenario, urls: dict[str, str]) -> None:
             await client.close()
         accepted = sum(isinstance(response, tuple) and response[0] < 500 for response in responses)
         if accepted < needed:
-            raise _refusal(loaded, f"{node_id} took only {accepted:,}; raise its --max-connections-per-address")
+            raise _refusal(loaded, f"{node_id} took only {accepted:,}; see recarga node --max-connections-per-address")
 
 
 def _refusal(loaded: LoadedScenario, reason: str) -> DocumentError:

@@ -37,7 +37,9 @@ export function createView(root, layout, controls) {
     setText(clock, clockOf(frame.local_s, frames));
     setText(alarm, troubles(layout.rows, frame, totals).join(" "));
     const charging = counted(totals[CHARGING], "vehicle charges", "vehicles charge");
-    setText(summary, `${charging}, and ${counted(totals[WAITING], "driver waits", "drivers wait")} for a taken point.`);
+    const waiting = counted(totals[WAITING], "driver waits", "drivers wait");
+    const isInUse = totals[CHARGING] + totals[WAITING] > 0;
+    setText(summary, isInUse ? `${charging}, and ${waiting} for a taken point.` : "");
     setChildren(runningTotals, totalEntries(frame.totals));
     const recentNotices = recent.flatMap((earlier) => earlier.notices);
     map.show(counts, totals, frame.nodes, recentNotices);

@@ -70,8 +70,9 @@ def check_schedule(folder, drawn):
     ]
     asked = [invoke for invoke, _ in exchanges(folder, "reserve")]
     assert sorted(invoke["intended_ns"] / 1e6 for invoke in asked) == pytest.approx(sorted(due_ms), abs=0.001)
-    by_node = Counter(invoke["node"] for invoke in asked)
-    assert abs(by_node["server1"] - by_node["server2"]) <= 1
+    for part in (0, 1):  # of each entry, and of each crowd
+        turns = Counter((invoke["value"]["crowd"][part], invoke["node"]) for invoke in asked)
+        assert all(abs(turns[group, "server1"] - turns[group, "server2"]) <= 1 for group, _ in turns)
 
 
 def check_winners(folder, drawn):
@@ -128,6 +129,13 @@ def test_random_crowds_come_at_the_same_times_while_a_node_is_frozen(tmp_path):
         times.append([invoke["intended_ns"] for invoke, _ in exchanges(tmp_path / name, "reserve")])
     assert len(times[0]) > 20
     assert times[0] == times[1]
+
+
+def test_a_limit_that_holds_only_by_the_cancellations_gets_a_warning(tmp_path):
+    crash = {"kind": "crash", "node": "server1", "at_s": 6, "for_s": 6}
+    fleet = {"crowds": [{"drivers": 1, "every_s": 0.5, "point": "server1.p1"}]}
+    report = play(tmp_path, fleet=fleet, faults=[crash], slo=["error_rate < 40 %", "error_rate < 60 %"])
+    assert [warning.partition(" holds only ")[0] for warning in report.warnings] == ["error_rate < 40 %"]
 
 
 def test_a_run_that_could_not_play_its_crowds_is_invalid(tmp_path):

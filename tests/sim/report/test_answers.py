@@ -106,7 +106,7 @@ def test_a_limit_that_was_not_tested_is_not_counted_as_held(reported: Reported) 
 def test_undecided_requests_lower_the_share_that_was_answered(reported: Reported) -> None:
     assert [each.value for each in server_figures(reported("everything_fails")[0])[:2]] == ["No", "0 %"]
     assert [figure.words for figure in server_figures(reported("ordinary")[0])] == [
-        "of the requests answered",
+        "of the requests decided",
         "p99 latency",
         "longest recovery",
     ]
