@@ -25,6 +25,9 @@ export RECARGA_REVISION ?= $(shell git rev-parse HEAD 2>/dev/null || echo unknow
 SOURCES = $(shell find nodes sim recarga scenarios pyproject.toml docker/Dockerfile docker/*.lock -type f ! -path '*/__pycache__/*' \
 	-exec cksum {} + | LC_ALL=C sort | cksum | tr ' ' -)
 BUILD_IMAGE = RECARGA_SOURCES=$(SOURCES) $(TRIO) build keeper
+# The containers run as other users, from whom a umask such as 027 hides the files that they mount. None of these has a secret.
+SHARE_MOUNTS = find data data/server[123].yaml -prune ! -perm -004 -exec chmod a+rX {} + \
+	&& find docker/mosquitto docker/monitoring docker/haproxy docker/rabbitmq ! -perm -004 -exec chmod a+rX {} +
 INTERACTIVE = $(TRIO) run --rm --service-ports --use-aliases
 
 .PHONY: run network explore nightly test test-all test-slow test-long test-containers test-web test-rest test-nightly test-lowest test-newest \
@@ -222,10 +225,12 @@ IMAGE_EXTRAS := otel client postgres ocmf
 # ---- three servers in containers (docs/guides/deploy.md) ----
 
 build build-client build-server: ## build the image, which all services share
+	@$(SHARE_MOUNTS)
 	$(BUILD_IMAGE)
 
 # An image whose tag the user has chosen may be old on purpose, so it is never replaced unasked.
 image: ## build the image if it is missing, or doesn't fit this checkout
+	@$(SHARE_MOUNTS)
 	@image=recarga:$(or $(RECARGA_TAG),dev); \
 	if ! built=$$(docker image inspect --format '{{json .Config.Labels}}' $$image 2>/dev/null); then $(BUILD_IMAGE); \
 	elif echo "$$built" | grep -q '"$(SOURCES)"'; then :; \

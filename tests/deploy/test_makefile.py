@@ -33,6 +33,20 @@ def test_every_target_that_users_know_is_shown_with_what_it_does() -> None:
     assert shown.keys() == set(phony[1].replace("\\\n", " ").split())
 
 
+@pytest.mark.parametrize("hidden", ["o=", "go="], ids=["umask 027", "umask 077"])
+def test_the_mounted_files_become_readable_and_a_database_beside_them_does_not(tmp_path, hidden) -> None:
+    shutil.copy(ROOT / "Makefile", tmp_path)
+    shutil.copytree(ROOT / "docker", tmp_path / "docker")
+    (tmp_path / "data").mkdir()
+    for name in ("server1.yaml", "server2.yaml", "server3.yaml", "server1.db"):
+        (tmp_path / "data" / name).touch()
+    subprocess.run(["chmod", "-R", hidden, "data", "docker"], cwd=tmp_path, check=True)
+    subprocess.run(["make", "build", "BUILD_IMAGE=true"], cwd=tmp_path, capture_output=True, check=True)
+    expected = {"data": 5, "data/server3.yaml": 4, "data/server1.db": 0, "docker/mosquitto": 5}
+    assert {name: (tmp_path / name).stat().st_mode & 0o007 for name in expected} == expected
+    assert all(path.stat().st_mode & 0o004 for path in tmp_path.glob("docker/mosquitto/*"))
+
+
 @pytest.mark.parametrize("is_lock_installable", [True, False])
 def test_an_installation_falls_back_to_the_ranges_and_says_so(tmp_path, is_lock_installable) -> None:
     """Scripts stand in for uv and pip, because the real programs would need a package index."""

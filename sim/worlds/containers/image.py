@@ -76,6 +76,9 @@ async def provide_image(tag: str, log: Path, on_phase: Callable[[str], None]) ->
     with TemporaryDirectory() as temporary:
         context = build_context(Path(temporary))
         command = ["docker", "build", "--file", str(context / "docker" / "Dockerfile"), "--tag", f"recarga:{tag}"]
+        # A builder in a container keeps the image to itself without this option, which the legacy builder refuses.
+        if "--load" in await docker("build", "--help"):
+            command.append("--load")
         if base := os.environ.get("RECARGA_PYTHON_IMAGE"):
             command += ["--build-arg", f"BASE={base}"]
         await follow([*command, str(context)], log, show_step)
