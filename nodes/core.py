@@ -200,6 +200,7 @@ class Core:
             has_broker=self.bus is not None,
         )
         self.peers = CircuitBreakerPeers(self.membership.peers, clock, limits)
+        self.membership.peers.on_answer.add(self.peers.answered)
         self.replication = ReplicationEndpoint(self.actor, self.store, self.view, self.publisher, clock, limits)
         self.anti_entropy = AntiEntropy(node_id, clock, self.membership.peers, self.view, limits)
         self.rollback_detector = RollbackDetector(

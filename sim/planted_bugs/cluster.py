@@ -352,14 +352,11 @@ def old_backup_served(
 
 @planted_bug("nodes.cluster.peers.circuit_breaker:Breaker.wait_s", "P8", budget_seeds=20)
 def breaker_never_tries(original: Callable[..., float], breaker: Breaker, now_s: float) -> float:
-    """An open circuit breaker never lets a trial request through, so the peer's points stay unreachable from this node.
+    """A circuit breaker that has opened never lets a request through again, so the peer's points stay unreachable.
 
     Reported as ``never-answered``.
     """
-    from nodes.cluster.peers.circuit_breaker import BreakerState
-
-    wait_s = original(breaker, now_s)
-    return wait_s if breaker.state(now_s) is BreakerState.CLOSED else max(wait_s, breaker.pause_s)
+    return breaker.pause_s if breaker.opened else original(breaker, now_s)
 
 
 @planted_bug(
