@@ -35,6 +35,7 @@ _FAULT_TEXTS = {
     "broker_crash": "the broker is killed",
     "broker_pause": "the broker hangs",
     "disk_full": "has a full disk",
+    "store_lock": "has a locked database",
     "restore": "is backed up, and will be restored from this backup",
     "move": "moves to another machine with its database, while its old process still runs, isolated",
     "disk_slow": "has a slow disk",

@@ -33,6 +33,7 @@ _RATE_OF_AIMED: dict[str, type[Rate]] = {
     "broker_crash": Rate,
     "disk_slow": SlowRate,
     "disk_full": NodeRate,
+    "store_lock": NodeRate,
     "clock_jump": JumpRate,
     "takeover": TakeoverRate,
 }

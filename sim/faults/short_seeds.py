@@ -34,6 +34,7 @@ _AIMED_KINDS = {
     "disk_full": 0.15,
     "clock_jump": 0.1,
     "takeover": 0.1,
+    "store_lock": 0.15,
 }
 """The share of seeds that aim each kind of fault."""
 _MOMENT_SHARE = 0.4

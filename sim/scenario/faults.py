@@ -280,6 +280,12 @@ class DiskFull(NodeFault):
     kind: Literal["disk_full"]
 
 
+class StoreLock(NodeFault):
+    """Another program holds the write lock of a node's database: writes wait, reads work, and the node can't start."""
+
+    kind: Literal["store_lock"]
+
+
 class Restore(NodeFault):
     """A node is restored from an outdated backup.
 
@@ -384,6 +390,7 @@ Fault: TypeAlias = Annotated[
     | Reorder
     | DiskSlow
     | DiskFull
+    | StoreLock
     | Restore
     | Move
     | ClockJump

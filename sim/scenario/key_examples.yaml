@@ -66,6 +66,7 @@
     reorder: {per_hour: 2}
     disk_slow: {per_hour: 1, factor: 20}
     disk_full: {per_hour: 0.1}
+    store_lock: {per_hour: 1}
     move: {per_hour: 0.1, old_s: 30, paused_share: 0, kept_share: 1}
     clock_jump: {per_hour: 0.5, by_s: {uniform: [-10, 10]}}
     clock_drift: {per_hour: 0.5, ppm: {uniform: [-100, 100]}}

@@ -101,7 +101,16 @@ class ForgeRate(Rate):
 
 
 AimedKind = Literal[
-    "crash", "pause", "partition", "one_way", "broker_crash", "disk_slow", "disk_full", "clock_jump", "takeover"
+    "crash",
+    "pause",
+    "partition",
+    "one_way",
+    "broker_crash",
+    "disk_slow",
+    "disk_full",
+    "store_lock",
+    "clock_jump",
+    "takeover",
 ]
 
 
@@ -134,6 +143,7 @@ class RandomFaults(ScenarioModel):
     reorder: ReorderRate | None = None
     disk_slow: SlowRate | None = None
     disk_full: NodeRate | None = None
+    store_lock: NodeRate | None = None
     move: MoveRate | None = None
     clock_jump: JumpRate | None = None
     clock_drift: DriftRate | None = None

@@ -161,6 +161,8 @@ class VirtualDisk:
         """The machine's CPU; None: computing takes no time."""
         self.counts: Counter[str] = Counter()
         self.is_full = False
+        self.locks = 0
+        """Number of other programs that hold or await the database's write lock."""
         self.slowness = 1.0
         self.on_commit: Callable[[float], None] = lambda _: None
         """Called at the beginning of a commit with its duration in seconds."""

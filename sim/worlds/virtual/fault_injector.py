@@ -29,6 +29,7 @@ from sim.scenario.faults import (
     Pause,
     Reorder,
     Restore,
+    StoreLock,
     Takeover,
 )
 from sim.worlds.virtual.broker import VirtualBroker
@@ -201,6 +202,16 @@ class FaultInjector:
         async def mend() -> None:
             if self._release("disk_full", fault.node):
                 host.disk.is_full = False
+
+        return mend
+
+    @begin.register
+    def _store_lock(self, fault: StoreLock) -> Mend:
+        disk = self._hosts[fault.node].disk
+        disk.locks += 1
+
+        async def mend() -> None:
+            disk.locks -= 1
 
         return mend
 

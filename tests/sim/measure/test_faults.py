@@ -93,6 +93,7 @@ SAID = {
     ),
     "disk_slow": ("slow disk of server1", {"factor": 30.0}, "30 times as slow"),
     "disk_full": ("full disk of server1", {}, ""),
+    "store_lock": ("locked database of server1", {}, ""),
     "restore": ("outdated backup of server1", {"old_s": 60.0}, "used for 60 s"),
     "move": (
         "move of server1",

@@ -246,6 +246,7 @@ EVERY_KIND: dict[str, dict[str, Any]] = {
     "reorder": {"share": 0.3, "delay_ms": {"constant": 200}},
     "disk_slow": {"node": "server1", "factor": 100},
     "disk_full": {"node": "server1"},
+    "store_lock": {"node": "server1"},
     "restore": {"node": "server1"},
     "move": {"node": "server1", "paused": True},
     "clock_jump": {"node": "server2", "by_s": 30},

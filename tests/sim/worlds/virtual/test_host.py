@@ -9,6 +9,7 @@ import pytest
 
 from nodes.domain.commands import Reserve
 from nodes.requests.request import Request
+from nodes.store.queries import find_answer
 from sim.client.target import NoAnswerError, NotSentError
 from sim.scenario.faults import (
     BrokerCrash,
@@ -24,6 +25,7 @@ from sim.scenario.faults import (
     Loss,
     Partition,
     Pause,
+    StoreLock,
 )
 from sim.worlds.virtual.broker import KEEPALIVE_S
 from sim.worlds.virtual.host import Host
@@ -164,6 +166,37 @@ async def test_a_node_with_a_full_disk_restarts_until_there_is_space(small: Smal
     await until(lambda: not host.is_listening)
     await asyncio.sleep(30)
     assert host.starts > 3
+    assert not host.is_listening
+    await mend()
+    await until(lambda: host.is_listening)
+    assert await reserve(small, point_id, 1) == 201
+
+
+@played
+async def test_a_lock_delays_writes_until_it_ends_and_lets_reads_pass(small: SmallWorld) -> None:
+    host, point_id = first(small)
+    assert await reserve(small, point_id, 1) == 201
+    mend = small.world.fault_injector.begin(small.fault(StoreLock, kind="store_lock", node=host.id))
+    locked_s = small.loop.time()
+    assert await reserve(small, point_id, 2, timeout_ms=1_000) != 201
+    await until(lambda: host.node.actor.journal.is_locked)
+    assert small.loop.time() - locked_s == pytest.approx(5, abs=0.2)
+    assert await reserve(small, point_id, 3) == 503
+    assert await host.node.store.read(find_answer, "k1") is not None
+    assert await host.node.store.read(find_answer, "k2") is None
+    await mend()
+    await until(lambda: not host.node.actor.journal.is_locked, within_s=1)
+    assert await host.node.store.read(find_answer, "k2") is not None
+    assert host.starts == 1
+
+
+@played
+async def test_a_node_with_a_locked_database_restarts_until_the_lock_ends(small: SmallWorld) -> None:
+    host, point_id = first(small)
+    mend = small.world.fault_injector.begin(small.fault(StoreLock, kind="store_lock", node=host.id))
+    host.kill()
+    host.start_later()
+    await until(lambda: host.starts > 3)
     assert not host.is_listening
     await mend()
     await until(lambda: host.is_listening)
