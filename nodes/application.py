@@ -17,6 +17,7 @@ from nodes.api.middleware.body_limit import BodyLimit
 from nodes.api.middleware.csrf import CsrfProtection
 from nodes.api.middleware.direct_calls import DirectCalls
 from nodes.api.middleware.fair_share import FairShare
+from nodes.api.middleware.journal_deadline import JournalDeadline
 from nodes.api.middleware.mount import Mount
 from nodes.api.middleware.reads import ReadRequests
 from nodes.api.request_handler import RequestHandler
@@ -130,6 +131,7 @@ def create_app(
     for feature in node.features:
         for prefix, create in feature.applications().items():
             app.add_middleware(Mount, prefix=prefix, create=partial(_for_parties, create, node))
+    app.add_middleware(JournalDeadline, node=node)
     app.add_middleware(ReadRequests)
     errors.install(app)
     handler = RequestHandler(node, authenticator)

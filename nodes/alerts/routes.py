@@ -45,7 +45,7 @@ def alerts_router(handler: RequestHandler, monitor: AlertMonitor) -> APIRouter:
             return _list(await monitor.read(), [node.id], [])
 
         if asked is not None or read_headers(http).forwarded_by is not None:  # forwarding drops `node`
-            return await handler.answer_at(http, asked, own)
+            return await handler.answer_at(http, asked, own, ignores_lock=True)
         return await handler.answer(http, lambda: _of_network(node, monitor, caller_of(http)))
 
     @api.delete("/alerts/{id}", "dismissAlert", "Dismiss an alert about a bill", OPERATORS, AlertList)

@@ -55,7 +55,9 @@ def _add_export(api: Operations, handler: RequestHandler) -> None:
         table, _, text = cursor.partition(":")
         after = int(text) if text and table in _NUMBERED else text or None
         async with reading:  # any driver may ask, and the journal has no index of drivers
-            await node.actor.flushed()
+            # The export's response has begun, so ``JournalDeadline`` can't end this wait.
+            await node.actor.journal.flushed_or_locked()
+            node.actor.journal.check_unlocked()
             rows, key = await node.store.read_long(
                 personal_data.export_driver, driver_id, table, after, node.config.limits.history_step_rows
             )

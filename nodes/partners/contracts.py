@@ -55,7 +55,12 @@ class Contracts:
         return self._by_driver.get(driver_id or "", {})
 
     def at(self, partner: str, driver_id: str) -> Contract:
-        """Return a driver's contract at a partner. A new one is made in the journal's open transaction."""
+        """Return a driver's contract at a partner. A new one is made in the journal's open transaction.
+
+        Raises ``NodeBusy`` while the database is locked. Otherwise the bookings under the contract would pile up, and
+        reach the partner long after their drivers have given up.
+        """
+        self._journal.check_unlocked()
         if (contract := self.of(driver_id).get(partner)) is None:
             contract = Contract(
                 id=contract_id(self._random_bytes(12), self._node_id),

@@ -112,6 +112,16 @@ class StationGateway(StationCalls):
         """Stations that have reported the states of their connectors to an earlier process of this node."""
         node_actor.why_station_not_ready.register(self._why_not_ready)
         node_actor.start_repeated.add(self.instructions.on_start_repeated)
+        node_actor.journal.on_locked.add(self._on_locked)
+
+    def _on_locked(self) -> None:
+        """Disconnect the stations that wait for a response during a lock, so that they keep and repeat their messages.
+
+        The calls that have arrived are still processed, because some stations never repeat a message.
+        """
+        for actor in list(self.actors.values()):
+            if self._node_actor.journal.is_locked and actor.turn.locked() and actor.connection:
+                actor.connection.close(1013, "try again later", keeps_calls=True)
 
     def share_power(self, power: PowerControl) -> None:
         """Connect the sites' power control, which from now on is told about the stations' events."""
@@ -210,6 +220,7 @@ class StationGateway(StationCalls):
 
         A station that has presented a certificate needs it from then on: OCPP allows no way back to a lower security profile.
         """
+        self._node_actor.journal.check_unlocked()  # repeated messages would pile up for as long as the lock lasts
         if not self.registry.certificate_fits(station_id, certificate_name):
             raise NodeBusy("the station's certificate name has changed during the handshake")
         station = self.registry.welcome(station_id, self.connected(), self._forget)

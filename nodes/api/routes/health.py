@@ -47,18 +47,23 @@ def health_router(handler: RequestHandler) -> APIRouter:
         EVERYBODY,
         success(HealthAnswer, point=False)
         | success(
-            HealthAnswer, 503, "The node is stopping, its database has failed, or it must not serve", point=False
+            HealthAnswer,
+            503,
+            "The node is stopping, its database has failed or is locked, or it must not serve",
+            point=False,
         ),
         has_problems=False,
     )
     async def is_ready() -> Response:
-        """Returns 503 if the node is stopping, has a failed database, or must not serve (the log has the reason)."""
+        """Returns 503 if the node is stopping, has a failed or locked database, or must not serve (the log says why)."""
         if node.forked is not None:
             return health("forked", 503)
         if node.fencing.refusal is not None:
             return health("refusing", 503)
         if node.actor.journal.failure is not None:
             return health("failed", 503)
+        if node.actor.journal.is_locked:
+            return health("locked", 503)
         return health("draining", 503) if node.actor.draining else health("ready", 200)
 
     @api.get(

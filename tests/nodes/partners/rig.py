@@ -19,6 +19,7 @@ from nodes.partners.service import Partners
 from nodes.requests.request import AskPartner, ReadPoint
 from nodes.responses.answer import Answer
 from nodes.responses.problems import NOT_FOUND, error_answer, problem
+from nodes.store.journal import Journal
 from nodes.util.hooks import ExtensionPoint
 from tests.nodes.manual_clock import ManualClock
 from tests.nodes.partners.examples import CONTRACT, HOME, MONTH, NOW_MS, OWNER, PUBLISHED, THIRD
@@ -49,6 +50,8 @@ class Disk:
         self._unflushed.clear()
 
     flushed_or_locked = flushed
+    is_locked = False
+    check_unlocked = Journal.check_unlocked
 
     async def read(self, query, *arguments):
         self.on_read(query.__name__)

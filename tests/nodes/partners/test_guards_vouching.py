@@ -340,3 +340,10 @@ async def test_a_known_card_outlasts_its_homes_outage_as_agreed_but_not_its_dele
     assert await show_card(rig, claimed_by(OWNER), ACCEPTED) == GUEST
     assert await show_card(rig, DOWN, DOWN) == GUEST
     assert await show_card(rig, claimed_by(), DOWN) is None
+
+
+async def test_a_booking_is_neither_stored_nor_sent_while_the_database_is_locked(rig):
+    rig.disk.is_locked = True
+    answer = await forward(rig, RESERVE)
+    assert (answer.status, answer.json()["outcome"]) == (503, "none")
+    assert (rig.sent, await rig.stored(Authorization)) == ([], [])

@@ -106,6 +106,15 @@ class VirtualSite:
             finally:
                 is_free.set()
 
+    @contextmanager
+    def locked_database(self) -> Iterator[None]:
+        """Another program holds the write lock within the context."""
+        self._disk.locks += 1
+        try:
+            yield
+        finally:
+            self._disk.locks -= 1
+
     async def restart(self) -> None:
         await self.node.stop()
         await self.start()
