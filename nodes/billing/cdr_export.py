@@ -12,7 +12,7 @@ from nodes.domain.partners.contract import home_of
 from nodes.domain.tariffs.pricing import Period, Priced, Tariff, TaxAmount, cdr_members, simple_tariff, write_tariff
 from nodes.domain.tariffs.pricing.calendar import instant_text
 from nodes.domain.tariffs.pricing.numbers import decimal_text
-from nodes.domain.tariffs.pricing.tariff import Limit
+from nodes.domain.tariffs.pricing.tariff import UNBOUNDED, Limit
 from nodes.domain.tariffs.pricing.tariff_output import NO_PARTY, party_members
 from nodes.responses.record_json import Json
 from nodes.store.codec import decoder
@@ -68,8 +68,10 @@ class CdrFormat:
                 priced, taxes=tuple(replace(tax, percent=rates.get(tax, tax.percent)) for tax in priced.taxes)
             )
         is_capped = tariff.idle_max is not None and any(line.kind == "limit" for line in priced.lines)
-        if not priced.lines or priced.lines[-1].kind == REFUND or is_capped:
-            # OCPI has no refund, no waived fee and no maximum of the idle fee.
+        has_durations = any(restrictions.duration_s != UNBOUNDED for _, restrictions in tariff.elements)
+        skips_duration = has_durations and any(period.is_skipped for period in bill.periods)
+        if not priced.lines or priced.lines[-1].kind == REFUND or is_capped or skips_duration:
+            # OCPI has no refund, no waived fee, no maximum of the idle fee, and no time that counts towards no duration.
             # A tariff whose least and greatest price are the total says the same.
             scale = 10 ** minor_digits(bill.currency)
             total = Limit(Fraction(priced.excl_minor, scale), Fraction(priced.incl_minor, scale))

@@ -200,7 +200,8 @@ def _mails_of_next_reservation(point: Point, now_ms: int) -> Iterator[Mail]:
         return
     overstaying = point.overstaying_session
     if overstaying is None or overstaying.driver_id == first.driver_id:
-        yield Mail(MailKind.NO_SHOW, first, (first.start_ms + release_ms) // 2)
+        if not point.is_held(first):  # a wrong clock would use up the only reminder
+            yield Mail(MailKind.NO_SHOW, first, (first.start_ms + release_ms) // 2)
     elif not first.is_any_point:
         yield Mail(MailKind.BLOCKED, first, max(first.start_ms, (overstaying.ended_ms or 0) + _UNPLUG_GRACE_MS))
 

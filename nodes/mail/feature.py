@@ -52,6 +52,7 @@ class MailFeature(Feature):
         history.eraser.on_erasing.add(self._erase)
         if self.sender is not None:
             core.events.durable.add(self.sender.on_durable)
+            core.events.time_passed.add(self.sender.review)
             core.actor.journal.on_records.add(self.sender.on_records)
             core.condition_sources.append(self.sender.conditions)
 

@@ -18,6 +18,7 @@ from nodes.partners.publications import Publications
 from nodes.ports import Clock, Store
 from nodes.responses.record_json import Json
 from nodes.store.journal import Journal
+from nodes.util.trusted_clock import TrustedClock
 
 _CHECK_COVERS_MS = 1_800_000
 """How long after a card's check the charge may begin: the owner's 15 minutes of grace, plus 15 for clock error."""
@@ -43,7 +44,7 @@ class Authorizations:
     ) -> None:
         self._journal = journal
         self._store = store
-        self._clock = clock
+        self._clock = TrustedClock.of(clock)
         self._random_bytes = random_bytes
         self._contracts = contracts
         self._publications = publications
@@ -62,7 +63,7 @@ class Authorizations:
             id=self._random_bytes(12).hex(),
             contract_id=contract.id,
             point_id=point_id,
-            from_ms=start_ms,
+            from_ms=getattr(booking, "start_ms", None) or self._clock.counted_ms(),  # a leap in doubt may be wrong
             until_ms=end_ms,
             key=key and contract.key(key),
             trip_id=booking.trip_id if isinstance(booking, PrepareStop) else None,
@@ -125,14 +126,14 @@ class Authorizations:
             id=name,
             contract_id=contract.id,
             point_id=asked.point_id,
-            from_ms=max(card.created_ms, now_ms - _BACKLOG_MS),
+            from_ms=max(card.created_ms, self._clock.counted_ms() - _BACKLOG_MS),
             until_ms=now_ms + _CHECK_COVERS_MS,
             is_for_card=True,
         )
         if offline_ms:
             # An authorization with the contract's id is never used up, so it covers any number of unchecked charges.
             until_ms = check.until_ms + offline_ms
-            from_ms = max(card.created_ms, now_ms - _BACKLOG_MS - offline_ms)
+            from_ms = max(card.created_ms, self._clock.counted_ms() - _BACKLOG_MS - offline_ms)
             self._save_check(replace(check, id=contract.id, point_id=None, from_ms=from_ms, until_ms=until_ms))
         check = await self._with_published(check)
         await self._journal.flushed(self._save_check(check))

@@ -25,6 +25,7 @@ from nodes.responses.record_json import Json
 from nodes.store.codec import json_text
 from nodes.store.journal import Journal
 from nodes.util.hooks import ExtensionPoint, Observers
+from nodes.util.trusted_clock import TrustedClock
 
 FindTariff = Callable[[str], Awaitable[Tariff]]
 
@@ -53,7 +54,7 @@ class Books:
         self._outside_parties = outside_parties
         self._journal = journal
         self._store = store
-        self._clock = clock
+        self._clock = TrustedClock.of(clock)
         self._agreements = agreements
         self._contracts = contracts
         self._publications = publications
@@ -232,7 +233,7 @@ class Books:
             return [copy.refused("the driver's company has no such contract")]
 
         # 1. Has this node vouched for the charge?
-        lapsed_ms = known.now_ms - bills.LAPSE_MS
+        lapsed_ms = self._clock.counted_ms() - bills.LAPSE_MS  # a leap in doubt lets nothing lapse
         authorizations = await self.read(queries.list_usable, copy.contract_id, copy.point_id, lapsed_ms)
         copy = bills.judged(copy, bill, earlier, authorizations)
         if copy.is_refused:

@@ -13,8 +13,8 @@ from nodes.timekeeping.schemas import ClockAnswer, ConfirmClockBody
 from nodes.util.trusted_clock import utc_text
 
 
-def clock_router(handler: RequestHandler, confirm: Callable[[], Awaitable[list[str]]]) -> APIRouter:
-    """Return the route. ``confirm`` ends the doubt, and returns the points that stay in the future."""
+def clock_router(handler: RequestHandler, confirm: Callable[[], Awaitable[None]]) -> APIRouter:
+    """Return the route. ``confirm`` ends the doubt."""
     api = Operations("alerts", "/v1")
     node = handler.node
 
@@ -22,7 +22,7 @@ def clock_router(handler: RequestHandler, confirm: Callable[[], Awaitable[list[s
     async def confirm_clock(body: ConfirmClockBody, http: HttpRequest, asked: AskedNode = None) -> Response:
         """The node takes its machine's time as right, and ends the reservations that are over by then, without fees.
 
-        Points whose time is in the future come back to the present, at the latest when their charges have finished.
+        Points whose time is in the future come back to the present, with their charges.
         """
 
         async def answer() -> Answer:
@@ -31,8 +31,8 @@ def clock_router(handler: RequestHandler, confirm: Callable[[], Awaitable[list[s
                 yours = utc_text(body.now_ms)
                 message = f"the clock of {node.id} shows {shown}, but yours shows {yours}; correct the wrong one first"
                 raise invalid("body", "now_ms", message, body.now_ms)
-            points_ahead = await confirm()
-            return ok({"node": node.id, "now_ms": node.clock.now_ms(), "points_ahead": points_ahead})
+            await confirm()
+            return ok({"node": node.id, "now_ms": node.clock.now_ms(), "points_ahead": []})
 
         return await handler.answer_at(http, asked, answer, body.model_dump())
 

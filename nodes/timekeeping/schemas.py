@@ -20,6 +20,4 @@ class ClockAnswer(AnswerModel):
 
     node: NodeId
     now_ms: Millis
-    points_ahead: list[PointId] = Field(
-        description="the points that stay in the future until their charges have finished"
-    )
+    points_ahead: list[PointId] = Field(description="always empty, because all points have the node's time")

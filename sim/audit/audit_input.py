@@ -11,7 +11,7 @@ from sim.audit.databases import Database, node_of, read_databases
 from sim.audit.erasures import with_names
 from sim.audit.history import History, OnLine, Operation, read_operations
 from sim.audit.key_expiry import outlived_keys
-from sim.audit.leaps import is_explained_by_leap
+from sim.audit.leaps import Clocks
 from sim.audit.ocpi import OcpiEvidence, read_ocpi
 from sim.audit.point_model import PointLog, point_logs
 from sim.audit.requests import Callers, Request, requests_of, under_clients_keys
@@ -41,6 +41,7 @@ class AuditInput:
     ocpi: OcpiEvidence = field(default_factory=OcpiEvidence)
     requests: list[Request] = field(init=False)
     callers: Callers = field(init=False)
+    clocks: Clocks = field(init=False)
     logs: dict[str, PointLog] = field(init=False)
     """The replayed journal of each point, by point id."""
     reservations: dict[str, ReservationRow] = field(init=False)
@@ -59,9 +60,9 @@ class AuditInput:
         databases = self.databases.values()
         self.logs = {name: log for found in databases for name, log in point_logs(found.own_events()).items()}
         self._logs_by_node = defaultdict(list)
-        metadata = self.history.metadata
+        self.clocks = Clocks(self.history.metadata, self.databases)
         for log in self.logs.values():
-            log.anomalies = [anomaly for anomaly in log.anomalies if not is_explained_by_leap(metadata, log, anomaly)]
+            log.anomalies = [anomaly for anomaly in log.anomalies if not self.clocks.is_explained(log, anomaly)]
             self._logs_by_node[node_of(log.point_id)].append(log)
         self.reservations = {name: row for found in databases for name, row in found.reservations.items()}
         self.sessions = {name: row for found in databases for name, row in found.sessions.items()}
@@ -81,6 +82,11 @@ class AuditInput:
     def logs_of(self, database: Database) -> list[PointLog]:
         """Return the logs of the points that a database's node owns."""
         return self._logs_by_node[database.node.id]
+
+    def was_moved_back(self, row: ReservationRow | SessionRow) -> bool:
+        """Whether a session has moved back with its node's clock. Its window then begins only at the time of the move."""
+        log = self.logs.get(row.point_id)
+        return log is not None and any(event.type == "session.moved_back" for event in log.about.get(row.id, ()))
 
     def acknowledged(self, *functions: str) -> Iterator[Operation]:
         """Yield the successful operations of the given kinds. Each operation has the id in its response."""

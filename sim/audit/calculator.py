@@ -4,7 +4,7 @@ Nodes make one period for each price. This calculator cuts a charge on a fixed g
 not, and down to single seconds where a tier of energy ends. Every slice is priced separately.
 """
 
-from bisect import bisect_right
+from bisect import bisect_left, bisect_right
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 from datetime import datetime
@@ -50,6 +50,8 @@ class Usage(NamedTuple):
     """The reserved time: start, end, and whether the reservation expired."""
     currents: Sequence[tuple[int, float]] = ()
     has_session: bool = True
+    skipped: Sequence[Interval] = ()
+    """The parts of ``paused`` that a clock has skipped, and that count towards no duration."""
 
 
 class Slice(NamedTuple):
@@ -58,7 +60,7 @@ class Slice(NamedTuple):
     start_s: int
     duration_s: int
     state: str
-    """``reserved``, ``expired``, ``charging``, ``paused``, ``grace`` or ``idle``."""
+    """``reserved``, ``expired``, ``charging``, ``paused``, ``skipped``, ``grace`` or ``idle``."""
     energy_wh: int | Fraction = 0
     power_w: float | Fraction | None = None
     current_a: float | Fraction | None = None
@@ -164,24 +166,38 @@ class Calculator:
         if usage.has_session:
             yield from self._session_slices(usage)
 
-    def _cut(self, from_s: int, until_s: int, marks_s: Iterable[int]) -> list[Interval]:
-        grid_s = range(from_s - from_s % self._grid_s, until_s, self._grid_s)
-        durations_s = (from_s + duration_s for duration_s in self._bounds("min_duration", "max_duration"))
+    def _cut(
+        self, from_s: int, until_s: int, marks_s: Iterable[int], skipped: Sequence[Interval] = ()
+    ) -> list[Interval]:
+        grid_s: list[int] = []
+        durations_s: list[int] = []
+        for (_, begin_s), (end_s, _) in pairwise([(0, from_s), *skipped, (until_s, 0)]):
+            grid_s += begin_s, end_s, *range(begin_s - begin_s % self._grid_s, end_s, self._grid_s)[1:]
+            origin_s = from_s + overlap(skipped, from_s, begin_s)
+            reached_s = (origin_s + duration_s for duration_s in self._bounds("min_duration", "max_duration"))
+            durations_s += (at_s for at_s in reached_s if begin_s < at_s < end_s)
         inner_s = sorted({cut_s for cut_s in (*grid_s, *durations_s, *marks_s) if from_s < cut_s < until_s})
         return list(pairwise([from_s, *inner_s, max(from_s, until_s)]))
 
     def _session_slices(self, usage: Usage) -> Iterator[Slice]:
         meter = Meter(usage)
         idle_since_s = None
-        idle, paused = ([(a // 1000, b // 1000) for a, b in intervals] for intervals in (usage.idle, usage.paused))
+        stops = usage.idle, usage.paused, usage.skipped
+        idle, paused, skipped = ([(a // 1000, b // 1000) for a, b in intervals] for intervals in stops)
         marks_s = [edge for interval in (*idle, *paused) for edge in interval]
         marks_s += [begin_s + self._grace_s for begin_s in (usage.start_ms // 1000, *marks_s)]
-        if self._bounds("min_power", "max_power", "min_current", "max_current"):
-            marks_s += [at_ms // 1000 for at_ms in (*meter.times_ms, *(at_ms for at_ms, _ in usage.currents))]
-        for from_s, until_s in self._cut(usage.start_ms // 1000, usage.end_ms // 1000, marks_s):
+        # Skipped time isn't cut where a price changes by the clock, so a needless cut would change its energy's price.
+        marks_s = [mark_s for mark_s in marks_s if not overlap(skipped, mark_s, mark_s + 1)]
+        if skipped or self._bounds("min_power", "max_power"):
+            marks_s += [at_ms // 1000 for at_ms in meter.times_ms]
+        if self._bounds("min_current", "max_current"):
+            marks_s += [at_ms // 1000 for at_ms, _ in usage.currents]
+        for from_s, until_s in self._cut(usage.start_ms // 1000, usage.end_ms // 1000, marks_s, skipped):
             currents = [amperes for at_ms, amperes in usage.currents if at_ms // 1000 <= from_s]
             current_a = currents[-1] if currents else next((amperes for _, amperes in usage.currents), None)
             state = "paused" if overlap(paused, from_s, until_s) else "charging"
+            if overlap(skipped, from_s, until_s):
+                state = "skipped"
             if state == "charging" and overlap(idle, from_s, until_s):
                 idle_since_s = from_s if idle_since_s is None else idle_since_s
                 state = "grace" if from_s < idle_since_s + self._grace_s else "idle"
@@ -195,13 +211,15 @@ class Calculator:
         """Yield start, duration and energy of the parts of a time, each within one tier."""
         first_wh = meter.energy_wh(from_s)
         last_wh = meter.energy_wh(until_s) if until_s > from_s else meter.total_wh
-        reached_wh = [tier_wh for tier_wh in self._tiers_wh if first_wh < tier_wh <= last_wh]
-        if reached_wh and until_s - from_s > 1:
-            yield from self._by_tiers(meter, from_s, (from_s + until_s) // 2)
-            yield from self._by_tiers(meter, (from_s + until_s) // 2, until_s)
-            return
-        for low_wh, high_wh in pairwise([first_wh, *(tier_wh for tier_wh in reached_wh if tier_wh < last_wh), last_wh]):
-            yield from_s, until_s - from_s if high_wh == last_wh else 0, high_wh - low_wh
+        for tier_wh in [tier_wh for tier_wh in self._tiers_wh if first_wh < tier_wh <= last_wh]:
+            reached_s = from_s + bisect_left(range(from_s, until_s), tier_wh, key=meter.energy_wh)
+            if meter.energy_wh(reached_s) > tier_wh:
+                reached_s = max(from_s, reached_s - 1)
+            if (reached_s, tier_wh) != (until_s, last_wh):
+                yield from_s, reached_s - from_s, tier_wh - first_wh
+                from_s = reached_s
+                first_wh = tier_wh
+        yield from_s, until_s - from_s, last_wh - first_wh
 
     def totals_minor(self, slices: Iterable[Slice]) -> tuple[int, int]:
         """Return the net and the gross total."""
@@ -221,6 +239,7 @@ class Calculator:
             if part.state in ("grace", "idle") and part.duration_s and self._component("PARKING_TIME", "idle", facts):
                 stepped_time = "PARKING_TIME"
             energy_wh += part.energy_wh
+            began_s[is_reserved] += part.duration_s if part.state == "skipped" else 0
         stepped = (False, "ENERGY"), (True, "TIME"), (False, stepped_time)
         for parts in filter(None, map(used.get, stepped)):
             if step := parts[-1][0].get("step_size"):

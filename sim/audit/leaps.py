@@ -1,52 +1,77 @@
-"""The audit's rules for overdue reservations after a leap forward of a node's clock, which the journal doesn't show.
+"""What the audit knows of the nodes' clocks: the true time of events, and when a node may hold overdue bookings.
 
-Such a node holds the reservations from before the leap. A held reservation stays in force although it is overdue, and ends
-only in the transaction in which another booking takes its time.
+A node holds bookings after a leap forward of its clock, and after a time off. A held booking stays in force although it is
+overdue, and ends only in the transaction in which another booking takes its time.
 """
 
-from itertools import takewhile
+from collections.abc import Iterator, Mapping
+from itertools import pairwise, takewhile
+from math import inf
 
+from sim.audit.databases import Database
 from sim.audit.point_model import Anomaly, PointLog
-from sim.audit.rows import Event
-from sim.audit.run_metadata import LEAP_MIN_S, RunMetadata
+from sim.audit.rows import Event, ReservationRow, SessionRow
+from sim.audit.run_metadata import RunMetadata
 
-SLACK_MS = 600_000
-"""Allowance for the skew of a node's clock, and for its small jumps."""
-_SKEW_MS = 10_000
-"""Allowance for an event that a slow clock dates before the correction."""
+_TIME_OFF_MS = 240_000
+"""Shortest silence before a start that a node may take for five minutes off. It stores its time once a minute."""
+_HOLD_MS = 660_000
+"""Longest silent hold: ten minutes, and the time until the node's next check."""
+_DAY_MS = 86_400_000
 
 
-def is_explained_by_leap(metadata: RunMetadata, log: PointLog, anomaly: Anomaly) -> bool:
-    """Whether an anomaly is only a held reservation that is overdue, or that gives way to another booking."""
-    if anomaly.kind == "no-show" and _follows_correction(metadata, anomaly.event):
-        return True
-    leaps = metadata.leaps(log.point_id.partition(".")[0])
-    if anomaly.kind not in ("no-show", "overlap") or not leaps or metadata.civil_start_ms is None:
-        return False
-    event = anomaly.event
-    name = anomaly.subjects[0]
-    if anomaly.kind == "overlap":
-        return any(
-            later.data.get("reservation_id") == name and later.data.get("reason") == "point-unavailable"
-            for later in same_transaction(log, event)
-            if later.seq > event.seq
+class Clocks:
+    """The clocks of a run's nodes. A *true* time has the constant skew of its node, but no jump and no drift."""
+
+    def __init__(self, metadata: RunMetadata, databases: Mapping[str, Database]) -> None:
+        self._metadata = metadata
+        self.holds = {node_id: list(self._holds(database)) for node_id, database in databases.items()}
+        """The periods of true time in which each node may hold overdue bookings."""
+
+    def true_ms(self, event: Event) -> int:
+        """Return when an event was truly written. A virtual run records that time if a fault changes a clock."""
+        return self._metadata.true_times_ms.get(f"{event.node} {event.epoch} {event.ver}", event.at_ms)
+
+    def time_ns(self, node_id: str, true_ms: float) -> float:
+        """Convert a node's true time to the time of a virtual run's history."""
+        return self._metadata.end_ns + (true_ms - self._metadata.clocks_ms.get(node_id, 0)) * 1e6
+
+    def written_ns(self, event: Event) -> float:
+        """Return when an event was written, in the time of a virtual run's history."""
+        return self.time_ns(event.node, self.true_ms(event))
+
+    def may_hold(self, event: Event) -> bool:
+        """Whether the node may have held overdue bookings when it wrote an event."""
+        return any(from_ms <= self.true_ms(event) <= until_ms for from_ms, until_ms in self.holds.get(event.node, ()))
+
+    def is_left_in_future(self, log: PointLog | None, row: ReservationRow | SessionRow) -> bool:
+        """Whether a booking had ended when the clock leapt back to before its end. Later bookings may overlap its dates."""
+        if log is None or not self._metadata.leaps(log.events[0].node):
+            return False
+        end_ms = row.released_ms if isinstance(row, ReservationRow) else row.ended_ms
+        return any(later.seq > row.seq and later.at_ms < (end_ms or 0) for later in log.events)
+
+    def is_explained(self, log: PointLog, anomaly: Anomaly) -> bool:
+        """Whether an anomaly is only a held booking that is overdue, or that gives way to another booking."""
+        if anomaly.kind not in ("no-show", "overlap", "charge-cut-short") or not self.may_hold(anomaly.event):
+            return False
+        later = (event.data for event in same_transaction(log, anomaly.event) if event.seq > anomaly.event.seq)
+        ended = (
+            data.get("reservation_id") for data in later if data.get("reason") in ("point-unavailable", "window-over")
         )
-    has_leapt = event.at_ms - log.about[name][0].at_ms > min(abs(leap.jump_s) for leap in leaps) * 1000 - SLACK_MS
-    is_ahead = event.at_ms > metadata.civil_start_ms + metadata.end_ns // 1_000_000 + SLACK_MS
-    return has_leapt or is_ahead or _is_charging(log, event)
+        return anomaly.kind != "overlap" or anomaly.subjects[0] in ended
 
-
-def _follows_correction(metadata: RunMetadata, event: Event) -> bool:
-    """Whether a node that has restarted writes an event soon after its slow clock was corrected.
-
-    A node that starts believes a clock that is hours behind, and so takes the correction for a leap forward.
-    """
-    node_id = event.point_id.partition(".")[0]
-    jumps = [fault for fault in metadata.faults if fault.kind == "clock_jump" and fault.node == node_id]
-    if event.epoch == 1 or metadata.civil_start_ms is None or not any(fault.jump_s < -LEAP_MIN_S for fault in jumps):
-        return False
-    ends_ms = (metadata.civil_start_ms + fault.time_ns // 1_000_000 for fault in jumps if fault.state == "mending")
-    return any(-_SKEW_MS <= event.at_ms - end_ms <= SLACK_MS for end_ms in ends_ms)
+    def _holds(self, database: Database) -> Iterator[tuple[float, float]]:
+        origin_ms = -self.time_ns(database.node.id, 0) / 1e6
+        for leap in self._metadata.leaps(database.node.id):  # until the operator confirms the clock, after all faults
+            yield origin_ms + leap.time_ns / 1e6 - 1_000, origin_ms + (self._metadata.confirmed_ns or inf) / 1e6
+        until_ms = 0
+        for last, first in pairwise(database.journal):
+            if first.epoch != last.epoch:
+                off_ms = first.at_ms - last.at_ms
+                if off_ms >= _TIME_OFF_MS or self.true_ms(last) < until_ms:  # a restart renews a hold
+                    until_ms = max(until_ms, self.true_ms(first) + _HOLD_MS + (_DAY_MS if off_ms > _DAY_MS else 0))
+                    yield self.true_ms(first), until_ms
 
 
 def same_transaction(log: PointLog, event: Event) -> list[Event]:
@@ -57,9 +82,3 @@ def same_transaction(log: PointLog, event: Event) -> list[Event]:
         return (other.epoch, other.at_ms) == (event.epoch, event.at_ms)
 
     return [*takewhile(is_together, reversed(log.events[:place])), *takewhile(is_together, log.events[place:])]
-
-
-def _is_charging(log: PointLog, event: Event) -> bool:
-    """Whether a session runs before the event. A point keeps its own time then, and holds all its reservations."""
-    marks = (other.type for other in reversed(log.events) if other.seq < event.seq)
-    return next((kind for kind in marks if kind in ("session.started", "session.stopped")), None) == "session.started"

@@ -45,7 +45,7 @@ def check_driver_limits(audit_input: AuditInput, findings: Findings) -> None:
     for database in audit_input.databases.values():
         terms = (event.data["spec"]["terms"] for event in database.journal if "spec" in event.data)
         if any(stated_terms.get(name) for stated_terms in terms for name in DRIVER_LIMITS):
-            may_hold = bool(audit_input.history.metadata.leaps(database.node.id))
+            may_hold = bool(audit_input.clocks.holds[database.node.id])
             for event, message in _over_limits(database, findings, may_hold=may_hold):
                 asked = audit_input.askers(event.data["reservation_id"])
                 findings.violated("over-driver-limit", event.point_id, message, operations=asked, events=[event])

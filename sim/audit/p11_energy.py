@@ -115,7 +115,11 @@ def _lacks_consent(audit_input: AuditInput, transaction: Transaction, row: Sessi
     doubt_s = abs(transaction.clock_skew_ms) / 1000 + _REPORTED_AT_ONCE_S
     if until_s == inf:
         return began_s <= from_s
-    return bool(metadata.bent_clocks()) or not from_s + doubt_s < began_s < until_s - doubt_s
+    # A station keeps a wrong time that it was told until its next heartbeat.
+    return (
+        metadata.had_wrong_clock(row.id.partition(".")[0], 0, until_s * 1e9)
+        or not from_s + doubt_s < began_s < until_s - doubt_s
+    )
 
 
 def _may_be_next_car(audit_input: AuditInput, transaction: Transaction, row: SessionRow) -> bool:

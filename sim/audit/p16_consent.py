@@ -63,8 +63,10 @@ def _was_blocked(connection: Connection, row: PassRow) -> bool:
 def _began_while_refused(audit_input: AuditInput, connection: Connection, session: SessionRow, uid: str) -> bool:
     """Whether a charge began during a refusal, both in truth and by the station's clock, which is all the node has."""
     metadata = audit_input.history.metadata
+    began = audit_input.logs[session.point_id].about[session.id][0]
+    began_ns = audit_input.clocks.written_ns(began)
     was_restored = any(fault.kind == "restore" and fault.node == connection.node for fault in metadata.faults)
-    if audit_input.stations is None or was_restored or connection.node in metadata.bent_clocks():
+    if audit_input.stations is None or was_restored or metadata.had_wrong_clock(connection.node, 0, began_ns):
         return False
     for charge in audit_input.stations.transactions:
         if (charge.station, charge.id) == (session.station_id, session.transaction_id):

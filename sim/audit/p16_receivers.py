@@ -19,8 +19,6 @@ _RECOVERY_S = 90
 
 def check_receivers(metadata: RunMetadata, connection: Connection, findings: Findings) -> None:
     """Check the delays during each failure of a single provider."""
-    if connection.node in metadata.bent_clocks():
-        return
     turns = [line for line in connection.lines if line["type"] in ("fault", "recovered")]
     recovered_s = 0.0
     for began, ended in pairwise(turns):

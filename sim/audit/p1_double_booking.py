@@ -73,7 +73,7 @@ def _check_reservations(audit_input: AuditInput, findings: Findings) -> None:
         findings.checked += len(used)
         latest: ReservationRow | None = None
         for row in used:
-            if latest is not None and row.start_ms < latest.used_until_ms:
+            if latest and row.start_ms < latest.used_until_ms and not _is_misdated(audit_input, latest, row):
                 message = (
                     f"{row.id} {span(row.start_ms, row.used_until_ms)} overlaps "
                     f"{latest.id} {span(latest.start_ms, latest.used_until_ms)}"
@@ -83,6 +83,12 @@ def _check_reservations(audit_input: AuditInput, findings: Findings) -> None:
                 findings.violated("overlap-in-table", point_id, message, operations=asked, rows=both)
             if latest is None or row.used_until_ms > latest.used_until_ms:
                 latest = row
+
+
+def _is_misdated(audit_input: AuditInput, *rows: ReservationRow | SessionRow) -> bool:
+    """Whether a leap back explains an overlap in the tables. The journal shows whether both were in force at once."""
+    log = audit_input.logs.get(rows[0].point_id)
+    return any(audit_input.clocks.is_left_in_future(log, row) or audit_input.was_moved_back(row) for row in rows)
 
 
 def _check_sessions(audit_input: AuditInput, findings: Findings) -> None:
@@ -95,13 +101,14 @@ def _check_sessions(audit_input: AuditInput, findings: Findings) -> None:
         findings.checked += len(sessions)
         latest: SessionRow | None = None
         for row in sorted(sessions, key=lambda session: (session.started_ms, _until_ms(session))):
-            if latest is not None and row.started_ms < _until_ms(latest) and row.started_ms < _until_ms(row):
+            overlaps = latest is not None and row.started_ms < min(_until_ms(latest), _until_ms(row))
+            if latest and overlaps and not _is_misdated(audit_input, latest, row):
                 message = f"session {row.id} started at {civil(row.started_ms)} while session {latest.id} ran"
                 asked = audit_input.askers(latest.id, row.id)
                 findings.violated("second-session-in-table", point_id, message, operations=asked, rows=[latest, row])
             if latest is None or _until_ms(row) > _until_ms(latest):
                 latest = row
-            held = audit_input.reservations.get(row.reservation_id)
+            held = None if audit_input.was_moved_back(row) else audit_input.reservations.get(row.reservation_id)
             if held is not None and not held.start_ms <= row.started_ms <= max(held.start_ms, held.used_until_ms):
                 message = f"session {row.id} started at {civil(row.started_ms)}, outside its reservation's window"
                 asked = audit_input.askers(row.id)

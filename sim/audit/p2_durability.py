@@ -104,7 +104,8 @@ class _Kept:
             return self._lost(
                 "session-lost", operation, f"session {told['id']} was acknowledged, but is not in the database"
             )
-        if row.station_id is not None:  # which reports the beginning, perhaps an earlier one
+        # A station reports the beginning, perhaps an earlier one.
+        if row.station_id is not None or self._audit_input.was_moved_back(row):
             self._compare("session-differs", operation, row, "reservation_id")
             return self._event(operation, "session.started", told["id"])
         self._compare("session-differs", operation, row, "reservation_id", "started_ms")
@@ -141,7 +142,9 @@ class _Kept:
         if settled is None or (operation.witness or (0, 0)) >= settled.witness:
             self._compare("stop-differs", operation, row, "energy_wh", "cost_minor", "ended_ms")
         if settled is None or settled.data["energy_wh"] != told["energy_wh"]:
-            self._event(operation, "session.stopped", told["id"], energy_wh=told["energy_wh"], end_ms=told["ended_ms"])
+            was_held = any(event.data.get("stopped_ms") for event in self._about[row.id])
+            end = {"stopped_ms" if was_held else "end_ms": told["ended_ms"]}
+            self._event(operation, "session.stopped", told["id"], energy_wh=told["energy_wh"], **end)
 
     def operated(self, operation: Operation) -> None:
         """Check that the journal has the version of the point that an operator's change was acknowledged with."""

@@ -157,9 +157,10 @@ def _check_missing(
     reservation there. Responses expire oldest first, so a response can't have expired while an older response is still
     cached.
     """
-    if not database.answers or database.node.id in audit_input.history.metadata.bent_clocks():
+    if not database.answers:
         return
-    oldest_ms = min(kept.created_ms for kept in database.answers)
+    clock_error_ms = audit_input.history.metadata.clock_error_ms(database.node.id)
+    oldest_ms = min(kept.created_ms for kept in database.answers) + clock_error_ms
     keys = {kept.key for kept in database.answers}
     for key, row in made.items():
         request = audit_input.callers.by_key.get(key)

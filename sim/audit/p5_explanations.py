@@ -33,7 +33,9 @@ def decided_between(metadata: RunMetadata, request: Request, operation: Operatio
     ended_ms = metadata.civil_ms(metadata.end_ns)
     from_ms = metadata.civil_ms(request.attempts[0].time_ns)
     until_ms = metadata.civil_ms(operation.end_ns or 0)
-    if owner in metadata.bent_clocks() or told_ms is None or operation.end_ns is None:
+    if told_ms is None or operation.end_ns is None:
+        return None
+    if metadata.had_wrong_clock(owner, request.attempts[0].time_ns, operation.end_ns):
         return None
     if ended_ms is None or from_ms is None or until_ms is None:
         return None

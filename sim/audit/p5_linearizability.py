@@ -250,7 +250,7 @@ class _Replay:
         self._log = log
         self._findings = findings
         self._state = PointState(log.point_id)
-        self._state.may_hold = bool(audit_input.history.metadata.leaps(log.point_id.partition(".")[0]))
+        self._state.may_hold = bool(audit_input.clocks.holds.get(log.point_id.partition(".")[0]))
         self._applied = 0
 
     def hold(self, seq: int, answers: list[Answer]) -> None:

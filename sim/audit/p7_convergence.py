@@ -181,7 +181,6 @@ class _ForgedGossip:
         self.count = 0
         """Number of views that forged gossip may explain."""
         self._audit_input = audit_input
-        self._bent = metadata.bent_clocks()
         forged = [fault.line for fault in metadata.faults if fault.kind == "gossip_forge"]
         self._first_line = forged[0] if forged else None
         self._begun_ms: dict[tuple[str, int], int] = {}
@@ -189,7 +188,7 @@ class _ForgedGossip:
         if forged:
             for name, database in audit_input.databases.items():
                 for event in database.journal:
-                    self._begun_ms.setdefault((name, event.epoch), event.at_ms)
+                    self._begun_ms.setdefault((name, event.epoch), audit_input.clocks.true_ms(event))
 
     def may_explain(self, view: Operation) -> bool:
         """Whether the owner may not have had the view's version yet when the view was read."""
@@ -206,10 +205,11 @@ class _ForgedGossip:
         log = self._audit_input.logs.get(view.point or "")
         told_ms = self._audit_input.history.metadata.civil_ms(view.time_ns)
         epoch, seq = _version(view)
-        if log is None or told_ms is None or owner in self._bent or log.state_exists((epoch, seq)) is not None:
+        if log is None or told_ms is None or log.state_exists((epoch, seq)) is not None:
             return False
         begun_ms = self._begun_ms.get((owner, epoch))
-        return begun_ms is not None and max(begun_ms, log.event_at(seq).at_ms) < told_ms - _MOMENT_MS
+        written_ms = self._audit_input.clocks.true_ms(log.event_at(seq))
+        return begun_ms is not None and max(begun_ms, written_ms) < told_ms - _MOMENT_MS
 
 
 def _check_one_view(

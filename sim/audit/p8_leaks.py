@@ -5,8 +5,8 @@ A node may be down when something is due; it must be done soon after the last fa
 - A no-show's window is released before anything else is granted at its point. Only a driver who could have charged is a
   no-show.
 - No no-show is left at a node that was running when it was due. Two events show that: one within 5 minutes, and one
-  after more than 10. Nodes with wrong clocks are exempt.
-- No booking from before a wrong leap of the clock ends, or costs a fee, by the wrong time (``leap-believed``).
+  after more than 10. A node may hold overdue bookings after a leap or a time off.
+- No wrong clock and no outage costs a driver a booking or a fee (``sim.audit.p8_leaps``).
 - In a virtual run, a node without faults ends a booking within 30 s of its time (``ended-late``).
 - From 90 s after the last fault, no no-show, session or stop in doubt is overdue.
 - From 60 s after it, five requests get at least one decision (``never-answered``, ``never-resolved``). "Busy",
@@ -14,14 +14,13 @@ A node may be down when something is due; it must be done soon after the last fa
 """
 
 from collections import defaultdict
-from collections.abc import Iterator
 
 from sim.audit.audit_input import AuditInput
 from sim.audit.databases import Database
 from sim.audit.downtimes import Downtimes
 from sim.audit.history import Operation
 from sim.audit.moves import check_driver_limits
-from sim.audit.p8_leaps import check_leaps
+from sim.audit.p8_leaps import check_leaps, may_follow_gap
 from sim.audit.point_model import AGAINST_TERMS, Anomaly, PointLog
 from sim.audit.requests import is_decision
 from sim.audit.rows import Event, ReservationRow
@@ -34,13 +33,12 @@ _GRACE_MS = 300_000
 
 def check_no_shows(audit_input: AuditInput, findings: Findings) -> None:
     """Check that unused reservations were released."""
-    bent = audit_input.history.metadata.bent_clocks()
     for database in audit_input.databases.values():
         lived = _Lived(database)
         for log in audit_input.logs_of(database):
             _check_grants(audit_input, log, findings)
-            _check_terms(audit_input, log, findings, is_bent=database.node.id in bent)
-            if database.node.id not in bent:  # otherwise the journal's times may be wrong
+            _check_terms(audit_input, log, findings)
+            if database.journal and not audit_input.clocks.may_hold(database.journal[-1]):
                 _check_end(audit_input, database, log, lived, findings)
 
 
@@ -52,13 +50,15 @@ def _check_grants(audit_input: AuditInput, log: PointLog, findings: Findings) ->
             _report(audit_input, log, findings, "no-show-held", anomaly)
 
 
-def _check_terms(audit_input: AuditInput, log: PointLog, findings: Findings, *, is_bent: bool) -> None:
+def _check_terms(audit_input: AuditInput, log: PointLog, findings: Findings) -> None:
     """Check that reservations were extended, cancelled and released by the terms, and for the right reason."""
     changes = {"reservation.released", "reservation.extended", "reservation.moved"}
     findings.checked += sum(event.type in changes for event in log.events)
     for anomaly in log.anomalies:
-        # With a wrong clock, a restart may seem to be later than a reservation that was made after it.
-        if anomaly.kind in AGAINST_TERMS and not (is_bent and anomaly.kind == "no-show-excused"):
+        is_waived = anomaly.kind == "no-show-excused"
+        if is_waived and may_follow_gap(audit_input, log.final.reservations[anomaly.subjects[0]]):
+            continue
+        if anomaly.kind in AGAINST_TERMS:
             _report(audit_input, log, findings, anomaly.kind, anomaly)
 
 
@@ -184,9 +184,10 @@ def _check_timers(audit_input: AuditInput, findings: Findings) -> None:
     """Check, in a virtual run, that a node without faults makes time-driven changes when they are due."""
     metadata = audit_input.history.metadata
     downtimes = Downtimes(audit_input.history)
-    for node_id, ended_ms in metadata.clocks_ms.items() if metadata.mode == "virtual" else ():
-        if node_id in metadata.bent_clocks() or node_id not in audit_input.databases:
-            continue
+    clocks = audit_input.clocks
+    for node_id in (
+        sorted(metadata.clocks_ms.keys() & audit_input.databases.keys()) if metadata.mode == "virtual" else ()
+    ):
         confirmed_ms: dict[str, int] = {}  # a stop in doubt doesn't end by time
         for event in audit_input.databases[node_id].own_events():
             name = event.data.get("reservation_id", "")
@@ -195,7 +196,9 @@ def _check_timers(audit_input: AuditInput, findings: Findings) -> None:
             due_ms = _due_by_time(event)
             if due_ms is None or event.at_ms <= max(due_ms, confirmed_ms.get(name, 0)) + _TIMER_GRACE_MS:
                 continue
-            until_ns = metadata.end_ns - (ended_ms - event.at_ms) * 1_000_000
+            until_ns = clocks.written_ns(event)
+            if clocks.may_hold(event) or metadata.had_wrong_clock(node_id, until_ns, until_ns):
+                continue
             since_ns = until_ns - _TIMER_GRACE_MS * 1_000_000
             has_fault = any(fault.node == node_id for fault in metadata.faults_during(since_ns, until_ns))
             if not has_fault and not downtimes.overlaps(node_id, since_ns, until_ns):
@@ -226,12 +229,13 @@ def _check_undecided(audit_input: AuditInput, database: Database, until_ms: int,
 
 def _check_late(audit_input: AuditInput, database: Database, healed_ms: int, findings: Findings) -> None:
     """Check that time-driven changes after the last fault were made when due, without waiting for a request."""
-    for event in _after_healing(audit_input, database, healed_ms):
+    clocks = audit_input.clocks
+    for event in database.own_events():
         due_ms = _due_by_time(event)
-        if due_ms is None:
+        if due_ms is None or clocks.true_ms(event) <= healed_ms or clocks.may_hold(event):
             continue
         findings.checked += 1
-        if event.at_ms > max(due_ms, healed_ms) + _LEAK_GRACE_MS:
+        if clocks.true_ms(event) > max(due_ms, healed_ms) + _LEAK_GRACE_MS:
             _report_late(audit_input, event, due_ms, findings)
 
 
@@ -245,24 +249,6 @@ def _report_late(audit_input: AuditInput, event: Event, due_ms: int, findings: F
     name = event.data["reservation_id"]
     message = f"{name} should have ended ({event.data['reason']}) at {civil(due_ms)}, but ended at {civil(event.at_ms)}"
     findings.violated("ended-late", event.point_id, message, operations=audit_input.askers(name), events=[event])
-
-
-def _after_healing(audit_input: AuditInput, database: Database, healed_ms: int) -> Iterator[Event]:
-    """Yield the events that were certainly written after the last fault.
-
-    Times of a node whose clock was changed prove little. A request sent after the last fault, and everything behind
-    it in the journal, is later.
-    """
-    metadata = audit_input.history.metadata
-    is_true = database.node.id not in metadata.bent_clocks()
-    heal_line = metadata.heal_line or 0
-    is_after = False
-    for event in database.own_events():
-        if not is_after:
-            callers = audit_input.callers_of(event)
-            is_after = bool(callers) and min(request.first_index for request in callers) > heal_line
-        if is_after or (is_true and event.at_ms > healed_ms):
-            yield event
 
 
 def _check_point(audit_input: AuditInput, database: Database, log: PointLog, until_ms: int, findings: Findings) -> None:

@@ -1,63 +1,117 @@
-"""Part of P8: a wrong clock that leaps by hours or years ends no earlier booking, and causes no fee for one.
+"""Part of P8, judged by the true time of a virtual run: no wrong clock and no outage costs a driver a booking or a fee.
 
-Every end of a booking, and so every fee, is an event of the journal. A node dates its events by a clock that has leapt
-forward, so the check looks for bookings that began within the run and were ended by time far after the run. A node follows
-no leap back, so no event at all may be dated far before the run.
+- ``ended-early``: time ends a booking or a charge before that is truly due. Steps under five minutes aren't leaps.
+- ``fee-for-outage``: a driver is a no-show, although the node was down, frozen or locked, or its clock leapt, after the
+  window's start.
+
+The exceptions are those of ``docs/guides/correct_a_clock.md``: a held booking gives way to another driver, and a clock
+that stays wrong from a start on is believed after ten minutes.
 """
 
 from sim.audit.audit_input import AuditInput
-from sim.audit.leaps import SLACK_MS, same_transaction
+from sim.audit.leaps import same_transaction
 from sim.audit.point_model import PointLog
-from sim.audit.rows import Event
+from sim.audit.rows import Event, ReservationRow
 from sim.audit.verdicts import Findings
 from sim.audit.violation_story import civil
 
-_AFTER_RESTART_MS = 36 * 3_600_000
-"""Largest distance of an event from the run. A node that starts can't notice a clock that is wrong by up to a day."""
-_BY_TIME = ("no-show", "not-taken", "point-unavailable", "charged-nearby", "window-over")
-_TAKING_TIME = (
-    "reservation.reserved",
-    "reservation.prepared",
-    "reservation.moved",
-    "reservation.extended",
-    "session.started",
-)
+_BY_TIME = ("no-show", "not-taken", "point-unavailable", "window-over")
+_HOLD_NS = 600e9
+_DAY_NS = 86_400e9
+_UNSURE_NS = 2e9
+"""Smallest step of its clock that a node notices."""
+_NOTICED_NS = {"pause": 31e9, "store_lock": 90e9}
+"""Time after which a node must have noticed a fault. An idle node meets a lock only when it stores its time."""
 
 
 def check_leaps(audit_input: AuditInput, findings: Findings) -> None:
-    """Check that no node whose clock has jumped has ended a booking by a time far from the run."""
+    """Check every booking that time has ended."""
     metadata = audit_input.history.metadata
-    for database in audit_input.databases.values():
-        node_id = database.node.id
-        end_ms = metadata.clocks_ms.get(node_id)  # read after the last fault, and with the node's skew
-        if end_ms is None or node_id not in metadata.bent_clocks():
-            continue
-        running_ms = SLACK_MS + 1000 * metadata.believed_error_s(node_id)
-        from_boot_s = sum(fault.jump_s for fault in metadata.faults if fault.node == node_id and fault.is_from_boot)
-        earliest_ms = end_ms - metadata.end_ns // 1_000_000 + 1000 * min(0, from_boot_s) - _AFTER_RESTART_MS
-        findings.checked += len(database.journal)
-        for log in audit_input.logs_of(database):
-            for event in log.events:
-                latest_ms = end_ms + (running_ms if event.epoch == 1 else _AFTER_RESTART_MS)
-                if event.at_ms < earliest_ms or (event.at_ms > latest_ms and _ends_earlier(log, event, latest_ms)):
-                    message = (
-                        f"{event.type} was written at {civil(event.at_ms)}, far from the run, by a clock that had leapt"
-                    )
-                    findings.violated("leap-believed", event.point_id, message, events=[event])
-                    break
+    if not metadata.has_true_times:
+        return
+    for log in audit_input.logs.values():
+        for event in log.events:
+            name = event.data.get("reservation_id", "")
+            if event.data.get("reason") not in _BY_TIME or name not in log.final.reservations:
+                continue
+            findings.checked += 1
+            ended = f"{name} ended ({event.data['reason']}) at the true time {civil(audit_input.clocks.true_ms(event))}"
+            if _is_early(audit_input, log, event) and not _is_unprotected(audit_input, log, event):
+                findings.violated("ended-early", log.point_id, f"{ended}, by a wrong clock", events=[event])
+            start_ms = log.final.reservations[name].start_ms
+            if event.data["reason"] == "no-show" and _follows_outage(audit_input, event, start_ms):
+                message = f"{ended}, although the node could not serve at some time since {civil(start_ms)}"
+                findings.violated("fee-for-outage", log.point_id, message, events=[event])
 
 
-def _ends_earlier(log: PointLog, event: Event, latest_ms: float) -> bool:
-    """Whether an event ends a booking from before the leap by time alone, or lets the driver pay for the leap."""
+def may_follow_gap(audit_input: AuditInput, held: ReservationRow) -> bool:
+    """Whether a node may rightly waive the fee of an ended reservation, because it could not serve since the start."""
+    metadata = audit_input.history.metadata
+    events = audit_input.logs[held.point_id].about[held.id]
+    end = events[-1]
+    if end.epoch != events[0].epoch or audit_input.clocks.may_hold(end) or metadata.mode == "remote":
+        return True
+    is_timed = end.node in metadata.clocks_ms
+    from_ns = (
+        audit_input.clocks.time_ns(end.node, min(held.start_ms, audit_input.clocks.true_ms(end))) if is_timed else 0
+    )
+    from_ns -= _UNSURE_NS + 1e9 * metadata.believed_error_s(end.node)
+    until_ns = audit_input.clocks.written_ns(end) + _UNSURE_NS
+    was_held = any(
+        held.start_ms <= until_ms and from_ms <= end.at_ms for from_ms, until_ms in audit_input.clocks.holds[end.node]
+    )
+    return was_held or any(fault.node == end.node for fault in metadata.faults_during(from_ns, until_ns))
+
+
+def _is_early(audit_input: AuditInput, log: PointLog, event: Event) -> bool:
+    """Whether an event ends a booking before it is truly due.
+
+    A charge, or a booking for the present, that a wrong clock has dated is due when it has had its full length.
+    """
+    clocks = audit_input.clocks
     data = event.data
-    if event.type == "session.stopped":
-        return log.about[data["session_id"]][0].at_ms <= latest_ms
-    if event.type != "reservation.released" or log.about[data["reservation_id"]][0].at_ms > latest_ms:
-        return False
-    held = log.final.reservations[data["reservation_id"]]
-    if data["reason"] == "driver":
-        return bool(data["released_ms"] > held.start_ms)
-    gives_way = data["reason"] == "point-unavailable" and held.end_ms > event.at_ms
-    if gives_way and any(other.type in _TAKING_TIME for other in same_transaction(log, event)):
-        return False
-    return data["reason"] in _BY_TIME
+    began = log.about[data.get("session_id") or data["reservation_id"]][0]
+    is_dated_by_node = began.type == "session.started" or began.data["start_ms"] <= began.at_ms
+    error_ms = max(0, began.at_ms - clocks.true_ms(began)) if is_dated_by_node else 0
+    due_ms: int = data.get("released_ms") or data["end_ms"]
+    small_steps_ms = 1000 * audit_input.history.metadata.believed_error_s(event.node)
+    return clocks.true_ms(event) < due_ms - error_ms - small_steps_ms - _UNSURE_NS / 1e6
+
+
+def _is_unprotected(audit_input: AuditInput, log: PointLog, event: Event) -> bool:
+    """Whether a booking has given way to another, or the node had to believe its wrong clock."""
+    held = log.final.reservations[event.data["reservation_id"]]
+    for other in log.final.reservations.values():
+        is_in_force = log.about.get(other.id, [event])[0].seq < event.seq < other.seq
+        if is_in_force and event.type == "session.stopped" and other.start_ms <= event.at_ms < other.end_ms:
+            return True
+    for change in same_transaction(log, event):
+        takes_time = change.type != "session.stopped" and change.data.keys() & {"start_ms", "end_ms"}
+        may_collide = event.type == "session.stopped" or held.end_ms > event.at_ms
+        if takes_time and may_collide and change.data.get("reservation_id") != held.id:
+            return True
+    now_ns = audit_input.clocks.written_ns(event)
+    for leap in audit_input.history.metadata.leaps(event.node):
+        has_started = event.epoch > 1 and _start_ns(audit_input, event) > leap.time_ns - _HOLD_NS
+        believed_ns = 0 if leap.is_from_boot else _HOLD_NS if has_started else _DAY_NS
+        if leap.jump_s > 0 and now_ns >= leap.time_ns + believed_ns - _UNSURE_NS:
+            return True
+    return False
+
+
+def _start_ns(audit_input: AuditInput, event: Event) -> float:
+    """Return when the process that wrote an event had started."""
+    return audit_input.clocks.written_ns(event._replace(ver=0))
+
+
+def _follows_outage(audit_input: AuditInput, event: Event, start_ms: int) -> bool:
+    """Whether the node couldn't serve at some time between a window's start and the event that ends the window."""
+    metadata = audit_input.history.metadata
+    until_ns = audit_input.clocks.written_ns(event)
+    unsure_ns = _UNSURE_NS + 1e9 * metadata.believed_error_s(event.node)
+    from_ns = until_ns - (event.at_ms - start_ms) * 1e6 + unsure_ns
+    leaps = (leap.time_ns for leap in metadata.leaps(event.node) if leap.jump_s > 0)
+    gaps: list[tuple[float, float]] = [(at_ns, at_ns) for at_ns in (_start_ns(audit_input, event), *leaps)]
+    for kind, noticed_ns in _NOTICED_NS.items():
+        gaps += ((since + noticed_ns, until) for since, until in metadata.periods(event.node, kind))
+    return any(max(since, from_ns) <= min(until, until_ns - _UNSURE_NS) for since, until in gaps)

@@ -100,6 +100,10 @@ def _check_readings(audit_input: AuditInput, log: PointLog, findings: Findings) 
         name = event.data.get("session_id", "")
         if event.type == "session.started":
             last[name] = _Session(event, event, event.at_ms)
+        elif event.type == "session.moved_back" and name in last:
+            started = last[name].started
+            moved = started._replace(data=started.data | {"start_ms": event.data["started_ms"]})
+            last[name] = _Session(moved, last[name].last, event.data["ended_ms"] or event.at_ms)
         if (row := audit_input.sessions.get(name)) is not None and row.station_id is not None:
             continue
         if event.type not in {"session.metered", "session.stopped", SETTLED} or name not in last:
@@ -108,7 +112,7 @@ def _check_readings(audit_input: AuditInput, log: PointLog, findings: Findings) 
         session = last[name]
         until_ms = session.until_ms
         if event.type != SETTLED:
-            until_ms = event.data["end_ms" if event.type == "session.stopped" else "metered_ms"]
+            until_ms = event.data.get("stopped_ms") or event.data.get("end_ms") or event.data["metered_ms"]
         for check, message in _wrong_reading(audit_input, session, event, until_ms):
             asked = audit_input.askers(name)
             events = [session.last, event]

@@ -10,7 +10,9 @@
 - ``fee-undue``: a driver pays as a no-show, although the point or its station was unusable after the reservation's start.
 - ``idle-untrue``: a station's vehicle pays an idle fee for time in which it neither was full, nor stood
   plugged in after its driver's stop.
-- ``time-untrue``: a bill counts more time than the vehicle was plugged in, whatever the station's clock said.
+- ``time-untrue``: a bill counts more time than the vehicle was plugged in, whatever any clock said.
+- ``date-untrue``: a bill ends after the true time of its charge's last event. A bill that an alert names as misdated is
+  exempt from this check and the two before.
 
 ``bills.jsonl`` is needed to find a bill that isn't what a client was shown (``bill-changed``, ``bill-lost``), a
 correction that is unasked, doubled or lost (``correction-differs``), and an acknowledged version of a tariff that is
@@ -28,11 +30,13 @@ from sim.audit.bill_rows import FILE, BillRow, Json, parsed, read_operator_log
 from sim.audit.calculator import Calculator, Slice, Usage, exact, rounded
 from sim.audit.databases import Database
 from sim.audit.erasures import ERASED
+from sim.audit.p8_leaps import may_follow_gap
 from sim.audit.p9_tariffs import check_tariffs
 from sim.audit.p11_energy import sessions_by_transaction
 from sim.audit.point_model import PointState
 from sim.audit.point_prices import new_starts
 from sim.audit.rows import Event, ReservationRow, SessionRow
+from sim.audit.run_metadata import LEAP_MIN_S
 from sim.audit.stations import Transaction
 from sim.audit.usage import Stage, stages_of
 from sim.audit.verdicts import Findings
@@ -177,17 +181,35 @@ class _Node:
             if totals != (bill.excl_minor, bill.incl_minor):
                 found = f"{bill.excl_minor} net and {bill.incl_minor} gross"
                 yield "periods-differ", f"has {found}, but its periods cost {totals[0]} and {totals[1]}"
+        log = self._audit_input.logs.get(bill.point_id)
+        if log is not None and bill.session_id in log.about:
+            yield from self._untrue_times(bill, periods, log.about[bill.session_id])
+
+    def _untrue_times(self, bill: BillRow, periods: list[Slice], events: list[Event]) -> Problems:
+        """Compare a bill's times with the true charge's. With true times, the recomputed price is the true price."""
+        metadata = self._audit_input.history.metadata
+        clocks = self._audit_input.clocks
+        node_id = self._database.node.id
         truth = self._truths.get(bill.session_id or "")
         has_fee = any(line["kind"] == "idle" and line["incl_minor"] for line in parsed(bill.id, bill.lines))
-        has_right_clock = self._database.node.id not in self._audit_input.history.metadata.bent_clocks()
-        log = self._audit_input.logs.get(bill.point_id)
-        events = [] if log is None or bill.session_id is None else log.about.get(bill.session_id, [])
-        across_restart = bool(events) and events[0].epoch != events[-1].epoch
-        metadata = self._audit_input.history.metadata
-        tolerance_s = _AT_ONCE_S + metadata.believed_error_s(self._database.node.id, across_restart=across_restart)
-        lasted_s = self._lasted_s(events[0]) if events else None
-        if lasted_s is not None and (dated_s := (bill.ended_ms - bill.started_ms) // 1000) > lasted_s + tolerance_s:
-            yield "time-untrue", f"counts {dated_s} s, but its charge lasted {lasted_s} s at most"
+        first_ms, last_ms = map(clocks.true_ms, (events[0], events[-1]))
+        has_right_clock = not metadata.had_wrong_clock(
+            node_id, *(clocks.time_ns(node_id, ms) for ms in (first_ms, last_ms))
+        )
+        tolerance_s = _AT_ONCE_S + metadata.believed_error_s(node_id)
+        if metadata.has_true_times and bill.ended_ms > last_ms + 1000 * (LEAP_MIN_S + tolerance_s):
+            # An alert names the first of the bills that were issued by a wrong clock.
+            if not any(self._bills[name].number <= bill.number for name in self._database.alerted & self._bills.keys()):
+                yield (
+                    "date-untrue",
+                    f"ends at {civil(bill.ended_ms)}, but truly by {civil(last_ms)}, and no alert says so",
+                )
+            return
+        lasted_s = self._lasted_s(events[0]) if has_right_clock or bill.tariff_id else None
+        skipped_s = sum(period.duration_s for period in periods if period.state == "skipped")
+        counted_s = (bill.ended_ms - bill.started_ms) // 1000 - skipped_s
+        if lasted_s is not None and counted_s > lasted_s + tolerance_s:
+            yield "time-untrue", f"counts {counted_s} s, but its charge lasted {lasted_s} s at most"
         if truth is not None and truth.end_ms is not None and bill.tariff_id is not None:
             billed_s = sum(period.duration_s for period in periods if period.state in ("charging", "grace", "idle"))
             # The time of a clock that is ahead is replaced by the report's arrival, unless it has passed by then.
@@ -267,7 +289,7 @@ class _Node:
             asked = self._audit_input.askers(held.id)
             self._findings.violated("fee-undue", held.point_id, message, operations=asked, rows=[held])
             return
-        if is_priced and not is_excused and (is_billed_so or held.epoch == 1):  # a restart excuses, too
+        if is_priced and not is_excused and (is_billed_so or not may_follow_gap(self._audit_input, held)):
             usage = max(usage, expired, key=lambda candidate: self._due(held, candidate, _UNCORRECTED).incl_minor)
         if self._books.bills is not None:
             self._check_count(held, bills, int(is_priced and self._due(held, usage, _UNCORRECTED).incl_minor > 0))
@@ -325,7 +347,7 @@ class _Node:
         if due is None or now_ms is None or metadata.heal_ns is None:
             return
         healed_ms = (metadata.end_ns - metadata.heal_ns) // 1_000_000 - _RECONNECT_MS * due.awaits_station
-        if min(now_ms - due.due_ms, healed_ms) > _OVERDUE_MS and self._database.node.id not in metadata.bent_clocks():
+        if min(now_ms - due.due_ms, healed_ms) > _OVERDUE_MS and not metadata.leaps(self._database.node.id):
             message = f"the bill of session {session.id} was due at {civil(due.due_ms)}, and has not been issued"
             self._findings.violated("bill-missing", session.point_id, message, rows=[session])
 
@@ -415,7 +437,8 @@ def _billed_wh(metered_wh: int, corrections: Json) -> int:
 
 def _slice(period: Json) -> Slice:
     least = (exact(span[0]) if (span := period.get(name)) else None for name in ("power_w", "current_a"))
-    return Slice(period["start_s"], period["duration_s"], period["state"], period["energy_wh"], *least)
+    state = "skipped" if period.get("is_skipped") else period["state"]
+    return Slice(period["start_s"], period["duration_s"], state, period["energy_wh"], *least)
 
 
 def _refunded(excl_minor: int, incl_minor: int, corrections: Json) -> tuple[int, int]:

@@ -10,7 +10,6 @@ from sim.audit.rows import Event
 from sim.audit.verdicts import Findings
 
 _BOOKED = ("reservation.reserved", "reservation.prepared", "session.recorded")
-_JUMP_MS = 300_000
 
 
 def check_tariffs(audit_input: AuditInput, published: list[Json], findings: Findings) -> None:
@@ -18,10 +17,9 @@ def check_tariffs(audit_input: AuditInput, published: list[Json], findings: Find
     for database in audit_input.databases.values():
         books = database.books
         logs = audit_input.logs_of(database)
-        is_bent = database.node.id in audit_input.history.metadata.bent_clocks()
-        leaps_ms = [round(1000 * abs(leap.jump_s)) for leap in audit_input.history.metadata.leaps(database.node.id)]
+        error_ms = audit_input.history.metadata.clock_error_ms(database.node.id)
         for log in logs if books.tariffs else ():
-            for event, message in _wrong_bookings(books, log, findings, leaps_ms, is_bent=is_bent):
+            for event, message in _wrong_bookings(books, log, findings, error_ms):
                 asked = audit_input.askers(event.data["reservation_id"]) if "reservation_id" in event.data else ()
                 findings.violated("tariff-differs", log.point_id, message, operations=asked, events=[event])
         for line in published:
@@ -29,19 +27,11 @@ def check_tariffs(audit_input: AuditInput, published: list[Json], findings: Find
                 _check_published(books, logs, line, findings)
 
 
-def _wrong_bookings(
-    books: Books, log: PointLog, findings: Findings, leaps_ms: list[int], *, is_bent: bool
-) -> Iterator[tuple[Event, str]]:
+def _wrong_bookings(books: Books, log: PointLog, findings: Findings, error_ms: int) -> Iterator[tuple[Event, str]]:
     """Yield the events that have the wrong tariff or time zone, each with a message.
 
-    ``is_bent`` says whether the node's clock jumps, so that a group that was changed later may have an earlier time.
-    While a node doubts one of ``leaps_ms``, it dates bookings with the leap, and changes of groups without.
+    ``error_ms`` is how wrong the node's clock has been.
     """
-    first_ms = min((group.created_ms for group in books.groups), default=0)
-
-    def without_leaps(at_ms: int) -> list[int]:
-        return [at_ms - leap_ms for leap_ms in leaps_ms if at_ms - leap_ms >= first_ms]
-
     descriptions: list[Event] = []
     booked: dict[str, tuple[Event, Json, int]] = {}
     """The booking event, the point's settings that apply, and the time at which the settings apply, by reservation."""
@@ -61,14 +51,7 @@ def _wrong_bookings(
             spec = next(past, descriptions[-1]).data["spec"]
             at_ms = event.at_ms if began_ms is None else began_ms
             booked[data["reservation_id"]] = event, spec, at_ms
-            before_changes = (
-                group.created_ms for group in books.groups if is_bent and 0 <= at_ms - group.created_ms < _JUMP_MS
-            )
-            due = [
-                version
-                for at in (at_ms, *before_changes, *without_leaps(at_ms))
-                for version in _versions_for(books, spec.get("tariff_id"), data["driver_id"], at)
-            ]
+            due = _versions_for(books, spec.get("tariff_id"), data["driver_id"], at_ms, error_ms)
             if spec.get("tariff") not in (None, "none") and f".{spec['tariff']}.v" not in (spec.get("tariff_id") or ""):
                 due = [spec["tariff"]]
             if data.get("tariff_id") not in due:
@@ -82,25 +65,27 @@ def _wrong_bookings(
                 yield event, f"session {data['session_id']} has another tariff or time zone than its reservation"
         elif event.type == "session.attached" and data.get("tariff_id") and data["session_id"] in log.final.sessions:
             _, spec, at_ms = booked.get(log.final.sessions[data["session_id"]].reservation_id, (event, {}, 0))
-            times_ms = at_ms, data["started_ms"], event.at_ms, *without_leaps(event.at_ms)
+            times_ms = at_ms, data["started_ms"], event.at_ms
             due = [
                 version
                 for at in times_ms
-                for version in _versions_for(books, spec.get("tariff_id"), data["driver_id"], at)
+                for version in _versions_for(books, spec.get("tariff_id"), data["driver_id"], at, error_ms)
             ]
             if data["tariff_id"] not in due:
                 yield event, f"session {data['session_id']} gets the tariff {data['tariff_id']} instead of {due[0]}"
 
 
-def _versions_for(books: Books, tariff_id: str | None, driver_id: str, at_ms: int) -> list[str | None]:
-    """Return the version that a driver pays by, with and without the changes of groups in that millisecond."""
+def _versions_for(books: Books, tariff_id: str | None, driver_id: str, at_ms: int, error_ms: int) -> list[str | None]:
+    """Return the version that a driver pays by, with and without the changes of groups in the last ``error_ms``."""
     if tariff_id is None:
         return [None]
     if (tariff := books.tariffs.get(tariff_id)) is None:
         return [f"{tariff_id}, which is in no table"]
     found: list[str | None] = []
-    for until_ms in (at_ms, at_ms - 1):
-        groups = {row.name: row for row in books.groups if row.created_ms <= until_ms}
+    changes = sorted((row for row in books.groups if row.created_ms <= at_ms), key=lambda row: row.created_ms)
+    certain = sum(row.created_ms < at_ms - error_ms for row in changes)
+    for known in range(len(changes), certain - 1, -1):
+        groups = {row.name: row for row in changes[:known]}
         own = (
             version
             for name, version in parsed(tariff_id, tariff.groups)

@@ -132,7 +132,8 @@ class PointState:
     def may_be_overdue(self, reservation_id: str, now_ms: float) -> bool:
         """Whether a leap of the clock to ``now_ms`` may have made a reservation in force count for nothing."""
         held = self.reservations[reservation_id]
-        return self.may_hold and held.status == "RESERVED" and min(self.no_show_ms(held), held.end_ms) <= now_ms
+        due_ms = min(self.no_show_ms(held), held.end_ms) if held.status == "RESERVED" else held.end_ms
+        return self.may_hold and held.status != "PENDING" and due_ms <= now_ms
 
     def over_ms(self, reservation: ReservationRow) -> int:
         """Return the latest end of a session under a reservation."""
@@ -218,6 +219,7 @@ _OF_SESSIONS = {
     "session.attached": "gets a transaction",
     "session.state": "changes its state",
     "session.clock": "is moved in time",
+    "session.moved_back": "is moved back",
     "session.metered": "is metered",
     "session.stopped": "is stopped",
     "session.settled": "is settled",
@@ -509,6 +511,17 @@ def _clock_noted(state: PointState, event: Event) -> list[Anomaly]:
     return []
 
 
+def _moved_back(state: PointState, event: Event) -> list[Anomaly]:
+    times = {member: event.data[member] for member in ("started_ms", "ended_ms", "metered_ms")}
+    name = _change(state.sessions, event.data["session_id"], event, **times).reservation_id
+    if event.data["window_ms"] is None or name not in state.reservations:
+        return []
+    start_ms, end_ms = event.data["window_ms"]
+    _change(state.reservations, name, event, start_ms=start_ms, end_ms=end_ms)
+    state.in_force.put(start_ms, end_ms, name)
+    return _clashes(state, event, start_ms, end_ms, name)
+
+
 def _metered(state: PointState, event: Event) -> list[Anomaly]:
     name = event.data["session_id"]
     energy_wh = event.data["energy_wh"]
@@ -615,6 +628,7 @@ _APPLY: dict[str, Callable[[PointState, Event], list[Anomaly]]] = {
     "session.needs_stated": _needs_stated,
     "session.state": _state_changed,
     "session.clock": _clock_noted,
+    "session.moved_back": _moved_back,
     "session.metered": _metered,
     "session.stopped": _stopped,
     "session.settled": _settled,

@@ -2,17 +2,16 @@
 
 from collections import Counter
 from dataclasses import dataclass, field
+from itertools import chain, repeat
+from math import inf
 from pathlib import Path
 from typing import Any, NamedTuple
 
 from sim.errors import AuditError
 from sim.history import HistoryError, Json, read_history
 
-_BELIEVED_JUMP_S = 3_600.0
-"""Largest jump of its clock that a node believes."""
 LEAP_MIN_S = 300.0
-_BELIEVED_AT_START_S = 86_400.0
-"""Largest jump that a node with bookings takes for the time for which it was off."""
+"""Smallest jump of its clock that a node takes for a leap."""
 
 
 class Fault(NamedTuple):
@@ -158,6 +157,12 @@ class RunMetadata:
     """Whether a proxy may have answered in place of a node. Real runs of version 0.7.0 and older don't say."""
     observations: dict[str, list[Observation]] = field(default_factory=lambda: {"crashed": [], "setback": []})
     """The records ``crashed`` (how others list a node at the end of its crash) and ``setback`` (a view has gone back)."""
+    has_true_times: bool = False
+    """Whether the run is virtual, and of a version that records ``true_times_ms``."""
+    true_times_ms: dict[str, int] = field(default_factory=dict)
+    """The true time of each event of a node whose clock was changed, by the text ``node epoch ver``."""
+    confirmed_ns: int | None = None
+    """When the operator had confirmed all clocks, after the last fault."""
 
     def civil_ms(self, time_ns: int) -> int | None:
         """Return the scenario's time at a time of the history, if known."""
@@ -174,18 +179,30 @@ class RunMetadata:
         return frozenset(fault.node for fault in self.faults if fault.kind.startswith("clock_"))
 
     def leaps(self, node_id: str) -> list[Fault]:
-        """Return the jumps that the node has seen as a leap forward, by a wrong or a corrected clock.
+        """Return the beginnings of the faults that may make a node's clock leap, at once or when they are corrected."""
+        return [fault for fault in self.faults if fault.node == node_id and fault.clock_error_s >= LEAP_MIN_S]
 
-        A node believes a jump back of up to an hour, and so takes the end of that jump for a leap forward.
-        """
-        large = (fault for fault in self.faults if fault.node == node_id and abs(fault.jump_s) >= LEAP_MIN_S)
-        return [fault for fault in large if fault.is_from_boot or fault.jump_s >= -_BELIEVED_JUMP_S]
+    def believed_error_s(self, node_id: str) -> float:
+        """Return the sum of a node's drifts and of its jumps that are too small for a leap."""
+        return sum(
+            fault.clock_error_s for fault in self.faults if fault.node == node_id and abs(fault.jump_s) < LEAP_MIN_S
+        )
 
-    def believed_error_s(self, node_id: str, *, across_restart: bool = False) -> float:
-        """Return by how much the node's drifts, and the jumps that it takes for passed time, may lengthen a duration."""
-        most_s = _BELIEVED_AT_START_S if across_restart else _BELIEVED_JUMP_S
-        own = (fault for fault in self.faults if fault.node == node_id)
-        return sum(max(fault.clock_error_s, abs(fault.jump_s)) for fault in own if abs(fault.jump_s) <= most_s)
+    def clock_error_ms(self, node_id: str) -> int:
+        """Return how wrong the dates of a node's records may be. Only events have a true time."""
+        return round(1000 * sum(fault.clock_error_s for fault in self.faults if fault.node == node_id))
+
+    def periods(self, node_id: str | None, kind: str) -> list[tuple[float, float]]:
+        """Return the periods in which a node had faults whose kind begins with ``kind``."""
+        own = [fault for fault in self.faults if fault.node == node_id and fault.kind.startswith(kind)]
+        begins = [0 if fault.is_from_boot else fault.time_ns for fault in own if fault.state == "broken"]
+        ends = [fault.time_ns for fault in own if fault.state == "mending"]
+        return list(zip(sorted(begins), chain(ends, repeat(inf)), strict=False))
+
+    def had_wrong_clock(self, node_id: str | None, from_ns: float, until_ns: float) -> bool:
+        """Whether a node's time may have been wrong during a period. After a small step back, points wait for the clock."""
+        wrong = self.periods(node_id, "clock_")
+        return any(since <= until_ns and from_ns <= until + LEAP_MIN_S * 1e9 for since, until in wrong)
 
     def is_undisturbed(self, node_id: str, from_s: float, until_s: float) -> bool:
         """Whether a node had none of the scenario's faults during a period, given in seconds of the run."""
@@ -249,6 +266,9 @@ class RunMetadata:
             if not isinstance(clocks_ms, dict) or not all(type(time_ms) is int for time_ms in clocks_ms.values()):
                 raise _error(path, line, f"clocks_ms {clocks_ms!r}; expected a time for each node")
             self.clocks_ms = clocks_ms
+            self.has_true_times = "true_times_ms" in _value(line)
+            self.true_times_ms = _value(line).get("true_times_ms", {})
+            self.confirmed_ns = _value(line).get("confirmed_ns")
 
     def _workers(self, path: Path, line: Json) -> None:
         workers = _value(line).get("workers")
@@ -317,8 +337,7 @@ def _fault(path: Path, line: Json) -> Fault:
 
 def _clock_error_s(fault: Json) -> float:
     by_s, ppm, for_s = (abs(fault[name]) if _is_number(fault.get(name)) else 0 for name in ("by_s", "ppm", "for_s"))
-    believed_s = by_s if fault.get("from_boot") is True else min(by_s, _BELIEVED_JUMP_S)
-    return believed_s + ppm / 1e6 * for_s
+    return by_s + ppm / 1e6 * for_s
 
 
 def _restart(path: Path, line: Json) -> Restart:

@@ -3,7 +3,7 @@
 """
 
 from collections.abc import Iterator, Sequence
-from itertools import pairwise
+from itertools import accumulate, pairwise
 from typing import NamedTuple
 
 from sim.audit.calculator import Interval, Usage, merged, overlap
@@ -63,11 +63,40 @@ class Stage(NamedTuple):
         parked = _without(self._quiet(curve, parked), self._times_of("offline", end_ms))
         skipped = self._times_of("skipped", end_ms)
         idle = _without(_long(merged([*idle, *parked])), skipped)
+        skipped = _without(skipped, list(self._shown_charging(curve, skipped)))
         paused = _without(merged([*paused, *skipped, (stop_ms, end_ms)]), idle)
         volts = 230 if row.max_power_w <= _AC_MAX_W else 400
         currents = [(a, (y - x) * _MS_PER_HOUR // (volts * (b - a))) for (a, x), (b, y) in pairwise(curve) if b > a]
         reserved = None if self.reserved_ms is None else (min(self.reserved_ms, start_ms), start_ms, False)
-        return Usage(start_ms, end_ms, curve, idle, paused, reserved, currents)
+        return Usage(start_ms, end_ms, curve, idle, paused, reserved, currents, skipped=skipped)
+
+    def _shown_charging(self, curve: Curve, skipped: list[Interval]) -> Iterator[Interval]:
+        """Yield the skipped times in which readings with new energy show charging."""
+        row = self.row
+        told = dict(self.points)
+        highest = accumulate((min(row.energy_wh, told.get(at_ms, wh)) for at_ms, wh in curve), max)
+        curve = [(at_ms, wh) for (at_ms, _), wh in zip(curve, highest, strict=True)] if skipped else []
+        work = {(a, b): (y - x) * _MS_PER_HOUR for (a, x), (b, y) in pairwise(curve) if b > a}
+        plain = [(a, b) for a, b in work if overlap(skipped, a, b) in (0, b - a)]
+        car_w = min(row.max_power_w, max((work[a, b] // (b - a) for a, b in plain), default=0))
+
+        def shown_ms(a: int, b: int) -> int:
+            needs_full_power = b - a > _MS_PER_HOUR or row.station_id is None
+            power_w = row.max_power_w if needs_full_power else 0 if (a, b) in plain else car_w
+            return work[a, b] // power_w if power_w else b - a
+
+        for time in skipped:
+            flowing = set(self._contradicting(curve, time))
+            pairs = [span for span in work if overlap([time], *span)]
+            owed_ms = 0 if work[pairs[0]] else time[0] - row.started_ms
+            if work[pairs[-1]]:
+                owed_ms += max(0, pairs[-1][1] - time[1] - shown_ms(*pairs[-1]))
+            for a, b in pairs:
+                unshown_ms = b - a - shown_ms(a, b)
+                spare_ms = overlap([time], a, b) - unshown_ms - owed_ms
+                owed_ms = max(0 if (a, b) in flowing else owed_ms, -spare_ms)
+                if (a, b) in flowing:
+                    yield max(a, time[0]), min(b, time[1], max(a, time[0]) + spare_ms)
 
     def until_last_reading(self) -> "Stage":
         """Return the stage as a bill sees the session: a charge that may still run doesn't pay for the wait."""
@@ -177,6 +206,11 @@ def stages_of(log: PointLog, session_id: str) -> Iterator[Stage]:
             points = [(at_ms + by_ms, wh) for at_ms, wh in points]
             states = [(at + by_ms * (at <= data["until_ms"] and name not in _TRACKS[1]), name) for at, name in states]
             states += [(data["until_ms"], "skipped"), (data["until_ms"] + data["skipped_ms"], "timed")]
+        elif event.type == "session.moved_back":
+            lag_ms = data["lag_ms"] or 0
+            reserved_ms = data["reserved_ms"]
+            states = list(map(tuple, data["states"]))
+            points = []
         elif event.type == "session.state":
             states = [*states, (data["at_ms"], data["state"])]
         if new := data.get("curve"):

@@ -117,7 +117,7 @@ def clock_that_went_back_believed(original: Callable[..., int], point: Point, cl
 def clock_leap_believed(original: Callable[..., int], self: TrustedClock, machine_ms: int) -> int:
     """A node follows its machine's clock wherever the clock leaps, without a doubt, and ends all bookings that are over by then.
 
-    Reported as ``leap-believed``.
+    Reported as ``ended-early``.
     """
     return machine_ms
 

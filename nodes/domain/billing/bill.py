@@ -19,7 +19,7 @@ from nodes.domain.fields import (
 from nodes.domain.frozen import statically_frozen
 from nodes.domain.ids import NODE_ID_PATTERN
 from nodes.domain.tariffs.pricing import Line, Period, TaxAmount
-from nodes.domain.tariffs.pricing.periods import State
+from nodes.domain.tariffs.pricing.periods import ShownState, State
 
 BILL_ID_PATTERN = NODE_ID_PATTERN[:-1] + r"\.b[1-9][0-9]{0,14}$"
 BillId = Annotated[str, Value(example="server1.b17", pattern=BILL_ID_PATTERN)]
@@ -68,10 +68,13 @@ class BillPeriod:
 
     start_s: int
     duration_s: int
-    state: State
+    state: ShownState
     energy_wh: int
     power_w: tuple[str, ...] | None = None
     current_a: tuple[str, ...] | None = None
+    is_skipped: Annotated[
+        bool | None, Value("whether a clock has skipped this pause, which counts towards no duration"), Layout(since=25)
+    ] = None
 
     def period(self) -> Period:
         """Convert the period to the ``Period`` that the price calculator takes."""
@@ -79,7 +82,8 @@ class BillPeriod:
             None if texts is None else (Fraction(texts[0]), Fraction(texts[1]))
             for texts in (self.power_w, self.current_a)
         )
-        return Period(self.start_s, self.duration_s, self.state, self.energy_wh, power_w, current_a)
+        state: State = "skipped" if self.is_skipped and self.state == "paused" else self.state
+        return Period(self.start_s, self.duration_s, state, self.energy_wh, power_w, current_a)
 
 
 @statically_frozen

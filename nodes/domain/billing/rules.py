@@ -215,10 +215,11 @@ def _completed(draft: Bill, tariff: Tariff | None, priced: Priced, energy_wh: in
         BillPeriod(
             period.start_s,
             period.duration_s,
-            period.state,
+            "paused" if period.state == "skipped" else period.state,
             int(period.energy_wh),
             period.power_w and tuple(map(str, period.power_w)),
             period.current_a and tuple(map(str, period.current_a)),
+            is_skipped=period.state == "skipped" or None,
         )
         for period in priced.periods
     )

@@ -32,10 +32,16 @@ class VirtualClock:
         self._ms_per_s = 1000.0
         self._timers: dict[int, _CivilTimer] = {}
         self._serial = 0
+        self.was_changed = False
+        """Whether the clock has ever jumped or drifted."""
 
     def now_ms(self) -> int:
         """Return the node's civil time in milliseconds since the Unix epoch, with skew, drift and jumps."""
         return int(self._base_ms + (self._environment._now - self._base_s) * self._ms_per_s + _ROUNDING_MS)  # noqa: SLF001
+
+    def true_ms(self) -> int:
+        """Return the civil time with the node's skew, but without drift and jumps."""
+        return int(self._undrifted_ms + 1000 * self._environment.now + _ROUNDING_MS)
 
     def call_at_ms(self, when_ms: int, callback: Callable[[], None]) -> Timer:
         """Call back when the node's civil time reaches ``when_ms``.
@@ -90,6 +96,7 @@ class VirtualClock:
             timer.cancel()
 
     def _reschedule_timers(self) -> None:
+        self.was_changed = True
         for timer in list(self._timers.values()):
             timer.reset(min(self._seconds_until(timer.when_ms), self._rng.uniform(0, _JUMP_NOTICED_S)))
 

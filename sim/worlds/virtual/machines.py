@@ -188,7 +188,7 @@ class Machines:
             skew_ms=virtual.clock_skew_ms.draw(randomness.stream("skew", node_id)),
         )
         for fault in scenario.faults if number == 1 else ():
-            if isinstance(fault, ClockJump) and fault.from_boot and fault.node == node_id:
+            if isinstance(fault, ClockJump) and fault.from_boot and fault.node == machine:  # the node's first machine
                 clock.jump(fault.by_s * 1000)
         cpu = None
         if self._profile is not None:

@@ -261,6 +261,15 @@ class VirtualWorld:
             if (node := host.node) is not None and node.publisher is not None
         }
 
+    def confirm_clocks(self) -> None:
+        """Confirm each node's clock, as an operator does after the faults, so that no booking stays held."""
+        for host in self.hosts.values():
+            host.confirm_clock()
+
+    def true_times_ms(self) -> dict[str, int]:
+        """Return the true time of the events that clocks may have dated wrongly, by the text ``node epoch ver``."""
+        return {event: at_ms for host in self.machines.all.values() for event, at_ms in host.true_times_ms.items()}
+
     def clocks_ms(self) -> dict[str, int]:
         """Return the time of each node's clock."""
         return {host.id: host.clock.now_ms() for host in self.hosts.values()}

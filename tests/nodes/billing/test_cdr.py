@@ -16,6 +16,7 @@ from nodes.domain.point import Location, Point, PointSpec
 from nodes.domain.reservation import Reservation, ReservationStatus
 from nodes.domain.session import ChargeState, Session, SessionStatus
 from nodes.domain.tariffs.pricing import price_cdr, price_usage, read_tariff, simple_tariff, simple_usage
+from tests.nodes.domain.tariffs.pricing.tariffs import element
 
 START_MS = 1_777_878_000_000
 ZONE = "America/Recife"
@@ -95,6 +96,31 @@ def test_a_cdr_priced_again_has_its_bills_totals(written: dict[str, Any] | None,
                 )
             assert (credit["credit"], credit["credit_reference_id"]) == (True, cdr["id"])
             assert {name for name in cdr if cdr[name] != credit[name]} <= {"id", "total_cost"}
+
+
+@pytest.mark.parametrize("version", ["2.2.1", "2.3.0"])
+@pytest.mark.parametrize("has_duration", [False, True])
+def test_the_cdr_of_a_bill_with_skipped_time_has_the_bills_total(version: str, has_duration: bool) -> None:
+    """A charge of an hour, in whose middle the clock has skipped nine hours."""
+    late_fees = [element("TIME", 18, min_duration=4 * 3_600)] if has_duration else []
+    tariff = read_tariff({"elements": [*late_fees, element("TIME", 6)]}, "BRL").tariff
+    session = Session(
+        id=f"{POINT.id}.s1-2",
+        reservation_id=f"{POINT.id}.r1-1",
+        status=SessionStatus.COMPLETED,
+        started_ms=START_MS,
+        ended_ms=START_MS + 36_000_000,
+        metered_ms=START_MS + 36_000_000,
+        energy_wh=11_000,
+        max_power_w=22_000,
+        states=((START_MS + 1_800_000, ChargeState.SKIPPED), (START_MS + 34_200_000, ChargeState.TIMED)),
+        tariff_id="server1.t.v1",
+        **COMMON,
+    )
+    bill = replace(rules.session_bill(session, POINT, None, tariff), id="server1.b1", number=1)
+    cdr = orjson.loads(orjson.dumps(CdrFormat(version).cdr(bill_json(bill), tariff)))
+    assert price_cdr(cdr, {}, None).priced.incl_minor == bill.incl_minor == 600
+    assert ("max_price" in cdr["tariffs"][0]) == has_duration
 
 
 def test_identifiers_and_places_keep_to_the_limits_of_ocpi() -> None:

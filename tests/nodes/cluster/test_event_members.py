@@ -45,6 +45,8 @@ HIDDEN = {
     "skipped_ms",
 }
 """Fields that no reader gets."""
+HIDDEN_BY_TYPE = {"session.moved_back": {"started_ms", "ended_ms", "metered_ms", "reserved_ms", "states"}}
+"""Further fields that no reader gets of one type of event."""
 HIDDEN_TYPES: set[str] = set()
 """Events of which no reader gets any field."""
 KINDS = pytest.mark.parametrize("kind", [*EVENT_TYPES.values(), *TRIP_EVENT_TYPES.values()], ids=lambda kind: kind.type)
@@ -64,7 +66,7 @@ def test_every_field_is_either_listed_or_known_to_be_hidden(kind: Any) -> None:
     advice = "list it in nodes/cluster/event_members.py, or hide it in HIDDEN or HIDDEN_TYPES of this file"
     assert (kind in PUBLIC) != (kind.type in HIDDEN_TYPES), advice
     listed = [*PUBLIC.get(kind, ()), *RESTRICTED.get(kind, ())]
-    names = {each.name for each in fields(kind)}
+    names = {each.name for each in fields(kind)} - HIDDEN_BY_TYPE.get(kind.type, set())
     assert sorted(listed) == ([] if kind.type in HIDDEN_TYPES else sorted(names - HIDDEN)), advice
 
 

@@ -1,5 +1,6 @@
 """Databases as older versions wrote them, on SQLite and PostgreSQL, and how two databases differ."""
 
+import re
 import sqlite3
 from collections.abc import Iterator
 from contextlib import closing, contextmanager
@@ -41,9 +42,16 @@ def clear(place: Place) -> None:
 
 
 def write_older(place: Place, version: int, subject: str = "") -> None:
-    """Write the database of ``schema_<version>.sql``, or of ``schema_<version>_<subject>.sql``."""
+    """Write the database of ``schema_<version>.sql``, or of ``schema_<version>_<subject>.sql``.
+
+    A dump that has only rows gets the tables of its version's main dump.
+    """
     path = _FOLDER / f"schema_{version}_{subject}.sql" if subject else DUMPS[version]
     dump = path.read_text(encoding="utf-8")
+    if "CREATE TABLE" not in dump:
+        main_dump = DUMPS[version].read_text(encoding="utf-8")
+        tables = re.sub(r"^INSERT .*?\);$", "", main_dump, flags=re.MULTILINE | re.DOTALL)
+        dump = f"{tables}BEGIN;\n{dump}COMMIT;"
     if isinstance(place, Path):
         place.mkdir(exist_ok=True)
         with closing(sqlite3.connect(place / "server1.db")) as file:

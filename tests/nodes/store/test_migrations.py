@@ -82,6 +82,10 @@ async def test_a_migrated_database_equals_a_new_one_and_keeps_its_rows(place, ne
     (node,) = before["node"]
     assert node["schema_version"] == version
     node |= {"schema_version": SCHEMA_VERSION, "epoch": node["epoch"] + 1, "started_ms": NOW}
+    if version < 25:
+        assert not before.pop("point_lag", None)
+        for mark in before.get("clock_mark", ()):  # an hourly mark moves to the last change
+            mark["at_ms"] = max(mark["at_ms"], *(point["updated_ms"] for point in before["charging_point"]))
     after = all_rows(place)
     for name, rows in before.items():
         assert [row | kept for row, kept in zip(after[name], rows, strict=True)] == after[name], name

@@ -1,15 +1,15 @@
 """A node whose machine's clock leaps, in virtual time."""
 
 import asyncio
+from unittest.mock import patch
 
 import pytest
 
+from nodes.actors.point_actor import PointActor
 from nodes.domain.billing.bill import BillCause
 from nodes.domain.commands import (
     Cancel,
     ChangePoint,
-    CreatePoint,
-    Meter,
     PlugIn,
     Reserve,
     ReserveAny,
@@ -17,40 +17,26 @@ from nodes.domain.commands import (
     StartReservation,
     Stop,
 )
-from nodes.errors import ClockInDoubt
+from nodes.errors import ClockInDoubt, StoreFailed
 from nodes.requests.request import ReadReservation
+from nodes.timekeeping.queries import find_server_time
 from tests.nodes.billing.charges import bills, with_tariff
-from tests.nodes.stations.idle_cars import assign_tariff
 from tests.nodes.stations.virtual_site import POINT, SECOND, VERSIONS, charging, play
+from tests.nodes.timekeeping.machine import (
+    DAY_MS,
+    HOUR_MS,
+    MINUTE_MS,
+    PLAIN,
+    booked,
+    by_the_minute,
+    clock_alerts,
+    misdated_alerts,
+    price_minor,
+    restart_with_leap,
+    status_of,
+)
 
-MINUTE_MS = 60_000
-HOUR_MS = 60 * MINUTE_MS
-DAY_MS = 24 * HOUR_MS
-PLAIN = "server1.plain"
-"""A point without a station."""
 LEAPS_MS = [2 * HOUR_MS, 30 * DAY_MS, 3_650 * DAY_MS, -2 * HOUR_MS, -365 * DAY_MS]
-
-
-async def booked(place, in_ms=DAY_MS, point_id=POINT):
-    """Return the id of a reservation whose no-show costs 5.00."""
-    await with_tariff(place, energy=0.4, reservation={"no_show_fee": 5})
-    await (await place.box()).shows("Available")
-    start_ms = place.node.clock.now_ms() + in_ms
-    return (await place.ask(Reserve("ana", start_ms, start_ms + HOUR_MS), point_id))["id"]
-
-
-async def status_of(place, reservation_id):
-    return (await place.ask(ReadReservation(reservation_id)))["status"]
-
-
-async def clock_alerts(place):
-    return [alert["text"] for alert in await place.node.alerts.read() if alert["kind"] == "clock_in_doubt"]
-
-
-async def restart_with_leap(place, by_ms):
-    await place.node.stop()
-    place.clock.jump(by_ms)
-    await place.start()
 
 
 def test_a_driver_who_stays_away_pays_if_the_clock_is_right(tmp_path):
@@ -90,6 +76,7 @@ def test_a_running_node_follows_only_a_leap_forward_and_keeps_its_bookings_until
     play(tmp_path, story)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("step_ms", [50 * MINUTE_MS, 30 * DAY_MS])
 def test_no_fee_is_charged_for_a_window_that_a_step_has_skipped_or_that_passes_in_doubt(tmp_path, step_ms):
     async def story(place):
@@ -100,39 +87,6 @@ def test_no_fee_is_charged_for_a_window_that_a_step_has_skipped_or_that_passes_i
         await asyncio.sleep(2 * 3_600)  # a day of steady time ends the doubt
         assert (await status_of(place, reservation_id), await bills(place)) == ("CANCELED", [])
         assert await clock_alerts(place) == []
-
-    play(tmp_path, story)
-
-
-@pytest.mark.parametrize("version", VERSIONS)
-@pytest.mark.parametrize("leap_ms", [10 * MINUTE_MS, 30 * DAY_MS, -365 * DAY_MS])
-def test_a_running_charge_is_billed_as_without_the_leap(tmp_path, version, leap_ms):
-    async def story(place):
-        await assign_tariff(place.node)
-        box, session_id = await charging(place, version)
-        place.clock.jump(leap_ms)
-        await asyncio.sleep(1_200)
-        await box.meter(9_000, ago_s=leap_ms / 1000)  # the station's own clock is right
-        await box.end(9_000, ago_s=leap_ms / 1000)
-        await box.shows("Available")
-        await asyncio.sleep(120)
-        session = await place.session(session_id)
-        assert session["ended_ms"] - session["started_ms"] == pytest.approx(2_400_000, abs=5_000)
-        assert await bills(place) == [(BillCause.SESSION, 8_000, 400)]
-
-    play(tmp_path, story)
-
-
-def test_a_charge_goes_on_at_once_when_the_slow_clock_of_a_start_is_corrected(tmp_path):
-    async def story(place):
-        await (await place.box()).shows("Available")
-        await place.ask(CreatePoint(place.node.actor.point(POINT).spec), PLAIN)
-        session = await place.ask(PlugIn("bia"), PLAIN)
-        await restart_with_leap(place, -50 * MINUTE_MS)
-        place.clock.jump(50 * MINUTE_MS)
-        await asyncio.sleep(300)
-        stopped = await place.ask(Stop(session["id"], 500), PLAIN)
-        assert 240_000 < stopped["ended_ms"] - stopped["started_ms"] <= 300_000  # from the moment the node notices
 
     play(tmp_path, story)
 
@@ -194,7 +148,7 @@ def test_a_confirmation_after_a_long_time_off_ends_old_bookings_without_fees(tmp
         reservation_id = await booked(place)
         await restart_with_leap(place, 7 * DAY_MS)
         await (await place.box()).shows("Available")
-        assert await place.node.timekeeping.confirm() == []
+        await place.node.timekeeping.confirm()
         await asyncio.sleep(1)
         assert (await status_of(place, reservation_id), await bills(place)) == ("CANCELED", [])
         await place.restart()
@@ -218,7 +172,7 @@ def test_a_machine_that_wakes_after_a_week_is_believed_at_once(tmp_path):
     play(tmp_path, story)
 
 
-def test_a_confirmation_brings_points_back_from_the_future_when_their_charges_end(tmp_path):
+def test_a_confirmation_brings_points_back_from_the_future_with_their_charges(tmp_path):
     async def story(place):
         box = await place.box()
         await box.shows("Available")
@@ -229,12 +183,12 @@ def test_a_confirmation_brings_points_back_from_the_future_when_their_charges_en
         session = await place.ask(PlugIn("bia"), SECOND)
         place.clock.jump(-365 * DAY_MS)
         tomorrow = Reserve("ana", place.clock.now_ms() + DAY_MS, place.clock.now_ms() + DAY_MS + HOUR_MS)
-        assert await place.node.timekeeping.confirm() == [SECOND]
+        await place.node.timekeeping.confirm()
         await place.ask(tomorrow)
-        await place.ask(tomorrow, SECOND, status=422)
-        [alert] = await clock_alerts(place)
-        assert f"the point {SECOND} is at 2027-05-04" in alert
-        await place.ask(Stop(session["id"]), SECOND)
+        await place.ask(tomorrow, SECOND)
+        stopped = await place.ask(Stop(session["id"]), SECOND)
+        assert stopped["reason"] == "driver"
+        assert stopped["started_ms"] == pytest.approx(place.clock.now_ms(), abs=5_000)
         await place.restart()
         assert await clock_alerts(place) == []
         assert (await place.point(SECOND))["updated_ms"] <= place.clock.now_ms()
@@ -256,6 +210,18 @@ def test_a_confirmation_is_answered_only_when_it_is_on_disk(tmp_path):
     play(tmp_path, story)
 
 
+def test_a_confirmation_fails_if_the_store_fails_before_the_points_have_the_time(tmp_path):
+    async def story(place):
+        place.node.store.disconnect()
+        with pytest.raises(StoreFailed):
+            await place.ask(ChangePoint(name="Centro 1"))
+        place.clock.jump(30 * DAY_MS)
+        with patch.object(PointActor, "wake"), pytest.raises(StoreFailed):
+            await asyncio.wait_for(place.node.timekeeping.confirm(), 5)
+
+    play(tmp_path, story)
+
+
 def test_a_laboratorys_clock_may_leap(tmp_path):
     async def story(place):
         await booked(place)
@@ -266,10 +232,6 @@ def test_a_laboratorys_clock_may_leap(tmp_path):
         assert not place.node.clock.is_in_doubt()
 
     play(tmp_path, story)
-
-
-async def misdated_alerts(place):
-    return [alert["text"] for alert in await place.node.alerts.read() if alert["kind"] == "bills_misdated"]
 
 
 def test_an_overdue_reservation_blocks_nobody_and_ends_free_only_when_its_time_is_taken(tmp_path):
@@ -306,57 +268,33 @@ def test_a_held_reservation_whose_window_has_begun_can_be_started_or_cancelled_f
     play(tmp_path, story)
 
 
-@pytest.mark.parametrize("leap_ms", [2 * HOUR_MS, 365 * DAY_MS])
-@pytest.mark.parametrize("ending", ["confirmed", "returned", "open"])
-@pytest.mark.parametrize("begins_in_doubt", [False, True])
-def test_a_charge_keeps_its_time_across_leaps_and_restarts(tmp_path, leap_ms, ending, begins_in_doubt):
+@pytest.mark.parametrize("step_ms", [10_000, 4 * MINUTE_MS, 9 * HOUR_MS])
+def test_a_step_forward_costs_nothing_even_if_it_is_confirmed(tmp_path, step_ms):
     async def story(place):
-        await with_tariff(place, energy=0, per_min=1)
-        await place.ask(CreatePoint(place.node.actor.point(POINT).spec), PLAIN)
-        place.clock.jump(leap_ms if begins_in_doubt else 0)
+        await by_the_minute(place)
         session = await place.ask(PlugIn("bia"), PLAIN)
-        await asyncio.sleep(60)
-        await place.ask(Meter(session["id"], 100), PLAIN)
-        place.clock.jump(0 if begins_in_doubt else leap_ms)
-        await asyncio.sleep(120)
-        await place.restart()
-        if ending == "confirmed":
-            await place.node.timekeeping.confirm()
-        place.clock.jump(-leap_ms if ending == "returned" else 0)
-        await asyncio.sleep(120)
-        await place.restart()
-        stopped = await place.ask(Stop(session["id"], 500), PLAIN)
-        assert (stopped["reason"], stopped["energy_wh"]) == ("driver", 500)
-        assert stopped["ended_ms"] - stopped["started_ms"] == pytest.approx(300_000, abs=10_000)
-        booking = await place.ask(ReserveNow("ana", 600), PLAIN)
-        assert booking["start_ms"] == pytest.approx(place.clock.now_ms(), abs=1_000)
-        assert len(await misdated_alerts(place)) == (ending == "returned" and begins_in_doubt)
+        await asyncio.sleep(300)
+        place.clock.jump(step_ms)
+        await place.node.timekeeping.confirm()
+        await asyncio.sleep(300)
+        await place.ask(Stop(session["id"], 1_000), PLAIN)
+        assert await bills(place) == [(BillCause.SESSION, 1_000, price_minor(10, 1_000))]
 
     play(tmp_path, story)
 
 
-@pytest.mark.parametrize("version", VERSIONS)
-@pytest.mark.parametrize(
-    ("ago_h", "energy_wh", "least_h", "most_h"),
-    [(0, 4_100, 0, 0.4), (52, 150_000, 10, 10.4), (0, 150_000, 5, 15)],
-    ids=["only-the-told-time", "a-time-in-the-gap", "energy-that-needs-time"],
-)
-def test_skipped_time_is_billed_only_as_far_as_the_station_proves_it(
-    tmp_path, version, ago_h, energy_wh, least_h, most_h
-):
+def test_ten_skipped_years_are_one_period_of_the_bill(tmp_path):
     async def story(place):
-        await assign_tariff(place.node)
-        box, session_id = await charging(place, version)
-        register_wh = (await place.session(session_id))["meter_start_wh"] + energy_wh
-        if energy_wh < 5_000:
-            register_wh = (await place.session(session_id))["meter_stop_wh"] + 5
-        place.clock.jump(62 * HOUR_MS)
-        await box.end(register_wh, ago_s=ago_h * 3_600)
-        await box.shows("Available")
-        await asyncio.sleep(120)
-        session = await place.session(session_id)
-        assert session["meter_start_wh"] + session["energy_wh"] == register_wh
-        assert least_h <= (session["metered_ms"] - session["started_ms"]) / HOUR_MS <= most_h
+        await place.ask(ChangePoint(time_zone="UTC"))
+        await with_tariff(place, energy=0.5, per_min=0.1, times=[{"from": "22:00", "until": "06:00", "energy": 0.2}])
+        box, _ = await charging(place, VERSIONS[0])
+        place.clock.jump(3_650 * DAY_MS)
+        await asyncio.sleep(600)
+        await box.end(7_000)
+        [(periods, billed_minor)] = await bills(place, "periods", "incl_minor")
+        shown = [(period.state, period.is_skipped) for period in periods]
+        assert shown == [("charging", None), ("paused", True), ("charging", None)]
+        assert billed_minor == 6 * 50 + 30 * 10
 
     play(tmp_path, story)
 
@@ -401,5 +339,40 @@ def test_a_waiting_entry_expires_only_when_the_leap_is_right(tmp_path, is_right)
             place.clock.jump(-2 * DAY_MS)
         await asyncio.sleep(90)
         assert (entry.id in line.entries, len(line.of_driver("ana"))) == (not is_right, not is_right)
+
+    play(tmp_path, story)
+
+
+def test_a_doubt_outlasts_a_restart_right_after_the_leap(tmp_path):
+    async def story(place):
+        await asyncio.sleep(901)
+        place.clock.jump(2 * HOUR_MS)
+        await place.point()
+        await place.restart()
+        assert len(await clock_alerts(place)) == 1
+
+    play(tmp_path, story)
+
+
+def test_sqlite_has_no_time_to_compare_with(tmp_path):
+    async def story(place):
+        assert await place.node.store.read(find_server_time) is None
+
+    play(tmp_path, story)
+
+
+@pytest.mark.parametrize("version", VERSIONS)
+def test_a_late_end_from_a_station_whose_clock_is_ahead_adds_no_time_offline(tmp_path, version):
+    async def story(place):
+        await by_the_minute(place)
+        box = await place.box(version)
+        await box.begin(ago_s=-7_200)
+        await asyncio.sleep(1_200)
+        await box.meter(5_000, ago_s=-7_200)
+        box.disconnect()
+        await asyncio.sleep(3_000)
+        box.connect()
+        await box.end(5_000, ago_s=3_000 - 7_200)
+        assert await bills(place, "incl_minor") == [(price_minor(20, 4_000),)]
 
     play(tmp_path, story)

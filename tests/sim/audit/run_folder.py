@@ -228,6 +228,12 @@ class RunFolder:
         end = self.lines.pop()
         self.lines += [{"time_ns": end["time_ns"], "process": process, "type": "info", "f": f} | members, end]
 
+    def date_last_event(self, node_id: str, true_ms: int) -> None:
+        """Record the true time of a node's last event, as a virtual run does."""
+        event = self.nodes[node_id][JOURNAL][-1]
+        true_times_ms = self.lines[-1]["value"].setdefault("true_times_ms", {})
+        true_times_ms[f"{node_id} {event['epoch']} {event['ver']}"] = true_ms
+
     def keep_answer(self, row: Row, key: str, status: int = 201) -> Row:
         """Store the response for a reservation under a key."""
         answer = {"key": key, "fingerprint": "f", "status": status, "body": dict(row), "created_ms": row["created_ms"]}

@@ -11,6 +11,7 @@ import pytest
 from sim.audit import Verdict, audit
 from sim.audit.audit_input import read_audit_input
 from sim.audit.p9_bills import check_bills
+from sim.audit.run_metadata import Fault
 from sim.audit.verdicts import Findings
 from sim.runs.run_folder import RunFolder
 from sim.runs.virtual_run import VirtualRun
@@ -123,3 +124,22 @@ def test_a_booking_after_a_new_version_must_have_it(run: Path):
 def test_a_lost_journal_is_a_violation_and_no_exception(run: Path):
     execute(run, "DELETE FROM journal")
     assert audit(run).promises["P2"].violation_count
+
+
+def test_a_bill_that_ends_in_the_future_needs_an_alert(run: Path):
+    execute(run, f"UPDATE bill SET ended_ms = ended_ms + 7200000 WHERE {_LAST}")
+    assert "date-untrue" in broken(run)
+    alert = f"SELECT 'a1', 'bills_misdated', id, 0, '{{}}', '[]' FROM bill WHERE {_LAST}"
+    execute(run, f"INSERT INTO alert (id, kind, subject, since_ms, details, told) {alert}")
+    assert "date-untrue" not in broken(run)
+
+
+def test_a_leap_excuses_no_time_that_a_bill_counts(run: Path):
+    longer = "json_set(periods, '$[0].state', 'charging', '$[0].duration_s', 3000)"
+    execute(run, f"UPDATE bill SET periods = {longer} WHERE session_id IS NOT NULL AND energy_wh > 0")
+    audit_input = read_audit_input(run)
+    leap = Fault(0, 0, "clock_jump", "server1", "broken", clock_error_s=3_600, jump_s=3_600)
+    audit_input.history.metadata.faults.append(leap)
+    findings = Findings("P9")
+    check_bills(audit_input, findings)
+    assert "time-untrue" in {violation.check for violation in findings.violations}

@@ -19,7 +19,7 @@ def at_its_end(*, skew_ms: int = 0, bent: bool = False) -> Script:
     run = script.run
     run.lines[0]["value"] = {"mode": "virtual", "civil_start_ms": at(0), "scale": 1.0}
     if bent:
-        run.add_line("nemesis", "clock_jump", node="server1", value={"state": "mended"})
+        run.add_line("nemesis", "clock_jump", node="server1", value={"state": "broken"})
     run.lines[-1] |= {"time_ns": NOW * MINUTE_MS * 1_000_000, "value": {"clocks_ms": {"server1": at(NOW) + skew_ms}}}
     return script
 

@@ -7,6 +7,7 @@ from typing import Any
 import pytest
 
 from nodes.domain.tariffs import pricing
+from nodes.domain.tariffs.pricing.periods import SkippedSpan
 from sim.audit.calculator import Calculator, Slice, Usage
 
 MINUTE = 60_000
@@ -89,18 +90,22 @@ def random_usage(rng: Random) -> Usage:
         return Usage(start_ms, start_ms, reserved=(*reserved[:2], rng.random() < 0.5), has_session=False)
     curve = list(zip(times(5), sorted(rng.randrange(12_000) for _ in range(5)), strict=True))
     currents = [(at_ms, rng.choice((6, 32))) for at_ms in times(rng.randrange(3))]
-    return Usage(start_ms, end_ms, curve, intervals(), intervals(), reserved, currents)
+    skipped = [SkippedSpan(*span) for span in intervals()]
+    paused = sorted([*intervals(), *skipped])
+    return Usage(start_ms, end_ms, curve, intervals(), paused, reserved, currents, skipped=skipped)
 
 
-@pytest.mark.parametrize("seed", range(3))
+@pytest.mark.parametrize("seed", [0, 1, 28, 159])
 def test_both_calculators_agree(seed: int):
+    """The last two seeds have energy in skipped time, within which the price changes."""
     rng = Random(seed)
     for _ in range(25):
         written = random_tariff(rng)
         usage = random_usage(rng)
         tariff = pricing.read_tariff(written).tariff
         assert tariff is not None
-        priced = pricing.price_usage(tariff, pricing.Usage(*usage), ZONE)
+        nodes_usage = pricing.Usage(*(getattr(usage, name) for name in pricing.Usage._fields))
+        priced = pricing.price_usage(tariff, nodes_usage, ZONE)
         assert totals(written, usage) == (priced.excl_minor, priced.incl_minor), (written, usage)
         periods = [Slice(*each[:4], *(span and span[0] for span in each[4:6])) for each in priced.periods]
         assert Calculator(stored(written), ZONE).totals_minor(periods) == totals(written, usage), (written, usage)

@@ -74,16 +74,6 @@ def test_a_run_that_ends_soon_after_its_last_fault_is_not_checked(tmp_path: Path
     assert "too soon" in promise.note
 
 
-def test_the_journals_times_do_not_count_after_a_clock_fault(tmp_path: Path):
-    """They may have been wrong. Only the end of the run is checked then."""
-    run = scripted_run().copy().run
-    for minute in (121, 140):
-        run.add_reservation("server2.d", at(minute), at(minute + 60), at(minute + 61))
-    expect(run, tmp_path / "true", "P8", "no-show-leaked")
-    run.add_line("nemesis", "clock_jump", node="server2", value={"state": "broken"})
-    assert run.audit_in(tmp_path / "bent").promises["P8"].verdict is Verdict.PASS
-
-
 def released_at(run: RunFolder, name: str, minute: float) -> None:
     """Release a no-show of server2 at some minute."""
     (row,) = (row for row in run.rows("reservation") if row["id"] == name)
@@ -107,21 +97,17 @@ def test_a_no_show_that_is_released_too_late(tmp_path: Path):
             expect(run, tmp_path / "late", "P8", check)
 
 
-def test_after_a_clock_fault_events_behind_a_later_request_count(tmp_path: Path):
-    """The journal's times may be wrong, but such an event was certainly written after the last fault."""
-    script = scripted_run()
+@pytest.mark.parametrize(("true_minute", "is_late"), [(120, False), (122, True)])
+def test_after_a_clock_fault_the_true_time_says_whether_a_release_was_late(tmp_path: Path, true_minute, is_late):
     run = healed(107, 130)
-    released_at(run, script.ids["elsewhere"], 122)
-    run.add_line("nemesis", "clock_jump", node="server2", value={"state": "mended"})
-    violations = run.audit_in(tmp_path / "before").promises["P8"].violations
-    assert [each for each in violations if each.point == C] == []
-    run = healed(107, 130)
-    run.add_line("nemesis", "clock_jump", node="server2", value={"state": "mended"})
-    asked = run.add_reservation(C, at(108), at(300), at(320), key="k-after")
-    run.keep_answer(asked, "k-after")
-    run.acknowledge(asked, key="k-after")
-    released_at(run, script.ids["elsewhere"], 122)
-    expect(run, tmp_path / "after", "P8", "ended-late")
+    released_at(run, scripted_run().ids["elsewhere"], 122)
+    run.add_line(
+        "nemesis", "clock_jump", node="server2", time_ns=nanoseconds(107), value={"state": "broken", "by_s": 120}
+    )
+    run.lines[-1]["value"] = {"clocks_ms": {"server2": at(130)}}
+    run.date_last_event("server2", at(true_minute))
+    violations = run.audit_in(tmp_path).promises["P8"].violations
+    assert [violation.check for violation in violations if violation.point == C] == ["ended-late"] * is_late
 
 
 def test_a_trip_that_stays_undecided(tmp_path: Path):

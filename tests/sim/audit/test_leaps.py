@@ -1,4 +1,4 @@
-"""P1, P8 and P9 after a leap of a node's clock."""
+"""P1 and P8 after a leap of a node's clock, or an outage."""
 
 from pathlib import Path
 
@@ -11,18 +11,29 @@ YEAR = 365 * 1_440
 """In minutes."""
 
 
-def with_leap(minutes: int) -> RunFolder:
-    """Return the scripted run, in which the clock of server2 has been wrong for a while."""
+def virtual_run(end_minute: int) -> RunFolder:
+    """Return the scripted run with true times. A window at server2 begins at 110 min, and is a no-show at 120 min."""
     run = scripted_run().copy().run
     run.lines[0]["value"] = {"mode": "virtual", "civil_start_ms": at(0), "scale": 1.0}
-    run.add_line("nemesis", "clock_jump", node="server2", value={"state": "broken", "by_s": minutes * 60})
-    run.lines[-1] |= {"time_ns": 107 * 60 * 10**9, "value": {"clocks_ms": {"server2": at(107)}}}
+    times = {"clocks_ms": {"server2": at(end_minute)}, "true_times_ms": {"server2 1 0": at(0)}}
+    run.lines[-1] |= {"time_ns": end_minute * 60 * 10**9, "value": times}
     return run
 
 
-def release(run: RunFolder, name: str, minute: float) -> None:
+def add_fault(run: RunFolder, kind: str, minute: float, state: str = "broken", **more: int) -> None:
+    run.add_line("nemesis", kind, node="server2", time_ns=int(minute * 60e9), value={"state": state, **more})
+
+
+def with_leap(minutes: int) -> RunFolder:
+    """Return the scripted run, in which the clock of server2 leaps at 107 min."""
+    run = virtual_run(130)
+    add_fault(run, "clock_jump", 107, by_s=minutes * 60)
+    return run
+
+
+def release(run: RunFolder, name: str, minute: float, **how: object) -> None:
     row = run.row("reservation", name)
-    released = {"status": "CANCELED", "released_ms": row["start_ms"], "reason": "point-unavailable"}
+    released = {"status": "CANCELED", "released_ms": row["start_ms"], "reason": "point-unavailable"} | how
     epoch, seq = run.add_event(row["point_id"], "reservation.released", at(minute), reservation_id=name, **released)
     row |= released | {"epoch": epoch, "seq": seq}
 
@@ -34,27 +45,51 @@ def checks(run: RunFolder, folder: Path) -> set[str]:
 
 def test_a_booking_that_a_wrong_clock_has_dated_passes_beside_a_held_one(tmp_path: Path):
     run = with_leap(YEAR)
-    release(run, run.add_reservation(C, at(YEAR), at(YEAR), at(YEAR + 30))["id"], YEAR + 20)
+    for_now = run.add_reservation(C, at(YEAR + 107), at(YEAR + 107), at(YEAR + 137))
+    run.date_last_event("server2", at(107))
+    release(run, for_now["id"], YEAR + 117)
+    run.date_last_event("server2", at(117))
     assert checks(run, tmp_path) == set()
 
 
-def test_an_earlier_booking_that_a_wrong_clock_has_ended_is_found(tmp_path: Path):
+@pytest.mark.parametrize(("true_minute", "found"), [(107, {"ended-early"}), (120, set())])
+def test_a_wrong_clock_must_not_end_a_booking_before_its_true_time(tmp_path: Path, true_minute: int, found: set[str]):
     run = with_leap(YEAR)
-    release(run, scripted_run().ids["elsewhere"], YEAR)
-    assert checks(run, tmp_path) == {"leap-believed"}
+    release(run, scripted_run().ids["elsewhere"], YEAR + true_minute)
+    run.date_last_event("server2", at(true_minute))
+    assert checks(run, tmp_path) == found
 
 
-def test_an_event_that_a_leap_back_has_dated_is_found(tmp_path: Path):
-    run = with_leap(-YEAR)
-    run.add_reservation(C, at(-YEAR), at(300), at(330))
-    assert "leap-believed" in checks(run, tmp_path)
+@pytest.mark.parametrize("kind", ["pause", "store_lock"])
+@pytest.mark.parametrize(
+    ("since", "until", "found"), [(107, 112, {"fee-for-outage"}), (107, 109, set()), (112, 112.25, set())]
+)
+def test_nobody_is_a_no_show_after_a_long_outage_within_the_window(tmp_path: Path, kind, since, until, found):
+    run = virtual_run(121)
+    add_fault(run, kind, since)
+    add_fault(run, kind, until, "mending")
+    release(run, scripted_run().ids["elsewhere"], 120, status="NO_SHOW", released_ms=at(120), reason="no-show")
+    assert checks(run, tmp_path) == found
+
+
+@pytest.mark.parametrize(
+    ("by_s", "confirmed_minute", "is_held"),
+    [(300, 150, True), (-7_200, 150, True), (299, 150, False), (300, 108, False)],
+)
+def test_a_no_show_may_be_held_only_from_a_leap_to_the_confirmation(tmp_path: Path, by_s, confirmed_minute, is_held):
+    run = virtual_run(150)
+    add_fault(run, "clock_jump", 107, by_s=by_s)
+    run.lines[-1]["value"]["confirmed_ns"] = confirmed_minute * 60 * 10**9
+    for minute in (121, 140):
+        run.add_reservation(C, at(minute), at(minute + 60), at(minute + 70))
+    assert checks(run, tmp_path) == (set() if is_held else {"no-show-held", "no-show-leaked"})
 
 
 @pytest.mark.parametrize("gives_way", [True, False])
 def test_a_held_booking_must_end_when_another_takes_its_time(tmp_path: Path, gives_way: bool):
     run = with_leap(120)
     held = run.add_reservation(C, at(106), at(200), at(260))
-    run.add_reservation(C, at(226), at(226), at(250))
+    run.add_reservation(C, at(227), at(227), at(250))
     if gives_way:
-        release(run, held["id"], 226)
+        release(run, held["id"], 227)
     assert checks(run, tmp_path) == (set() if gives_way else {"overlap-in-journal", "overlap-in-table"})

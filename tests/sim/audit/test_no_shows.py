@@ -1,13 +1,8 @@
 """P8 without a phase after all faults: no-shows that keep their window."""
 
 from pathlib import Path
-from types import SimpleNamespace
-
-import pytest
 
 from sim.audit import Verdict
-from sim.audit.leaps import is_explained_by_leap
-from sim.audit.run_metadata import Fault
 from tests.sim.audit.mutation import expect
 from tests.sim.audit.run_folder import RunFolder
 from tests.sim.audit.scripted_run import A, D, at, scripted_run
@@ -51,23 +46,3 @@ def test_a_reservation_in_the_future_is_no_leak(tmp_path: Path):
     result = scripted_run().run.audit_in(tmp_path)
     assert result.promises["P8"].verdict is Verdict.PASS
     assert A in {row["point_id"] for row in scripted_run().run.rows("reservation") if row["status"] == "RESERVED"}
-
-
-@pytest.mark.parametrize(
-    ("jump_s", "epoch", "at_s", "is_held"),
-    [
-        (-7_200, 2, 110, True),
-        (-7_200, 1, 110, False),
-        (-7_200, 2, 50, False),
-        (-7_200, 2, 900, False),
-        (-5, 2, 110, False),
-    ],
-)
-def test_a_node_that_started_on_a_slow_clock_holds_its_bookings_after_the_correction(jump_s, epoch, at_s, is_held):
-    faults = [
-        Fault(0, 0, "clock_jump", "server2", "broken", jump_s=jump_s),
-        Fault(1, 100_000_000_000, "clock_jump", "server2", "mending"),
-    ]
-    metadata = SimpleNamespace(faults=faults, civil_start_ms=0, leaps=lambda _: [])
-    anomaly = SimpleNamespace(kind="no-show", event=SimpleNamespace(point_id=D, epoch=epoch, at_ms=1000 * at_s))
-    assert is_explained_by_leap(metadata, SimpleNamespace(point_id=D), anomaly) is is_held

@@ -11,7 +11,8 @@ from nodes.domain.amounts import MS_PER_HOUR
 from nodes.domain.tariffs.pricing.calendar import clock_cuts, local_seconds
 from nodes.domain.tariffs.pricing.tariff import DAY_S, Bounds, Component, Dimension, Moment, Number, Tariff
 
-State: TypeAlias = Literal["reserved", "expired", "charging", "paused", "grace", "idle"]
+ShownState: TypeAlias = Literal["reserved", "expired", "charging", "paused", "grace", "idle"]
+State: TypeAlias = Literal[ShownState, "skipped"]
 RESERVED_STATES = ("reserved", "expired")
 TIME_DIMENSIONS: dict[str, Dimension] = {
     "reserved": "TIME",
@@ -20,6 +21,13 @@ TIME_DIMENSIONS: dict[str, Dimension] = {
     "idle": "PARKING_TIME",
 }
 """The dimension that prices a period's time, by the period's state. Time in the other states is free."""
+
+
+class SkippedSpan(NamedTuple):
+    """A span of ``Usage.paused`` that a clock has skipped. It may never have passed, and counts towards no duration."""
+
+    start_ms: int
+    end_ms: int
 
 
 class Usage(NamedTuple):
@@ -92,6 +100,8 @@ def moments_of(tariff: Tariff, periods: Iterable[Period], zone: str | None) -> I
         local_s = local_seconds(period.tariff or tariff, period.start_s, zone)
         yield period, Moment(local_s, energy_wh, duration_s, period.power_w, period.current_a)
         energy_wh += period.energy_wh
+        if period.state == "skipped":
+            starts_s[False] += period.duration_s
 
 
 def idle_fee_from_ms(tariff: Tariff, usage: Usage, zone: str | None) -> int | None:
@@ -109,10 +119,18 @@ def idle_fee_from_ms(tariff: Tariff, usage: Usage, zone: str | None) -> int | No
     return None
 
 
-def _time_cuts(tariff: Tariff, from_s: int, until_s: int, zone: str | None) -> set[int]:
+def _time_cuts(tariff: Tariff, from_s: int, until_s: int, zone: str | None, skipped_s: Sequence[int] = ()) -> set[int]:
+    """Return the times at which a price may change by the clock or by a duration, outside the edges ``skipped_s``."""
     durations_s = _whole_bounds(restrictions.duration_s for _, restrictions in tariff.elements)
-    cuts = {from_s + each_s for each_s in durations_s if from_s + each_s < until_s}
-    return cuts.union(clock_cuts(tariff, from_s, until_s, zone))
+    edges_s = [from_s, *skipped_s, until_s]
+    cuts = set(skipped_s)
+    counted_s = 0
+    for since_s, end_s in zip(edges_s[::2], edges_s[1::2], strict=True):
+        reached_s = (since_s + duration_s - counted_s for duration_s in durations_s)
+        cuts.update(at_s for at_s in reached_s if since_s < at_s < end_s)
+        cuts.update(clock_cuts(tariff, since_s, end_s, zone))
+        counted_s += end_s - since_s
+    return cuts
 
 
 def _whole_bounds(bounds: Iterable[Bounds]) -> set[int]:
@@ -125,12 +143,13 @@ def _session_periods(tariff: Tariff, usage: Usage, zone: str | None) -> Iterator
     meter = _Meter(usage)
     start_s = meter.start_s
     end_s = meter.end_s
-    states = _states(usage, tariff.idle_grace_s)
+    skipped_s = _edges_s(span for span in usage.paused if isinstance(span, SkippedSpan))
+    states = _states(usage, tariff.idle_grace_s, skipped_s)
     samples = sorted(usage.currents, key=lambda sample: sample[0]) if tariff.needs_current else []
     currents = [(at_ms // 1000, Fraction(str(amperes))) for at_ms, amperes in samples]
 
-    times_s = _time_cuts(tariff, start_s, end_s, zone).union(at_s for at_s, _ in (*states, *currents))
-    if tariff.needs_power:
+    times_s = _time_cuts(tariff, start_s, end_s, zone, skipped_s).union(at_s for at_s, _ in (*states, *currents))
+    if tariff.needs_power or skipped_s:  # in skipped time, energy has the price at the reading before
         times_s.update(at_ms // 1000 for at_ms in meter.times_ms)
     # The cuts stay nearly in order, because sorting shuffled pairs would keep the interpreter's lock for long.
     cuts = [(at_s, meter.energy_wh(at_s)) for at_s in sorted(times_s) if start_s < at_s < end_s]
@@ -153,16 +172,17 @@ def _session_periods(tariff: Tariff, usage: Usage, zone: str | None) -> Iterator
         yield period
 
 
-def _states(usage: Usage, grace_s: int) -> list[tuple[int, State]]:
+def _states(usage: Usage, grace_s: int, skipped: list[int]) -> list[tuple[int, State]]:
     """Return the second at which each state begins."""
     start_s = usage.start_ms // 1000
     end_s = usage.end_ms // 1000
-    idle = _edges((start // 1000, end // 1000) for start, end in usage.idle)
-    paused = _edges((start // 1000, end // 1000) for start, end in usage.paused)
+    idle = _edges_s(usage.idle)
+    paused = _edges_s(usage.paused)
+    by_priority: dict[State, list[int]] = {"skipped": skipped, "paused": paused, "idle": idle}
     changes: list[tuple[int, State]] = []
-    for at_s in sorted(edge_s for edge_s in {start_s, *idle, *paused} if start_s <= edge_s < end_s):
-        state: State = (
-            "paused" if bisect_right(paused, at_s) % 2 else "idle" if bisect_right(idle, at_s) % 2 else "charging"
+    for at_s in sorted(edge_s for edge_s in {start_s, *idle, *paused, *skipped} if start_s <= edge_s < end_s):
+        state: State = next(
+            (state for state, edges in by_priority.items() if bisect_right(edges, at_s) % 2), "charging"
         )
         if not changes or changes[-1][1] != state:
             changes.append((at_s, state))
@@ -187,12 +207,13 @@ def united(intervals: Iterable[tuple[int, int]]) -> list[tuple[int, int]]:
     return joined
 
 
-def _edges(intervals: Iterable[tuple[int, int]]) -> list[int]:
-    """Return the starts and ends of the intervals, alternating.
+def _edges_s(intervals_ms: Iterable[tuple[int, int]]) -> list[int]:
+    """Return the starts and ends of the intervals in whole seconds, alternating.
 
     A time is within an interval if an odd number of these edges is at or before the time.
     """
-    return [edge for interval in united(intervals) for edge in interval]
+    intervals_s = united((start // 1000, end // 1000) for start, end in intervals_ms)
+    return [edge for interval in intervals_s for edge in interval]
 
 
 class _Meter:

@@ -1,0 +1,29 @@
+"""A site's power limit while the node's clock leaps and returns."""
+
+import pytest
+
+from tests.nodes.sites.garage import LIMIT_W, play, two_cars
+from tests.nodes.stations.virtual_site import VERSIONS
+
+
+@pytest.mark.parametrize("version", VERSIONS)
+@pytest.mark.parametrize("is_just_started", [False, True])
+@pytest.mark.parametrize("leap_min", [20, 500_000, -20, -540])
+def test_the_limit_holds_and_a_car_that_comes_after_the_leap_gets_its_share(
+    tmp_path, version, leap_min, is_just_started
+):
+    async def story(garage):
+        late = await garage.add(version)
+        await garage.wait(0 if is_just_started else 600)
+        await two_cars(garage, version)
+        garage.clock.jump(leap_min * 60_000)
+        await garage.wait(60)
+        await late.arrive()
+        await garage.wait(420)
+        assert garage.drawn_w() == pytest.approx([LIMIT_W / 3] * 3, rel=0.1)
+        garage.clock.jump(-leap_min * 60_000)
+        await garage.wait(900)
+        assert sum(garage.drawn_w()) > 0.9 * LIMIT_W
+        assert garage.peak_w <= LIMIT_W
+
+    play(tmp_path, story, points=3)

@@ -1,0 +1,62 @@
+"""No bill is higher than the price of the true charge, unless the alert ``bills_misdated`` names the bill."""
+
+from dataclasses import replace
+
+import pytest
+
+from nodes.ocpp.schemas import Version
+from tests.nodes.stations.virtual_site import VERSIONS
+from tests.nodes.timekeeping.drawn_charges import Day, Outage, WrongClock, drawn_day, outcome_of
+
+_ROUNDING_MINOR = 2
+_SEEDS = [*range(20), *(pytest.param(seed, marks=(pytest.mark.long, pytest.mark.nightly)) for seed in range(20, 600))]
+_FOLLOWER = Day(Version.V1_6, power_w=11_000, reading_interval=2, takes_node_time=True)
+
+
+@pytest.mark.parametrize("seed", _SEEDS)
+def test_no_driver_pays_for_a_drawn_bad_day(tmp_path, seed):
+    day = drawn_day(seed)
+    outcome = outcome_of(day, tmp_path)
+    assert outcome.billed_minor <= day.true_minor + _ROUNDING_MINOR or outcome.is_named, day
+    if day.version is not None:  # an app's energy is limited by the time that the node has seen
+        assert outcome.energy_wh == day.energy_wh(day.minutes), day
+
+
+@pytest.mark.parametrize("version", [None, *VERSIONS])
+@pytest.mark.parametrize(
+    "faults",
+    [
+        pytest.param({"minutes": 100, "restarts": (30,)}, id="restart"),
+        pytest.param({"outage": Outage(12, 32, is_pause=True)}, id="pause"),
+        pytest.param({"outage": Outage(12, 3_000, is_pause=False)}, id="weekend off"),
+        pytest.param({"wrong_clock": WrongClock(12, 70, 540, False)}, id="return after the end"),
+        pytest.param({"wrong_clock": WrongClock(12, 42, 20, False)}, id="return after longer than the leap"),
+        pytest.param({"wrong_clock": WrongClock(-8, 22, 540, False), "restarts": (9,)}, id="start within the leap"),
+        pytest.param({"wrong_clock": WrongClock(12, 42, -500_000, False)}, id="leap back"),
+    ],
+)
+def test_a_charge_at_full_power_costs_its_true_price(tmp_path, version, faults):
+    day = Day(version, **faults)
+    assert outcome_of(day, tmp_path).billed_minor == pytest.approx(day.true_minor, abs=_ROUNDING_MINOR)
+
+
+@pytest.mark.parametrize(
+    "wrong_clock",
+    [
+        pytest.param(WrongClock(-8, 5, -50, True), id="start while the point waits for a slow clock"),
+        pytest.param(WrongClock(-1, 70, -180, True), id="point moves back to a slow clock"),
+        pytest.param(WrongClock(0, 8, 7, True), id="start before the station has the wrong time"),
+        pytest.param(WrongClock(11, 70, 50, False), id="readings before the station has the wrong time"),
+    ],
+)
+def test_a_station_that_takes_the_nodes_time_adds_no_minute_and_loses_at_most_one(tmp_path, wrong_clock):
+    day = replace(_FOLLOWER, wrong_clock=wrong_clock)
+    lost_minor = day.true_minor - outcome_of(day, tmp_path).billed_minor
+    assert -_ROUNDING_MINOR <= lost_minor <= 10 + _ROUNDING_MINOR
+
+
+@pytest.mark.parametrize(("corrected", "error", "heartbeat_interval"), [(-2, -15, 5), (5, -20, 60)])
+def test_a_station_that_takes_a_correction_late_adds_no_minute(tmp_path, corrected, error, heartbeat_interval):
+    wrong_clock = WrongClock(-20, corrected, error, False)
+    day = Day(Version.V1_6, 80, 11_000, 5, True, wrong_clock=wrong_clock, heartbeat_interval=heartbeat_interval)
+    assert 0.9 * day.true_minor < outcome_of(day, tmp_path).billed_minor <= day.true_minor + _ROUNDING_MINOR
