@@ -1,4 +1,4 @@
-"""Finds the periods in which a node may have been down, also where no fault of the scenario says so."""
+"""Finds the periods in which a node of a virtual run may have been down, also where no fault of the scenario says so."""
 
 from bisect import bisect_right
 from math import inf
@@ -14,9 +14,6 @@ class Downtimes:
         operations = sorted((*history.operations, *history.views), key=lambda operation: operation.index)
         lines = [operation.index for operation in operations]
         ends = {(gauge.node, gauge.line): gauge.time_ns for gauge in metadata.gauges}
-        for restart in metadata.restarts:  # it may have happened right after the last request before its period
-            before = bisect_right(lines, restart.after_line)
-            ends[restart.node, restart.before_line] = operations[before - 1].time_ns if before else 0
         self._periods: dict[str, list[tuple[int, float]]] = {}
         for (node_id, line), from_ns in ends.items():
             following = bisect_right(lines, line)

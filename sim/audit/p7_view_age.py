@@ -5,6 +5,8 @@
 - ``view-missing``: likewise, a node has no view at all of a point that exists.
 - ``view-unreadable``: a read of a view fails, although the node has no fault and isn't overloaded.
 
+Only runs with at most one fault are judged, because no time limit holds under mixed faults.
+
 Both times of a comparison are read from the history's own clock.
 """
 
@@ -12,19 +14,15 @@ from bisect import bisect_left
 from collections import defaultdict
 
 from sim.audit.audit_input import AuditInput
-from sim.audit.downtimes import Downtimes
 from sim.audit.history import Operation
 from sim.audit.p6_ownership import owner_of
 from sim.audit.p7_membership import ping_round_s
-from sim.audit.run_metadata import Fault
+from sim.audit.run_metadata import GOSSIP_FAULTS
 from sim.audit.verdicts import Findings
 from sim.audit.violation_story import version_text
 
 _REPAIR_S_MIN = 20.0
 """Least time for a repair: however short the pauses are, the questions to an owner take time too."""
-_GOSSIP_FAULTS = ("broker_crash", "broker_pause", "gossip_loss", "gossip_repeat")
-_STOPPING_FAULTS = ("pause", "takeover", "move")
-"""Faults in which a process stands still, and answers from its old memory when it wakes."""
 MISLEADING_FAULTS = ("gossip_forge", "restore")
 """Faults after which a version doesn't tell a view's age, until the view has been repaired."""
 _UNKNOWN_POINT = "unknown-point"
@@ -43,11 +41,13 @@ class ViewAges:
         self._repair_s = max(_REPAIR_S_MIN, 2 * longest_pause_s)
         self._marked_s = 2 * ping_round_s(len(audit_input.databases), limits)
         self._repaired_s = self._marked_s + self._repair_s
-        self._downtimes = Downtimes(audit_input.history)
         self._acknowledged = _newest_versions(audit_input)
 
     def check(self, findings: Findings) -> None:
         """Check the age of each view, and that each failed read has a reason."""
+        if not self._metadata.has_one_fault_at_most():
+            findings.notes.append("the age of views was not checked: that needs a run with at most one crash or cut")
+            return
         unanswered = 0
         for view in self._audit_input.history.views:
             if view.is_ok:
@@ -56,7 +56,7 @@ class ViewAges:
                 self._check_missing(view, findings)
             elif view.status is None or view.status in _OVERLOADED:
                 unanswered += 1
-            elif not self._is_near(view, 0, [view.node]):
+            elif self._metadata.is_undisturbed(view.node or "", view.time_ns / _S, (view.end_ns or 0) / _S):
                 message = (
                     f"{view.node} answers {view.status} {view.error} for its view of {view.point}, without a fault"
                 )
@@ -72,16 +72,14 @@ class ViewAges:
         if view.error != _UNKNOWN_POINT or log is None or not holds_all_points or audit_input.has_other_clients:
             return False
         is_retired = any(event.data.get("spec", {}).get("retired_ms") is not None for event in log.events)
-        return not is_retired and not self._may_be_misled(view)
+        faults = self._metadata.faults_during(view.time_ns - self._repaired_s * _S, view.end_ns or 0)
+        return not is_retired and not any(fault.kind in MISLEADING_FAULTS for fault in faults)
 
     def _check_missing(self, view: Operation, findings: Findings) -> None:
         """Check a 404. A node that starts asks the owners at once, so its own restart needs only the time of a repair."""
         is_too_early = view.time_ns < self._repair_s * _S  # points are created when the run begins
-        if is_too_early or not self.lacks_point(view) or self._is_near(view, self._repair_s, [view.node]):
-            return
-        faults = self._faults_before(view, self._repaired_s)
-        others = [fault for fault in faults if (fault.kind, fault.node) != ("crash", view.node)]
-        if not self._could_repair(view, others) or self._is_near(view, self._repaired_s, [owner_of(view)]):
+        allowed_s = self._repair_s if self._metadata.periods(view.node, "crash") else self._repaired_s
+        if is_too_early or not self.lacks_point(view) or self._was_cut_off(view, allowed_s):
             return
         findings.checked += 1
         message = (
@@ -94,43 +92,18 @@ class ViewAges:
         allowed_s = self._repaired_s if is_marked else self._marked_s
         changes = self._acknowledged.get(view.point or "", [])
         old_enough = bisect_left(changes, view.time_ns - allowed_s * _S, key=lambda change: change.end_ns or 0)
-        if not old_enough or view.witness is None or self._may_be_misled(view):
-            return
-        faults = self._faults_before(view, allowed_s)
-        if any(fault.kind in _STOPPING_FAULTS for fault in faults):
-            return
-        could_repair = self._could_repair(view, faults)
-        if is_marked and (not could_repair or self._is_near(view, allowed_s, [view.node, owner_of(view)])):
+        if not old_enough or view.witness is None or (is_marked and self._was_cut_off(view, allowed_s)):
             return
         findings.checked += 1
         change = changes[old_enough - 1]
         if change.witness is not None and view.witness < change.witness:
             _report(view, change, is_marked, findings)
 
-    def _could_repair(self, view: Operation, faults: list[Fault]) -> bool:
-        """Whether the reading node could ask the owner in spite of some faults.
-
-        If both nodes have moved, each may need gossip to learn the other's address.
-        """
-        moved = {fault.node for fault in self._metadata.faults_during(0, view.time_ns) if fault.kind == "move"}
-        if faults and moved >= {view.node, owner_of(view)}:
-            return False
-        return all(map(_disturbs_only_gossip, faults))
-
-    def _may_be_misled(self, view: Operation) -> bool:
-        return any(fault.kind in MISLEADING_FAULTS for fault in self._faults_before(view, self._repaired_s))
-
-    def _faults_before(self, view: Operation, period_s: float) -> list[Fault]:
-        """Return the faults of the reading node, the owner, the broker or the network in a period before a read."""
+    def _was_cut_off(self, view: Operation, period_s: float) -> bool:
+        """Whether the run's fault may have kept the reading node from asking the owner, in a period before a read."""
         faults = self._metadata.faults_during(view.time_ns - period_s * _S, view.end_ns or view.time_ns)
-        return [fault for fault in faults if fault.node in (None, view.node, owner_of(view))]
-
-    def _is_near(self, view: Operation, period_s: float, node_ids: list[str | None]) -> bool:
-        """Whether one of the nodes had a fault, or may have been down, in a period before a read."""
-        if any(fault.node in node_ids for fault in self._faults_before(view, period_s)):
-            return True
-        from_ns = view.time_ns - period_s * _S
-        return any(self._downtimes.overlaps(node_id or "", from_ns, view.end_ns or 0) for node_id in node_ids)
+        beyond_gossip = (fault for fault in faults if fault.kind not in GOSSIP_FAULTS and not fault.cuts_only_broker)
+        return any(fault.node in (None, view.node, owner_of(view)) for fault in beyond_gossip)
 
 
 def _report(view: Operation, change: Operation, is_marked: bool, findings: Findings) -> None:
@@ -155,7 +128,3 @@ def _newest_versions(audit_input: AuditInput) -> dict[str, list[Operation]]:
         if not earlier or (operation.witness or ()) > (earlier[-1].witness or ()):
             earlier.append(operation)
     return newest
-
-
-def _disturbs_only_gossip(fault: Fault) -> bool:
-    return fault.kind in _GOSSIP_FAULTS or fault.cuts_only_broker

@@ -11,6 +11,7 @@ A node may be down when something is due; it must be done soon after the last fa
 - From 90 s after the last fault, no no-show, session or stop in doubt is overdue.
 - From 60 s after it, five requests get at least one decision (``never-answered``, ``never-resolved``). "Busy",
   "unreachable" and no response aren't decisions.
+- The run's last reservation at each node is granted (``last-booking-refused``).
 """
 
 from collections import defaultdict
@@ -129,6 +130,16 @@ def check_progress(audit_input: AuditInput, findings: Findings) -> None:
         if _is_stuck(asked):
             message = f"{node} got {len(asked)} requests for {point} after the last fault, {_undecided(asked)}"
             findings.violated("never-answered", point, message, operations=asked[:1] + asked[-1:])
+    last_bookings = {
+        operation.asked["driver_id"]: operation
+        for operation in audit_input.history.operations
+        if operation.f == "reserve" and operation.asked.get("last")
+    }
+    for booking in last_bookings.values():
+        findings.checked += 1
+        if not booking.is_ok:
+            message = f"free time at {booking.point} could not be reserved after the last fault ({booking.error})"
+            findings.violated("last-booking-refused", booking.point, message, operations=[booking])
     for request in audit_input.callers.by_key.values():
         asked = [attempt for attempt in request.attempts if attempt.time_ns >= since_ns]
         findings.checked += bool(asked)

@@ -12,6 +12,10 @@ from sim.history import HistoryError, Json, read_history
 
 LEAP_MIN_S = 300.0
 """Smallest jump of its clock that a node takes for a leap."""
+_ROUNDING_NS = 2e6
+"""Error of a time that was converted from a node's milliseconds."""
+GOSSIP_FAULTS = frozenset({"broker_crash", "broker_pause", "gossip_loss", "gossip_repeat"})
+_TIMED_FAULTS = GOSSIP_FAULTS | {"crash", "partition", "one_way"}
 
 
 class Fault(NamedTuple):
@@ -178,6 +182,17 @@ class RunMetadata:
         """Return the nodes whose clocks were changed by faults."""
         return frozenset(fault.node for fault in self.faults if fault.kind.startswith("clock_"))
 
+    def has_one_fault_at_most(self) -> bool:
+        """Whether the run is simple enough for P7's time limits: at most one crash, cut, or disturbance of gossip.
+
+        Faults of one kind that begin together count as one, such as the two directions of a cut.
+        """
+        begun = {(fault.kind, fault.node, fault.time_ns // 10**9) for fault in self.faults if fault.state == "broken"}
+        process_ends = Counter(node_id for node_id, _ in {(gauge.node, gauge.line) for gauge in self.gauges})
+        process_ends.subtract(node_id for _, node_id, _ in begun if node_id)
+        has_restarts = bool(self.restarts) or any(ends > 1 for ends in process_ends.values())
+        return len(begun) <= 1 and self.kinds() <= _TIMED_FAULTS and not has_restarts
+
     def leaps(self, node_id: str) -> list[Fault]:
         """Return the beginnings of the faults that may make a node's clock leap, at once or when they are corrected."""
         return [fault for fault in self.faults if fault.node == node_id and fault.clock_error_s >= LEAP_MIN_S]
@@ -202,14 +217,11 @@ class RunMetadata:
     def had_wrong_clock(self, node_id: str | None, from_ns: float, until_ns: float) -> bool:
         """Whether a node's time may have been wrong during a period. After a small step back, points wait for the clock."""
         wrong = self.periods(node_id, "clock_")
-        return any(since <= until_ns and from_ns <= until + LEAP_MIN_S * 1e9 for since, until in wrong)
+        return any(since <= until_ns + _ROUNDING_NS and from_ns <= until + LEAP_MIN_S * 1e9 for since, until in wrong)
 
     def is_undisturbed(self, node_id: str, from_s: float, until_s: float) -> bool:
         """Whether a node had none of the scenario's faults during a period, given in seconds of the run."""
-        faults = [fault for fault in self.faults if fault.node == node_id]
-        begun = sum(fault.state == "broken" and fault.time_ns <= until_s * 1e9 for fault in faults)
-        over = sum(fault.state == "mended" and fault.time_ns < from_s * 1e9 for fault in faults)
-        return begun == over
+        return all(fault.node != node_id for fault in self.faults_during(from_s * 1e9, until_s * 1e9))
 
     def faults_during(self, from_ns: float, until_ns: float) -> list[Fault]:
         """Return a record of each fault that was active at some time of a period."""

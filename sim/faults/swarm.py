@@ -11,6 +11,8 @@ faults              each kind occurs in a third of the seeds, 1 to 20 times an h
 final crashes       in 15 % of the seeds the broker and then a node crash in the last minute of the safety phase, so that
                     the node's view can only be rebuilt from what the owners publish afterwards
 lost broker         in a fifth of the seeds one node can't reach the broker for 5 to 15 minutes
+single fault        in a fifth of the seeds one fault lasts five minutes, without other faults, so that the audit can check
+                    P7's time limits: a node is down, the broker is lost, or nodes are cut apart
 old backup          in 4 % of the seeds a node restarts from a backup that is 15 to 30 minutes old, without other faults.
                     With companies, only a node whose company has a second node, which stops the outdated node
 network, disk       one of a few profiles each, from a rack to another continent, from NVMe to a disk with long pauses
@@ -151,6 +153,12 @@ _FINAL_CRASHES_SHARE = 0.15
 _FINAL_CRASHES_S = 60.0
 _LOST_BROKER_SHARE = 0.2
 _LOST_BROKER_S = (300.0, 900.0)
+_SINGLE_FAULT_SHARE = 0.2
+_SINGLE_FAULT_S = 300.0
+"""Longer than a node may take to repair a view, or to declare another node dead."""
+_SINGLE_FAULT_RUN_S = 480.0
+"""Least duration of a short seed with a single fault, which leaves time to see views being repaired afterwards."""
+_HEALTHY_WORLD: Json = {"latency_ms": _LATENCIES_MS[0], "links": [], "buggify": [], "crash_at_commit_share": 0.0}
 _LEAP_SHARE = 0.25
 _LEAP_MINUTES = (10, 50, 120, 14 * 60, *(days * 1_440 for days in (2, 7, 30, 365, 3_650)))
 _LEAP_FROM_S = 300.0
@@ -207,8 +215,13 @@ def swarm(data: Json, seed: int) -> Json:
     groups = [company.nodes for company in scenario.network.companies] or [scenario.network.node_ids]
     # Only its own company's nodes tell a node that its database is an old copy.
     with_peers = [node_id for group in groups if len(group) > 1 for node_id in group]
-    if is_unrestricted and with_peers and randomness.stream("swarm", "is_old_backup").random() < _OLD_BACKUP_SHARE:
+    may_have_one_fault = is_unrestricted and with_peers
+    is_long_enough = given_rates or scenario.time.duration_s >= _SINGLE_FAULT_RUN_S
+    if may_have_one_fault and randomness.stream("swarm", "is_old_backup").random() < _OLD_BACKUP_SHARE:
         faults = _old_backup(randomness, scenario, virtual, with_peers)
+    elif may_have_one_fault and is_long_enough and randomness.stream("swarm", "single").random() < _SINGLE_FAULT_SHARE:
+        drawn["time"] = data["time"] | {"duration_s": max(scenario.time.duration_s, _SINGLE_FAULT_RUN_S)}
+        faults = _single_fault(randomness, scenario, virtual)
     elif faults:
         with_crashes = [*faults, *_final_crashes(randomness, scenario), *_lost_broker(randomness, scenario)]
         with_leap = [*with_crashes, *_clock_leap(randomness, scenario)]
@@ -262,10 +275,29 @@ def _old_backup(randomness: Randomness, scenario: Scenario, virtual: Json, node_
     node = rng.choice(node_ids)
     if at_s + age_s > end_s:
         return []
-    virtual |= {"latency_ms": _LATENCIES_MS[0], "links": [], "buggify": [], "crash_at_commit_share": 0.0}
+    virtual |= _HEALTHY_WORLD
     virtual.pop("archive_fault_share", None)
     virtual["limits"] = {**virtual.get("limits", {}), "attest_events": 1}
     return [{"at_s": round(at_s, 3), "kind": "restore", "for_s": round(age_s, 3), "node": node}]
+
+
+def _single_fault(randomness: Randomness, scenario: Scenario, virtual: Json) -> list[Json]:
+    """Return the only fault of a run, and remove the other causes of failure from ``virtual``."""
+    rng = randomness.stream("swarm", "single_fault")
+    virtual |= _HEALTHY_WORLD
+    virtual.pop("archive_fault_share", None)
+    node, *others = rng.sample(scenario.network.node_ids, len(scenario.network.node_ids))
+    at_s = rng.uniform(10, max(30, scenario.time.duration_s - _SINGLE_FAULT_RUN_S))
+    period = {"at_s": round(at_s, 3), "for_s": _SINGLE_FAULT_S}
+    crash = [period | {"kind": "crash", "node": node}]
+    cuts = (_cut(period, [node], hosts) for hosts in ([BROKER], others[:1], others))
+    return rng.choice((crash, crash, [period | {"kind": "broker_crash"}], *cuts))
+
+
+def _cut(period: Json, hosts: list[str], others: list[str]) -> list[Json]:
+    """Return the faults that cut some hosts off from others in both directions, and leave all other links intact."""
+    cut = period | {"kind": "one_way"}
+    return [cut | {"from": hosts, "to": others}, cut | {"from": others, "to": hosts}]
 
 
 def _final_crashes(randomness: Randomness, scenario: Scenario) -> list[Json]:
@@ -292,9 +324,7 @@ def _lost_broker(randomness: Randomness, scenario: Scenario) -> list[Json]:
         return []
     for_s = round(min(rng.uniform(*_LOST_BROKER_S), scenario.time.duration_s), 3)
     at_s = round(rng.uniform(0, scenario.time.duration_s - for_s), 3)
-    node = [rng.choice(scenario.network.node_ids)]
-    cut = {"at_s": at_s, "kind": "one_way", "for_s": for_s}
-    return [cut | {"from": node, "to": [BROKER]}, cut | {"from": [BROKER], "to": node}]
+    return _cut({"at_s": at_s, "for_s": for_s}, [rng.choice(scenario.network.node_ids)], [BROKER])
 
 
 def _clock_leap(randomness: Randomness, scenario: Scenario) -> list[Json]:

@@ -80,6 +80,7 @@ class Cut(Protocol):
 
 Disturbance = Partition | OneWay | Loss | Delay | Duplicate | Reorder
 
+_HEALTHY_LATENCY_S = 0.01
 _RETRANSMIT_S = (0.2, 3.0)
 """Range of TCP's retransmission timeout."""
 _TABLE_BITS = 11
@@ -167,6 +168,12 @@ class Network:
     def is_undisturbed(self) -> bool:
         """Whether there are no faults, cuts or special links: then only the latency matters, which has a fast path."""
         return not self.faults and not self._links and not self.cuts
+
+    def speed_up(self) -> None:
+        """Give all links a short latency, so that nothing excuses a timeout in the liveness phase."""
+        self._links = {}
+        self._has_lossy_links = False
+        self._latencies_s = array("d", [min(latency_s, _HEALTHY_LATENCY_S) for latency_s in self._latencies_s])
 
     def pair(self, sender: str, receiver: str) -> int:
         """Return a number that identifies a pair of hosts, to seed the latencies of its messages."""

@@ -12,6 +12,7 @@ from random import Random
 from typing import Any
 
 from nodes.actors.strategies import MakeTransactions
+from nodes.domain.point import Point
 from nodes.node import Node
 from sim.city.city import City
 from sim.engine.loop import VirtualLoop
@@ -260,6 +261,11 @@ class VirtualWorld:
             for host in self.hosts.values()
             if (node := host.node) is not None and node.publisher is not None
         }
+
+    def points_of(self, node_id: str) -> list[Point]:
+        """Return the points in a node's memory; none while the node is down."""
+        node = self.hosts[node_id].node
+        return [] if node is None else list(node.actor.points())
 
     def confirm_clocks(self) -> None:
         """Confirm each node's clock, as an operator does after the faults, so that no booking stays held."""

@@ -48,7 +48,8 @@ def test_views_that_come_to_agree_pass(tmp_path: Path):
     run.add_view("server2", A, [1, 5])
     all_last_views(run)
     promise = run.audit_in(tmp_path).promises["P7"]
-    assert (promise.verdict, promise.checked, promise.note) == (Verdict.PASS, 3 + 4 + 4, None)
+    assert (promise.verdict, promise.checked) == (Verdict.PASS, 3 + 4 + 4)
+    assert promise.note == "the age of views was not checked: that needs a run with at most one crash or cut"
 
 
 def test_reads_of_views_are_no_reads_of_points(tmp_path: Path):
@@ -174,7 +175,7 @@ def test_without_an_end_of_all_faults_final_views_are_not_compared(tmp_path: Pat
     run.add_view("server2", A, [1, 5], last=True)
     promise = run.audit_in(tmp_path).promises["P7"]
     assert promise.verdict is Verdict.PASS
-    assert promise.note == "the history has no record 'heal', the end of all faults: final views were not compared"
+    assert "no record 'heal', the end of all faults: final views were not compared" in str(promise.note)
 
 
 @pytest.mark.parametrize("is_other_point", [False, True])

@@ -45,7 +45,7 @@ def audited(run: RunFolder, folder: Path) -> PromiseResult:
 def test_nodes_that_know_each_other_pass(tmp_path: Path):
     """Every comparison is counted."""
     run = healed()
-    later(run, 200)
+    later(run, 38)
     for node_id in IDS:
         add_members(run, node_id)
     promise = audited(run, tmp_path)
@@ -56,7 +56,7 @@ def test_nodes_that_know_each_other_pass(tmp_path: Path):
 def test_a_node_with_a_wrong_member_list_at_the_end(tmp_path: Path, believed: list[Any] | None):
     """Dead, suspected, left, with another epoch, or missing."""
     run = healed()
-    later(run, 200)
+    later(run, 38)
     add_members(run, "server1")
     add_members(run, "server2", server1=believed)
     promise = audited(run, tmp_path)
@@ -65,9 +65,10 @@ def test_a_node_with_a_wrong_member_list_at_the_end(tmp_path: Path, believed: li
 
 
 def test_membership_is_not_compared_soon_after_the_last_fault(tmp_path: Path):
-    """Failure detection takes a while."""
+    """Restarts and a round of pings take 37 s with two nodes."""
     run = healed()
-    later(run, 100)
+    later(run, 36)
+    add_members(run, "server2")
     add_members(run, "server1", server2=["DEAD", 1])
     promise = audited(run, tmp_path)
     assert promise.violation_count == 0
@@ -127,7 +128,8 @@ def test_a_node_that_was_started_more_often_than_it_has_epochs(tmp_path: Path):
     ("down_s", "state", "other_fault", "expected"),
     [
         (161, "SUSPECT", None, ["never-dead"]),
-        (161, "ALIVE", ("partition", None), ["never-dead"]),
+        (161, "ALIVE", None, ["never-dead"]),
+        (161, "ALIVE", ("partition", None), []),
         (161, "DEAD", None, []),
         (159, "SUSPECT", None, []),
         (161, "SUSPECT", ("pause", "server1"), []),

@@ -70,3 +70,11 @@ def test_requests_soon_after_the_last_fault_are_not_checked(tmp_path: Path) -> N
     assert checks(healed(*asked, at_ns=RECOVERED_NS - 1), tmp_path / "before") == set()
     promise = healed(*asked).audit_in(tmp_path / "after").promises["P8"]
     assert promise.verdict is Verdict.FAIL
+
+
+def test_the_last_booking_must_be_granted(tmp_path: Path) -> None:
+    """A refusal is a decision, but the run has asked for time that it knows to be free."""
+    run = healed()
+    asked = {"driver_id": "aftermath-server1", "start_ms": at(300), "end_ms": at(310), "last": True}
+    run.add_operation("reserve", A, asked, "fail", error="window-in-past", status=422)
+    assert checks(run, tmp_path) == {"last-booking-refused"}

@@ -66,14 +66,17 @@ def checks_of(run, folder):
     return [violation.check for violation in run.audit_in(folder).promises["P7"].violations]
 
 
-@pytest.mark.parametrize(("moved", "expected"), [(["server1"], ["view-frozen"]), (["server1", "server2"], [])])
-def test_two_nodes_that_have_both_moved_need_the_broker(tmp_path, moved, expected):
-    run = after_fault("partition", None, 0)
-    for node in moved:
-        for state in ("broken", "mended"):
-            run.add_line("nemesis", "move", node=node, value={"state": state})
-    run.add_line("nemesis", "broker_crash", node=None, value={"state": "broken"})
-    run.lines[-1]["time_ns"] += 200 * 1_000_000_000
+@pytest.mark.parametrize(
+    ("process", "f", "value", "expected"),
+    [
+        ("run", "fate", {}, ["view-frozen"]),
+        ("nemesis", "crash", {"state": "broken"}, []),
+        ("run", "restart", {"after_line": 1, "before_line": 2}, []),
+    ],
+)
+def test_no_time_limit_holds_after_a_second_fault(tmp_path, process, f, value, expected):
+    run = after_fault("crash", "server1", 161)
+    run.add_line(process, f, node="server3", value=value)
     run.add_view("server2", A, [1, 1], stale=True)
     assert checks_of(run, tmp_path) == expected
 
@@ -85,10 +88,9 @@ def add_failed_read(run, status=404, error="unknown-point"):
 @pytest.mark.parametrize(
     ("kind", "node", "calm_s", "expected"),
     [
-        ("gossip_forge", None, 159, []),
-        ("gossip_forge", None, 161, ["view-frozen"]),
-        ("restore", "server1", 159, []),
-        ("restore", "server1", 161, ["view-frozen"]),
+        ("crash", "server1", 159, []),
+        ("crash", "server1", 161, ["view-frozen"]),
+        ("partition", None, 159, []),
         ("partition", None, 161, ["view-frozen"]),
         ("crash", "server3", 61, ["view-frozen"]),
     ],
@@ -126,20 +128,19 @@ def test_a_view_that_vanishes_has_gone_back(tmp_path):
 
 @pytest.mark.parametrize(("status", "calm_s", "expected"), [(500, 1, ["view-unreadable"]), (500, 0, []), (503, 1, [])])
 def test_a_read_fails_only_for_a_reason(tmp_path, status, calm_s, expected):
-    run = after_fault("disk_full", "server2", calm_s)
+    run = after_fault("crash", "server2", calm_s)
     add_failed_read(run, status, "store-failed")
     assert checks_of(run, tmp_path) == expected
 
 
-@pytest.mark.parametrize(("is_back", "expected"), [(False, []), (True, ["view-frozen"])])
-def test_an_owner_whose_process_has_ended_is_excused_until_it_answers(tmp_path, is_back, expected):
-    run = after_fault("partition", None, 0)
-    run.add_line("run", "gauges", node="server1", value={"gauges": [{"name": "points", "value": 1, "bound": 1}]})
-    if is_back:
-        run.add_operation("read", A, {"what": "points"}, "ok", status=200)
-    run.lines[-1]["time_ns"] += 161 * 1_000_000_000
+@pytest.mark.parametrize(("process_ends", "is_judged"), [(2, True), (3, False)])
+def test_a_process_that_ends_unplanned_is_a_second_fault(tmp_path, process_ends, is_judged):
+    """One process ends by the planned crash, and one with the run."""
+    run = after_fault("crash", "server1", 161)
     run.add_view("server2", A, [1, 1], stale=True)
-    assert checks_of(run, tmp_path) == expected
+    for _ in range(process_ends):
+        run.add_line("run", "gauges", node="server1", value={"gauges": [{"name": "points", "value": 1, "bound": 1}]})
+    assert ("view-frozen" in checks_of(run, tmp_path)) == is_judged
 
 
 @pytest.mark.parametrize(("kind", "expected"), [("partition", ["view-went-back"]), ("gossip_forge", [])])

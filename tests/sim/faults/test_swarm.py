@@ -68,7 +68,7 @@ def test_each_feature_occurs_in_some_seeds_and_not_in_others(worlds: list[Json])
     assert set(places) == set(FAULT_POINTS)
     limits = Counter(name for world in worlds for name in world["virtual"]["limits"])
     assert set(limits) == set(TINY)
-    for counts, low, high in ((kinds, 0.2, 0.5), (places, 0.15, 0.4), (limits, 0.15, 0.4)):
+    for counts, low, high in ((kinds, 0.15, 0.5), (places, 0.1, 0.4), (limits, 0.15, 0.4)):
         assert all(low * len(worlds) < count < high * len(worlds) for count in counts.values()), counts
     for name in ("through_api", "links", "crash_at_commit_share", "repeat_share", "nuisance_per_hour", "faults"):
         having = sum(bool(world["virtual"].get(name, world.get(name))) for world in worlds)
@@ -97,10 +97,19 @@ def test_faults_of_the_scenario_are_kept(data: Json) -> None:
 
 
 def test_a_fixed_setting_changes_no_other_draw(data: Json, worlds: list[Json]) -> None:
-    """A fixed latency must not give other faults."""
-    fixed = swarm(data | {"virtual": {"latency_ms": 1}}, 3)
-    assert fixed["faults"] == worlds[2]["faults"]
-    assert fixed["virtual"] | {"latency_ms": None} == worlds[2]["virtual"] | {"latency_ms": None}
+    """A fixed latency must not give other faults, in a seed with mixed faults."""
+    drawn = next(world for world in worlds if len(world["faults"]) > 2)
+    fixed = swarm(data | {"virtual": {"latency_ms": 1}}, drawn["seed"])
+    assert fixed["faults"] == drawn["faults"]
+    assert fixed["virtual"] | {"latency_ms": None} == drawn["virtual"] | {"latency_ms": None}
+
+
+def test_some_seeds_have_one_long_fault_and_no_other_cause_of_failure(worlds: list[Json]) -> None:
+    single = [world for world in worlds if {fault["for_s"] for fault in world["faults"]} == {300}]
+    assert 0.1 < len(single) / len(worlds) < 0.3
+    kinds = {tuple(fault["kind"] for fault in world["faults"]) for world in single}
+    assert kinds == {("crash",), ("broker_crash",), ("one_way", "one_way")}
+    assert not any(world["virtual"][key] for world in single for key in ("links", "buggify", "crash_at_commit_share"))
 
 
 def test_tiny_limits_are_below_the_defaults() -> None:

@@ -4,15 +4,22 @@ from collections import Counter
 from dataclasses import replace
 from random import Random
 
+import pytest
 from simpy import Environment
 
 from nodes.domain.commands import Reserve
 from nodes.domain.ids import owner_of
 from nodes.requests.request import PlanTrip, ReadPoint, Request, StopWish
+from sim.audit import Verdict, audit
+from sim.audit.audit_input import read_audit_input
 from sim.client.fleet_client import Identity
 from sim.client.target import NoAnswerError
 from sim.engine.loop import VirtualLoop
 from sim.runs.liveness_phase import TRIES, LivenessPhase
+from sim.runs.run_folder import RunFolder
+from sim.runs.virtual_run import VirtualRun
+from sim.scenario.load import scenario_from_data
+from tests.sim.explore.scenarios import TINY
 from tests.sim.fleet.scripted_city import Reply, Script, ScriptedCity, problem, trip
 
 REQUEST = Request("server1.p1", Reserve("ana", 1_000, 2_000), "k1")
@@ -108,3 +115,43 @@ def test_every_point_is_read_from_every_node() -> None:
     asked = {(node, request.point_id) for node, request in city.target.asked if isinstance(request.action, ReadPoint)}
     points = [point.id for point in city.client.city.points]
     assert asked == {(node, point) for node in city.client.city.node_ids for point in points}
+
+
+def passed_run(folder, **sections):
+    """Play the tiny scenario with other sections, and return the evidence of the run, which must pass its audit."""
+    VirtualRun(scenario_from_data(TINY | sections, "tiny"), RunFolder(folder), "test", lambda _: None).play()
+    result = audit(folder)
+    assert result.verdict is Verdict.PASS, result.to_json()
+    return read_audit_input(folder)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("terms", "skew_ms", "demanded"),
+    [({}, 0, 2), ({}, 3_600_000, 2), ({"horizon_s": 3_000}, -3_600_000, 2), ({"horizon_s": 300}, 0, 0)],
+)
+def test_the_last_booking_is_demanded_if_the_scenario_allows_it(tmp_path, terms, skew_ms, demanded):
+    run = passed_run(tmp_path, network=TINY["network"] | {"terms": terms}, virtual={"clock_skew_ms": skew_ms})
+    assert sum(booking.asked.get("last", False) for booking in run.acknowledged("reserve")) == demanded
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "slowness", [{"latency_ms": 200}, {"links": [{"from": ["vehicles"], "to": ["server1"], "latency_ms": 400}]}]
+)
+def test_no_link_is_slow_in_the_liveness_phase(tmp_path, slowness):
+    """Otherwise a final search may rightly miss a holder, which the audit takes for a lost area."""
+    run = passed_run(tmp_path, virtual=slowness)
+    assert max(view.end_ns - view.time_ns for view in run.history.views if view.asked.get("last")) < 100e6
+
+
+@pytest.mark.slow
+def test_a_charge_that_its_driver_could_not_stop_is_stopped(tmp_path):
+    fleet = {"vehicles": 4, "classes": [{"walk_up_share": 1, "stay_s": 7_200, "leaves_when_full": False}]}
+    crashes = [{"at_s": 590, "for_s": 10, "kind": "crash", "node": node} for node in ("server1", "server2")]
+    time = {"duration_s": 600, "drain_s": 0}
+    run = passed_run(
+        tmp_path, time=time, fleet=fleet, faults=crashes, virtual={"boot_s": 40}, client={"retries_max": 0}
+    )
+    assert {session.status for session in run.sessions.values()} == {"COMPLETED"}
+    assert any("aftermath" in stop.key for stop in run.acknowledged("stop"))
