@@ -128,6 +128,7 @@ def test_a_start_that_a_broken_connection_lost_is_sent_again(tmp_path: Path, ver
         box.replies[box.start_action] = "Rejected"
         box.connect()
         await box.call("Heartbeat")
+        await sleep(5)
         assert len(box.heard(box.start_action)) == 2
         assert await box.begin() == "Accepted"
         assert (await place.session(session["id"]))["station_id"] == "CP1"
@@ -169,7 +170,28 @@ def test_a_station_that_boots_hears_of_a_start_again(tmp_path: Path) -> None:
         box = await place.box()
         await place.ask(PlugIn("ana"))
         await box.boot()
+        await sleep(5)
         assert len(box.heard(box.start_action)) == 2
+
+    play(tmp_path, story)
+
+
+@both_versions
+def test_a_start_is_not_sent_again_if_its_charge_is_in_the_stations_queue(tmp_path: Path, version: Version) -> None:
+    """The station has begun the charge, and lost its power before it could report that."""
+
+    async def story(place: VirtualSite) -> None:
+        box = await place.box(version)
+        session = await place.ask(PlugIn("rui"))
+        box.disconnect()
+        await sleep(30)
+        box.connect()
+        await box.boot()
+        await box.begin(box.last_tag(), ago_s=30)
+        await box.end(1_150, ago_s=5)
+        await sleep(60)
+        assert len(box.heard(box.start_action)) == 1
+        assert (await place.session(session["id"]))["energy_wh"] == 150
 
     play(tmp_path, story)
 
