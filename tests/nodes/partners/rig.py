@@ -83,7 +83,10 @@ class Disk:
     def list_authorizations(self, *_):
         return self.all(Authorization)
 
-    list_usable = list_same_booking = list_authorizations
+    list_same_booking = list_authorizations
+
+    def list_usable(self, _contract_id, _point_id, lapsed_ms):
+        return [row for row in self.all(Authorization) if row.until_ms >= lapsed_ms]
 
     def find_authorization(self, authorization_id):
         return next((row for row in self.all(Authorization) if row.id == authorization_id), None)
@@ -98,9 +101,9 @@ class Rig:
     ``replies`` has for a kind of request its response, or a function of the request and the node that returns it.
     """
 
-    def __init__(self):
+    def __init__(self, clock=None):
         self.disk = Disk()
-        self.clock = ManualClock(NOW_MS)
+        self.clock = clock or ManualClock(NOW_MS)
         self.view = SimpleNamespace(nodes={})
         self.sent = []
         self.replies = {"ReadPoint": answer_of(asdict(PUBLISHED)), "Totals": DOWN}

@@ -4,7 +4,7 @@ import asyncio
 
 import pytest
 
-from nodes.domain.commands import Meter, PlugIn, Reserve, ReserveNow, StartReservation, Stop
+from nodes.domain.commands import Meter, PlugIn, Reserve, ReserveAny, ReserveNow, StartReservation, Stop
 from nodes.requests.request import ReadReservation
 from tests.nodes.billing.charges import bills
 from tests.nodes.stations.virtual_site import START_MS, play
@@ -114,5 +114,38 @@ def test_a_return_takes_back_only_what_the_leap_has_added_to_an_open_window(tmp_
         place.clock.jump(-leap_min * MINUTE_MS)
         assert await window_min(place, session) == (0, end_min)
         assert await is_active(place, session)
+
+    play(tmp_path, story)
+
+
+@pytest.mark.parametrize("leap_ms", [-2 * HOUR_MS, 2 * HOUR_MS])
+def test_a_charge_ends_with_its_window_after_a_leap_is_confirmed(tmp_path, leap_ms):
+    async def story(place):
+        await by_the_minute(place)
+        session = await place.ask(PlugIn("bia", duration_s=600), PLAIN)
+        place.clock.jump(leap_ms)
+        await place.node.timekeeping.confirm()
+        await asyncio.sleep(90)
+        assert (await place.point(PLAIN))["as_of_ms"] == pytest.approx(place.clock.now_ms(), abs=1_000)
+        await asyncio.sleep(1_200)
+        assert not await is_active(place, session)
+
+    play(tmp_path, story)
+
+
+def test_a_point_with_a_held_charge_and_the_waiting_line_have_the_same_time(tmp_path):
+    """The entry is overdue by the leapt time, so the point must not become free at a time at which the entry fits."""
+
+    async def story(place):
+        await by_the_minute(place)
+        session = await place.ask(PlugIn("bia", duration_s=600), PLAIN)
+        place.node.waiting.add(ReserveAny("ana", point_id=PLAIN, duration_s=600), place.clock.now_ms() + HOUR_MS)
+        place.clock.jump(9 * HOUR_MS)
+        await asyncio.sleep(90)
+        assert (await place.point(PLAIN))["as_of_ms"] == pytest.approx(place.clock.now_ms(), abs=1_000)
+        await place.ask(Stop(session["id"]), PLAIN)
+        place.clock.jump(-9 * HOUR_MS)
+        await asyncio.sleep(90)
+        assert [held.point_id for held in place.node.actor.reservations_of("ana")] == [PLAIN]
 
     play(tmp_path, story)

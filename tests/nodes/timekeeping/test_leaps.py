@@ -18,7 +18,7 @@ from nodes.domain.commands import (
     Stop,
 )
 from nodes.errors import ClockInDoubt, StoreFailed
-from nodes.requests.request import ReadReservation
+from nodes.requests.request import ReadReservation, Request
 from nodes.timekeeping.queries import find_server_time
 from tests.nodes.billing.charges import bills, with_tariff
 from tests.nodes.stations.virtual_site import POINT, SECOND, VERSIONS, charging, play
@@ -230,6 +230,19 @@ def test_a_laboratorys_clock_may_leap(tmp_path):
         place.clock.jump(30 * DAY_MS)
         assert place.node.clock.now_ms() == place.clock.now_ms()
         assert not place.node.clock.is_in_doubt()
+
+    play(tmp_path, story)
+
+
+def test_a_booking_that_displaces_a_held_one_is_answered_with_its_own_version(tmp_path):
+    async def story(place):
+        reservation_id = await booked(place, 2 * HOUR_MS)
+        place.clock.jump(2 * HOUR_MS + 30 * MINUTE_MS)
+        await asyncio.sleep(90)
+        point = place.node.actor.point(POINT)
+        next_version = (point.epoch, point.seq + 1)
+        answer = await place.node.handle(Request(POINT, ReserveNow("bia", 600)))
+        assert (answer.witness, await status_of(place, reservation_id)) == (next_version, "CANCELED")
 
     play(tmp_path, story)
 
