@@ -9,15 +9,16 @@ from sim.audit.bill_rows import Books
 from sim.audit.companies import Companies, read_companies, without_searches
 from sim.audit.databases import Database, node_of, read_databases
 from sim.audit.erasures import with_names
-from sim.audit.history import History, OnLine, Operation, read_operations
+from sim.audit.history import History, OnLine, Operation, owner_of, read_operations
 from sim.audit.key_expiry import outlived_keys
 from sim.audit.leaps import Clocks
 from sim.audit.ocpi import OcpiEvidence, read_ocpi
 from sim.audit.point_model import PointLog, point_logs
 from sim.audit.requests import Callers, Request, requests_of, under_clients_keys
-from sim.audit.rows import Event, ReservationRow, SessionRow, TripRow
+from sim.audit.rows import Event, ReservationRow, SessionRow, TripRow, Witness
 from sim.audit.sites import Site, read_sites
 from sim.audit.stations import Stations, read_stations
+from sim.audit.verdicts import Findings
 from sim.errors import AuditError
 
 
@@ -85,8 +86,24 @@ class AuditInput:
 
     def was_moved_back(self, row: ReservationRow | SessionRow) -> bool:
         """Whether a session has moved back with its node's clock. Its window then begins only at the time of the move."""
-        log = self.logs.get(row.point_id)
-        return log is not None and any(event.type == "session.moved_back" for event in log.about.get(row.id, ()))
+        return any(event.type == "session.moved_back" for event in self.events_of(row))
+
+    def events_of(self, row: ReservationRow | SessionRow) -> list[Event]:
+        """Return the events of a reservation or session."""
+        return self.events_about(row.point_id, row.id)
+
+    def events_about(self, point_id: str | None, subject: str | None) -> list[Event]:
+        """Return the events of the reservation or session with an id; none if the point's journal doesn't know the id."""
+        return self.logs[point_id].about.get(subject, []) if point_id in self.logs and subject else []
+
+    def objection_to_version(self, point_id: str, witness: Witness) -> str | None:
+        """Return why a point never had a version on disk, or None if the point had that version."""
+        if point_id not in self.logs:
+            return "its owner has no such point"
+        epoch = self.databases[node_of(point_id)].node.epoch
+        return (
+            f"its owner is only at epoch {epoch}" if witness[0] > epoch else self.logs[point_id].state_exists(witness)
+        )
 
     def acknowledged(self, *functions: str) -> Iterator[Operation]:
         """Yield the successful operations of the given kinds. Each operation has the id in its response."""
@@ -102,6 +119,16 @@ class AuditInput:
     def askers(self, *subjects: str) -> list[Operation]:
         """Return the acknowledged operations that created the given reservations and sessions."""
         return [self._acknowledged[subject] for subject in subjects if subject in self._acknowledged]
+
+    def report_anomalies(self, findings: Findings, checks: dict[str, str]) -> None:
+        """Report the journals' anomalies of some kinds. ``checks`` has the name of the check for each of these kinds."""
+        for log in self.logs.values():
+            for anomaly in log.anomalies:
+                if anomaly.kind in checks:
+                    asked = self.askers(*anomaly.subjects)
+                    findings.violated(
+                        checks[anomaly.kind], log.point_id, anomaly.text, operations=asked, events=[anomaly.event]
+                    )
 
     def callers_of(self, event: Event) -> list[Request]:
         """Return the requests that may have caused an event."""
@@ -120,7 +147,7 @@ def read_audit_input(folder: Path, on_line: OnLine = lambda _: None) -> AuditInp
     history = read_operations(folder / "history.jsonl", on_line)
     databases = read_databases(folder / "nodes")
     for operation in (*history.operations, *history.views):
-        owner = (operation.point or "").partition(".")[0]
+        owner = owner_of(operation)
         if owner and owner not in databases:
             where = f"{history.path}:{operation.index + 1}"
             raise AuditError(

@@ -16,7 +16,7 @@ import orjson
 from sim.audit.bill_rows import PartnerBillRow
 from sim.audit.databases import Database
 from sim.audit.erasures import substituted
-from sim.audit.history import Operation
+from sim.audit.history import Operation, owner_of
 from sim.errors import AuditError
 
 FILE = "companies.json"
@@ -76,7 +76,7 @@ class Companies:
         Each node of the driver's company asks in turn under its own contract, or without a key if it has none. So there are
         several such responses for one key, or none is stored.
         """
-        owner = (operation.point or "").partition(".")[0]
+        owner = owner_of(operation)
         return operation.status == _NOT_FOUND and self.nodes.get(owner) != self.nodes.get(operation.node or "")
 
     @cached_property

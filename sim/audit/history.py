@@ -105,6 +105,11 @@ class Operation:
         return found if isinstance(found, str) else None
 
 
+def owner_of(operation: Operation) -> str:
+    """Return the owner of the requested point."""
+    return (operation.point or "").partition(".")[0]
+
+
 _ASKED: dict[str, tuple[tuple[str, ...], ...]] = {
     "reserve": (("driver_id", "start_ms", "end_ms"), ("driver_id", "duration_s")),
     "move": (("id", "end_ms"),),

@@ -2,7 +2,6 @@
 
 from collections import Counter, defaultdict
 from collections.abc import Iterator
-from math import inf
 
 from sim.audit.audit_input import AuditInput
 from sim.audit.databases import Database
@@ -67,9 +66,8 @@ def _over_limits(database: Database, findings: Findings, *, may_hold: bool) -> I
         before = others.pop(row.id, None) or others.pop(event.data.get("replaces") or "", None)
         if event.type in _BOOKED:
             findings.checked += 1
-            node_ms = inf if state.running else event.at_ms  # a charging point may be behind its node
             in_time = [
-                other for other in others.values() if not states[other.point_id].may_be_overdue(other.id, node_ms)
+                other for other in others.values() if not states[other.point_id].may_be_overdue(other.id, event.at_ms)
             ]
             counted = _counted(event, following, in_time)
             if counted is not None and (text := _excess(state, event, before, row, counted)):

@@ -74,7 +74,7 @@ def check_energy(audit_input: AuditInput, findings: Findings) -> None:
     for row in unexplained:
         if _billed_wh(row):
             message = f"{_described(row)}, but its station charged nothing then"
-            findings.violated("never-charged", row.point_id, message, rows=[row], events=_events(audit_input, row))
+            findings.violated("never-charged", row.point_id, message, rows=[row], events=audit_input.events_of(row))
     if unvouched := sum(_is_unvouched(audit_input, row) for row in sessions):
         findings.notes.append(f"no partner vouched for the card of {unvouched} of the transactions")
     forgotten = sum(transaction.is_forgotten for transaction in stations.transactions)
@@ -224,7 +224,7 @@ def _check(
     what = f"station {station} counted {counted_wh} Wh from {civil(transaction.start_ms)} on (transaction {transaction.id})"
     if transaction.stop != "sent":
         what += f", of which it reported {transaction.sampled_wh} Wh before its stop ({transaction.stop})"
-    events = [event for row in rows for event in _events(audit_input, row)]
+    events = [event for row in rows for event in audit_input.events_of(row)]
 
     def violated(check: str, message: str) -> None:
         findings.violated(check, transaction.point, f"{what}, {message}", rows=rows, events=events)
@@ -248,7 +248,7 @@ def _check(
 
 def _check_end(audit_input: AuditInput, transaction: Transaction, row: SessionRow, findings: Findings) -> None:
     """Check that a session and the station's charge end at about the same time: neither outlasts the other for long."""
-    events = _events(audit_input, row)
+    events = audit_input.events_of(row)
     end = next((event for event in events if event.type in ("session.stopped", "session.recorded")), None)
     what = f"transaction {transaction.id} of station {transaction.station}"
     free_at = transaction.free_at
@@ -273,7 +273,7 @@ def _check_alert(audit_input: AuditInput, transaction: Transaction, row: Session
     is_hidden = transaction.hidden_wh >= _HIDDEN_WH
     is_unpaid = row.driver_id == f"card:{row.id_tag}" and _billed_wh(row) > _STANDBY_WH and transaction.stop == "sent"
     is_evident = (is_hidden or is_unpaid) and not transaction.is_forgotten
-    events = _events(audit_input, row)
+    events = audit_input.events_of(row)
     if not is_evident or audit_input.has_other_clients or len({event.epoch for event in events}) != 1:
         return
     findings.checked += 1
@@ -289,7 +289,7 @@ def _check_closed_bill(audit_input: AuditInput, row: SessionRow, findings: Findi
     """Check that nothing changes a bill after the event with the station's reason for the stop."""
     bill: dict[str, object] = {}
     closing: Event | None = None
-    for event in _events(audit_input, row):
+    for event in audit_input.events_of(row):
         if event.type == "session.state":  # a car that stays plugged in goes on paying
             bill.pop("cost_minor", None)
             continue
@@ -313,8 +313,3 @@ def _billed_wh(row: SessionRow) -> int:
 
 def _described(row: SessionRow) -> str:
     return f"session {row.id} bills {_billed_wh(row)} Wh from {civil(row.started_ms)} on"
-
-
-def _events(audit_input: AuditInput, row: SessionRow) -> list[Event]:
-    log = audit_input.logs.get(row.point_id)
-    return [] if log is None else list(log.about.get(row.id, []))

@@ -212,14 +212,13 @@ class _Replay:
         if metadata.mode != "virtual" or self._ended_ms is None:
             return False
         # A wrong clock hides when the period was, by as much as the clock's error.
-        own_faults = [fault for fault in metadata.faults if fault.node == node_id]
-        unsure_ms = 1000 * sum(fault.clock_error_s for fault in own_faults)
+        unsure_ms = metadata.clock_error_ms(node_id)
         from_ns = metadata.end_ns - (self._ended_ms - since_ms + unsure_ms + _RECOVERY_MS) * 1_000_000
         until_ns = metadata.end_ns - (self._ended_ms - until_ms - unsure_ms) * 1_000_000
         if metadata.heal_ns is not None and from_ns >= metadata.heal_ns:
             return True
-        has_fault = any(fault.node == node_id for fault in metadata.faults_during(from_ns, until_ns))
-        return not has_fault and not self._downtimes.overlaps(node_id, from_ns, until_ns)
+        is_undisturbed = metadata.is_undisturbed(node_id, from_ns, until_ns)
+        return is_undisturbed and not self._downtimes.overlaps(node_id, from_ns, until_ns)
 
 
 def _is_reported_charge(event: Event, following: Event | None) -> bool:

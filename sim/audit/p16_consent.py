@@ -43,7 +43,7 @@ def _is_allowed(metadata: RunMetadata, connection: Connection, row: PassRow) -> 
     if row.auth_method != "WHITELIST":
         return any((line["uid"], line["reference"]) == (row.uid, row.reference) for line in connection.of("consent"))
     is_listed = any(line["uid"] == row.uid and line["whitelist"] != "NEVER" for line in connection.of("driver"))
-    has_jumped = any(fault.kind == "clock_jump" and fault.node == connection.node for fault in metadata.faults)
+    has_jumped = connection.node in metadata.nodes_with("clock_jump")
     was_blocked = not has_jumped and _was_blocked(connection, row)
     refused_ms = [line["node_ms"] for line in connection.of("refusal") if line["uid"] == row.uid]
     was_just_refused = any(0 <= row.created_ms - at_ms <= _AT_ONCE_MS for at_ms in refused_ms)
@@ -63,9 +63,9 @@ def _was_blocked(connection: Connection, row: PassRow) -> bool:
 def _began_while_refused(audit_input: AuditInput, connection: Connection, session: SessionRow, uid: str) -> bool:
     """Whether a charge began during a refusal, both in truth and by the station's clock, which is all the node has."""
     metadata = audit_input.history.metadata
-    began = audit_input.logs[session.point_id].about[session.id][0]
+    began = audit_input.events_of(session)[0]
     began_ns = audit_input.clocks.written_ns(began)
-    was_restored = any(fault.kind == "restore" and fault.node == connection.node for fault in metadata.faults)
+    was_restored = connection.node in metadata.nodes_with("restore")
     if audit_input.stations is None or was_restored or metadata.had_wrong_clock(connection.node, 0, began_ns):
         return False
     for charge in audit_input.stations.transactions:
@@ -96,4 +96,4 @@ def _had_time_to_store(metadata: RunMetadata, connection: Connection, answer: Js
     until_s = answer["at_s"] + _DECISION_S
     later = next((line for line in connection.lines if line["at_s"] > until_s), {})
     is_same_process = answer.get("epoch") is not None and answer["epoch"] == later.get("epoch")
-    return is_same_process and metadata.is_undisturbed(connection.node, answer["at_s"], until_s)
+    return is_same_process and metadata.is_undisturbed(connection.node, answer["at_s"] * 1e9, until_s * 1e9)

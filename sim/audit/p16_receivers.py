@@ -65,4 +65,8 @@ def _could_send(metadata: RunMetadata, connection: Connection, began: Json, push
     from_s = began["at_s"] - _RECOVERY_S
     has_registered = any(from_s <= line["at_s"] <= push["at_s"] for line in connection.of("invited"))
     is_same_process = began["epoch"] == push["epoch"]
-    return is_same_process and not has_registered and metadata.is_undisturbed(connection.node, from_s, push["at_s"])
+    return (
+        is_same_process
+        and not has_registered
+        and metadata.is_undisturbed(connection.node, from_s * 1e9, push["at_s"] * 1e9)
+    )

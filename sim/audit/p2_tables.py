@@ -75,37 +75,21 @@ def check_tables_agree(audit_input: AuditInput, findings: Findings) -> None:
         if database.archive.first_ver > 1:
             continue
         states = [log.final for log in audit_input.logs_of(database)]
+        reservations = {name: row for state in states for name, row in state.reservations.items()}
+        sessions = {name: row for state in states for name, row in state.sessions.items()}
         _compare(audit_input, findings, "charging_point", _points(states), _with_plain_terms(database))
-        _compare(audit_input, findings, "reservation", _reservations(states), database.reservations)
-        _compare(audit_input, findings, "session", _sessions(states), database.sessions)
-        _check_anomalies(audit_input, database, findings)
+        _compare(audit_input, findings, "reservation", reservations, database.reservations)
+        _compare(audit_input, findings, "session", sessions, database.sessions)
+    # An event about something that was never created, or was created twice, shows that other events are missing.
+    audit_input.report_anomalies(findings, {"unknown": "unknown-in-journal", "twice": "twice-in-journal"})
     types = {event.type for database in audit_input.databases.values() for event in database.journal}
     if unread := sorted(types - MEMBERS.keys()):
         findings.notes.append(f"only the order of these events was checked, not their tables: {', '.join(unread)}")
 
 
-def _check_anomalies(audit_input: AuditInput, database: Database, findings: Findings) -> None:
-    """Report events about something that was never created, or was created twice: other events must be missing."""
-    for log in audit_input.logs_of(database):
-        for anomaly in log.anomalies:
-            if anomaly.kind in {"unknown", "twice"}:
-                asked = audit_input.askers(*anomaly.subjects)
-                findings.violated(
-                    f"{anomaly.kind}-in-journal", log.point_id, anomaly.text, operations=asked, events=[anomaly.event]
-                )
-
-
 def _points(states: Iterable[PointState]) -> dict[str, PointRow]:
     points = ((state.id, state.present_point()) for state in states)
     return {name: point for name, point in points if point is not None}
-
-
-def _reservations(states: Iterable[PointState]) -> dict[str, ReservationRow]:
-    return {name: row for state in states for name, row in state.reservations.items()}
-
-
-def _sessions(states: Iterable[PointState]) -> dict[str, SessionRow]:
-    return {name: row for state in states for name, row in state.sessions.items()}
 
 
 def _with_plain_terms(database: Database) -> dict[str, PointRow]:

@@ -52,7 +52,7 @@ def check_trips(audit_input: AuditInput, findings: Findings) -> None:
         for attempt in request.attempts:
             findings.checked += 1
             _check_answer(audit_input, request, attempt, findings)
-    _check_unilateral(audit_input, findings)
+    audit_input.report_anomalies(findings, {"unilateral": "unilateral-end"})  # only the trip's decision ends a stop
 
 
 def stops_of(trip: TripRow) -> list[dict[str, Any]]:
@@ -212,11 +212,3 @@ def _told_stops(operation: Operation) -> list[dict[str, Any]]:
     stops = operation.told.get("stops")
     found = stops if isinstance(stops, list) else []
     return [stop if isinstance(stop, dict) else {"id": stop} for stop in found]
-
-
-def _check_unilateral(audit_input: AuditInput, findings: Findings) -> None:
-    """Check that prepared stops end only by the trip's decision."""
-    for log in audit_input.logs.values():
-        for anomaly in log.anomalies:
-            if anomaly.kind == "unilateral":
-                findings.violated("unilateral-end", log.point_id, anomaly.text, events=[anomaly.event])

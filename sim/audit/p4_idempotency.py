@@ -18,7 +18,7 @@ import orjson
 
 from sim.audit.audit_input import AuditInput
 from sim.audit.databases import Database, node_of
-from sim.audit.history import Operation
+from sim.audit.history import Operation, owner_of
 from sim.audit.key_expiry import is_within_retention, keepers, retention_ms
 from sim.audit.moves import check_moves
 from sim.audit.p3_trips import CONFIRMED
@@ -41,7 +41,7 @@ def check_reused_keys(audit_input: AuditInput, findings: Findings) -> None:
             continue
         before = first.decisions[0]
         decision = request.decisions[0]
-        if _owner(before) == _owner(decision):
+        if owner_of(before) == owner_of(decision):  # each node stores keys separately
             message = (
                 f"key {request.key} was used for {before.f} ({members_text(before.asked)}) and then for {decision.f} "
                 f"({members_text(decision.asked)}), which got {decision.error or 'ok'} instead of idempotency-key-reused"
@@ -54,11 +54,6 @@ def _is_of_the_run(audit_input: AuditInput, key: str) -> bool:
     expired.
     """
     return not audit_input.has_other_clients or key in audit_input.callers.by_key
-
-
-def _owner(operation: Operation) -> str:
-    """Return the node that stores an operation's key. Each node stores keys separately."""
-    return (operation.point or "").partition(".")[0]
 
 
 def check_trip_keys(audit_input: AuditInput, findings: Findings) -> None:
@@ -308,7 +303,7 @@ def _not_as_asked(audit_input: AuditInput, request: Request, row: ReservationRow
     """Return how the effect under a key differs from the request."""
     first = request.attempts[0]
     log = audit_input.logs.get(row.point_id)
-    events = [] if log is None else log.about.get(row.id, [])
+    events = audit_input.events_of(row)
     is_moved_here = first.f == "move" and any(event.data.get("replaces") == first.subject for event in events)
     if first.f not in ("reserve", "start") and not is_moved_here:
         return f"{first.f} was requested"
@@ -351,13 +346,7 @@ def _are_a_retention_apart(audit_input: AuditInput, rows: Sequence[ReservationRo
 
 def _check_repeated_effects(audit_input: AuditInput, findings: Findings) -> None:
     """Check that no reservation or session was released, stopped, metered or started after having ended."""
-    for log in audit_input.logs.values():
-        for anomaly in log.anomalies:
-            if anomaly.kind == "over":
-                asked = audit_input.askers(*anomaly.subjects)
-                findings.violated(
-                    "effect-repeated", log.point_id, anomaly.text, operations=asked, events=[anomaly.event]
-                )
+    audit_input.report_anomalies(findings, {"over": "effect-repeated"})
     for reservation_id, sessions in audit_input.sessions_of.items():
         if len(sessions) > 1:
             names = ", ".join(row.id for row in sessions)

@@ -9,10 +9,10 @@ from itertools import islice
 from math import inf
 
 from sim.audit.audit_input import AuditInput
-from sim.audit.history import Operation
+from sim.audit.history import Operation, owner_of
 from sim.audit.point_model import PointLog, PointState
 from sim.audit.requests import Request
-from sim.audit.rows import BLOCKING, Event, PointRow, ReservationRow, point_row
+from sim.audit.rows import BLOCKING, Event, PointRow, ReservationRow, SessionRow, point_row
 from sim.audit.run_metadata import RunMetadata
 from sim.audit.violation_story import civil, span, version_text
 
@@ -28,7 +28,7 @@ def decided_between(metadata: RunMetadata, request: Request, operation: Operatio
 
     A retry may return the decision of the first attempt.
     """
-    owner = (operation.point or "").partition(".")[0]
+    owner = owner_of(operation)
     told_ms = metadata.clocks_ms.get(owner)
     ended_ms = metadata.civil_ms(metadata.end_ns)
     from_ms = metadata.civil_ms(request.attempts[0].time_ns)
@@ -49,6 +49,10 @@ def objection_by_the_clock(state: PointState, operation: Operation, decided: Spa
     return _REFUSALS[operation.error](state, operation, decided)
 
 
+def _named_reservation(state: PointState, operation: Operation) -> ReservationRow | None:
+    return state.reservations.get(operation.subject or "")
+
+
 def _window_in_past(_: PointState, operation: Operation, decided: Span) -> str | None:
     start_ms = operation.asked.get("start_ms")
     if not isinstance(start_ms, int) or start_ms <= decided[1]:
@@ -64,14 +68,14 @@ def _window_beyond_horizon(state: PointState, operation: Operation, decided: Spa
 
 
 def _too_late_to_cancel(state: PointState, operation: Operation, decided: Span) -> str | None:
-    held = state.reservations.get(operation.subject or "")
+    held = _named_reservation(state, operation)
     if held is None or decided[1] >= (until_ms := state.cancel_until_ms(held)):
         return None
     return f"{held.id} could be cancelled until {civil(until_ms)}, and the decision was made at {civil(decided[1])} at the latest"
 
 
 def _too_late_to_move(state: PointState, operation: Operation, decided: Span) -> str | None:
-    held = state.reservations.get(operation.subject or "")
+    held = _named_reservation(state, operation)
     if held is None or held.status != "RESERVED":
         return None
     until_ms = min(state.cancel_until_ms(held), held.start_ms) if held.tariff_id else state.cancel_until_ms(held)
@@ -81,7 +85,7 @@ def _too_late_to_move(state: PointState, operation: Operation, decided: Span) ->
 
 
 def _too_early_to_start(state: PointState, operation: Operation, decided: Span) -> str | None:
-    held = state.reservations.get(operation.subject or "")
+    held = _named_reservation(state, operation)
     if held is None or decided[0] < (from_ms := state.start_from_ms(held)):
         return None
     return f"{held.id} could be used from {civil(from_ms)} on, and the decision was made at {civil(decided[0])} at the earliest"
@@ -188,7 +192,7 @@ def _possible_statuses(state: PointState) -> list[str]:
 def _window_taken(state: PointState, operation: Operation) -> Objection:
     start_ms = operation.asked.get("start_ms")
     end_ms = operation.asked.get("end_ms")
-    own = state.reservations.get(operation.subject or "") if operation.f == "move" else None
+    own = _named_reservation(state, operation) if operation.f == "move" else None
     if own is not None and start_ms is None:
         start_ms = own.start_ms
     if operation.f not in ("reserve", "move") or not isinstance(start_ms, int) or not isinstance(end_ms, int):
@@ -208,7 +212,7 @@ def _point_occupied(state: PointState, operation: Operation) -> Objection:
     """Check that another reservation holds a window. If the caller has a reservation, the other window must
     be earlier.
     """
-    mine = state.reservations.get(operation.subject or "")
+    mine = _named_reservation(state, operation)
     for window in state.in_force:
         if mine is None or (window.reservation_id != mine.id and window.start_ms < mine.start_ms):
             return None
@@ -216,19 +220,19 @@ def _point_occupied(state: PointState, operation: Operation) -> Objection:
 
 
 def _unknown_reservation(state: PointState, operation: Operation) -> Objection:
-    held = state.reservations.get(operation.subject or "")
+    held = _named_reservation(state, operation)
     return None if held is None or _anothers(operation, held) else f"{held.id} was {held.status}"
 
 
 def _reservation_pending(state: PointState, operation: Operation) -> Objection:
-    held = state.reservations.get(operation.subject or "")
+    held = _named_reservation(state, operation)
     if held is None:
         return f"{operation.subject} did not exist"
     return None if held.status == "PENDING" else f"{held.id} was {held.status}"
 
 
 def _reservation_over(state: PointState, operation: Operation) -> Objection:
-    held = state.reservations.get(operation.subject or "")
+    held = _named_reservation(state, operation)
     if held is None:
         return f"{operation.subject} did not exist"
     allowing = BLOCKING if operation.f in ("start", "move") else BLOCKING - {"ACTIVE"}
@@ -237,9 +241,7 @@ def _reservation_over(state: PointState, operation: Operation) -> Objection:
 
 def _unknown_session(state: PointState, operation: Operation) -> Objection:
     session = state.sessions.get(operation.subject or "")
-    if session is None or operation.asked.get("driver_id", session.driver_id) != session.driver_id:
-        return None
-    return f"session {session.id} was {session.status}"
+    return None if session is None or _anothers(operation, session) else f"session {session.id} was {session.status}"
 
 
 def _session_over(state: PointState, operation: Operation) -> Objection:
@@ -286,12 +288,12 @@ def _length_ms(operation: Operation) -> int | None:
     return end_ms - start_ms if isinstance(start_ms, int) and isinstance(end_ms, int) else None
 
 
-def _anothers(operation: Operation, held: ReservationRow) -> bool:
+def _anothers(operation: Operation, held: ReservationRow | SessionRow) -> bool:
     return bool(operation.asked.get("driver_id", held.driver_id) != held.driver_id)
 
 
 def _reservation_read(state: PointState, operation: Operation) -> Objection:
-    held = state.reservations.get(operation.subject or "")
+    held = _named_reservation(state, operation)
     told = operation.told
     if held is None:
         return f"{operation.subject} did not exist"

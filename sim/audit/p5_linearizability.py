@@ -65,10 +65,9 @@ def _made(audit_input: AuditInput) -> dict[str, list[Event]]:
     """Return the events that made reservations, by key."""
     found: dict[str, list[Event]] = defaultdict(list)
     for row in audit_input.reservations.values():
-        log = audit_input.logs.get(row.point_id)
-        if row.idempotency_key is not None and log is not None:
+        if row.idempotency_key is not None:
             found[row.idempotency_key] += [
-                event for event in log.about.get(row.id, []) if event.type == "reservation.reserved"
+                event for event in audit_input.events_of(row) if event.type == "reservation.reserved"
             ]
     return found
 
@@ -171,9 +170,8 @@ def _effect(audit_input: AuditInput, request: Request) -> Event | None:
     the request.
     """
     first = request.attempts[0]
-    log = audit_input.logs.get(first.point or "")
     kind = _ENDS.get(first.f)
-    about = [] if log is None else log.about.get(first.subject or "", [])
+    about = audit_input.events_about(first.point, first.subject)
     return next((event for event in about if event.type == kind and event.data["reason"] == "driver"), None)
 
 
@@ -230,10 +228,7 @@ def _answers(audit_input: AuditInput, findings: Findings) -> dict[str, list[Answ
 def _exists(audit_input: AuditInput, log: PointLog, answer: Answer, findings: Findings) -> bool:
     """Whether the state that the response names ever existed on disk."""
     findings.checked += 1
-    node = audit_input.databases[log.point_id.partition(".")[0]].node
-    why = log.state_exists(answer.witness)
-    if answer.witness[0] > node.epoch:
-        why = f"the node is only at epoch {node.epoch}"
+    why = audit_input.objection_to_version(log.point_id, answer.witness)
     if why is not None:
         text = f"the response has version {version_text(answer.witness)}, which never existed: {why}"
         events = [event for event in log.events if event.seq == answer.witness[1]]

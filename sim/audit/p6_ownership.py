@@ -5,12 +5,12 @@ existed, and processes that act after a standby has taken over. (P2 and P5 check
 """
 
 from collections.abc import Iterable, Iterator
+from math import inf
 
 from sim.audit.audit_input import AuditInput
 from sim.audit.databases import Database
-from sim.audit.history import TOLD, Operation
+from sim.audit.history import TOLD, Operation, owner_of
 from sim.audit.rows import ReservationRow, SessionRow
-from sim.audit.run_metadata import Fault
 from sim.audit.verdicts import Findings
 from sim.audit.violation_story import version_text
 from sim.wording import count
@@ -30,11 +30,6 @@ def check_ownership(audit_input: AuditInput, findings: Findings) -> None:
     for time_ns, node, what in audit_input.history.metadata.superseded_acts:
         message = f"at {time_ns / 1e9:.3f} s the old process of {node} {what}, although a standby had taken over"
         findings.violated("superseded-acted", None, message)
-
-
-def owner_of(operation: Operation) -> str:
-    """Return the owner of the requested point."""
-    return (operation.point or "").partition(".")[0]
 
 
 def _check_tables(audit_input: AuditInput, database: Database, findings: Findings) -> None:
@@ -99,60 +94,34 @@ def _check_acknowledged(audit_input: AuditInput, operation: Operation, findings:
 
 
 def _check_views(audit_input: AuditInput, findings: Findings) -> None:
-    """Check that every view has a version that existed.
+    """Check that every view has a version that the point's owner had on disk: no other version is ever published.
 
     Versions that forged gossip or the old process of a moved node may explain are exempt.
     """
-    faults = audit_input.history.metadata.faults
-    forged = [fault.line for fault in faults if fault.kind == "gossip_forge"]
-    moved = _first_lines(fault for fault in faults if fault.kind == "move")
+    metadata = audit_input.history.metadata
+    forged_from = metadata.first_line("gossip_forge")
+    moved = {fault.node: fault.line for fault in reversed(metadata.faults) if fault.kind == "move"}  # the first of each
     unchecked = past = 0
     for view in audit_input.history.views:
         if not view.is_ok or view.witness is None:
             continue
-        if forged and (view.end_index or 0) > forged[0]:
+        if (view.end_index or 0) > forged_from:
             unchecked += 1
             continue
         owner = owner_of(view)
-        if (view.end_index or 0) > moved.get(owner, view.end_index or 0) and _is_of_the_past(audit_input, view):
+        log = audit_input.logs.get(view.point or "")
+        why = audit_input.objection_to_version(view.point or "", view.witness)
+        is_after_move = (view.end_index or 0) > moved.get(owner, inf)
+        if why and log and is_after_move and view.witness[0] < audit_input.databases[owner].node.epoch:
             past += 1
             continue
         findings.checked += 1
-        _check_view(audit_input, view, findings)
+        if why is not None:
+            version = version_text(view.witness)
+            message = f"{view.node} has a view of {view.point} at version {version}, which never existed: {why}"
+            events = [] if log is None else log.events[-1:]
+            findings.violated("view-of-nothing", view.point, message, operations=[view], events=events)
     if past:
         findings.notes.append(f"not checked: {count(past, 'view')} with versions of a moved node's old process")
     if unchecked:
         findings.notes.append(f"not checked: {count(unchecked, 'view')} after forged gossip")
-
-
-def _first_lines(faults: Iterable[Fault]) -> dict[str, int]:
-    lines: dict[str, int] = {}
-    for fault in faults:
-        lines.setdefault(fault.node or "", fault.line)
-    return lines
-
-
-def _is_of_the_past(audit_input: AuditInput, view: Operation) -> bool:
-    """Whether the version is of an earlier epoch, and unknown to the owner's database."""
-    log = audit_input.logs.get(view.point or "")
-    witness = view.witness
-    assert witness is not None
-    is_over = witness[0] < audit_input.databases[owner_of(view)].node.epoch
-    return is_over and log is not None and log.state_exists(witness) is not None
-
-
-def _check_view(audit_input: AuditInput, view: Operation, findings: Findings) -> None:
-    """Check that a view has a version that the point's owner had on disk: no other version is ever published."""
-    owner = audit_input.databases[owner_of(view)]
-    witness = view.witness
-    assert witness is not None
-    log = audit_input.logs.get(view.point or "")
-    why = "its owner has no such point" if log is None else log.state_exists(witness)
-    if why is None and witness[0] > owner.node.epoch:
-        why = f"its owner is only at epoch {owner.node.epoch}"
-    if why is not None:
-        message = (
-            f"{view.node} has a view of {view.point} at version {version_text(witness)}, which never existed: {why}"
-        )
-        events = [] if log is None else log.events[-1:]
-        findings.violated("view-of-nothing", view.point, message, operations=[view], events=events)

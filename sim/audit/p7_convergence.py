@@ -8,9 +8,8 @@ from collections import defaultdict
 from math import inf
 
 from sim.audit.audit_input import AuditInput
-from sim.audit.history import Operation
+from sim.audit.history import Operation, owner_of
 from sim.audit.p5_explanations import objection_to_read
-from sim.audit.p6_ownership import owner_of
 from sim.audit.p7_membership import check_membership
 from sim.audit.p7_searches import check_searches
 from sim.audit.p7_view_age import MISLEADING_FAULTS, ViewAges
@@ -48,7 +47,7 @@ def check_convergence(audit_input: AuditInput, findings: Findings) -> None:
 def _check_setbacks(audit_input: AuditInput, findings: Findings) -> None:
     """Report the views that a virtual run has seen go back. After forged gossip or a restore, only reads are judged."""
     metadata = audit_input.history.metadata
-    misled_from = min((fault.line for fault in metadata.faults if fault.kind in MISLEADING_FAULTS), default=inf)
+    misled_from = metadata.first_line(*MISLEADING_FAULTS)
     for seen in metadata.observations["setback"]:
         if seen.line < misled_from and audit_input.companies is None:  # another company's node may lie
             point_id = seen.value.get("point")
@@ -133,8 +132,7 @@ def _is_just_behind(audit_input: AuditInput, log: PointLog, view: Operation, epo
 def _has_just_changed(audit_input: AuditInput, view: Operation) -> bool:
     """Whether the owner has changed any point a moment ago. A node's views are all stale until the change arrives."""
     now_ms = _owners_time_ms(audit_input, view.point or "", view.time_ns)
-    prefix = f"{owner_of(view)}."
-    events = (event for log in audit_input.logs.values() if log.point_id.startswith(prefix) for event in log.events)
+    events = audit_input.databases[owner_of(view)].own_events()
     moment_ms = _MOMENT_MS * audit_input.history.metadata.scale
     return now_ms is not None and any(abs(event.at_ms - now_ms) < moment_ms for event in events)
 
@@ -181,18 +179,17 @@ class _ForgedGossip:
         self.count = 0
         """Number of views that forged gossip may explain."""
         self._audit_input = audit_input
-        forged = [fault.line for fault in metadata.faults if fault.kind == "gossip_forge"]
-        self._first_line = forged[0] if forged else None
+        self._first_line = metadata.first_line("gossip_forge")
         self._begun_ms: dict[tuple[str, int], int] = {}
         """When an owner first wrote something in an epoch."""
-        if forged:
+        if self._first_line < inf:
             for name, database in audit_input.databases.items():
                 for event in database.journal:
                     self._begun_ms.setdefault((name, event.epoch), audit_input.clocks.true_ms(event))
 
     def may_explain(self, view: Operation) -> bool:
         """Whether the owner may not have had the view's version yet when the view was read."""
-        if self._first_line is None or (view.end_index or 0) < self._first_line:
+        if (view.end_index or 0) < self._first_line:
             return False
         if self._certainly_existed(view):
             return False

@@ -7,7 +7,7 @@ a node's crash is the run's only fault, the others mark its points as stale in t
 from math import log10
 
 from sim.audit.audit_input import AuditInput
-from sim.audit.p6_ownership import owner_of
+from sim.audit.history import owner_of
 from sim.audit.run_metadata import NodeLimits
 from sim.audit.verdicts import Findings
 from sim.wording import times
@@ -38,18 +38,15 @@ def check_membership(audit_input: AuditInput, findings: Findings) -> None:
 
 def _check_epochs(audit_input: AuditInput, findings: Findings) -> None:
     """Check that every process of a node had a separate epoch."""
-    lives: dict[str, dict[int, None]] = {}
-    for gauge in audit_input.history.metadata.gauges:
-        lives.setdefault(gauge.node, {})[gauge.line] = None
-    faults = audit_input.history.metadata.faults
-    restored = [fault.node for fault in faults if fault.kind == "restore"]  # with the database the epoch goes back
-    for node_id, lines in lives.items():
+    metadata = audit_input.history.metadata
+    restored = metadata.nodes_with("restore")  # with the database the epoch goes back
+    for node_id, starts in metadata.processes().items():
         database = audit_input.databases.get(node_id)
         if database is None or node_id in restored:
             continue
         findings.checked += 1
-        if database.node.epoch < len(lines):
-            message = f"{node_id} was started {times(len(lines))}, but is only at epoch {database.node.epoch}"
+        if database.node.epoch < starts:
+            message = f"{node_id} was started {times(starts)}, but is only at epoch {database.node.epoch}"
             findings.violated("epoch-reused", None, message)
 
 

@@ -14,8 +14,7 @@ from bisect import bisect_left
 from collections import defaultdict
 
 from sim.audit.audit_input import AuditInput
-from sim.audit.history import Operation
-from sim.audit.p6_ownership import owner_of
+from sim.audit.history import Operation, owner_of
 from sim.audit.p7_membership import ping_round_s
 from sim.audit.run_metadata import GOSSIP_FAULTS
 from sim.audit.verdicts import Findings
@@ -56,7 +55,7 @@ class ViewAges:
                 self._check_missing(view, findings)
             elif view.status is None or view.status in _OVERLOADED:
                 unanswered += 1
-            elif self._metadata.is_undisturbed(view.node or "", view.time_ns / _S, (view.end_ns or 0) / _S):
+            elif self._metadata.is_undisturbed(view.node, view.time_ns, view.end_ns or 0):
                 message = (
                     f"{view.node} answers {view.status} {view.error} for its view of {view.point}, without a fault"
                 )

@@ -131,9 +131,9 @@ def check_progress(audit_input: AuditInput, findings: Findings) -> None:
             message = f"{node} got {len(asked)} requests for {point} after the last fault, {_undecided(asked)}"
             findings.violated("never-answered", point, message, operations=asked[:1] + asked[-1:])
     last_bookings = {
-        operation.asked["driver_id"]: operation
-        for operation in audit_input.history.operations
-        if operation.f == "reserve" and operation.asked.get("last")
+        attempt.key: attempt
+        for attempt in audit_input.history.operations
+        if attempt.f == "reserve" and attempt.asked.get("last")
     }
     for booking in last_bookings.values():
         findings.checked += 1
@@ -211,8 +211,9 @@ def _check_timers(audit_input: AuditInput, findings: Findings) -> None:
             if clocks.may_hold(event) or metadata.had_wrong_clock(node_id, until_ns, until_ns):
                 continue
             since_ns = until_ns - _TIMER_GRACE_MS * 1_000_000
-            has_fault = any(fault.node == node_id for fault in metadata.faults_during(since_ns, until_ns))
-            if not has_fault and not downtimes.overlaps(node_id, since_ns, until_ns):
+            if metadata.is_undisturbed(node_id, since_ns, until_ns) and not downtimes.overlaps(
+                node_id, since_ns, until_ns
+            ):
                 _report_late(audit_input, event, due_ms, findings)
 
 

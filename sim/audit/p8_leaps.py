@@ -47,7 +47,7 @@ def check_leaps(audit_input: AuditInput, findings: Findings) -> None:
 def may_follow_gap(audit_input: AuditInput, held: ReservationRow) -> bool:
     """Whether a node may rightly waive the fee of an ended reservation, because it could not serve since the start."""
     metadata = audit_input.history.metadata
-    events = audit_input.logs[held.point_id].about[held.id]
+    events = audit_input.events_of(held)
     end = events[-1]
     if end.epoch != events[0].epoch or audit_input.clocks.may_hold(end) or metadata.mode == "remote":
         return True
@@ -60,7 +60,7 @@ def may_follow_gap(audit_input: AuditInput, held: ReservationRow) -> bool:
     was_held = any(
         held.start_ms <= until_ms and from_ms <= end.at_ms for from_ms, until_ms in audit_input.clocks.holds[end.node]
     )
-    return was_held or any(fault.node == end.node for fault in metadata.faults_during(from_ns, until_ns))
+    return was_held or not metadata.is_undisturbed(end.node, from_ns, until_ns)
 
 
 def _is_early(audit_input: AuditInput, log: PointLog, event: Event) -> bool:

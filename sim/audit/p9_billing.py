@@ -36,13 +36,7 @@ def check_billing(audit_input: AuditInput, findings: Findings) -> None:
         _check_price(audit_input, row, findings)
     for log in audit_input.logs.values():
         _check_readings(audit_input, log, findings)
-        for anomaly in log.anomalies:
-            if anomaly.kind in {"price", "power"}:
-                asked = audit_input.askers(*anomaly.subjects)
-                events = [anomaly.event]
-                findings.violated(
-                    f"{anomaly.kind}-differs", log.point_id, anomaly.text, operations=asked, events=events
-                )
+    audit_input.report_anomalies(findings, {"price": "price-differs", "power": "power-differs"})
     _check_sum(audit_input, findings)
     check_bills(audit_input, findings)
 

@@ -132,13 +132,12 @@ class _Node:
         self._findings.checked += 1
         for check, text in problems:
             name = bill.session_id or bill.reservation_id or ""
-            log = self._audit_input.logs.get(bill.point_id)
             self._findings.violated(
                 check,
                 bill.point_id,
                 f"{bill.kind} {bill.id} {text}",
                 operations=self._audit_input.askers(name),
-                events=log.about.get(name, [])[-3:] if log and name else (),
+                events=self._audit_input.events_about(bill.point_id, name)[-3:],
                 facts=[f"table bill, {bill.id}: {column} {getattr(bill, column)}" for column in _JSON_COLUMNS],
             )
 
@@ -181,9 +180,8 @@ class _Node:
             if totals != (bill.excl_minor, bill.incl_minor):
                 found = f"{bill.excl_minor} net and {bill.incl_minor} gross"
                 yield "periods-differ", f"has {found}, but its periods cost {totals[0]} and {totals[1]}"
-        log = self._audit_input.logs.get(bill.point_id)
-        if log is not None and bill.session_id in log.about:
-            yield from self._untrue_times(bill, periods, log.about[bill.session_id])
+        if events := self._audit_input.events_about(bill.point_id, bill.session_id):
+            yield from self._untrue_times(bill, periods, events)
 
     def _untrue_times(self, bill: BillRow, periods: list[Slice], events: list[Event]) -> Problems:
         """Compare a bill's times with the true charge's. With true times, the recomputed price is the true price."""

@@ -4,6 +4,7 @@ from collections import Counter
 from dataclasses import dataclass, field
 from itertools import chain, repeat
 from math import inf
+from numbers import Real
 from pathlib import Path
 from typing import Any, NamedTuple
 
@@ -18,9 +19,7 @@ GOSSIP_FAULTS = frozenset({"broker_crash", "broker_pause", "gossip_loss", "gossi
 _TIMED_FAULTS = GOSSIP_FAULTS | {"crash", "partition", "one_way"}
 
 
-class Fault(NamedTuple):
-    """The beginning or end of a fault."""
-
+class _FaultTuple(NamedTuple):
     line: int
     """Index of the fault's line in the history, from 0."""
     time_ns: int
@@ -28,6 +27,11 @@ class Fault(NamedTuple):
     node: str | None
     state: str | None = None
     """``broken``, ``mending`` or ``mended``."""
+
+
+class Fault(_FaultTuple):
+    """The beginning or end of a fault. Programs unpack the tuple's five members, so further data are attributes."""
+
     cuts_only_broker: bool = False
     """Whether the fault is a partition that leaves all links intact except some to or from the broker."""
     clock_error_s: float = 0.0
@@ -105,15 +109,18 @@ class LateView(NamedTuple):
     within_ms: int
 
 
-class Gauge(NamedTuple):
-    """The highest value of a limited quantity in one process of a node."""
-
+class _GaugeTuple(NamedTuple):
     line: int
     """Index of the gauge's line in the history, from 0."""
     node: str
     name: str
     value: float
     bound: float
+
+
+class Gauge(_GaugeTuple):
+    """The highest value of a limited quantity in one process of a node. Programs unpack the tuple's five members."""
+
     time_ns: int = 0
     """When the process ended."""
 
@@ -178,9 +185,17 @@ class RunMetadata:
         """Return the kinds of faults there were."""
         return frozenset(fault.kind for fault in self.faults)
 
-    def bent_clocks(self) -> frozenset[str | None]:
-        """Return the nodes whose clocks were changed by faults."""
-        return frozenset(fault.node for fault in self.faults if fault.kind.startswith("clock_"))
+    def nodes_with(self, kind: str) -> set[str | None]:
+        """Return the nodes that had a fault of a kind."""
+        return {fault.node for fault in self.faults if fault.kind == kind}
+
+    def first_line(self, *kinds: str) -> float:
+        """Return the line at which the first fault of some kinds begins; infinity if the run had none."""
+        return next((fault.line for fault in self.faults if fault.kind in kinds), inf)
+
+    def processes(self) -> Counter[str]:
+        """Return the number of each node's processes in a virtual run, where each process ends with a line of gauges."""
+        return Counter({gauge.line: gauge.node for gauge in self.gauges}.values())
 
     def has_one_fault_at_most(self) -> bool:
         """Whether the run is simple enough for P7's time limits: at most one crash, cut, or disturbance of gossip.
@@ -188,9 +203,8 @@ class RunMetadata:
         Faults of one kind that begin together count as one, such as the two directions of a cut.
         """
         begun = {(fault.kind, fault.node, fault.time_ns // 10**9) for fault in self.faults if fault.state == "broken"}
-        process_ends = Counter(node_id for node_id, _ in {(gauge.node, gauge.line) for gauge in self.gauges})
-        process_ends.subtract(node_id for _, node_id, _ in begun if node_id)
-        has_restarts = bool(self.restarts) or any(ends > 1 for ends in process_ends.values())
+        crashed = self.nodes_with("crash")
+        has_restarts = self.restarts or any(count > 1 + (node in crashed) for node, count in self.processes().items())
         return len(begun) <= 1 and self.kinds() <= _TIMED_FAULTS and not has_restarts
 
     def leaps(self, node_id: str) -> list[Fault]:
@@ -219,96 +233,103 @@ class RunMetadata:
         wrong = self.periods(node_id, "clock_")
         return any(since <= until_ns + _ROUNDING_NS and from_ns <= until + LEAP_MIN_S * 1e9 for since, until in wrong)
 
-    def is_undisturbed(self, node_id: str, from_s: float, until_s: float) -> bool:
-        """Whether a node had none of the scenario's faults during a period, given in seconds of the run."""
-        return all(fault.node != node_id for fault in self.faults_during(from_s * 1e9, until_s * 1e9))
+    def is_undisturbed(self, node_id: str | None, from_ns: float, until_ns: float) -> bool:
+        """Whether a node had none of the scenario's faults during a period."""
+        return all(fault.node != node_id for fault in self.faults_during(from_ns, until_ns))
 
     def faults_during(self, from_ns: float, until_ns: float) -> list[Fault]:
-        """Return a record of each fault that was active at some time of a period."""
-        active: Counter[Fault] = Counter()
-        within = []
+        """Return the beginning of each fault that was active at some time of a period."""
+        active: dict[object, list[Fault]] = {}
         for fault in self.faults:
-            if fault.time_ns < from_ns:
-                alike = fault._replace(line=0, time_ns=0, state=None, clock_error_s=0.0, jump_s=0.0, is_from_boot=False)
-                active[alike] += (fault.state == "broken") - (fault.state == "mended")
-            elif fault.time_ns <= until_ns:
-                within.append(fault)
-        return [*within, *+active]
+            alike = active.setdefault((fault.kind, fault.node, fault.cuts_only_broker), [])
+            if fault.state == "broken" and fault.time_ns <= until_ns:
+                alike.append(fault)
+            elif fault.state == "mended" and fault.time_ns < from_ns:
+                del alike[:1]
+        return list(chain(*active.values()))
 
     def take(self, path: Path, line: Json) -> None:
         """Process a line of ``run`` or ``nemesis``. Raises ``AuditError`` naming file and line."""
-        if line["process"] == "nemesis":
-            self.faults.append(_fault(path, line))
-        elif line["f"] in self.observations:
-            seen = Observation(line["index"], line["time_ns"], _text(path, line, "node") or "", _value(line))
-            self.observations[line["f"]].append(seen)
-        else:
-            self._take_record(path, line)
-
-    def _take_record(self, path: Path, line: Json) -> None:
-        f = line["f"]
-        if f == "begin":
-            self._begin(path, line)
-        elif f == "heal":
-            self.heal_ns = line["time_ns"]
-            self.heal_line = line["index"]
-        elif f == "calm":
-            self.is_calm = True
-        elif f == "restart":
-            self.restarts.append(_restart(path, line))
-        elif f == "gauges":
-            self.gauges += _gauges(path, line)
-        elif f == "agreement":
-            self.late_views += _late_views(path, line)
-            self.agreed_views = len(_value(line).get("after_ms") or ())
-        elif f == "members":
-            self.members.append(_members(path, line))
-        elif f == "workers":
-            self._workers(path, line)
-        elif f == "superseded":
-            act = line["time_ns"], _text(path, line, "node") or "", str(_value(line).get("what"))
-            self.superseded_acts.append(act)
-        elif f == "sent":
-            self.undelivered += [read_on_disk(path, line, record) for record in _value(line).get("on_disk") or ()]
-        elif f == "copy":
-            self.copied[_text(path, line, "key") or ""] = None
-        elif f == "end":
-            self.ended = True
-            clocks_ms = _value(line).get("clocks_ms") or {}
-            if not isinstance(clocks_ms, dict) or not all(type(time_ms) is int for time_ms in clocks_ms.values()):
-                raise _error(path, line, f"clocks_ms {clocks_ms!r}; expected a time for each node")
-            self.clocks_ms = clocks_ms
-            self.has_true_times = "true_times_ms" in _value(line)
-            self.true_times_ms = _value(line).get("true_times_ms", {})
-            self.confirmed_ns = _value(line).get("confirmed_ns")
-
-    def _workers(self, path: Path, line: Json) -> None:
-        workers = _value(line).get("workers")
-        if not isinstance(workers, list) or not all(map(_is_worker, workers)):
-            raise _error(path, line, f"workers: expected the number and uncertainty_ns of each; found {workers!r}")
-        self.uncertainty_ns = {worker["worker"]: worker["uncertainty_ns"] for worker in workers}
-        self.lost_workers = [worker["worker"] for worker in workers if worker.get("lost")]
-
-    def _begin(self, path: Path, line: Json) -> None:
         value = _value(line)
-        mode = value.get("mode")
-        civil_start_ms = value.get("civil_start_ms")
-        scale = value.get("scale", 1.0)
-        if mode is not None and not isinstance(mode, str):
-            raise _error(path, line, f"mode {mode!r} is not a string")
-        if civil_start_ms is not None and type(civil_start_ms) is not int:
-            raise _error(path, line, f"civil_start_ms {civil_start_ms!r} is not a number")
-        if not _is_number(scale) or scale <= 0:
-            raise _error(path, line, f"scale {scale!r} is not a positive number")
-        limits = value.get("limits", {})
-        if not isinstance(limits, dict) or not all(map(_is_number, limits.values())):
-            raise _error(path, line, f"limits {limits!r}; expected a number for each limit")
+        try:
+            if line["process"] == "nemesis":
+                self.faults.append(_fault(line, value))
+            elif line["f"] == "sent":
+                self.undelivered += [read_on_disk(path, line, record) for record in value.get("on_disk") or ()]
+            elif line["f"] in (*self.observations, "restart", "gauges", "members", "superseded"):
+                self._take_node_record(line, _member(line, "node", str), value)
+            else:
+                self._take_run_record(line, value)
+        except ValueError as error:
+            raise _error(path, line, f"{line['f']}: {error}") from error
+
+    def _take_node_record(self, line: Json, node: str, value: Json) -> None:
+        time_ns = line["time_ns"]
+        match line["f"]:
+            case "restart":
+                self.restarts.append(
+                    Restart(node, _member(value, "after_line", int), _member(value, "before_line", int))
+                )
+            case "gauges":
+                for told in _member(value, "gauges", list):
+                    name = _member(told, "name", str)
+                    gauge = Gauge(line["index"], node, name, _member(told, "value", Real), _member(told, "bound", Real))
+                    gauge.time_ns = time_ns
+                    self.gauges.append(gauge)
+            case "members":
+                listed = {other: _state_and_epoch(told) for other, told in _member(value, "nodes", dict).items()}
+                self.members.append(Members(time_ns, node, _member(value, "epoch", int), listed))
+            case "superseded":
+                self.superseded_acts.append((time_ns, node, str(value.get("what"))))
+            case observed:
+                self.observations[observed].append(Observation(line["index"], time_ns, node, value))
+
+    def _take_run_record(self, line: Json, value: Json) -> None:
+        match line["f"]:
+            case "begin":
+                self._begin(value)
+            case "heal":
+                self.heal_ns = line["time_ns"]
+                self.heal_line = line["index"]
+            case "calm":
+                self.is_calm = True
+            case "agreement":
+                within_ms = _member(value, "within_ms", int)
+                for view in _member(value, "late", list):
+                    after_ms = _member(view, "after_ms", int | None)
+                    late = LateView(_member(view, "node", str), _member(view, "point", str), after_ms, within_ms)
+                    self.late_views.append(late)
+                self.agreed_views = len(value.get("after_ms") or ())
+            case "workers":
+                for worker in _member(value, "workers", list):
+                    self._take_worker(worker)
+            case "copy":
+                self.copied[_member(line, "key", str)] = None
+            case "end":
+                self.ended = True
+                self.clocks_ms = _mapping(value, "clocks_ms", int)
+                self.has_true_times = "true_times_ms" in value
+                self.true_times_ms = _mapping(value, "true_times_ms", int)
+                self.confirmed_ns = value.get("confirmed_ns")
+
+    def _take_worker(self, worker: Json) -> None:
+        number = _member(worker, "worker", int)
+        self.uncertainty_ns[number] = _member(worker, "uncertainty_ns", int)
+        if self.uncertainty_ns[number] < 0:
+            raise ValueError(f"the uncertainty_ns of worker {number} is negative")
+        if worker.get("lost"):
+            self.lost_workers.append(number)
+
+    def _begin(self, value: Json) -> None:
+        self.mode = _member(value, "mode", str | None)
+        self.civil_start_ms = _member(value, "civil_start_ms", int | None)
+        self.scale = _member(value, "scale", Real, 1.0)
+        if self.scale <= 0:
+            raise ValueError(f"scale {self.scale} is not a positive number")
+        limits = _mapping(value, "limits", Real)
         self.limits = NodeLimits(**{name: limits[name] for name in NodeLimits._fields if name in limits})
-        self.mode = mode
-        self.has_retry_after = mode == "virtual" or value.get("has_retry_after") is True
-        self.may_have_proxy = mode == "remote" or value.get("has_proxy", mode != "virtual") is True
-        self.civil_start_ms = civil_start_ms
-        self.scale = scale
+        self.has_retry_after = self.mode == "virtual" or value.get("has_retry_after") is True
+        self.may_have_proxy = self.mode == "remote" or value.get("has_proxy", self.mode != "virtual") is True
 
 
 def has_nodes(path: Path) -> bool:
@@ -335,73 +356,22 @@ def read_on_disk(path: Path, line: Json, record: Any) -> OnDisk:
     raise _error(path, line, f"on_disk {record!r}; expected a point or trip, a seq or status, a seq and a boolean")
 
 
-def _fault(path: Path, line: Json) -> Fault:
-    value = _value(line)
-    state = value.get("state")
-    known_state = state if isinstance(state, str) else None
-    node = _text(path, line, "node")
-    error_s = _clock_error_s(value) if state == "broken" else 0.0
-    fault = Fault(line["index"], line["time_ns"], line["f"], node, known_state, _cuts_only_broker(value), error_s)
-    if state == "broken" and _is_number(value.get("by_s")):
-        return fault._replace(jump_s=value["by_s"], is_from_boot=value.get("from_boot") is True)
+def _fault(line: Json, value: Json) -> Fault:
+    fault = Fault(line["index"], line["time_ns"], line["f"], _member(line, "node", str | None), value.get("state"))
+    fault.cuts_only_broker = _cuts_only_broker(value)
+    if fault.state == "broken":
+        drift_s = _member(value, "ppm", Real, 0) / 1e6 * _member(value, "for_s", Real, 0)
+        fault.jump_s = _member(value, "by_s", Real, 0)
+        fault.clock_error_s = abs(fault.jump_s) + abs(drift_s)
+        fault.is_from_boot = value.get("from_boot") is True
     return fault
 
 
-def _clock_error_s(fault: Json) -> float:
-    by_s, ppm, for_s = (abs(fault[name]) if _is_number(fault.get(name)) else 0 for name in ("by_s", "ppm", "for_s"))
-    return by_s + ppm / 1e6 * for_s
-
-
-def _restart(path: Path, line: Json) -> Restart:
-    node = _text(path, line, "node")
-    after_line = _value(line).get("after_line")
-    before_line = _value(line).get("before_line")
-    if node is None or type(after_line) is not int or type(before_line) is not int:
-        raise _error(path, line, "restart: expected a node, after_line and before_line")
-    return Restart(node, after_line, before_line)
-
-
-def _gauges(path: Path, line: Json) -> list[Gauge]:
-    node = _text(path, line, "node")
-    told = _value(line).get("gauges")
-    if node is None or not isinstance(told, list):
-        raise _error(path, line, "gauges: expected a node and a list of gauges")
-    found = []
-    for gauge in told:
-        whole = isinstance(gauge, dict) and isinstance(gauge.get("name"), str)
-        if not whole or not (_is_number(gauge.get("value")) and _is_number(gauge.get("bound"))):
-            raise _error(path, line, f"gauges: expected name, value and bound; found {gauge!r}")
-        found.append(Gauge(line["index"], node, gauge["name"], gauge["value"], gauge["bound"], line["time_ns"]))
-    return found
-
-
-def _late_views(path: Path, line: Json) -> list[LateView]:
-    value = _value(line)
-    within_ms = value.get("within_ms")
-    late = value.get("late")
-    if type(within_ms) is not int or not isinstance(late, list):
-        raise _error(path, line, "agreement: expected within_ms and a list of those that were late")
-    found = []
-    for view in late:
-        whole = isinstance(view, dict) and isinstance(view.get("node"), str) and isinstance(view.get("point"), str)
-        if not whole or not isinstance(view.get("after_ms"), int | None):
-            raise _error(path, line, f"agreement: expected node, point and after_ms; found {view!r}")
-        found.append(LateView(view["node"], view["point"], view["after_ms"], within_ms))
-    return found
-
-
-def _members(path: Path, line: Json) -> Members:
-    node = _text(path, line, "node")
-    told = _value(line)
-    epoch = told.get("epoch")
-    nodes = told.get("nodes")
-    if node is None or type(epoch) is not int or not isinstance(nodes, dict):
-        raise _error(path, line, "members: expected a node, its epoch, and what it believes of others")
-    for name, believed in nodes.items():
-        whole = isinstance(believed, list) and len(believed) == 2
-        if not whole or not isinstance(believed[0], str) or type(believed[1]) is not int:
-            raise _error(path, line, f"members: expected state and epoch of {name}; found {believed!r}")
-    return Members(line["time_ns"], node, epoch, {name: (state, at) for name, (state, at) in nodes.items()})
+def _state_and_epoch(told: object) -> tuple[str, int]:
+    match told:
+        case [str(state), int(epoch)]:
+            return state, epoch
+    raise ValueError(f"expected a node's state and epoch; found {told!r}")
 
 
 def _cuts_only_broker(fault: Json) -> bool:
@@ -415,21 +385,20 @@ def _value(line: Json) -> dict[str, Any]:
     return value if isinstance(value, dict) else {}
 
 
-def _text(path: Path, line: Json, name: str) -> str | None:
-    value = line.get(name)
-    if value is not None and not isinstance(value, str):
-        raise _error(path, line, f"{name} {value!r} is not a string")
-    return value
+def _member(record: object, name: str, kind: Any, default: object = None) -> Any:
+    """Return a member of a JSON object. Raises ``ValueError`` if the member isn't of the type ``kind``."""
+    value = record.get(name, default) if isinstance(record, dict) else None
+    if isinstance(value, kind) and not isinstance(value, bool):
+        return value
+    raise ValueError(f"{name} is missing or wrong: {value!r}")
 
 
-def _is_worker(value: Any) -> bool:
-    names = ("worker", "uncertainty_ns")
-    return isinstance(value, dict) and all(type(value.get(name)) is int and value[name] >= 0 for name in names)
-
-
-def _is_number(value: Any) -> bool:
-    return isinstance(value, int | float) and not isinstance(value, bool)
+def _mapping(record: Json, name: str, kind: type) -> Json:
+    """Return an optional member of a JSON object that maps names to values of the type ``kind``."""
+    mapping = _member(record, name, dict | None) or {}
+    return {key: _member(mapping, key, kind) for key in mapping}
 
 
 def _error(path: Path, line: Json, text: str) -> AuditError:
+    """Return an error that names a line of a history."""
     return AuditError(f"{path}:{line['index'] + 1}: {text}")

@@ -15,8 +15,8 @@ _WITHOUT_REPLAY = {
     "session-differs stop-lost archive-incomplete archived-twice",
     "P5": "",
     "P6": "foreign-row foreign-event foreign-answer",
-    "P7": "members-differ dead-vouched-for epoch-reused",
-    "P8": "never-answered never-resolved in-doubt-leaked trip-leaked",
+    "P7": "members-differ dead-vouched-for never-dead epoch-reused",
+    "P8": "never-answered never-resolved last-booking-refused in-doubt-leaked trip-leaked",
     "P9": "cost energy room bill-gap bill-lost bill-changed credit-differs lines-differ",
     "P15": "entry-lost unused-billed",
 }

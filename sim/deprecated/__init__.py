@@ -4,6 +4,7 @@ Nothing else imports this package, except to give its tables to the import hook 
 """
 
 from types import ModuleType
+from typing import Any
 
 from sim.deprecated._arguments import ARGUMENTS, REQUEST_ARGUMENTS
 from sim.deprecated._members import MEMBERS
@@ -19,8 +20,19 @@ def _complete_store(module: ModuleType) -> None:
     add_released_methods(module.VirtualStore)
 
 
+def _complete_run_metadata(module: ModuleType) -> None:
+    from nodes.deprecated.renamed_members import warn_of_old_name
+
+    def bent_clocks(self: Any) -> frozenset[str | None]:
+        """Return the nodes whose clocks were changed by faults."""
+        warn_of_old_name("RunMetadata.bent_clocks", "RunMetadata.faults")
+        return frozenset(fault.node for fault in self.faults if fault.kind.startswith("clock_"))
+
+    module.RunMetadata.bent_clocks = bent_clocks
+
+
 TABLES: dict[str, object] = {
-    "ADAPTERS": {"sim.worlds.virtual.store": _complete_store},
+    "ADAPTERS": {"sim.audit.run_metadata": _complete_run_metadata, "sim.worlds.virtual.store": _complete_store},
     "ARGUMENTS": ARGUMENTS,
     "MEMBERS": MEMBERS,
     "MODULES": MODULES,

@@ -138,7 +138,8 @@ def test_a_leap_excuses_no_time_that_a_bill_counts(run: Path):
     longer = "json_set(periods, '$[0].state', 'charging', '$[0].duration_s', 3000)"
     execute(run, f"UPDATE bill SET periods = {longer} WHERE session_id IS NOT NULL AND energy_wh > 0")
     audit_input = read_audit_input(run)
-    leap = Fault(0, 0, "clock_jump", "server1", "broken", clock_error_s=3_600, jump_s=3_600)
+    leap = Fault(0, 0, "clock_jump", "server1", "broken")
+    leap.clock_error_s = leap.jump_s = 3_600
     audit_input.history.metadata.faults.append(leap)
     findings = Findings("P9")
     check_bills(audit_input, findings)

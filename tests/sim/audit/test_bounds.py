@@ -70,7 +70,7 @@ def test_gauges_that_cannot_be_read(tmp_path: Path, value: object):
     run.add_line("run", "gauges", node="server1", value=value)
     with pytest.raises(AuditError) as caught:
         run.audit_in(tmp_path)
-    assert str(caught.value).startswith(f"{tmp_path}/history.jsonl:{len(run.lines) - 1}: gauges: expected ")
+    assert str(caught.value).startswith(f"{tmp_path}/history.jsonl:{len(run.lines) - 1}: gauges: ")
 
 
 @pytest.mark.parametrize(

@@ -29,14 +29,18 @@ def test_metadata_of_a_virtual_run(tmp_path: Path):
     )
     found = read_operations(path).metadata
     assert (found.mode, found.heal_ns, found.end_ns, found.ended) == ("virtual", 1_000_000_000, 2_000_000_000, True)
-    assert [(fault.line, fault.kind, fault.node) for fault in found.faults] == [
-        (1, "crash", "n1"),
-        (4, "partition", None),
-    ]
-    assert [tuple(gauge) for gauge in found.gauges] == [(2, "n1", "depth", 3, 4, 2)]
+    assert found.faults == [(1, 1, "crash", "n1", None), (4, 3, "partition", None, None)]
+    assert [(tuple(gauge), gauge.time_ns) for gauge in found.gauges] == [((2, "n1", "depth", 3, 4), 2)]
     assert found.kinds() == {"crash", "partition"}
     assert (found.clocks_ms, list(found.copied)) == ({"n1": 7}, ["k1"])
     assert found.civil_ms(found.end_ns) == 5_000 + 4_000
+
+
+def test_the_released_method_names_the_nodes_with_changed_clocks(tmp_path: Path):
+    faults = ({"f": kind, "process": "nemesis", "node": node} for kind, node in (("clock_jump", "n1"), ("crash", "n2")))
+    found = read_operations(history(tmp_path, *faults)).metadata
+    with pytest.deprecated_call():
+        assert found.bent_clocks() == {"n1"}
 
 
 def test_an_old_history_without_metadata_is_read(tmp_path: Path):
@@ -48,14 +52,15 @@ def test_an_old_history_without_metadata_is_read(tmp_path: Path):
 @pytest.mark.parametrize(
     ("line", "text"),
     [
-        ({"f": "begin", "value": {"mode": 7}}, "mode 7 is not a string"),
-        ({"f": "begin", "value": {"civil_start_ms": "noon"}}, "civil_start_ms 'noon' is not a number"),
+        ({"f": "begin", "value": {"mode": 7}}, "mode is missing or wrong: 7"),
+        ({"f": "begin", "value": {"civil_start_ms": "noon"}}, "civil_start_ms is missing or wrong: 'noon'"),
         ({"f": "begin", "value": {"scale": 0}}, "scale 0 is not a positive number"),
-        ({"f": "crash", "process": "nemesis", "node": 7}, "node 7 is not a string"),
-        ({"f": "copy", "key": 7}, "key 7 is not a string"),
-        ({"f": "gauges", "value": {"gauges": []}}, "gauges: expected a node and a list of gauges"),
-        ({"f": "gauges", "node": "n", "value": {"gauges": [{}]}}, "gauges: expected name, value and bound; found {}"),
-        ({"f": "end", "value": {"clocks_ms": {"n": "noon"}}}, "clocks_ms {'n': 'noon'}; expected a time for each node"),
+        ({"f": "crash", "process": "nemesis", "node": 7}, "node is missing or wrong: 7"),
+        ({"f": "members", "node": "n", "value": {"nodes": {"m": 7}}}, "expected a node's state and epoch; found 7"),
+        ({"f": "copy", "key": 7}, "key is missing or wrong: 7"),
+        ({"f": "gauges", "value": {"gauges": []}}, "node is missing or wrong: None"),
+        ({"f": "gauges", "node": "n", "value": {"gauges": [{}]}}, "name is missing or wrong: None"),
+        ({"f": "end", "value": {"clocks_ms": {"n": "noon"}}}, "n is missing or wrong: 'noon'"),
     ],
 )
 def test_a_malformed_record_is_an_error_with_its_place(tmp_path: Path, line: dict[str, Any], text: str):
@@ -63,4 +68,4 @@ def test_a_malformed_record_is_an_error_with_its_place(tmp_path: Path, line: dic
     path = history(tmp_path, {"f": "fate"}, line)
     with pytest.raises(AuditError) as caught:
         read_operations(path)
-    assert str(caught.value) == f"{path}:2: {text}"
+    assert str(caught.value) == f"{path}:2: {line['f']}: {text}"

@@ -60,5 +60,5 @@ def test_the_effects_of_a_key_are_a_retention_apart(tmp_path, apart_s, expected)
 def test_a_limit_that_is_no_number_is_an_error(tmp_path):
     run = short_retention()
     run.lines[0]["value"]["limits"] = {"answer_retention_s": "long"}
-    with pytest.raises(AuditError, match="expected a number for each limit"):
+    with pytest.raises(AuditError, match=r"begin: \w+ is missing or wrong"):
         run.audit_in(tmp_path)

@@ -87,5 +87,5 @@ def test_requests_that_a_lost_worker_could_not_report_break_no_promise(tmp_path:
 
 
 def test_a_negative_uncertainty_is_refused(tmp_path: Path):
-    with pytest.raises(AuditError, match="workers: expected the number and uncertainty_ns"):
+    with pytest.raises(AuditError, match=r"workers: the uncertainty_ns of worker \d is negative"):
         with_workers(scripted_run().copy().run, -1).audit_in(tmp_path)
