@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any
 from sim.history import Json
 from sim.planted_bugs.durability import CRASHES_AT_SLOW_COMMITS
 from sim.planted_bugs.planting import planted_bug
+from sim.scenario.random_faults import RandomFaults
 
 if TYPE_CHECKING:
     from sqlalchemy import Connection
@@ -36,6 +37,9 @@ if TYPE_CHECKING:
     from nodes.store.database import Database
 
 _LOSSY_GOSSIP: Json = {"gossip_loss": {"per_hour": 30, "for_s": 600, "share": 0.5}}
+_NO_DRAWN_FAULTS: Json = {kind: {"per_hour": 0} for kind in RandomFaults.model_fields if kind != "aimed"}
+"""Rates for a bug that breaks a time limit, which the audit checks only in runs with at most one fault."""
+_LOST_BROKER: Json = {"kind": "broker_crash", "at_s": 30, "for_s": 900}
 _BUSY_MS = 60_000
 """Time after a change for which an owner counts as busy.
 
@@ -193,8 +197,9 @@ def _ignore_position(_original: Callable[..., None], _view: View, node_id: str, 
     also={"nodes.cluster.gossip.view:View.note_position": _ignore_position},
     settings={
         "virtual": {"crash_at_commit_share": 0, "operator_acts_per_hour": 600, "view_reads_per_hour": 600},
-        "random_faults": {"gossip_loss": {"per_hour": 4, "for_s": 600, "share": 1}, "gossip_forge": {"per_hour": 0}},
+        "random_faults": _NO_DRAWN_FAULTS,
     },
+    faults=({"kind": "gossip_loss", "at_s": 30, "for_s": 900, "share": 1},),
 )
 def busy_owner_hides_its_hash(
     original: Callable[..., tuple[int, int, str | None]], summary: PointsSummary
@@ -208,6 +213,35 @@ def busy_owner_hides_its_hash(
     last_change_ms = max((point.updated_ms for point in node_actor.points()), default=0)
     is_busy = node_actor._clock.now_ms() - last_change_ms < _BUSY_MS
     return points, ver, None if is_busy else points_hash
+
+
+@planted_bug(
+    "nodes.cluster.gossip.anti_entropy:AntiEntropy._pull",
+    "P7",
+    budget_seeds=10,
+    scenario=("broker_crash",),
+    settings={"virtual": {"crash_at_commit_share": 0}, "random_faults": _NO_DRAWN_FAULTS},
+    faults=(_LOST_BROKER,),
+)
+async def repair_fetches_nothing(_original: Any, _anti_entropy: Any, node: NodeView, area: Any) -> None:
+    """Anti-entropy asks no owner, so views stand still while the broker is down. Reported as ``view-frozen``."""
+    del node, area
+
+
+@planted_bug(
+    "nodes.cluster.gossip.view:View.put",
+    "P7",
+    budget_seeds=10,
+    settings={"virtual": {"crash_at_commit_share": 0}, "random_faults": _NO_DRAWN_FAULTS},
+)
+def charging_point_dropped(
+    original: Callable[..., bool], view: View, point_id: str, witness: Witness, data: Availability
+) -> bool:
+    """A view drops a point for as long as a car charges there. Reported as ``view-missing``."""
+    is_stored = original(view, point_id, witness, data)
+    if data.status == "CHARGING" and point_id in view.points:
+        view.forget(point_id)
+    return is_stored
 
 
 @planted_bug(
@@ -278,6 +312,21 @@ def dead_never_asked_again(original: Callable[..., None], prober: Prober, node_i
 
     if prober._members.state(node_id) is not NodeState.DEAD:
         original(prober, node_id)
+
+
+@planted_bug("nodes.cluster.membership.members:Members.declare_dead", "P7", budget_seeds=60, scenario=("crash",))
+def suspicion_never_ends(_original: Any, _members: Members, now: Now) -> None:
+    """A suspected node is never declared dead. Reported as ``never-dead``."""
+    del now
+
+
+@planted_bug("nodes.cluster.gossip.view:View.is_stale", "P7", budget_seeds=60, scenario=("crash",))
+def dead_owner_not_stale(original: Callable[..., bool], view: View, node_id: str) -> bool:
+    """The points of a node that was declared dead aren't marked as stale. Reported as ``dead-vouched-for``."""
+    from nodes.domain.cluster import NodeState
+
+    is_dead = node_id in view.nodes and view.nodes[node_id].state is NodeState.DEAD
+    return original(view, node_id) and not is_dead
 
 
 class _PeersWithoutEpoch:

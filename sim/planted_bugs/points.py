@@ -122,6 +122,29 @@ def clock_leap_believed(original: Callable[..., int], self: TrustedClock, machin
     return machine_ms
 
 
+@planted_bug("nodes.actors.node_actor:NodeActor._restore", "P8", budget_seeds=20, scenario=("crash",))
+def restart_excuses_nobody(original: Callable[..., None], node_actor: Any, point: Point, now_ms: int) -> None:
+    """A driver who came while the node was down is a no-show. Reported as ``fee-for-outage``."""
+    original(node_actor, point, now_ms)
+    point.restored_ms = 0
+
+
+@planted_bug(
+    "nodes.actors.point_actor:PointActor.note_leap",
+    "P8",
+    budget_seeds=10,
+    scenario=("clock_jump",),
+    faults=({"kind": "clock_jump", "node": "server1", "at_s": 60, "for_s": 1_800, "by_s": 172_800},),
+)
+def point_stays_in_future(original: Callable[..., None], actor: Any, by_ms: int, to_ms: int) -> None:
+    """A point keeps a wrong clock's time after the correction, and refuses every window as past.
+
+    Reported as ``last-booking-refused``.
+    """
+    if by_ms >= 0:
+        original(actor, by_ms, to_ms)
+
+
 _copies: dict[int, tuple[Point, Answer]] = {}
 """Each point and the response with the point's last copied state, by ``id()`` of the point."""
 
