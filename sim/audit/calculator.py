@@ -51,7 +51,7 @@ class Usage(NamedTuple):
     currents: Sequence[tuple[int, float]] = ()
     has_session: bool = True
     skipped: Sequence[Interval] = ()
-    """The parts of ``paused`` that a clock has skipped, and that count towards no duration."""
+    """The times that a clock has skipped, and that count towards no duration."""
 
 
 class Slice(NamedTuple):
@@ -169,15 +169,18 @@ class Calculator:
     def _cut(
         self, from_s: int, until_s: int, marks_s: Iterable[int], skipped: Sequence[Interval] = ()
     ) -> list[Interval]:
-        grid_s: list[int] = []
+        grid_s = [at_s for a, b in skipped for at_s in self._grid(a, min(b, a + 7 * _DAY_S))]
         durations_s: list[int] = []
         for (_, begin_s), (end_s, _) in pairwise([(0, from_s), *skipped, (until_s, 0)]):
-            grid_s += begin_s, end_s, *range(begin_s - begin_s % self._grid_s, end_s, self._grid_s)[1:]
+            grid_s += begin_s, end_s, *self._grid(begin_s, end_s)
             origin_s = from_s + overlap(skipped, from_s, begin_s)
             reached_s = (origin_s + duration_s for duration_s in self._bounds("min_duration", "max_duration"))
             durations_s += (at_s for at_s in reached_s if begin_s < at_s < end_s)
         inner_s = sorted({cut_s for cut_s in (*grid_s, *durations_s, *marks_s) if from_s < cut_s < until_s})
         return list(pairwise([from_s, *inner_s, max(from_s, until_s)]))
+
+    def _grid(self, begin_s: int, end_s: int) -> range:
+        return range(begin_s - begin_s % self._grid_s, end_s, self._grid_s)[1:]
 
     def _session_slices(self, usage: Usage) -> Iterator[Slice]:
         meter = Meter(usage)
@@ -186,7 +189,7 @@ class Calculator:
         idle, paused, skipped = ([(a // 1000, b // 1000) for a, b in intervals] for intervals in stops)
         marks_s = [edge for interval in (*idle, *paused) for edge in interval]
         marks_s += [begin_s + self._grace_s for begin_s in (usage.start_ms // 1000, *marks_s)]
-        # Skipped time isn't cut where a price changes by the clock, so a needless cut would change its energy's price.
+        # After a skipped week, prices don't follow the clock, so a needless cut would change the energy's price.
         marks_s = [mark_s for mark_s in marks_s if not overlap(skipped, mark_s, mark_s + 1)]
         if skipped or self._bounds("min_power", "max_power"):
             marks_s += [at_ms // 1000 for at_ms in meter.times_ms]
@@ -203,7 +206,7 @@ class Calculator:
                 state = "grace" if from_s < idle_since_s + self._grace_s else "idle"
             else:
                 idle_since_s = None
-            flow = (meter.power_w(from_s), current_a) if state == "charging" else (0, current_a and 0)
+            flow = (meter.power_w(from_s), current_a) if state in ("charging", "skipped") else (0, current_a and 0)
             for start_s, duration_s, energy_wh in self._by_tiers(meter, from_s, until_s):
                 yield Slice(start_s, duration_s, state, energy_wh, *flow)
 

@@ -64,7 +64,7 @@ class Stage(NamedTuple):
         skipped = self._times_of("skipped", end_ms)
         idle = _without(_long(merged([*idle, *parked])), skipped)
         skipped = _without(skipped, list(self._shown_charging(curve, skipped)))
-        paused = _without(merged([*paused, *skipped, (stop_ms, end_ms)]), idle)
+        paused = _without(merged([*paused, (stop_ms, end_ms)]), idle)
         volts = 230 if row.max_power_w <= _AC_MAX_W else 400
         currents = [(a, (y - x) * _MS_PER_HOUR // (volts * (b - a))) for (a, x), (b, y) in pairwise(curve) if b > a]
         reserved = None if self.reserved_ms is None else (min(self.reserved_ms, start_ms), start_ms, False)

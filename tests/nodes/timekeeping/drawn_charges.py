@@ -98,12 +98,12 @@ def _drawn_outage(rng, minutes):
     return Outage(since, since + rng.choice((7, 20, 45, 180, 62 * 60)), is_pause=rng.random() < 0.5)
 
 
-def outcome_of(day, folder):
+def outcome_of(day, folder, set_tariff=by_the_minute):
     """Play the day on a node whose database is in that folder."""
     outcomes = []
 
     async def story(place):
-        await by_the_minute(place)
+        await set_tariff(place)
         await _Player(place, day).run()
         ids, amounts_minor, energies_wh = zip(*await bills(place, "id", "incl_minor", "energy_wh"), strict=True)
         is_named = any(ids[-1] in text for text in await misdated_alerts(place))

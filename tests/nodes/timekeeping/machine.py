@@ -1,6 +1,6 @@
 """Faults of a node's machine, and what the tests of timekeeping look at afterwards."""
 
-from nodes.domain.commands import CreatePoint, Reserve
+from nodes.domain.commands import ChangePoint, CreatePoint, Reserve
 from nodes.requests.request import ReadReservation
 from tests.nodes.billing.charges import with_tariff
 from tests.nodes.domain.tariffs.pricing.tariffs import element
@@ -18,6 +18,15 @@ async def by_the_minute(place):
     elements = [element("TIME", 18, min_duration=5_400), element("TIME", 6), element("ENERGY", 0.3)]
     await with_tariff(place, currency="BRL", elements=elements)
     await place.ask(CreatePoint(place.node.actor.point(POINT).spec), PLAIN)
+
+
+async def by_time_of_day(place):
+    """Create ``PLAIN``, and let a kWh cost 0.80 until 08:30 UTC, which is 90 minutes after the start, and then 0.20."""
+    await by_the_minute(place)
+    await place.ask(ChangePoint(time_zone="UTC"))
+    await place.ask(ChangePoint(time_zone="UTC"), PLAIN)
+    elements = [element("ENERGY", 0.8, start_time="00:00", end_time="08:30"), element("ENERGY", 0.2)]
+    await with_tariff(place, currency="BRL", elements=elements)
 
 
 def price_minor(minutes, energy_wh):

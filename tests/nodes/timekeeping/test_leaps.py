@@ -296,7 +296,7 @@ def test_a_step_forward_costs_nothing_even_if_it_is_confirmed(tmp_path, step_ms)
     play(tmp_path, story)
 
 
-def test_ten_skipped_years_are_one_period_of_the_bill(tmp_path):
+def test_ten_skipped_years_have_only_the_periods_of_one_week(tmp_path):
     async def story(place):
         await place.ask(ChangePoint(time_zone="UTC"))
         await with_tariff(place, energy=0.5, per_min=0.1, times=[{"from": "22:00", "until": "06:00", "energy": 0.2}])
@@ -306,7 +306,7 @@ def test_ten_skipped_years_are_one_period_of_the_bill(tmp_path):
         await box.end(7_000)
         [(periods, billed_minor)] = await bills(place, "periods", "incl_minor")
         shown = [(period.state, period.is_skipped) for period in periods]
-        assert shown == [("charging", None), ("paused", True), ("charging", None)]
+        assert shown == [("charging", None), *[("paused", True)] * (2 * 7 + 1), ("charging", None)]
         assert billed_minor == 6 * 50 + 30 * 10
 
     play(tmp_path, story)

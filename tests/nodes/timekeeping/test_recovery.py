@@ -77,11 +77,20 @@ def test_the_charges_of_lagging_points_go_on_after_the_upgrade(tmp_path, dump, m
         await place.ask(Stop(place.node.actor.point(PLAIN).session.id, 3_000), PLAIN)
         by_station, by_app = await bills(place, "incl_minor", "ended_ms")
         for billed_minor, ended_ms in (by_station, by_app):
-            assert price_minor(28, 3_000) <= billed_minor <= price_minor(30, 3_000)
+            assert price_minor(27.5, 3_000) <= billed_minor <= price_minor(30, 3_000)  # the mark is a minute old
             assert ended_ms == pytest.approx(place.clock.now_ms(), abs=3_000)
 
     write_older(tmp_path, 24, dump)
     play(tmp_path, story, START_MS + minute * MINUTE_MS)
+
+
+def test_readings_after_the_leap_get_the_nodes_time_in_the_upgrade(tmp_path):
+    async def story(place):
+        [(read_ms, _)] = place.node.actor.point(POINT).session.curve
+        assert read_ms == pytest.approx(place.clock.now_ms() - MINUTE_MS, abs=3_000)
+
+    write_older(tmp_path, 24, "point_behind")
+    play(tmp_path, story, START_MS + 563 * MINUTE_MS)
 
 
 @pytest.mark.slow

@@ -1,12 +1,14 @@
 """No bill is higher than the price of the true charge, unless the alert ``bills_misdated`` names the bill."""
 
 from dataclasses import replace
+from random import Random
 
 import pytest
 
 from nodes.ocpp.schemas import Version
 from tests.nodes.stations.virtual_site import VERSIONS
 from tests.nodes.timekeeping.drawn_charges import Day, Outage, WrongClock, drawn_day, outcome_of
+from tests.nodes.timekeeping.machine import by_time_of_day
 
 _ROUNDING_MINOR = 2
 _SEEDS = [*range(20), *(pytest.param(seed, marks=(pytest.mark.long, pytest.mark.nightly)) for seed in range(20, 600))]
@@ -20,6 +22,26 @@ def test_no_driver_pays_for_a_drawn_bad_day(tmp_path, seed):
     assert outcome.billed_minor <= day.true_minor + _ROUNDING_MINOR or outcome.is_named, day
     if day.version is not None:  # an app's energy is limited by the time that the node has seen
         assert outcome.energy_wh == day.energy_wh(day.minutes), day
+
+
+@pytest.mark.parametrize("seed", _SEEDS)
+def test_an_outage_moves_no_energy_into_the_peak(tmp_path, seed):
+    rng = Random(seed)
+    since = rng.randrange(5, 60)
+    outage = Outage(since, since + rng.choice((20, 50, 240, 3_000)), is_pause=rng.random() < 0.5)
+    day = replace(drawn_day(seed), version=rng.choice(VERSIONS), wrong_clock=None, outage=outage, queues_readings=False)
+    true_minor = (20 * day.energy_wh(day.minutes) + 60 * day.energy_wh(min(60, day.minutes))) / 1000
+    assert outcome_of(day, tmp_path, by_time_of_day).billed_minor == pytest.approx(true_minor, abs=_ROUNDING_MINOR), day
+
+
+@pytest.mark.parametrize("corrected", [10, 70], ids=["during the charge", "after the bill"])
+def test_a_bill_that_a_slow_clock_has_dated_is_named(tmp_path, corrected):
+    day = Day(Version.V1_6, wrong_clock=WrongClock(-5, corrected, -180, is_from_boot=True))
+    assert outcome_of(day, tmp_path).is_named
+
+
+def test_a_bill_across_a_pause_is_not_named(tmp_path):
+    assert not outcome_of(Day(Version.V1_6, outage=Outage(12, 32, is_pause=True)), tmp_path).is_named
 
 
 @pytest.mark.parametrize("version", [None, *VERSIONS])

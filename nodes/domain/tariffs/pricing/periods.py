@@ -21,10 +21,12 @@ TIME_DIMENSIONS: dict[str, Dimension] = {
     "idle": "PARKING_TIME",
 }
 """The dimension that prices a period's time, by the period's state. Time in the other states is free."""
+_PRICED_SKIP_S = 7 * DAY_S
+"""How far into skipped time the prices of energy follow the clock. A wrong clock may skip years."""
 
 
 class SkippedSpan(NamedTuple):
-    """A span of ``Usage.paused`` that a clock has skipped. It may never have passed, and counts towards no duration."""
+    """A span of ``Usage.paused`` that a clock has skipped. It counts towards no duration, but energy may have flowed."""
 
     start_ms: int
     end_ms: int
@@ -120,7 +122,7 @@ def idle_fee_from_ms(tariff: Tariff, usage: Usage, zone: str | None) -> int | No
 
 
 def _time_cuts(tariff: Tariff, from_s: int, until_s: int, zone: str | None, skipped_s: Sequence[int] = ()) -> set[int]:
-    """Return the times at which a price may change by the clock or by a duration, outside the edges ``skipped_s``."""
+    """Return the times at which a price may change by the clock or by a duration. ``skipped_s`` has edges of spans."""
     durations_s = _whole_bounds(restrictions.duration_s for _, restrictions in tariff.elements)
     edges_s = [from_s, *skipped_s, until_s]
     cuts = set(skipped_s)
@@ -130,6 +132,8 @@ def _time_cuts(tariff: Tariff, from_s: int, until_s: int, zone: str | None, skip
         cuts.update(at_s for at_s in reached_s if since_s < at_s < end_s)
         cuts.update(clock_cuts(tariff, since_s, end_s, zone))
         counted_s += end_s - since_s
+    for since_s, end_s in zip(skipped_s[::2], skipped_s[1::2], strict=True):
+        cuts.update(clock_cuts(tariff, since_s, min(end_s, since_s + _PRICED_SKIP_S), zone))
     return cuts
 
 
@@ -149,7 +153,7 @@ def _session_periods(tariff: Tariff, usage: Usage, zone: str | None) -> Iterator
     currents = [(at_ms // 1000, Fraction(str(amperes))) for at_ms, amperes in samples]
 
     times_s = _time_cuts(tariff, start_s, end_s, zone, skipped_s).union(at_s for at_s, _ in (*states, *currents))
-    if tariff.needs_power or skipped_s:  # in skipped time, energy has the price at the reading before
+    if tariff.needs_power or skipped_s:  # far into skipped time, energy has the price at the reading before
         times_s.update(at_ms // 1000 for at_ms in meter.times_ms)
     # The cuts stay nearly in order, because sorting shuffled pairs would keep the interpreter's lock for long.
     cuts = [(at_s, meter.energy_wh(at_s)) for at_s in sorted(times_s) if start_s < at_s < end_s]
@@ -162,12 +166,13 @@ def _session_periods(tariff: Tariff, usage: Usage, zone: str | None) -> Iterator
     for (at_s, from_wh), (next_s, until_wh) in pairwise([first, *between, last]):
         state = states[bisect_right(states, at_s, key=lambda state: state[0]) - 1][1]
         period = Period(at_s, next_s - at_s, state, until_wh - from_wh)
+        may_flow = state in ("charging", "skipped")
         if tariff.needs_power:
-            power_w = meter.power_w(at_s) if state == "charging" else 0
+            power_w = meter.power_w(at_s) if may_flow else 0
             period = period._replace(power_w=(power_w, power_w))
         if currents:
             index = max(0, bisect_right(currents, at_s, key=lambda sample: sample[0]) - 1)
-            current_a = currents[index][1] if state == "charging" else 0
+            current_a = currents[index][1] if may_flow else 0
             period = period._replace(current_a=(current_a, current_a))
         yield period
 
@@ -228,7 +233,7 @@ class _Meter:
         falling_wh = accumulate((max(0, energy_wh) for _, energy_wh in reversed(usage.curve)), min)
         self._energies_wh = [0, *reversed(list(falling_wh))]
         self.total_wh = self._energies_wh[-1]
-        self._stops = united([*usage.idle, *usage.paused])
+        self._stops = united(span for span in (*usage.idle, *usage.paused) if not isinstance(span, SkippedSpan))
         self._stopped_ms = list(accumulate((end - start for start, end in self._stops), initial=0))
 
     def energy_wh(self, at_s: int) -> int:

@@ -22,6 +22,7 @@ from nodes.domain.commands import (
     Stop,
 )
 from nodes.domain.session import ChargeState
+from nodes.domain.tariffs.pricing.periods import united
 from tests.nodes.domain.billing.charges import REGISTER_WH, TARIFF, Charge, full_at_30
 from tests.nodes.domain.examples import accepted, at, new_point
 
@@ -261,5 +262,6 @@ def test_any_reports_give_a_usage_whose_idle_time_is_outside_all_pauses(reports:
     times, energies = zip(*usage.curve, strict=True)
     assert (list(times), list(energies)) == (sorted(set(times)), sorted(energies))
     assert usage.curve[-1] == (usage.end_ms, charge.session.energy_wh)
-    borders = [usage.start_ms, *(ms for span in sorted([*usage.idle, *usage.paused]) for ms in span), usage.end_ms]
+    stops = sorted([*usage.idle, *united(usage.paused)])  # skipped time may overlap a pause
+    borders = [usage.start_ms, *(ms for span in stops for ms in span), usage.end_ms]
     assert borders == sorted(borders)
