@@ -91,7 +91,7 @@ def random_usage(rng: Random) -> Usage:
     curve = list(zip(times(5), sorted(rng.randrange(12_000) for _ in range(5)), strict=True))
     currents = [(at_ms, rng.choice((6, 32))) for at_ms in times(rng.randrange(3))]
     skipped = [SkippedSpan(*span) for span in intervals()]
-    paused = sorted([*intervals(), *skipped])
+    paused = intervals()
     return Usage(start_ms, end_ms, curve, intervals(), paused, reserved, currents, skipped=skipped)
 
 
@@ -105,7 +105,7 @@ def test_both_calculators_agree(seed: int):
         tariff = pricing.read_tariff(written).tariff
         assert tariff is not None
         nodes_usage = pricing.Usage(*(getattr(usage, name) for name in pricing.Usage._fields))
-        priced = pricing.price_usage(tariff, nodes_usage, ZONE)
+        priced = pricing.price_usage(tariff, nodes_usage._replace(paused=sorted([*usage.paused, *usage.skipped])), ZONE)
         assert totals(written, usage) == (priced.excl_minor, priced.incl_minor), (written, usage)
         periods = [Slice(*each[:4], *(span and span[0] for span in each[4:6])) for each in priced.periods]
         assert Calculator(stored(written), ZONE).totals_minor(periods) == totals(written, usage), (written, usage)
