@@ -187,7 +187,7 @@ class Calculator:
         idle_since_s = None
         stops = usage.idle, usage.paused, usage.skipped
         idle, paused, skipped = ([(a // 1000, b // 1000) for a, b in intervals] for intervals in stops)
-        marks_s = [edge for interval in (*idle, *paused) for edge in interval]
+        marks_s = [edge for interval in (*idle, *paused, *skipped) for edge in interval]
         marks_s += [begin_s + self._grace_s for begin_s in (usage.start_ms // 1000, *marks_s)]
         # After a skipped week, prices don't follow the clock, so a needless cut would change the energy's price.
         marks_s = [mark_s for mark_s in marks_s if not overlap(skipped, mark_s, mark_s + 1)]
