@@ -121,7 +121,7 @@ PARALLEL = -n $(WORKERS) --dist loadgroup --no-loadscope-reorder
 mutants: $(VENV)/.dev ## remove guards one at a time (or those in MUTANTS=path), and list those that no quick test misses
 	$(BIN)/python -m tests.mutants $(MUTANTS)
 
-reach: $(VENV)/.dev ## list the branches of the nodes' core that 200 seeds of the explorations (or SEEDS=A..B) don't take
+reach: $(VENV)/.dev ## list the branches of the nodes' core and the rules of the audit that 200 seeds of the explorations (or SEEDS=A..B) don't reach
 	$(BIN)/python -m tests.reach $(or $(SEEDS),1..200)
 
 check: $(VENV)/.dev ## run ruff, mypy and the import rules; look for outdated generated documents and known vulnerabilities

@@ -1,6 +1,7 @@
-"""``make reach``: lists the branches of the nodes' core that the explorations don't take.
+"""``make reach``: lists the core's branches that the explorations don't take, and the audit's rules that judge nothing.
 
-No audit can find a bug in code that no seed runs. The branches are measured with coverage.py.
+No audit can find a bug in code that no seed runs, and a rule that has judged no case hasn't passed. Both are measured with
+coverage.py. ``reach_accepted.txt`` has the rules that need not judge, with the reasons.
 """
 
 import argparse
@@ -14,7 +15,11 @@ from tempfile import TemporaryDirectory
 
 from coverage import Coverage
 
+from tests.reach_rules import Rules
+
 ROOT = Path(__file__).parents[1]
+AUDIT = ROOT / "sim" / "audit"
+ACCEPTED = Path(__file__).with_name("reach_accepted.txt")
 CORE = ("actors/*", "store/journal.py", "dispatcher.py", "cluster/*", "trips/*")
 REAL_ADAPTERS = (
     "gossip/broker_*",
@@ -54,7 +59,7 @@ def new_coverage(folder, suffix=None):
         data_suffix=suffix,
         branch=True,
         config_file=False,
-        include=[str(ROOT / "nodes" / pattern) for pattern in CORE],
+        include=[str(AUDIT / "*"), *(str(ROOT / "nodes" / pattern) for pattern in CORE)],
         omit=[str(ROOT / "nodes" / "cluster" / pattern) for pattern in REAL_ADAPTERS],
     )
 
@@ -96,6 +101,8 @@ def report_lines(files):
     existing = Counter()
     for name, file in files.items():
         path = Path(name).resolve().relative_to(ROOT)
+        if path.parts[0] != "nodes":
+            continue
         for line, target in file["missing_branches"]:
             goal = f"line {target}" if target > 0 else "the function's end"
             yield f"{path}:{line}: never to {goal}: {linecache.getline(name, line).strip()}"
@@ -106,6 +113,29 @@ def report_lines(files):
         yield f"{part}: {taken[part]} of {existing[part]} branches ({100 * taken[part] / existing[part]:.1f} %)"
 
 
+def audit_rules():
+    """Return the lines that decide each rule of the audit, by the rule's module and name."""
+    modules = {path.stem: Rules(path.read_text()).deciding_lines() for path in sorted(AUDIT.glob("*.py"))}
+    return {(module, name): lines for module, rules in modules.items() for name, lines in rules.items()}
+
+
+def accepted_rules():
+    """Return the module and name of each rule that need not judge a case."""
+    listed = (line.split(":") for line in ACCEPTED.read_text().splitlines() if line.startswith(" "))
+    return {(module.strip(), name) for module, names in listed for name in names.split()}
+
+
+def rule_lines(files):
+    """Yield each rule that has judged no case and isn't accepted, and then the numbers of rules."""
+    executed = {Path(name).resolve(): file["executed_lines"] for name, file in files.items()}
+    rules = audit_rules()
+    idle = {rule for rule, lines in rules.items() if lines.isdisjoint(executed.get(AUDIT / f"{rule[0]}.py", ()))}
+    accepted = idle & accepted_rules()
+    for module, name in sorted(idle - accepted):
+        yield f"sim/audit/{module}.py:{min(rules[module, name])}: {name} never judged a case"
+    yield f"sim/audit: {len(rules) - len(idle)} of {len(rules)} rules judged a case; {len(accepted)} others are accepted"
+
+
 def main():
     from sim.explore.task import parse_seeds
 
@@ -114,7 +144,7 @@ def main():
     parser.add_argument("--workers", type=int, default=os.cpu_count())
     options = parser.parse_args()
     files, failed = measure(options.seeds, min(options.workers, len(options.seeds)))
-    print(*report_lines(files), sep="\n")
+    print(*report_lines(files), *rule_lines(files), sep="\n")
     if failed:
         raise SystemExit(f"These seeds failed: {', '.join(f'{seed} of {scenario_of(seed)}' for seed in failed)}")
 
