@@ -1,11 +1,21 @@
-"""Loads a user's own function from its address, ``file.py:function`` or ``module:function``."""
+"""Loads a user's own function from its address, ``file.py:function`` or ``module:function``.
 
+A user's file can import the modules and packages beside it, its siblings. The folder is never put on ``sys.path``:
+``sys.modules`` would carry a sibling's state into the next run, and mix up two folders' modules of the same name.
+"""
+
+import ast
+import builtins
 import importlib
 import inspect
+import shutil
 import sys
 import traceback
 import zlib
-from collections.abc import Callable
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import suppress
+from functools import cache
+from importlib.util import find_spec
 from pathlib import Path
 from types import ModuleType
 from typing import Any
@@ -13,7 +23,9 @@ from typing import Any
 from nodes.documents.problems import found, one_line, suggestion
 
 _GIVEN = "_recarga_given"
-"""The module that has the functions which a program has given in place of an address."""
+"""The module's name in the address of a function that no other process can load."""
+_given_functions: dict[str, Callable[..., Any]] = {}
+"""The functions that this program has given in place of an address, by the address that each has got."""
 _OURS = tuple(str(Path(__file__).parents[2] / package) + "/" for package in ("nodes", "sim", "recarga"))
 _LIBRARIES = ("<frozen", "<string>", str(Path(inspect.__file__).parent))
 
@@ -25,18 +37,22 @@ class LoadingError(ValueError):
 def load_function(address: str, kind: str, folder: Path | None = None) -> Callable[..., Any]:
     """Run a user's module, and return its function. A file is relative to ``folder``. Raises ``LoadingError``.
 
-    ``kind`` says what the function is for, such as ``scheduler``.
+    ``kind`` says what the function is for, such as ``scheduler``. Each call executes a file and its siblings anew,
+    unless the address comes from ``address_of`` in this process.
     """
+    if address in _given_functions:
+        return _given_functions[address]
     source, _, name = address.rpartition(":")
     if not source or not name.isidentifier():
         raise LoadingError(f"expected a {kind} as file.py:function or module:function, found {found(address)}")
     path = (folder or Path()) / source
     if source.endswith(".py") and not path.is_file():
         raise LoadingError(f"the {kind}'s file {path} doesn't exist")
-    if source == _GIVEN and source not in sys.modules:
+    if source == _GIVEN:
         raise LoadingError(f"the {kind} {name} exists only in the program that made the scenario; put it in a file")
+    path = path.absolute()
     try:
-        module = _run_file(path) if source.endswith(".py") else importlib.import_module(source)
+        module = _Importer(path.parent).load(path) if source.endswith(".py") else importlib.import_module(source)
     except (Exception, SystemExit) as error:
         raise LoadingError(f"the {kind} {address} cannot be loaded: {describe_error(error)}") from error
     function: Callable[..., Any] | None = getattr(module, name, None)
@@ -52,12 +68,17 @@ def address_of(function: Callable[..., Any]) -> str:
     module = sys.modules.get(function.__module__)
     if function.__module__ != "__main__" and getattr(module, name, None) is function:
         file = getattr(module, "__file__", None)
-        return f"{file if file and not getattr(module, '__package__', '') else function.__module__}:{name}"
-    given = vars(sys.modules.setdefault(_GIVEN, ModuleType(_GIVEN)))
-    name = name if name.isidentifier() else "function"
-    while given.setdefault(name, function) is not function:
-        name += "_"
-    return f"{_GIVEN}:{name}"
+        if not file or getattr(module, "__package__", None):
+            return f"{function.__module__}:{name}"
+        # A second leading slash names the same file, and pathlib keeps it. So a later scenario that names the file
+        # itself has another address, and gets the file executed anew.
+        address = f"{Path(file).absolute()}:{name}".replace("/", "//", 1)
+        _given_functions[address] = function
+        return address
+    address = f"{_GIVEN}:{name if name.isidentifier() else 'function'}"
+    while _given_functions.setdefault(address, function) is not function:
+        address += "_"
+    return address
 
 
 def takes_one_argument(function: Callable[..., Any]) -> bool:
@@ -83,11 +104,112 @@ def is_users(file: str) -> bool:
     return not file.startswith((*_OURS, *_LIBRARIES)) and "site-packages" not in file
 
 
-def _run_file(path: Path) -> ModuleType:
-    # The name can't hide another module. Dataclasses look their module up in ``sys.modules``.
-    name = f"_recarga_own_{zlib.crc32(bytes(path.resolve())):08x}"
-    module = sys.modules[name] = ModuleType(name)
-    module.__file__ = str(path)
-    # Not through the import system, whose cached bytecode misses an edit within the same second.
-    exec(compile(path.read_bytes(), path, "exec"), vars(module))  # noqa: S102 (the user has named this file)
-    return module
+class _Importer:
+    """A private set of one folder's modules. Their ``import`` statements come here, whenever they are executed."""
+
+    def __init__(self, folder: Path) -> None:
+        self._folder = folder
+        self._modules: dict[Path, ModuleType] = {}
+        self._sources = cache(_sources)  # an import inside a function is executed at every call
+
+    def load(self, source: Path) -> ModuleType:
+        """Return the module of a file, or of a folder without ``__init__.py``. The first call executes the file."""
+        if source in self._modules:
+            return self._modules[source]
+        # The name can't hide another module. Dataclasses look their module up in ``sys.modules``.
+        name = f"{source.stem}@{zlib.crc32(bytes(source)):08x}"
+        module = self._modules[source] = sys.modules[name] = ModuleType(name)
+        vars(module).update(__file__=str(source), __builtins__=vars(builtins) | {"__import__": self._import})
+        try:
+            # Not through the import system, whose cached bytecode misses an edit within the same second.
+            if source.is_file():
+                exec(compile(source.read_bytes(), source, "exec"), vars(module))  # noqa: S102 (the user's own file)
+        except BaseException:
+            del self._modules[source]
+            raise
+        return module
+
+    def _import(
+        self,
+        name: str,
+        globals: Any = None,  # noqa: A002 - the signature of ``__import__``
+        locals: Any = None,  # noqa: A002
+        fromlist: Sequence[str] = (),
+        level: int = 0,
+    ) -> ModuleType:
+        """The ``__import__`` of the user's modules: loads a sibling, and leaves any other module to Python."""
+        parts = _absolute_name(self._folder, Path(globals["__file__"]), name, level) if level else name.split(".")
+        sources = self._sources(self._folder, *parts)
+        if not sources:
+            return __import__(name, globals, locals, fromlist, level)
+        if len(sources) < len(parts):
+            raise ModuleNotFoundError(f"No module named {'.'.join(parts)!r}")
+        module = self._load_nested(parts)
+        if not fromlist:
+            return self.load(sources[0])
+        # In ``from package import member``, the member may be a module too.
+        for member in getattr(module, "__all__", ()) if "*" in fromlist else fromlist:
+            if not hasattr(module, member):
+                self._load_nested([*parts, member])
+        return module
+
+    def _load_nested(self, parts: list[str]) -> ModuleType:
+        """Load each module along a dotted name as an attribute of its package, and return the last module."""
+        outermost, *inner = self._sources(self._folder, *parts)
+        package = self.load(outermost)
+        for part, source in zip(parts[1:], inner, strict=False):
+            module = self.load(source)
+            vars(package).setdefault(part, module)
+            package = module
+        return package
+
+
+def copy_with_siblings(file: Path, target: Path) -> None:
+    """Copy a file into the folder ``target``, with the siblings that it imports directly or indirectly. Runs no code."""
+    folder = file.parent
+    sources = [file]
+    for source in filter(Path.is_file, sources):  # the list grows meanwhile
+        copy = target / source.relative_to(folder)
+        copy.parent.mkdir(parents=True, exist_ok=True)
+        shutil.copyfile(source, copy)
+        with suppress(SyntaxError):  # the run reports the error if it gets to that import
+            for parts in _imported_names(folder, source):
+                sources += [found for found in _sources(folder, *parts) if found not in sources]
+
+
+def _imported_names(folder: Path, file: Path) -> Iterator[list[str]]:
+    """Yield the parts of each dotted name that a file's ``import`` statements may load."""
+    for node in ast.walk(ast.parse(file.read_bytes())):
+        if isinstance(node, ast.Import):
+            yield from (alias.name.split(".") for alias in node.names)
+        elif isinstance(node, ast.ImportFrom):
+            parts = _absolute_name(folder, file, node.module or "", node.level)
+            yield from ([*parts, alias.name] for alias in node.names)
+            if node.names[0].name == "*":  # a package's ``__all__`` may name any of its modules
+                yield from ([*parts, member.stem] for member in folder.joinpath(*parts).glob("*"))
+
+
+def _absolute_name(folder: Path, file: Path, name: str, level: int) -> list[str]:
+    """Return the parts of the dotted name that a file imports with ``level`` leading dots."""
+    package = file.relative_to(folder).parts[:-level] if level else ()
+    return [*package, *filter(None, name.split("."))]
+
+
+def _sources(folder: Path, *parts: str) -> list[Path]:
+    """Return the file or folder of each module along a dotted name, as far as they exist; empty unless it is a sibling."""
+    sources = []
+    for part in parts:
+        candidates = (folder / part / "__init__.py", folder / f"{part}.py")
+        folder /= part
+        source = next(filter(Path.is_file, candidates), folder)
+        if source in candidates or source.is_dir():
+            sources.append(source)
+    return sources if sources and _has_precedence(parts[0], sources[0]) else []
+
+
+def _has_precedence(name: str, source: Path) -> bool:
+    """Whether an import gets the sibling. A file hides only another module of the user's; a bare folder hides none."""
+    if name in sys.stdlib_module_names:
+        return False
+    other = getattr(find_spec(name), "origin", None)
+    return other is None or (source.is_file() and is_users(other))

@@ -15,7 +15,7 @@
 ``report.html``       the report as one HTML file
 ``tables/*.csv``      the report's tables in full
 ``nodes/<id>.db``     each node's database; beside it its points file and log
-``code/``             copies of the files with the user's own code
+``code/``             copies of the user's own code, with what it imports
 ``compose/``          the Compose project of a run on containers
 ``nodes/.run``        SHA-256 of ``scenario.yaml``: a run has made the folder
 ====================  =======================================================
@@ -23,7 +23,6 @@
 
 import atexit
 import platform
-import shutil
 import time
 from collections.abc import Generator
 from contextlib import suppress
@@ -40,6 +39,7 @@ from simpy import Event
 
 from nodes.config import Limits
 from nodes.documents import Plain
+from nodes.util.own_functions import copy_with_siblings
 from nodes.version import VERSION
 from sim.client.fleet_client import FleetClient
 from sim.fleet.fleet import Fleet
@@ -165,9 +165,7 @@ class RunFolder:
             write_yaml(resolved, file)
         self._mark.write_text(self._scenario_hash(), encoding="ascii")
         for source in filter(Path.is_file, code_files(resolved)):
-            copy = self.copy_of(source)
-            copy.parent.mkdir(parents=True, exist_ok=True)
-            shutil.copyfile(source, copy)
+            copy_with_siblings(source, self.copy_of(source).parent)
 
     def copy_of(self, file: Path) -> Path:
         """Return where the folder keeps a file with the user's own code. Two such files may have the same name."""

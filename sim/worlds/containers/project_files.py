@@ -9,6 +9,7 @@ import orjson
 from jinja2 import Environment, StrictUndefined
 from ruamel.yaml import YAML
 
+from nodes.util.own_functions import copy_with_siblings
 from sim.archives import FOLDER
 from sim.city.city import City
 from sim.city.power_setup import own_schedulers
@@ -74,8 +75,8 @@ def write_project(city: City, network: Network, plan: ProjectPlan, folder: Path)
 def make_readable(folder: Path) -> None:
     """Let the containers' users read a mounted folder, whatever the umask is."""
     folder.chmod(0o755)
-    for path in folder.iterdir():
-        path.chmod(0o644)
+    for path in folder.rglob("*"):
+        path.chmod(0o755 if path.is_dir() else 0o644)
 
 
 def _copy_services(folder: Path, *, can_build: bool) -> None:
@@ -95,13 +96,13 @@ def _copy_services(folder: Path, *, can_build: bool) -> None:
 
 
 def _copy_schedulers(city: City, node_id: str, settings: Path) -> list[str]:
-    """Copy the files of the user's own schedulers beside the points files, and return the node's options for them."""
+    """Copy each of the user's own schedulers into a folder beside the points files, and return the node's options for them."""
     arguments = []
     for name, source in own_schedulers(city, node_id).items():
         file, _, function = source.rpartition(":")
         if file.endswith(".py"):
-            shutil.copyfile(file, settings / f"{name}.py")
-            file = f"/{SETTINGS}/{name}.py"
+            copy_with_siblings(Path(file), settings / name)
+            file = f"/{SETTINGS}/{name}/{Path(file).name}"
         arguments += ["--scheduler", f"{name}={file}:{function}"]
     return arguments
 
