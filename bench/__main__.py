@@ -144,7 +144,7 @@ def _parse(argv: Sequence[str] | None) -> argparse.Namespace:
         "release: some of start,start_with_broker,run,day; "
         "fairness: some of none,stations,lists,company,quotes; "
         "takeover: some of 1000,20000; charges: some of sqlite,postgres; history: postgres instead of SQLite; "
-        "growth: some of runs,site,trips,files,node,keys; profiles: some of none,1.6,2.0.1 (default: all)",
+        "growth: some of runs,site,trips,waiting,files,node,keys; profiles: some of none,1.6,2.0.1 (default: all)",
     )
     parser.add_argument(
         "--install",

@@ -23,6 +23,7 @@ _SITE_CHARGERS = 40
 _FILE_POINTS = 2_000
 _DATABASE_POINTS = 1_000
 _KEYS = 50_000
+_WAITING = 2_000
 _ROUNDS_MAX = 3
 """How often the small size is measured at most. The median counts."""
 _FILES = {"native.json": "JSON", "native.yaml": "YAML", "geojson.json": "GeoJSON", "ocpi.json": "OCPI"}
@@ -49,6 +50,7 @@ def run(options: Options) -> Result:
         "runs": _runs(rounds),
         "site": chain(_site(rounds), _replications(rounds)),
         "trips": _trips(rounds),
+        "waiting": _waiting(rounds),
         "files": _points_files(rounds),
         "node": _node(),
         "keys": _keys(rounds),
@@ -101,6 +103,15 @@ def _replications(rounds: range) -> Iterator[Row]:
         )
         what = f"sweep over a site, {scheduler or 'no limit'}: vehicles and chargers"
         yield _row(what, f"{small.amount:,.0f} vehicles, {_SITE_CHARGERS} chargers", small, large)
+
+
+def _waiting(rounds: range) -> Iterator[Row]:
+    """Vehicles that all wait at the same time: in a user's behaviour, or for the start of their bookings."""
+    for kind in ("behaviour", "booking"):
+        with _folders() as (small, large):
+            once = [_work("play_waiting", small / str(turn), _WAITING, kind) for turn in rounds]
+            cost = _work("play_waiting", large, 10 * _WAITING, kind)
+        yield _row(f"waiting together, {kind}: vehicles", f"{_WAITING:,} vehicles", _middle(once), cost)
 
 
 def _trips(rounds: range) -> Iterator[Row]:

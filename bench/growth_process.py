@@ -10,11 +10,12 @@ import json
 import os
 import sys
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
 
 import yaml
+from simpy.events import Event
 from sqlalchemy import create_engine
 
 from bench import compare_size
@@ -29,6 +30,7 @@ from nodes.util.infrequent_gc import infrequent_gc
 from sim.audit import audit
 from sim.experiments import one_replication
 from sim.experiments.replication import Task
+from sim.fleet.car import Car
 from sim.report.build import build_report
 from sim.report.files import write_report
 from sim.runs.model_run import ModelRun
@@ -37,6 +39,7 @@ from sim.runs.virtual_run import VirtualRun
 from sim.scenario.load import load_scenario, scenario_from_data
 
 _SCENARIO = Path(__file__).parents[1] / "scenarios" / "rush_hour.yaml"
+_BOOKS_AHEAD = {"lead_s": {"uniform": [3_600, 500_000]}, "stay_s": 600, "walk_up_share": 0, "insists_share": 1}
 _CONNECTOR = "IEC_62196_T2"
 
 
@@ -97,6 +100,26 @@ def play_trips(folder: Path, vehicles: str, points_per_node: str) -> int:
         "time": {"duration_s": 86_400, "drain_s": 43_200},
         "network": {"nodes": 3, "points_per_node": int(points_per_node)},
         "fleet": {"vehicles": int(vehicles), "classes": [{"name": "travels", "trip_share": 1, "trip_near_share": 0}]},
+    }
+    run_folder = RunFolder(folder)
+    ModelRun(scenario_from_data(data, "growth"), run_folder, "bench", lambda _: None).play()
+    return _lines(run_folder.history)
+
+
+def waiting(car: Car) -> Iterator[Event]:
+    """The behaviour of a vehicle that only waits."""
+    for _ in range(3):
+        yield car.wait(car.rng.uniform(1, 600))
+
+
+def play_waiting(folder: Path, vehicles: str, kind: str) -> int:
+    """Run vehicles without nodes that come within a minute, and then wait together. The work is as in ``play``."""
+    kinds = {"behaviour": {"behaviour": "bench.growth_process:waiting"}, "booking": _BOOKS_AHEAD}
+    data = {
+        "name": "waiting",
+        "time": {"duration_s": 60},
+        "network": {"nodes": 1, "points_per_node": int(vehicles) // 50},
+        "fleet": {"vehicles": int(vehicles), "popularity_zipf_s": 0, "classes": [kinds[kind]]},
     }
     run_folder = RunFolder(folder)
     ModelRun(scenario_from_data(data, "growth"), run_folder, "bench", lambda _: None).play()
@@ -200,6 +223,7 @@ _WORK: dict[str, Callable[..., int]] = {
         play_site,
         replicate_site,
         play_trips,
+        play_waiting,
         check,
         report,
         prepare_points,

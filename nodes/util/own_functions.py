@@ -165,13 +165,19 @@ class _Importer:
 
 
 def copy_with_siblings(file: Path, target: Path) -> None:
-    """Copy a file into the folder ``target``, with the siblings that it imports directly or indirectly. Runs no code."""
+    """Copy a file into the folder ``target``, with the siblings that it imports."""
+    for source in with_siblings(file):
+        copy = target / source.relative_to(file.parent)
+        copy.parent.mkdir(parents=True, exist_ok=True)
+        shutil.copyfile(source, copy)
+
+
+def with_siblings(file: Path) -> Iterator[Path]:
+    """Yield a file, if it exists, and the siblings that it imports directly or indirectly. Runs no code."""
     folder = file.parent
     sources = [file]
     for source in filter(Path.is_file, sources):  # the list grows meanwhile
-        copy = target / source.relative_to(folder)
-        copy.parent.mkdir(parents=True, exist_ok=True)
-        shutil.copyfile(source, copy)
+        yield source
         with suppress(SyntaxError):  # the run reports the error if it gets to that import
             for parts in _imported_names(folder, source):
                 sources += [found for found in _sources(folder, *parts) if found not in sources]

@@ -18,6 +18,7 @@ from sim.city.generated_points import Place
 from sim.city.point_queue import PointQueue
 from sim.client.request_outcome import RequestOutcome, read_answer, recorded_answer, trip_of
 from sim.client.target import ALL_NODES, NoAnswerError, NotSentError, PointSearch, Target
+from sim.client.waits import Waits
 from sim.engine.pacing import Lateness
 from sim.engine.randomness import Randomness
 from sim.history import HistoryWriter, Json
@@ -194,10 +195,12 @@ class FleetClient:
     """The address and the function of the user's own behaviour, by the name of the vehicles' class."""
     is_queue_told_all: bool = field(default=False, init=False)
     """Whether points become free only when vehicles leave, so that waiting drivers need not search again."""
+    waits: Waits = field(init=False)
     start_ms: int = field(init=False)
     """Civil time at the scenario's start."""
 
     def __post_init__(self) -> None:
+        self.waits = Waits(self.closing)
         self.start_ms = int(self.scenario.time.start.timestamp() * 1000)
         for site in self.city.power_sites:
             site.log(self.power_log)
@@ -214,12 +217,11 @@ class FleetClient:
     def pause(self, duration_s: float) -> Generator[Event, Any, None]:
         """Wait that long, at most until the run closes."""
         if not self.closing.triggered:
-            yield self.environment.timeout(duration_s) | self.closing
+            yield from self.waits.for_any(self.environment.timeout(duration_s))
 
     def pause_until(self, event: Event, duration_s: float) -> Generator[Event, Any, None]:
         """Wait for an event, at most that long or until the run closes. A run that has closed before ends no wait."""
-        closing = [] if self.closing.processed else [self.closing]
-        yield self.environment.any_of([event, self.environment.timeout(duration_s), *closing])
+        return self.waits.for_any(event, self.environment.timeout(duration_s))
 
     def tell_pauses(self, point_id: str, pauses_s: Sequence[tuple[float, float]]) -> None:
         """Report the intervals in which the site gave no power to a point's session.

@@ -10,6 +10,7 @@ from typing import Any
 import orjson
 
 from nodes.points import files_of
+from nodes.util.own_functions import with_siblings
 from nodes.version import VERSION
 from sim.errors import ExperimentError
 from sim.experiments.grid import Cell
@@ -17,6 +18,7 @@ from sim.experiments.measuring import REVENUE, WarmUp
 from sim.files import replace_file
 from sim.measure.run_metadata import MODEL
 from sim.report.model import Note
+from sim.scenario.own_code import code_files
 from sim.scenario.schema import Scenario
 from sim.statistics.samples import Histogram
 
@@ -72,7 +74,7 @@ def task_of(
 ) -> Task:
     """Return the task of a cell's replication. Raises ``OSError`` if a file of the scenario cannot be read."""
     loaded = cell.with_seed(seed)
-    what = [RESULT_SCHEMA, VERSION, loaded.hash, warm_up, *_file_hashes(loaded.scenario)]
+    what = [RESULT_SCHEMA, VERSION, loaded.hash, warm_up, *_file_hashes(loaded.scenario, loaded.resolved)]
     if not has_nodes:
         what.append(MODEL)
     if is_local:
@@ -81,15 +83,14 @@ def task_of(
     return Task(key, cell.number, seed, dict(loaded.resolved), warm_up, command, with_report, has_nodes, is_local)
 
 
-def _file_hashes(scenario: Scenario) -> list[str]:
+def _file_hashes(scenario: Scenario, resolved: dict[str, Any]) -> list[str]:
     """Hash the files that a scenario names: a changed file is another scenario."""
     files = [part for file in scenario.network.points_files.values() for part in files_of(file)]
     if scenario.fleet.replay is not None:
         files.append(scenario.fleet.replay.path)
     files += (file for _, power in scenario.network.power_sections() for _, file in power.files())
     files += (site.duties for site in scenario.network.sites if site.duties is not None)
-    addresses = (scenario.network.strategy, *scenario.checks, *(kind.behaviour for kind in scenario.fleet.classes))
-    files += (address.rpartition(":")[0] for address in addresses if address and ".py:" in address)
+    files += (str(source) for file in code_files(resolved) for source in with_siblings(file))
     return [sha256(Path(file).read_bytes()).hexdigest() for file in files]
 
 

@@ -1,8 +1,7 @@
 """``Car``: the calls with which a user's own behaviour steers one vehicle."""
 
-import inspect
 from collections.abc import Generator
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from itertools import count
 from math import inf
 from typing import Any
@@ -16,8 +15,8 @@ from nodes.requests.request import Action, Request
 from sim.client.request_outcome import RequestOutcome
 from sim.fleet.charging_stay import Stay
 from sim.fleet.driver import Driver
+from sim.fleet.plan import Plan
 from sim.history import Json
-from sim.own_code.mistakes import place_of
 
 _MS = 1000
 
@@ -32,38 +31,36 @@ class Reply:
 
 
 class Call(Process):
-    """The event of one call of a ``Car``, which notices whether the behaviour has heeded the event."""
-
-    def __init__(self, driver: Driver, steps: Generator[Event, Any, Any], place: str) -> None:
-        super().__init__(driver.client.environment, self._noting_waiters(steps))
-        self.place = place
-        """The user's file and line that made the call."""
-        self.is_heeded = False
+    """The event of one call of a ``Car``. The call goes on to its end, whether or not a process waits."""
 
     @property
-    def value(self) -> Any:
-        """The call's result."""
-        self.is_heeded = True
+    def ok(self) -> bool:
+        """Whether the call has ended without an exception, as for any event. ``value.ok`` has the node's answer."""
         if not self.triggered:
-            raise ValueError("this call has no value yet; yield the call first")
-        return super().value
+            raise AttributeError("this call has no value yet; yield the call first")
+        return super().ok
 
-    def _noting_waiters(self, steps: Generator[Event, Any, Any]) -> Generator[Event, Any, Any]:
-        result = yield from steps
-        self.is_heeded |= bool(self.callbacks)
-        return result
+    def interrupt(self, _cause: object = None) -> None:
+        """Raise ``TypeError``, because a request can't be taken back."""
+        raise TypeError("a call of car can't be interrupted; interrupt the process that waits for the call")
 
 
 @dataclass(slots=True)
 class Record:
     """The calls, reservations and charges of one behaviour."""
 
-    calls: list[Call]
-    held: dict[str, Json]
+    calls: list[Event] = field(default_factory=list)
+    """The calls that are under way."""
+    first_wish: Plan | None = None
+    """The vehicle's plan with the point and the window that the behaviour asked for first."""
+    denied_s: float = inf
+    """The earliest start that the vehicle has asked or searched for in vain since its last granted reservation."""
+    delays_s: dict[str, float] = field(default_factory=dict)
+    """How much later than wished each granted reservation starts, by id."""
+    held: dict[str, Json] = field(default_factory=dict)
     """The reservations that were granted and are not cancelled, by id, with their present windows."""
-    charges: list[Json]
-    """The figures of each completed charge, as in a vehicle's outcome."""
-    has_cancelled: bool = False
+    charges: list[Json] = field(default_factory=list)
+    """The figures of each call of ``charge``, as in a vehicle's outcome."""
 
 
 class Car:
@@ -99,7 +96,7 @@ class Car:
 
             free = yield car.search()
         """
-        return self._call(self._new_lane().find_points(self._driver.now_s))
+        return self._call(self._search())
 
     def reserve(self, point: str, *, in_s: float, for_s: float) -> Event:
         """Reserve a point from ``in_s`` seconds from now on, for ``for_s`` seconds.
@@ -111,10 +108,12 @@ class Car:
         if str(point) not in self._driver.client.city.by_id:
             raise ValueError(f"expected the id of a point, found {point!r:.80}{suggestion(str(point), self.points)}")
         window = self._window(in_s, for_s)
+        start_s = self.env.now + in_s
+        plan = self._driver.plan
+        if self._record.first_wish is None:
+            self._record.first_wish = replaced(plan, station=point, lead_s=start_s - plan.arrival_s, stay_s=for_s)
         self._driver.attempts += 1
-        value = {"driver_id": self._driver.id, **window}
-        action = Reserve(self._driver.id, window["start_ms"], window["end_ms"])
-        return self._call(self._send("reserve", point, action, value))
+        return self._call(self._reserve(point, window, start_s, min(start_s, self._record.denied_s)))
 
     def move(self, reservation: Reply, *, in_s: float, for_s: float) -> Event:
         """Move a reservation to another window of its point.
@@ -154,8 +153,7 @@ class Car:
         plan = self._driver.plan
         capacity_wh = max(plan.capacity_wh, wh)
         battery = {"capacity_wh": capacity_wh, "soc": min(plan.soc, 1 - wh / capacity_wh), "wanted_wh": wh}
-        punctual = {"lateness_s": 0.0, "overstay_s": 0.0, "leaves_when_full": True}
-        lane = Driver(replaced(plan, **battery, **punctual), self._driver.client, next(self._lanes))
+        lane = Driver(replaced(plan, **battery), self._driver.client, next(self._lanes))
         return self._call(self._charge(lane, held))
 
     def wait(self, seconds: float) -> Event:
@@ -167,13 +165,13 @@ class Car:
         """
         if not 0 <= seconds < inf:
             raise ValueError(f"expected a number of seconds from 0 on, found {seconds!r}")
-        return self._call(self._driver.wait(seconds))
+        return self.env.timeout(seconds)
 
     def _call(self, steps: Generator[Event, Any, Any]) -> Call:
-        frame = inspect.currentframe()
-        user = frame and frame.f_back and frame.f_back.f_back
-        self._record.calls.append(Call(self._driver, steps, place_of(user)))
-        return self._record.calls[-1]
+        call = Call(self.env, steps)
+        self._record.calls.append(call)
+        call.callbacks.append(self._record.calls.remove)
+        return call
 
     def _new_lane(self) -> Driver:
         return Driver(self._driver.plan, self._driver.client, next(self._lanes))
@@ -190,13 +188,27 @@ class Car:
             raise ValueError("this reservation was not granted; test its ok first")
         return self._record.held.get(reservation.body["id"]) or dict(reservation.body)
 
+    def _search(self) -> Generator[Event, Any, list[str]]:
+        asked_s = self.env.now
+        free = yield from self._new_lane().find_points(asked_s)
+        if not free:
+            self._record.denied_s = min(self._record.denied_s, asked_s)
+        return free
+
+    def _reserve(self, point_id: str, window: Json, start_s: float, wished_s: float) -> Generator[Event, Any, Reply]:
+        value = {"driver_id": self._driver.id, **window}
+        reply = yield from self._send("reserve", point_id, Reserve(**value), value)
+        self._record.denied_s = inf if reply.ok else min(self._record.denied_s, wished_s)
+        if reply.ok:
+            self._record.delays_s[reply.body["id"]] = start_s - wished_s
+        return reply
+
     def _send(self, f: str, point_id: str, action: Action, value: Json) -> Generator[Event, Any, Reply]:
         lane = self._new_lane()
         outcome = yield from lane.send_with_retries(f, Request(point_id, action, lane.new_key()), value)
         self._driver.take_over(lane)
         if outcome.kind == "ok" and f == "cancel":
             self._record.held.pop(value["id"], None)
-            self._record.has_cancelled = True
         elif outcome.kind == "ok":
             self._record.held[outcome.body["id"]] = dict(outcome.body)
         return _reply(outcome)
@@ -204,11 +216,16 @@ class Car:
     def _charge(self, lane: Driver, reservation: Json) -> Generator[Event, Any, Reply]:
         stay = Stay(lane)
         outcome = yield from stay.arrive(reservation, lane.simulated_s(reservation["end_ms"]))
+        wished_s = lane.simulated_s(reservation["start_ms"]) - self._record.delays_s.get(reservation["id"], 0)
+        figures: Json = {"wished_ms": lane.civil_ms(wished_s), "wanted_wh": stay.wanted_wh}
         if outcome.kind == "ok":
-            waited_s = max(0.0, lane.now_s - lane.simulated_s(reservation["start_ms"]))
+            figures["waited_s"] = round(max(0.0, lane.now_s - wished_s), 1)
             outcome = yield from stay.charge(outcome.body, reservation["end_ms"] / _MS)
-            figures = {name: outcome.body[name] for name in ("energy_wh", "cost_minor") if outcome.kind == "ok"}
-            self._record.charges.append({"waited_s": round(waited_s, 1), "wanted_wh": stay.wanted_wh, **figures})
+        if outcome.kind == "ok":
+            figures |= {name: outcome.body[name] for name in ("energy_wh", "cost_minor")}
+        else:
+            figures["error"] = outcome.error
+        self._record.charges.append(figures)
         self._driver.take_over(lane)
         return _reply(outcome)
 

@@ -277,6 +277,7 @@ class Driver:
     def take_over(self, lane: "Driver") -> None:
         """Add what the driver of a further lane has noted for the vehicle's outcome."""
         self.limited_by |= lane.limited_by
+        self.barred_by = lane.barred_by or self.barred_by
         self.full += lane.full
         self.idle_s += lane.idle_s
         self.has_charged |= lane.has_charged
@@ -303,9 +304,9 @@ class Driver:
             self.end("gave_up", **facts)
 
     def end(self, outcome: str, **facts: Any) -> None:
-        """Record how the vehicle ended."""
+        """Record how the vehicle ended. ``wished_ms`` and ``wanted_wh`` are None if a user's behaviour hasn't said them."""
         decided_ms = self.civil_ms(self.plan.arrival_s)
-        wished_ms = self.civil_ms(self.plan.wished_s)
+        wished_ms = facts.pop("wished_ms", self.civil_ms(self.plan.wished_s))
         if self.plan.site is not None:
             facts["site"] = self.plan.site.name
         if self.plan.own is not None:
@@ -321,7 +322,7 @@ class Driver:
         if not self.has_charged and "wanted_wh" in facts:
             self._log_visit_without_charger(facts["wanted_wh"])
 
-    def _log_visit_without_charger(self, wanted_wh: int) -> None:
+    def _log_visit_without_charger(self, wanted_wh: int | None) -> None:
         plan = self.plan
         city = self.client.city
         if not city.power_sites:

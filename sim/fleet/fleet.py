@@ -32,6 +32,7 @@ from sim.fleet.recorded_sessions import (
 )
 from sim.fleet.site_visitors import SiteVisitors, visitors_of, warnings_of
 from sim.own_code.loading import check_own_code, load
+from sim.own_code.processes import start_process
 from sim.scenario.schema import Scenario
 from sim.scenario.tariffs import uses_done_charging
 from sim.scenario.visits import VisitBounds
@@ -150,6 +151,7 @@ class Fleet:
         for steered in self._scenario.fleet.classes:
             if steered.behaviour is not None:  # loaded only now, because a worker process gets this object as a pickle
                 client.behaviours[steered.name] = steered.behaviour, load(steered.behaviour, "behaviour")
+                client.environment.process = partial(start_process, client.environment)  # type: ignore[method-assign]
         return client.environment.process(self._send_off(client, kind or Vehicle))
 
     def _plans(self, part: range | None = None) -> Iterator[Plan]:

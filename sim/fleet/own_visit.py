@@ -1,89 +1,81 @@
 """The visit of a vehicle that a user's own behaviour steers."""
 
 from collections.abc import Callable, Generator
-from contextlib import suppress
-from typing import Any, cast
+from typing import Any
 
 from simpy.events import Event
 
-from sim.fleet.car import Call, Car, Record
+from nodes.domain.frozen import replaced
+from sim.fleet.car import Car, Record
 from sim.fleet.driver import Driver
-from sim.own_code.mistakes import guarded, mistake
+from sim.history import Json
+from sim.own_code.processes import OwnProcess, ProcessGroup
+from sim.scenario.visits import TERMS_BY_ERROR
 
-_STEPS_WITHOUT_PAUSE_MAX = 1_000
-_PAUSE_S = 1.0
-"""Least time between two steps that counts as a pause."""
+_WITHOUT_HABITS: Json = {
+    "lead_s": 0.0,
+    "stay_s": 1.0,
+    "leaves_s": None,
+    "walks_up": False,
+    "names_end": True,
+    "lateness_s": 0.0,
+    "overstay_s": 0.0,
+    "leaves_when_full": True,
+}
+"""The parts of a plan that only built-in drivers follow. With this stay, a search finds the points that are free now."""
 
 
 class OwnVisit:
-    """Plays a behaviour step by step, so that a mistake gets the user's line, and then records the vehicle's outcome."""
+    """Starts a behaviour as a SimPy process, and records the vehicle's outcome from the behaviour's calls."""
 
     def __init__(self, driver: Driver, address: str, behaviour: Callable[[Car], Generator[Any, Any, Any]]) -> None:
+        driver.plan = replaced(driver.plan, **_WITHOUT_HABITS)
         self._driver = driver
-        self._address = address
-        self._record = Record([], {}, [])
-        self._steps = behaviour(Car(driver, self._record))
+        self._record = Record()
+        self._group = ProcessGroup(driver.client.environment, address)
+        self._process = OwnProcess(self._group, behaviour(Car(driver, self._record)))
 
     def make(self) -> Generator[Event, Any, None]:
-        """Play the behaviour until it ends, or the run closes. Raises ``OwnCodeError``."""
-        has_ended = yield from self._play()
-        calls = self._record.calls
-        if has_ended and (forgotten := next((call for call in calls if not (call.is_heeded or call.callbacks)), None)):
-            raise mistake(self._address, f"nothing waits for this call; put yield before it{forgotten.place}")
-        yield self._driver.client.environment.all_of(calls)
+        """Wait until all of the behaviour's processes and calls have ended. The run's closing stops the processes."""
+        client = self._driver.client
+        if not client.closing.triggered:
+            yield from client.waits.for_any(self._group.ended)
+        has_ended = not self._process.is_alive
+        self._group.stop()
+        yield client.environment.timeout(0)  # lets the ``finally`` blocks begin, which may make calls
+        while self._record.calls:
+            yield client.environment.all_of(self._record.calls)
+        for process in self._group.members:
+            process.close()
         self._record_outcome(has_ended=has_ended)
-
-    def _play(self) -> Generator[Event, Any, bool]:
-        """Run the behaviour's steps. Return False if the run has closed before the last step."""
-        driver = self._driver
-        closing = driver.client.closing
-        event: Event | None = None
-        without_pause = 0
-        while (event := self._next_event(event)) is not None:
-            began_s = driver.now_s
-            with suppress(Exception):  # the behaviour gets a failed event's error in its next step
-                yield event | closing
-            if closing.triggered:
-                return False
-            without_pause = 0 if driver.now_s - began_s >= _PAUSE_S else without_pause + 1
-            if without_pause > _STEPS_WITHOUT_PAUSE_MAX:
-                problem = f"has made {_STEPS_WITHOUT_PAUSE_MAX:,} steps without a second's pause, probably without end"
-                raise mistake(self._address, problem, self._steps)
-        return True
-
-    def _next_event(self, happened: Event | None) -> Event | None:
-        """Let the behaviour go on after an event. Return the event that it waits for next, or None at its end."""
-        with guarded(self._address):
-            try:
-                if happened is None:
-                    event = next(self._steps)
-                elif happened.ok:
-                    event = self._steps.send(happened.value)
-                else:
-                    event = self._steps.throw(cast("Exception", happened.value))
-            except StopIteration:
-                return None
-        if not isinstance(event, Event):
-            problem = (
-                f"yields {event!r:.60}, but can only yield an event, such as car.wait(60) or car.env.all_of(calls)"
-            )
-            raise mistake(self._address, problem, self._steps)
-        if isinstance(event, Call):
-            event.is_heeded = True
-        return event
 
     def _record_outcome(self, *, has_ended: bool) -> None:
         driver = self._driver
+        wish = self._record.first_wish
+        driver.plan = wish or driver.plan
+        driver.limited_by -= _WITHOUT_HABITS.keys()
+        outcome, facts = self._outcome(has_ended=has_ended)
+        facts.setdefault("wished_ms", wish and driver.civil_ms(wish.wished_s))
+        driver.end(outcome, attempts=driver.attempts, **facts)
+
+    def _outcome(self, *, has_ended: bool) -> tuple[str, Json]:
+        """Return the outcome and its figures. Only a call of ``charge`` says how much energy a vehicle wants."""
+        driver = self._driver
         record = self._record
         if billed := [charge for charge in record.charges if "energy_wh" in charge]:
-            totals = {name: sum(charge[name] for charge in billed) for name in ("wanted_wh", "energy_wh", "cost_minor")}
-            driver.end("served", attempts=driver.attempts, waited_s=billed[0]["waited_s"], **totals)
-        elif record.charges:
-            driver.end("lost", attempts=driver.attempts, **record.charges[0])
-        elif not has_ended:
+            names = "wanted_wh", "energy_wh", "cost_minor"
+            return "served", billed[0] | {name: sum(charge[name] for charge in billed) for name in names}
+        figures = record.charges[-1] if record.charges else {"wanted_wh": None}
+        if driver.has_charged:
+            return "lost", figures
+        if driver.barred_by and not record.delays_s:
+            driver.limited_by.add(TERMS_BY_ERROR[driver.barred_by])
+            return "not_allowed", figures | {"error": driver.barred_by}
+        if not has_ended or "drain_s" in driver.limited_by:
             driver.limited_by.add("drain_s")
-            driver.end("left", error="closing", attempts=driver.attempts)
-        elif record.held:
-            driver.end("no_show", attempts=driver.attempts)
-        else:
-            driver.end("canceled" if record.has_cancelled else "gave_up", attempts=driver.attempts)
+            return "left", figures | {"error": "closing"}
+        if record.charges:
+            return "refused_at_start", figures
+        if record.delays_s:
+            return "no_show" if record.held else "canceled", {}
+        return "gave_up", figures

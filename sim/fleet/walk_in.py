@@ -165,10 +165,10 @@ class WalkIn:
         if at_front is not None:
             # A search would find nothing that isn't claimed. When the run closes, those ahead leave, which wakes this driver.
             yield environment.any_of((position.turn, at_front, environment.timeout(max(0.0, until_s - since_s))))
-        if position.called_to is None:
+        if position.called_to is None and not driver.client.closing.triggered:
             search_in_s = _SEARCH_INTERVAL_S - (driver.now_s - since_s) % _SEARCH_INTERVAL_S
             wait_s = min(search_in_s, max(0.0, until_s - driver.now_s))
-            yield environment.any_of((position.turn, environment.timeout(wait_s), driver.client.closing))
+            yield from driver.client.pause_until(position.turn, wait_s)
         if position.called_to is None and driver.now_s < until_s and not driver.client.closing.triggered:
             seen = yield from self._visible_points(driver.now_s, position)
             free = [point_id for point_id in seen if point_id in position.wanted]

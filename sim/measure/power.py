@@ -30,6 +30,7 @@ from sim.scenario.limits import Limit
 from sim.scenario.schema import Scenario
 from sim.scenario.vehicle_class import is_satisfied
 from sim.scenario.week import levels
+from sim.statistics.samples import known_sum
 
 _PROFILES_MAX = 6
 """Maximum number of sites with a load chart."""
@@ -51,14 +52,13 @@ class ClassEnergy:
     satisfied: int
     """Number of vehicles that left with the wanted energy."""
     energy_wh: int
-    wanted_wh: int
+    wanted_wh: int | None
     vehicles_without_energy: int = 0
 
     @classmethod
     def of_outcomes(cls, each: ClassOutcomes) -> Self:
         """Return the figures of a class's vehicles, over all charging locations."""
-        wanted_wh = each.wanted_wh + each.unserved_wh
-        return cls(each.name, each.vehicles, each.served, each.satisfied or 0, each.energy_wh, wanted_wh)
+        return cls(each.name, each.vehicles, each.served, each.satisfied or 0, each.energy_wh, each.all_wanted_wh)
 
 
 @dataclass(frozen=True, slots=True)
@@ -97,7 +97,7 @@ class SitePower:
     peak_15min_w: int
     """The highest mean power of a quarter of an hour by the clock."""
     energy_wh: int
-    wanted_wh: int
+    wanted_wh: int | None
     """Energy wanted by all vehicles that came, including vehicles that found no charger."""
     energy_cost_minor: int | None
     """Amount that the chargers add to the site's energy bill, without a battery's help.
@@ -323,7 +323,7 @@ def _site_power(log: SiteLog, from_s: float, *, has_optimum: bool) -> SitePower:
         peak_w=round(peak_w),
         peak_15min_w=peak_15min_w,
         energy_wh=sum(vehicle_class.energy_wh for vehicle_class in classes),
-        wanted_wh=sum(vehicle_class.wanted_wh for vehicle_class in classes),
+        wanted_wh=known_sum(vehicle_class.wanted_wh for vehicle_class in classes),
         energy_cost_minor=None,
         vehicles_without_energy=sum(vehicle_class.vehicles_without_energy for vehicle_class in classes),
         vehicles=len(visits),
@@ -434,7 +434,9 @@ def _billed(energy_wh: float) -> int:
 def _classes(visits: Iterable[Json]) -> list[ClassEnergy]:
     """Return the figures of each class, the largest first."""
     by_class: defaultdict[str, list[tuple[bool, float, float]]] = defaultdict(list)
+    unknown_wishes: defaultdict[str, int] = defaultdict(int)
     for visit in visits:
+        unknown_wishes[visit["class"]] += "is_wish_unknown" in visit
         by_class[visit["class"]].append((visit["point"] is not None, _energy_wh(visit), visit["wanted_wh"]))
     found = [
         ClassEnergy(
@@ -443,8 +445,8 @@ def _classes(visits: Iterable[Json]) -> list[ClassEnergy]:
             served=sum(is_served for is_served, _, _ in rows),
             satisfied=sum(is_served and is_satisfied(_billed(got), round(wanted)) for is_served, got, wanted in rows),
             energy_wh=round(fsum(got for _, got, _ in rows)),
-            wanted_wh=round(fsum(wanted for _, _, wanted in rows)),
-            vehicles_without_energy=sum(got < 1 <= wanted for _, got, wanted in rows),
+            wanted_wh=None if unknown_wishes[name] else round(fsum(wanted for _, _, wanted in rows)),
+            vehicles_without_energy=unknown_wishes[name] + sum(got < 1 <= wanted for _, got, wanted in rows),
         )
         for name, rows in by_class.items()
     ]

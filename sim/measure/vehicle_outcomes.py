@@ -9,7 +9,7 @@ from math import fsum, isnan, nan
 from typing import Any, NamedTuple, Self
 
 from sim.scenario.vehicle_class import is_satisfied
-from sim.statistics.samples import percentile
+from sim.statistics.samples import known_sum, percentile
 
 SERVED = "served"
 GAVE_UP = "gave_up"
@@ -70,8 +70,8 @@ class Service:
     waiting_p95_s: float | None = field(default=None, compare=False)
     satisfied: int | None = field(default=None, compare=False)
     """Number of vehicles that left with the wanted energy; None in files of older versions."""
-    wanted_wh: int = field(default=0, compare=False)
-    """Energy that all vehicles wanted, served or not, regardless of the length of the stay."""
+    wanted_wh: int | None = field(default=0, compare=False)
+    """Energy that all vehicles wanted, served or not, regardless of the length of the stay. None if that is unknown."""
     energy_wh: int = field(default=0, compare=False)
     """Energy that the vehicles got."""
 
@@ -149,14 +149,19 @@ class ClassOutcomes:
     """Energy that served vehicles got."""
     cost_minor: int
     """Cost in the currency's minor unit."""
-    unserved_wh: int = 0
-    """Energy that vehicles without a charger wanted."""
+    unserved_wh: int | None = 0
+    """Energy that vehicles without a charger wanted. None if a user's behaviour hasn't said how much."""
     attempts: dict[int, int] = field(default_factory=dict)
     """Number of vehicles by number of attempts."""
     gave_up: dict[int, int] = field(default_factory=dict)
     """Number of vehicles that gave up, by number of attempts."""
     satisfied: int | None = None
     """Number of vehicles that left with the wanted energy; None in files of older versions."""
+
+    @property
+    def all_wanted_wh(self) -> int | None:
+        """Energy that the vehicles wanted, served or not."""
+        return known_sum((self.wanted_wh, self.unserved_wh))
 
     @property
     def served(self) -> int:
@@ -184,7 +189,7 @@ class _Sums:
     attempted: int = 0
     tried: Counter[int] = field(default_factory=Counter)
     tried_in_vain: Counter[int] = field(default_factory=Counter)
-    unserved_wh: float = 0
+    unserved_wh: int | None = 0
     wanted_wh: float = 0
     energy_wh: int = 0
     cost_minor: int = 0
@@ -255,7 +260,7 @@ class VehicleOutcomes:
             sums.energy_wh += value["energy_wh"]
             sums.cost_minor += value["cost_minor"]
         else:
-            sums.unserved_wh += value.get("wanted_wh", 0)
+            sums.unserved_wh = known_sum((sums.unserved_wh, value.get("wanted_wh", 0)))
 
     def waited_s(self) -> list[float]:
         """Return the waiting times of served vehicles, rising."""
@@ -280,7 +285,7 @@ class VehicleOutcomes:
         return replace(
             Service.of(sum(sums.fates.total() for sums in classes), self.waited_s()),
             satisfied=sum(sums.satisfied for sums in classes),
-            wanted_wh=round(sum(sums.wanted_wh + sums.unserved_wh for sums in classes)),
+            wanted_wh=known_sum(wh for sums in classes for wh in (sums.wanted_wh, sums.unserved_wh)),
             energy_wh=sum(sums.energy_wh for sums in classes),
         )
 
@@ -329,7 +334,7 @@ def _class_fates(name: str, sums: _Sums) -> ClassOutcomes:
         wanted_wh=round(sums.wanted_wh),
         energy_wh=sums.energy_wh,
         cost_minor=sums.cost_minor,
-        unserved_wh=round(sums.unserved_wh),
+        unserved_wh=sums.unserved_wh,
         attempts=dict(sorted(sums.tried.items())),
         gave_up=dict(sorted(sums.tried_in_vain.items())),
         satisfied=sums.satisfied,

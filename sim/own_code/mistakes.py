@@ -6,13 +6,13 @@ import sys
 import threading
 import time
 import traceback
-from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from collections.abc import Callable, Coroutine, Generator, Iterator
+from contextlib import AbstractContextManager, contextmanager, suppress
 from pathlib import Path
 from types import FrameType
 from typing import Any
 
-from nodes.util.own_functions import describe_error, is_users
+from nodes.util.own_functions import describe_error, is_users, with_siblings
 from sim.errors import OwnCodeError
 from sim.scenario.own_code import code_files
 
@@ -23,6 +23,7 @@ _BLOCKS = f"has blocked the whole run for {_STEP_S_MAX:.0f} s; use asyncio's loc
 _BLOCKED_CPU_S_MAX = 0.5
 """CPU time up to which a step that doesn't end counts as blocked. On a busy machine, a loop gets only a part of a core."""
 _LOOPS = "has computed for {:.0f} s without a pause, probably in an endless loop"
+_NESTED_FINALLY_MAX = 10
 _DEBUGGERS = ("bdb", "pydevd")
 _SHARED_RANDOM = getattr(random.random, "__self__", None)
 """The generator behind the functions of the module ``random``, which no seed of a scenario controls."""
@@ -40,8 +41,16 @@ def mistake(address: str, problem: BaseException | str, source: object = None) -
     """
     name = address.rpartition(":")[2]
     if isinstance(problem, BaseException):
-        return OwnCodeError(f"{name}: {describe_error(problem).removeprefix('Forbidden: ')}")
+        return OwnCodeError(f"{name}: {describe_error(_origin(problem)).removeprefix('Forbidden: ')}")
     return OwnCodeError(f"{name}: {problem}{place_of(source)}")
+
+
+def _origin(error: BaseException) -> BaseException:
+    """Return the error behind a task group's errors, or behind the copies that SimPy gives to waiting processes."""
+    if isinstance(error, BaseExceptionGroup):
+        return _origin(error.exceptions[0])
+    cause = error.__cause__
+    return _origin(cause) if cause and type(cause) is type(error) and cause.__traceback__ else error
 
 
 def place_of(source: object) -> str:
@@ -62,13 +71,16 @@ def place_of(source: object) -> str:
 
 @contextmanager
 def reported(address: str, cpu_s_max: float) -> Iterator[None]:
-    """Context manager that raises ``OwnCodeError`` for an exception or an endless loop in a user's code.
+    """Context manager that raises ``OwnCodeError`` for an exception or an endless loop in a user's code."""
+    with blamed(address), _limited_cpu(cpu_s_max):
+        yield
 
-    A ``StopIteration`` must be caught within the context.
-    """
+
+@contextmanager
+def blamed(address: str) -> Iterator[None]:
+    """Context manager that raises ``OwnCodeError`` in place of any exception, also of a ``StopIteration``."""
     try:
-        with _limited(signal.ITIMER_VIRTUAL, signal.SIGVTALRM, cpu_s_max, lambda: _LOOPS.format(cpu_s_max)):
-            yield
+        yield
     except OwnCodeError:
         raise
     except (Exception, Forbidden, SystemExit) as error:
@@ -76,51 +88,64 @@ def reported(address: str, cpu_s_max: float) -> Iterator[None]:
 
 
 @contextmanager
-def guarded(address: str) -> Iterator[None]:
-    """Context manager for one step of a user's code within a run: ``reported``, and without real sleep or chance."""
+def guarded() -> Iterator[None]:
+    """Context manager for one step of a user's code within a run. Raises ``Forbidden`` in that code."""
     is_profiled = sys.getprofile() is not None  # Python has room for only one such function
     began_cpu_s = time.thread_time()
 
     def why_endless() -> str:
         return _LOOPS.format(_STEP_S_MAX) if time.thread_time() - began_cpu_s > _BLOCKED_CPU_S_MAX else _BLOCKS
 
-    with reported(address, _STEP_CPU_S_MAX), _limited(signal.ITIMER_REAL, signal.SIGALRM, _STEP_S_MAX, why_endless):
+    with _limited_cpu(_STEP_CPU_S_MAX), _limited(signal.ITIMER_REAL, signal.SIGALRM, _STEP_S_MAX, why_endless):
         try:
             if not is_profiled:
-                sys.setprofile(_refuse_sleep_and_chance)
+                sys.setprofile(_refuse_forbidden_calls)
             yield
         finally:
             if not is_profiled:
                 sys.setprofile(None)
 
 
+def close_quietly(steps: Generator[Any, Any, Any] | Coroutine[Any, Any, Any]) -> None:
+    """Close a user's generator or coroutine. A ``finally`` block runs until it fails or waits."""
+    for _ in range(_NESTED_FINALLY_MAX):
+        with suppress(Exception):
+            steps.close()
+
+
 @contextmanager
 def blaming_own_code(scenario: dict[str, Any]) -> Iterator[None]:
     """Context manager for a whole run, which raises ``OwnCodeError`` if the run's error has its cause in the user's code.
 
-    The engine wraps each error as one of the nodes. The user's code may also have started processes or tasks of its own.
+    The engine wraps each error as one of the nodes. The user's code may also run in callbacks.
     """
     try:
         yield
     except Exception as error:
-        files = set(map(str, code_files(scenario)))
+        files = {source.resolve() for file in code_files(scenario) for source in with_siblings(file)}
         cause: BaseException | None = error
         while cause is not None:
             if isinstance(cause, OwnCodeError):
                 raise OwnCodeError(str(cause)) from error
-            if any(frame.filename in files for frame in traceback.extract_tb(cause.__traceback__)):
+            if any(Path(frame.filename).resolve() in files for frame in traceback.extract_tb(cause.__traceback__)):
                 raise OwnCodeError(describe_error(cause)) from error
             cause = cause.__cause__
         raise
 
 
-def _refuse_sleep_and_chance(_frame: FrameType, event: str, function: Any) -> None:
+def _refuse_forbidden_calls(frame: FrameType, event: str, function: Any) -> None:
+    if frame.f_code.co_name == "run_in_executor":
+        raise Forbidden("virtual time has no threads for asyncio.to_thread or an executor; call the function directly")
     if event != "c_call":
         return
     if getattr(function, "__self__", None) is _SHARED_RANDOM:
         raise Forbidden("the module random would give each run other numbers; use car.rng or attempt.rng")
     if function.__name__ == "sleep" and function.__module__ == "time":
         raise Forbidden("time.sleep would stop the whole run; use yield car.wait(…) or await asyncio.sleep(…)")
+
+
+def _limited_cpu(seconds: float) -> AbstractContextManager[None]:
+    return _limited(signal.ITIMER_VIRTUAL, signal.SIGVTALRM, seconds, lambda: _LOOPS.format(seconds))
 
 
 @contextmanager

@@ -7,15 +7,17 @@ explicitly. The drivers' default behaviour is reported as an assumption.
 
 from collections import Counter
 from collections.abc import Iterator, Mapping
+from itertools import product
 from operator import attrgetter
 
+from sim.measure.columns import Operations
 from sim.report.model import Note
 from sim.report.run_files import RunFiles
 from sim.report.wording import count, duration, money, power, share
 from sim.scenario.schema import Scenario, Time
 from sim.scenario.tariffs import uses_done_charging
 from sim.scenario.vehicle_class import VehicleClass
-from sim.scenario.visits import follows_the_clock
+from sim.scenario.visits import TERMS_BY_ERROR, follows_the_clock
 from sim.wording import numeral
 
 _TERMS = {
@@ -42,6 +44,7 @@ _DEFAULTS = {
 }
 """Description of the effect on vehicles, for each key of a vehicle class whose default can limit a visit."""
 _OUTCOMES = {"no_show_share": "no_show", "cancel_share": "canceled"}
+_INVALID = {*TERMS_BY_ERROR, "window-invalid", "window-in-past", "invalid-request"}
 _FEW = 0.1
 """Share of the vehicles that a scenario's own ``drain_s`` or ``no_show_s`` may cut off without a warning."""
 _PARKED_S = 8 * 3_600
@@ -64,6 +67,7 @@ def default_notes(files: RunFiles) -> list[Note]:
         del totals["drain_s"]  # something else has closed the run, and the verdict says what
     few = _FEW * files.recording.begin.vehicles
     return [
+        *_about_invalid_requests(scenario, files.recording.operations),
         *_about_terms(scenario, totals, few),
         *_about_limits(scenario, totals, few),
         *_about_classes(scenario, limited),
@@ -72,6 +76,23 @@ def default_notes(files: RunFiles) -> list[Note]:
         *_about_chargers(scenario),
         *_about_start(scenario),
     ]
+
+
+def _about_invalid_requests(scenario: Scenario, operations: Operations) -> Iterator[Note]:
+    """Yield a warning if most of a behaviour's requests to reserve, or to move, would fail at a free point too."""
+    errors = list(operations.errors)
+    names = [kind.name for kind in scenario.fleet.classes if kind.behaviour]
+    for name, function in product(names, ("reserve", "move")):
+        rows = [
+            row for row in operations.rows_of(function) if operations.vehicle_class[row] == operations.classes.get(name)
+        ]
+        invalid = Counter(error for row in rows if (error := errors[operations.error[row]]) in _INVALID)
+        if 2 * invalid.total() > len(rows):
+            text = (
+                f"{invalid.total():,} of {count(len(rows), 'request')} of the class {name} to {function} would fail at a "
+                f"free point too: {', '.join(invalid)}. Check the behaviour's in_s and for_s, and network.terms."
+            )
+            yield Note(key="fleet.classes[].behaviour", text=text, vehicles=0, is_warning=True)
 
 
 def _about_terms(scenario: Scenario, totals: Counter[str], few: float) -> Iterator[Note]:
@@ -219,7 +240,7 @@ def _about_batteries(scenario: Scenario) -> Iterator[Note]:
     if scenario.fleet.replay is not None:
         return
     usual = VehicleClass().battery
-    classes = scenario.fleet.classes
+    classes = [kind for kind in scenario.fleet.classes if kind.behaviour is None]
     defaults = {}
     on_duty = {kind.name for kind in classes for site in scenario.network.sites if site.duties and site.owns(kind.name)}
     for name, words in (

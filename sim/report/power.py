@@ -19,6 +19,7 @@ from sim.report.figures.power import balance_figure, power_figure
 from sim.report.model import Report
 from sim.report.verdict import energy_words
 from sim.report.wording import NOTHING, count, duration, energy, listed, moment, money, power, share, whole
+from sim.statistics.samples import known_sum
 
 SITES_MAX = 30
 """Maximum number of sites in a table; ``report.json`` has all."""
@@ -34,15 +35,16 @@ def satisfied_sentences(sites: Sequence[SitePower]) -> list[str]:
     if not vehicles:
         return [f"No vehicle came to {where}."]
     energy_wh = sum(site.energy_wh for site in sites)
-    wanted_wh = sum(site.wanted_wh for site in sites)
+    wanted_wh = known_sum(site.wanted_wh for site in sites)
     empty = sum(site.vehicles_without_energy for site in sites)
     how_many = f"{satisfied:,} of {count(vehicles, 'vehicle')} at {where}".removesuffix(" at the network")
     found = [f"{how_many} left with the energy they wanted ({share(satisfied, vehicles)})."]
     if satisfied < vehicles:
         nothing = f"; {count(empty, 'vehicle')} got none" if empty else ""
-        found.append(
-            f"They got {share(energy_wh, wanted_wh)} of the wanted energy, {energy(energy_wh)} of {energy(wanted_wh)}{nothing}."
-        )
+        got = energy(energy_wh)
+        if wanted_wh is not None:
+            got = f"{share(energy_wh, wanted_wh)} of the wanted energy, {got} of {energy(wanted_wh)}"
+        found.append(f"They got {got}{nothing}.")
         groups: list[tuple[str, int, int]] = [(site.site, site.satisfied, site.vehicles) for site in by_interest(sites)]
         if len(sites) == 1:
             groups = [

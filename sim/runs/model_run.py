@@ -12,6 +12,7 @@ from sim.background.operator import Operator
 from sim.engine.randomness import Randomness
 from sim.fleet.fleet import Fleet
 from sim.history import BufferedHistoryWriter, HistoryWriter
+from sim.own_code.mistakes import blaming_own_code
 from sim.power_log import PowerLog
 from sim.runs.limit_watch import LimitWatch
 from sim.runs.progress import OnProgress
@@ -79,6 +80,7 @@ class ModelRun:
             ModelTables.open(self._folder.nodes, city.node_ids, start_ms) as tables,
             PowerLog.open(self._folder.power) as power_log,
             infrequent_gc(),
+            blaming_own_code(self._loaded.resolved),
             ExitStack() as at_end,
         ):
             points = ModelPoints(city.files, start_ms, tables.add, tables.add)

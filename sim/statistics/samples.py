@@ -2,7 +2,7 @@
 
 from collections import Counter
 from collections.abc import Iterable, Sequence
-from math import ceil, log, log10
+from math import ceil, fsum, isnan, log, log10, nan
 from statistics import fmean
 from typing import Self
 
@@ -13,6 +13,12 @@ _ROUNDING = 1e-9
 
 Products such as 0.07 * 100 are a little above the whole number, and would be rounded up to the next rank.
 """
+
+
+def known_sum(values: Iterable[float | None]) -> int | None:
+    """Return the rounded sum, or None if any value is unknown."""
+    total = fsum(nan if value is None else value for value in values)
+    return None if isnan(total) else round(total)
 
 
 def percentile(ordered: Sequence[float], share: float) -> float:

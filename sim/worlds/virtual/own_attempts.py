@@ -2,10 +2,9 @@
 
 import asyncio
 from collections import Counter
-from collections.abc import Callable, Coroutine, Generator
+from contextlib import suppress
 from random import Random
-from types import TracebackType, coroutine
-from typing import Any, NoReturn
+from types import TracebackType
 
 from nodes.config import Limits
 from nodes.errors import StoreError
@@ -15,18 +14,15 @@ from sim.engine.loop import VirtualLoop
 from sim.errors import OwnCodeError
 from sim.own_code.attempt import Attempt, close_calls
 from sim.own_code.loading import load
-from sim.own_code.mistakes import guarded, mistake
+from sim.own_code.mistakes import blamed, mistake
+from sim.own_code.tasks import OwnTasks, Running
 from sim.worlds.virtual.attempts import Attempts, PointTransaction
 
 _IDLE_S_MAX = 10
 """Seconds that an attempt may wait after its request's deadline, while no read or commit explains the wait."""
-_STEPS_PER_INSTANT_MAX = 10_000
-"""Number of waits that take no virtual time, from which an attempt counts as spinning."""
 _LONE_REFUSALS_MAX = 10
 _LONE_REFUSALS_S_MAX = 60
 """Number and time span of a point's refusals without a rival, from which a lock in ``shared`` counts as never released."""
-
-Running = Coroutine[Any, Any, None]
 
 
 class OwnAttempts(Attempts):
@@ -39,6 +35,7 @@ class OwnAttempts(Attempts):
         super().__init__(store, journal, limits, strategy=self._function, rng=rng)
         self._address = address
         self._loop = loop
+        self._tasks = OwnTasks(address, loop)
         self._commits: Counter[str] = Counter()
         """Number of attempts that have ended with a commit, by point."""
         self._lone_refusals_s: dict[str, list[float]] = {}
@@ -50,39 +47,15 @@ class OwnAttempts(Attempts):
         watch = self._loop.create_task(self._watch(running, attempt.point_id, transaction.deadline_s))
         self._running += 1
         try:
-            await self._step_through(running)
+            with blamed(self._address), suppress(StoreError, asyncio.CancelledError):
+                await self._tasks.step_through(running)
             self._check_ending(attempt, transaction)
         except OwnCodeError as error:
-            self._end_run(error)
+            self._tasks.end_run(error)
         finally:
             self._running -= 1
             watch.cancel()
             close_calls(attempt)
-
-    @coroutine
-    def _step_through(self, running: Running) -> Generator[Any, Any, None]:
-        """Await the strategy, with a guard around each of its steps. An error of the store ends the strategy."""
-        resume: Callable[[Any], Any] = running.send
-        value: object = None
-        steps = 0
-        while steps < _STEPS_PER_INSTANT_MAX:
-            with guarded(self._address):
-                try:
-                    awaited = resume(value)
-                except (StopIteration, StoreError, asyncio.CancelledError):
-                    return
-            before_s = self._loop.time()
-            try:
-                value = yield awaited
-                resume = running.send
-            except GeneratorExit:  # the node has crashed
-                running.close()
-                raise
-            except (Exception, asyncio.CancelledError) as error:  # noqa: BLE001 - the strategy gets it
-                value = error
-                resume = running.throw
-            steps = steps + 1 if self._loop.time() == before_s else 0
-        raise mistake(self._address, "the strategy loops here without end, and lets no time pass", running)
 
     def _check_ending(self, attempt: Attempt, transaction: PointTransaction) -> None:
         """Raise ``OwnCodeError`` if a strategy has ended without an answer, unless the store has failed."""
@@ -129,12 +102,4 @@ class OwnAttempts(Attempts):
             f"the strategy still waits here {_IDLE_S_MAX} s after its request's deadline; "
             "a lock is never released, or a retry never ends"
         )
-        self._end_run(mistake(self._address, text, running))
-
-    def _end_run(self, error: OwnCodeError) -> None:
-        """Raise the error outside the node's process, where the error would count as the node's failure."""
-        self._loop.schedule(0, _raise, error)
-
-
-def _raise(error: OwnCodeError) -> NoReturn:
-    raise error
+        self._tasks.end_run(mistake(self._address, text, running))

@@ -73,13 +73,17 @@ def test_a_run_replays_after_its_file_has_changed(tmp_path):
 @pytest.mark.parametrize(
     ("body", "message"),
     [
-        ("yield car.wait(1)\n    car.wait(60)", "put yield before it (mine.py, line 4)"),
+        ("yield car.wait(1)\n    car.search().ok", "yield the call first (mine.py, line 4)"),
+        ("yield car.wait(1)\n    car.search().interrupt()", "that waits for the call (mine.py, line 4)"),
+        ("yield car.env.process(random.random() for _ in 'a')", "attempt.rng (mine.py, line 3)"),
+        ("def f():\n        yield 1 / 0\n    yield car.env.process(f()) | car.wait(1)", "by zero (mine.py, line 4)"),
         ("car.wait(60)", "yields what it waits for: def mine(car) (mine.py, line 2)"),
         ("yield 60", "can only yield an event"),
         ("yield car.wiat(60)", "no attribute 'wiat' (mine.py, line 3)"),
         ("yield car.wait(random.choice([1, 2]))", "use car.rng or attempt.rng (mine.py, line 3)"),
         ("time.sleep(60)\n    yield car.wait(1)", "(mine.py, line 3)"),
         ("while True:\n        yield car.wait(0)", "probably without end (mine.py, line 4)"),
+        ("yield car.env.process(car.wait(0) for _ in iter(int, 1))", "probably without end (mine.py, line 3)"),
         ("yield car.cancel(car.reserve(car.points[0], in_s=1, for_s=600))", "reservation = yield car.reserve"),
         ("yield car.cancel((yield car.reserve(car.points[0], in_s=1, for_s=1)))", "was not granted"),
         ("yield car.reserve('p1', in_s=1, for_s=600)", "expected the id of a point"),
@@ -95,12 +99,29 @@ def test_a_run_replays_after_its_file_has_changed(tmp_path):
         ),
     ],
 )
-def test_a_behaviours_mistake_gets_the_users_line(tmp_path, body, message):
+def test_a_behaviours_mistake_gets_the_users_line(tmp_path, monkeypatch, body, message):
+    monkeypatch.setattr("sim.own_code.processes._STEPS_PER_INSTANT_MAX", 1_000)
     write(tmp_path, f"import random, time\ndef mine(car):\n    {body}\n", BEHAVIOUR)
     said = recarga("run", "mine.yaml", "--out", "run")
     assert said.code in (1, 2)
     assert message in " ".join(said.err.split())
     assert "nodes' code" not in said.err
+
+
+def test_finally_blocks_are_quiet_after_another_vehicles_mistake(tmp_path):
+    code = """
+    def mine(car):
+        try:
+            yield car.wait(400)
+        finally:
+            yield car.search()
+        car.oops
+    """
+    write(tmp_path, code, BEHAVIOUR)
+    with command(tmp_path, "run", "mine.yaml", "--out", "run") as running:
+        said = running.end()
+    assert "(mine.py, line 6)" in said.err
+    assert "GeneratorExit" not in said.err
 
 
 def test_a_patient_poller_and_a_late_reader_are_no_mistakes(tmp_path):

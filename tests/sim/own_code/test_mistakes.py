@@ -10,6 +10,6 @@ from sim.own_code import mistakes
 def test_a_loop_that_meets_the_limit_of_real_time_first_is_still_called_a_loop(monkeypatch):
     monkeypatch.setattr(mistakes, "_STEP_S_MAX", 1.0)
     monkeypatch.setattr(mistakes, "_BLOCKED_CPU_S_MAX", 0.001)
-    with pytest.raises(OwnCodeError, match="endless loop"), mistakes.guarded("mine.py:mine"):
+    with pytest.raises(OwnCodeError, match="endless loop"), mistakes.blamed("mine.py:mine"), mistakes.guarded():
         while True:
             pass

@@ -48,9 +48,13 @@ def own(folder: Path, body: str) -> str:
 
 COMMIT = "await attempt.commit(await attempt.read())"
 LOCK = "attempt.shared.setdefault(attempt.point_id, asyncio.Lock())"
+FAILING = "async def fail():\n    attempt.comit\n"
 CORRECT = {
     "skips locked": f"lock = {LOCK}\nif lock.locked():\n    return attempt.refuse()\nasync with lock:\n    {COMMIT}",
     "locked": f"async with {LOCK}:\n    {COMMIT}",
+    "in a task": f"async def work():\n    async with {LOCK}:\n        {COMMIT}\nawait asyncio.create_task(work())",
+    "handles a task's error": f"{FAILING}await asyncio.gather(fail(), return_exceptions=True)\n"
+    f"async with {LOCK}:\n    {COMMIT}",
     "versioned": "while not await attempt.commit(await attempt.read(), if_unchanged=True):\n"
     "    await asyncio.sleep(attempt.rng.uniform(0, 0.002))",
 }
@@ -78,6 +82,20 @@ MISTAKES = {
         "never released",
         6,
     ),
+    "error in a task": (f"{FAILING}asyncio.create_task(fail())\nawait asyncio.Event().wait()", "comit", 6),
+    "error in a forgotten task": (f"{FAILING}asyncio.create_task(fail())\n{COMMIT}", "comit", 6),
+    "error in a group": (
+        f"{FAILING}async with asyncio.TaskGroup() as group:\n    group.create_task(fail())",
+        "comit",
+        6,
+    ),
+    "spinning task": (
+        f"async def spin():\n    while True: await asyncio.sleep(0)\nasyncio.create_task(spin())\n{COMMIT}",
+        "lets no time pass",
+        6,
+    ),
+    "thread": ("await asyncio.to_thread(print)", "no threads", 5),
+    "thread in a task": ("await asyncio.gather(asyncio.to_thread(print))", "no threads", 5),
     "real sleep": ("time.sleep(0.001)", "sleep", 5),
     "unseeded chance": ("random.random()", "attempt.rng", 5),
 }
