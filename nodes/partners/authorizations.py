@@ -55,8 +55,7 @@ class Authorizations:
 
     async def for_booking(self, contract: Contract, point_id: str, booking: Booking, key: str | None) -> Authorization:
         """Vouch for a booking that is about to be sent."""
-        now_ms = self._clock.now_ms()
-        start_ms = getattr(booking, "start_ms", None) or now_ms
+        start_ms = getattr(booking, "start_ms", None) or self._clock.latest_ms()
         duration_s = getattr(booking, "duration_s", None) or 0
         end_ms = getattr(booking, "end_ms", None) or start_ms + 1000 * duration_s
         authorization = Authorization(
@@ -120,14 +119,13 @@ class Authorizations:
 
         For ``offline_ms``, the agreement also lets any further charges begin without a check.
         """
-        now_ms = self._clock.now_ms()
         name = contract.key(asked.charge) if asked.charge else self._random_bytes(12).hex()
         check = Authorization(
             id=name,
             contract_id=contract.id,
             point_id=asked.point_id,
             from_ms=max(card.created_ms, self._clock.counted_ms() - _BACKLOG_MS),
-            until_ms=now_ms + _CHECK_COVERS_MS,
+            until_ms=self._clock.latest_ms() + _CHECK_COVERS_MS,
             is_for_card=True,
         )
         if offline_ms:

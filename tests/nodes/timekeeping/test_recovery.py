@@ -25,7 +25,7 @@ _UPGRADES = pytest.mark.parametrize(
 """The dumps with a lagging point, and the machine's time a true minute after each dump."""
 
 
-async def crash_after_leap(place, leap_ms, lost):
+async def crash_after_leap(place, leap_ms, lost, *, is_corrected=False):
     """Let the clock leap, and start from the disk of a node that has died before it could store what is ``lost``."""
     with ExitStack() as stack:
         if lost == "everything":
@@ -38,7 +38,26 @@ async def crash_after_leap(place, leap_ms, lost):
         place.node.clock.now_ms()
         await asyncio.sleep(25)
         await place.node.stop()
+    if is_corrected:
+        place.clock.jump(-leap_ms)
     await place.start()
+
+
+@pytest.mark.parametrize("lost", ["everything", "the points' events", "the mark"])
+@pytest.mark.parametrize("leap_ms", [10 * MINUTE_MS, 9 * HOUR_MS, 900 * HOUR_MS])
+def test_a_leap_just_before_a_crash_ends_nothing_if_the_next_start_has_the_right_time(tmp_path, lost, leap_ms):
+    async def story(place):
+        await by_the_minute(place)
+        session = await place.ask(PlugIn("bia", duration_s=3_600), PLAIN)
+        await asyncio.sleep(600)
+        await crash_after_leap(place, leap_ms, lost, is_corrected=True)
+        assert (await place.point(PLAIN))["as_of_ms"] == pytest.approx(place.clock.now_ms(), abs=2_000)
+        await asyncio.sleep(570)
+        await place.ask(Stop(session["id"], 2_000), PLAIN)
+        [(billed_minor,)] = await bills(place, "incl_minor")
+        assert price_minor(18.5, 2_000) <= billed_minor <= price_minor(20, 2_000)
+
+    play(tmp_path, story)
 
 
 @pytest.mark.parametrize("lost", ["everything", "the points' events", "the mark"])
