@@ -67,11 +67,7 @@ def check_trip_keys(audit_input: AuditInput, findings: Findings) -> None:
     for row in audit_input.reservations.values():
         if row.trip_id is not None and row.idempotency_key is not None:
             by_stop_key[row.idempotency_key].append(row)
-    for key, rows in by_stop_key.items():
-        findings.checked += 1
-        if len(rows) > 1:
-            message = f"the trip's stop {key} was reserved {len(rows)} times: {', '.join(row.id for row in rows)}"
-            findings.violated("two-effects", rows[0].point_id, message, rows=rows)
+    _check_keys(audit_input, by_stop_key, "stops of a trip", findings)
 
 
 _PROBLEM_PREFIX = "urn:recarga:problem:"
@@ -150,16 +146,20 @@ def _check_missing(
 
     ``made`` has the first reservation of each key at the node's points, and ``decided`` the requests that made no
     reservation there. Responses expire oldest first, so a response can't have expired while an older response is still
-    cached.
+    cached. Only the response to a key that was used again after its retention keeps the place of the key's first response.
     """
     if not database.answers:
         return
-    clock_error_ms = audit_input.history.metadata.clock_error_ms(database.node.id)
-    oldest_ms = min(kept.created_ms for kept in database.answers) + clock_error_ms
+    metadata = audit_input.history.metadata
+    times_ms = [kept.created_ms for kept in database.answers]
+    oldest_ms = min(times_ms) + metadata.clock_error_ms(database.node.id)
+    expired_ms = max(times_ms) - retention_ms(metadata, database.node.id, metadata.end_ns)
     keys = {kept.key for kept in database.answers}
     for key, row in made.items():
         request = audit_input.callers.by_key.get(key)
         if request is None or key in keys or row.created_ms <= oldest_ms:
+            continue
+        if request.is_outlived and row.created_ms <= expired_ms:
             continue
         message = f"key {key} made {row.id}, but no response is stored for it"
         findings.violated("answer-lost", row.point_id, message, operations=request.attempts[:1], rows=[row])
@@ -327,7 +327,8 @@ def _check_keys(
     for key, rows in made.items():
         findings.checked += 1
         request = audit_input.callers.by_key.get(key)
-        if len(rows) > 1 and not (request and request.is_outlived and _are_a_retention_apart(audit_input, rows)):
+        may_be_outlived = request is None or request.is_outlived  # the history lacks the requests between nodes
+        if len(rows) > 1 and not (may_be_outlived and _are_a_retention_apart(audit_input, rows)):
             message = f"key {key} made {len(rows)} {what}: {', '.join(row.id for row in rows)}"
             attempts = [] if request is None else request.attempts
             findings.violated(

@@ -22,12 +22,19 @@ from sim.audit.downtimes import Downtimes
 from sim.audit.history import Operation
 from sim.audit.moves import check_driver_limits
 from sim.audit.p8_leaps import check_leaps, may_follow_gap
-from sim.audit.point_model import AGAINST_TERMS, Anomaly, PointLog
+from sim.audit.point_model import AGAINST_TERMS, PointLog
 from sim.audit.requests import is_decision
 from sim.audit.rows import Event, ReservationRow
 from sim.audit.verdicts import Findings
 from sim.audit.violation_story import civil
 
+_UNDER_TERMS = {
+    "reservation.reserved",
+    "session.started",
+    "reservation.released",
+    "reservation.extended",
+    "reservation.moved",
+}
 _GRACE_MS = 300_000
 """Allowed delay of a running node, in its own time. In a run at 60 times the speed this is 5 s of wall clock."""
 
@@ -37,36 +44,23 @@ def check_no_shows(audit_input: AuditInput, findings: Findings) -> None:
     for database in audit_input.databases.values():
         lived = _Lived(database)
         for log in audit_input.logs_of(database):
-            _check_grants(audit_input, log, findings)
             _check_terms(audit_input, log, findings)
             if database.journal and not audit_input.clocks.may_hold(database.journal[-1]):
                 _check_end(audit_input, database, log, lived, findings)
 
 
-def _check_grants(audit_input: AuditInput, log: PointLog, findings: Findings) -> None:
-    """Check that a point grants nothing while a no-show is overdue: due changes come first."""
-    findings.checked += sum(event.type in {"reservation.reserved", "session.started"} for event in log.events)
-    for anomaly in log.anomalies:
-        if anomaly.kind == "no-show":
-            _report(audit_input, log, findings, "no-show-held", anomaly)
-
-
 def _check_terms(audit_input: AuditInput, log: PointLog, findings: Findings) -> None:
-    """Check that reservations were extended, cancelled and released by the terms, and for the right reason."""
-    changes = {"reservation.released", "reservation.extended", "reservation.moved"}
-    findings.checked += sum(event.type in changes for event in log.events)
+    """Check that reservations were changed by the terms, and that nothing was granted while a no-show was overdue."""
+    findings.checked += sum(event.type in _UNDER_TERMS for event in log.events)
     for anomaly in log.anomalies:
         is_waived = anomaly.kind == "no-show-excused"
         if is_waived and may_follow_gap(audit_input, log.final.reservations[anomaly.subjects[0]]):
             continue
-        if anomaly.kind in AGAINST_TERMS:
-            _report(audit_input, log, findings, anomaly.kind, anomaly)
-
-
-def _report(audit_input: AuditInput, log: PointLog, findings: Findings, check: str, anomaly: Anomaly) -> None:
-    made = [event for name in anomaly.subjects for event in log.about.get(name, ())][:1]
-    asked = audit_input.askers(*anomaly.subjects)
-    findings.violated(check, log.point_id, anomaly.text, operations=asked, events=[*made, anomaly.event])
+        if anomaly.kind in ("no-show", *AGAINST_TERMS):
+            made = [event for name in anomaly.subjects for event in log.about.get(name, ())][:1]
+            asked = audit_input.askers(*anomaly.subjects)
+            rule = "no-show-held" if anomaly.kind == "no-show" else anomaly.kind
+            findings.violated(rule, log.point_id, anomaly.text, operations=asked, events=[*made, anomaly.event])
 
 
 def _check_end(audit_input: AuditInput, database: Database, log: PointLog, lived: "_Lived", findings: Findings) -> None:

@@ -111,7 +111,9 @@ def _follows_outage(audit_input: AuditInput, event: Event, start_ms: int) -> boo
     unsure_ns = _UNSURE_NS + 1e9 * metadata.believed_error_s(event.node)
     from_ns = until_ns - (event.at_ms - start_ms) * 1e6 + unsure_ns
     leaps = (leap.time_ns for leap in metadata.leaps(event.node) if leap.jump_s > 0)
-    gaps: list[tuple[float, float]] = [(at_ns, at_ns) for at_ns in (_start_ns(audit_input, event), *leaps)]
+    start_ns = _start_ns(audit_input, event)
+    gaps: list[tuple[float, float]] = [(at_ns, at_ns) for at_ns in (start_ns, *leaps)]
     for kind, noticed_ns in _NOTICED_NS.items():
-        gaps += ((since + noticed_ns, until) for since, until in metadata.periods(event.node, kind))
+        # A fault from before the start has hit another process, or has delayed the start.
+        gaps += ((since + noticed_ns, until) for since, until in metadata.periods(event.node, kind) if since > start_ns)
     return any(max(since, from_ns) <= min(until, until_ns - _UNSURE_NS) for since, until in gaps)

@@ -190,7 +190,7 @@ def swarm(data: Json, seed: int) -> Json:
     rates = _rates(randomness, dict(data.get("random_faults") or {}))
     drawn: Json = data | {"seed": seed, "virtual": virtual, "random_faults": rates, "client": _client(randomness, data)}
     if network := data.get("network"):
-        drawn["network"] = _network(randomness, network, virtual)
+        drawn["network"] = _network(randomness, network, virtual, rates)
     scenario = Scenario.model_validate_json(json.dumps(drawn))
     world = _world(randomness, scenario.network.node_ids)
     if scenario.tariffs:
@@ -198,7 +198,7 @@ def swarm(data: Json, seed: int) -> Json:
         world["limits"]["bill_wait_s"] = randomness.stream("swarm", "bill_wait").choice(_BILL_WAITS_S)
     if scenario.network.companies:
         world["through_api"] = False
-        if any("searches" in company.lies for company in scenario.network.companies):
+        if _has_false_searches(drawn["network"]):
             world["limits"]["small_network_nodes"] = 2  # only a large network has holders
         world["agreement_ends_per_hour"] = randomness.stream("swarm", "agreements").choice(_AGREEMENT_ENDS_PER_HOUR)
     if scenario.network.keep_history_s:
@@ -229,17 +229,24 @@ def swarm(data: Json, seed: int) -> Json:
     return {name: value for name, value in drawn.items() if name != "random_faults"} | {"faults": faults}
 
 
-def _network(randomness: Randomness, given: Json, virtual: Json) -> Json:
-    """Return the network with the drawn settings of its stations, companies and parties, and adjust ``virtual`` to match."""
+def _network(randomness: Randomness, given: Json, virtual: Json, rates: Json) -> Json:
+    """Return the network with the drawn settings of its stations, companies and parties. Adjusts ``virtual`` and ``rates``."""
     network = dict(given)
     if given.get("stations"):
         network["stations"] = _stations(randomness, given["stations"])
         network |= _shared_power(randomness, given, virtual) if given.get("power") else {}
     if given.get("companies"):
         network["companies"] = _companies(randomness, given["companies"])
+        if _has_false_searches(network) and rates.get("move"):
+            # A node that starts without the broker, and has no peer's address, can't know that a search lacks something.
+            rates["move"] = {"kept_share": 1} | rates["move"]
     if given.get("parties"):
         network["parties"] = [_party(randomness, party) for party in given["parties"]]
     return network
+
+
+def _has_false_searches(network: Json) -> bool:
+    return any("searches" in company.get("lies", ()) for company in network["companies"])
 
 
 def _companies(randomness: Randomness, given: list[Json]) -> list[Json]:

@@ -57,6 +57,33 @@ def test_the_effects_of_a_key_are_a_retention_apart(tmp_path, apart_s, expected)
     assert checks_of(run, tmp_path) == expected
 
 
+@pytest.mark.parametrize(("jump_s", "expected"), [(0, {"two-effects"}), (60, set())])
+def test_a_jump_of_the_clock_shortens_the_retention_of_a_stops_key_too(tmp_path, jump_s, expected):
+    run = short_retention()
+    run.add_line("nemesis", "clock_jump", node="server2", value={"state": "broken", "by_s": jump_s})
+    for start_min in (200, 230):
+        run.add_stop("server1.trip.t1-1", 0, C, at(106), at(start_min), at(start_min + 10))
+    assert checks_of(run, tmp_path) == expected
+
+
+@pytest.mark.parametrize(("age_s", "is_lost"), [(29, True), (31, False)])
+def test_the_second_response_to_a_key_may_expire_before_older_responses(tmp_path, age_s, is_lost):
+    """The store removes responses in the order in which their keys were first used."""
+    run = short_retention()
+    kept, *_ = scripted_run().copy().run.nodes["server2"]["idempotency_key"]
+    stored = [
+        kept | {"created_ms": at(106) - 1},
+        kept | {"key": "newest", "id": 99, "created_ms": at(106) + age_s * 1000},
+    ]
+    run.nodes["server2"]["idempotency_key"] += stored
+    run.add_reservation(C, at(106), at(200), at(220), key="k")
+    asked = {"driver_id": "v99", "start_ms": at(200), "end_ms": at(220)}
+    for _ in range(2):
+        run.add_operation("reserve", C, asked, "info", error="timeout", key="k")
+        run.lines[-1]["time_ns"] += 60 * _S
+    assert ("answer-lost" in checks_of(run, tmp_path)) == is_lost
+
+
 def test_a_limit_that_is_no_number_is_an_error(tmp_path):
     run = short_retention()
     run.lines[0]["value"]["limits"] = {"answer_retention_s": "long"}

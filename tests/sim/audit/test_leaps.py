@@ -93,3 +93,12 @@ def test_a_held_booking_must_end_when_another_takes_its_time(tmp_path: Path, giv
     if gives_way:
         release(run, held["id"], 227)
     assert checks(run, tmp_path) == (set() if gives_way else {"overlap-in-journal", "overlap-in-table"})
+
+
+def test_a_pause_that_began_while_the_node_was_down_is_no_outage_of_the_next_process(tmp_path: Path):
+    run = virtual_run(121)
+    run.lines[-1]["value"]["true_times_ms"] = {"server2 1 0": at(108)}
+    add_fault(run, "pause", 107)
+    add_fault(run, "pause", 112, "mending")
+    release(run, scripted_run().ids["elsewhere"], 120, status="NO_SHOW", released_ms=at(120), reason="no-show")
+    assert checks(run, tmp_path) == set()

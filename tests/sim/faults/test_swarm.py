@@ -170,3 +170,10 @@ def test_a_companys_only_node_never_starts_from_an_old_backup(monkeypatch: pytes
     data = load_scenario(Path("companies"), ["time.duration_s=4200"]).resolved
     restored = {fault["node"] for seed in range(1, 13) for fault in swarm(data, seed)["faults"]}
     assert restored == {"brisa-north", "brisa-south"}
+
+
+def test_companies_whose_searches_are_checked_keep_their_addresses(data: Json) -> None:
+    """Otherwise a node that starts without the broker may know no other node."""
+    companies = [{"name": "A", "nodes": ["a"], "lies": ["searches"]}, {"name": "B", "nodes": ["b"]}]
+    moving = {"network": {"nodes": ["a", "b"], "companies": companies}, "random_faults": {"move": {"per_hour": 30}}}
+    assert {fault["address"] for fault in swarm(data | moving, 1)["faults"] if fault["kind"] == "move"} == {"kept"}

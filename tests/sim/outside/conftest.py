@@ -1,10 +1,32 @@
 """Each test writes its adapter, scenario and reports into a folder of its own."""
 
+from contextlib import nullcontext
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
+
+from sim.outside import trial
+from sim.outside.run import run_races
+from sim.scenario.schema import Scenario
 
 
 @pytest.fixture(autouse=True)
 def _folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
+
+
+@pytest.fixture
+def run(monkeypatch):
+    """Have a function that plays a run against servers in this process."""
+
+    async def play(*servers, seed=1, **settings):
+        by_host = {f"halls{number}.invalid": halls for number, halls in enumerate(servers)}
+        session = SimpleNamespace(request=lambda method, url, **more: by_host[url.host].request(method, url, **more))
+        monkeypatch.setattr(trial, "open_session", lambda: nullcontext(session))
+        servers[0].shape.write_adapter()
+        race = {"adapter": "halls.py", "points": 2, "crowd": 3, "sync_s": 0, "churn_s": 0} | settings
+        scenario = Scenario.model_validate({"name": "halls", "seed": seed, "time": {"duration_s": 40}, "race": race})
+        return await run_races(scenario, [f"http://{host}" for host in by_host], "recarga run", Path("out"))
+
+    return play

@@ -61,6 +61,12 @@ class Shape:
         Path("halls.py").write_text("\n".join([declaration, *code]))
 
 
+async def pause(turns=5):
+    """Let other requests run for some turns of the event loop."""
+    for _ in range(turns):
+        await asyncio.sleep(0)
+
+
 def _times(booking):
     start = datetime.fromisoformat(booking["start"]).astimezone() if "start" in booking else _EPOCH
     end = datetime.fromisoformat(booking["end"]).astimezone() if "end" in booking else start + timedelta(minutes=30)

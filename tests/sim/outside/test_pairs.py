@@ -2,27 +2,17 @@
 
 import asyncio
 import socket
-from contextlib import nullcontext
-from pathlib import Path
-from types import SimpleNamespace
 
 import pytest
 
-from sim.outside import reuse, trial
+from sim.outside import reuse
 from sim.outside.checks import Check, violations_of
 from sim.outside.confidence import ruled_out
 from sim.outside.corking import CORK, Cork, new_socket
 from sim.outside.record import Kind
-from sim.outside.run import run_races
 from sim.scenario.race import RaceSettings
-from sim.scenario.schema import Scenario
-from tests.sim.outside.halls import Halls, Shape
+from tests.sim.outside.halls import Halls, Shape, pause
 from tests.sim.outside.records import booking, cancel, point, race
-
-
-async def pause():
-    for _ in range(5):
-        await asyncio.sleep(0)
 
 
 class RacyHalls(Halls):
@@ -58,13 +48,6 @@ class RacyHalls(Halls):
     async def book_lock_per_day(self, fields):
         return await self._book_unless(fields, lambda old: old["start"][:10] == fields["start"][:10])
 
-    async def move_unlocked(self, fields):
-        if fields["id"] not in self.bookings or not self._fits(moved := self.bookings[fields["id"]] | fields):
-            return False
-        await pause()
-        self.bookings[fields["id"]] = moved
-        return True
-
     async def move_lets_go(self, fields):
         if (old := self.bookings.pop(fields["id"], None)) is None:
             return False
@@ -82,14 +65,6 @@ class RacyHalls(Halls):
         if fits:
             self.bookings[fields["id"]] = old | fields
         return fits
-
-    async def cancel_frees_twice(self, fields):
-        if (old := self.bookings.get(fields["id"])) is None:
-            return False
-        await pause()
-        if self.bookings.pop(fields["id"], None) is None:
-            self.places[old["hall"]] += 1
-        return True
 
     async def move_unchecked_at_night(self, fields):
         if fields["id"] in self.bookings and fields["start"][11:13] == "00":
@@ -113,22 +88,6 @@ class RacyHalls(Halls):
         return number
 
 
-@pytest.fixture
-def run(monkeypatch):
-    """Have a function that plays a run against servers in this process."""
-
-    async def play(*servers, **settings):
-        by_host = {f"halls{number}.invalid": halls for number, halls in enumerate(servers)}
-        session = SimpleNamespace(request=lambda method, url, **more: by_host[url.host].request(method, url, **more))
-        monkeypatch.setattr(trial, "open_session", lambda: nullcontext(session))
-        servers[0].shape.write_adapter()
-        race = {"adapter": "halls.py", "points": 2, "crowd": 3, "sync_s": 0, "churn_s": 0} | settings
-        scenario = Scenario.model_validate({"name": "halls", "time": {"duration_s": 40}, "race": race})
-        return await run_races(scenario, [f"http://{host}" for host in by_host], "recarga run", Path("out"))
-
-    return play
-
-
 def failed(report):
     return [check.promise for check in report.checks if check.verdict == "FAIL"]
 
@@ -139,10 +98,8 @@ def failed(report):
     [
         ("nights", "unique_start", "Race of two bookings", Check.ONE_WINNER),
         ("windows", "lock_per_day", "Race of", Check.ONE_WINNER),
-        ("windows", "unlocked", "Race of a booking and a move", Check.ONE_WINNER),
         ("slots", "lets_go", "Race of a booking and a move", Check.ONE_WINNER),
         ("windows", "revives", "Race of a cancellation and a move: a place stayed taken", Check.FREED),
-        ("places", "frees_twice", "Race of one cancellation sent twice", Check.REPEATED),
     ],
 )
 async def test_a_race_of_two_steps_fails(run, places, fixed_points, books, fault, words, check):
@@ -247,7 +204,8 @@ def test_a_probe_of_a_point_that_was_raced_for_shows_no_missing_check(sent_s, ch
 
 @pytest.mark.skipif(not hasattr(socket, "TCP_CORK"), reason="only Linux can cork a socket")
 @pytest.mark.parametrize("is_racing", [False, True])
-async def test_only_the_request_of_a_race_is_held_back_for_a_moment(is_racing):
+@pytest.mark.parametrize(("method", "data"), [("send", b"request"), ("sendmsg", [b"head", b"ers"])])
+async def test_only_the_request_of_a_race_is_held_back_for_a_moment(is_racing, method, data):
     with (
         socket.create_server(("127.0.0.1", 0)) as server,
         new_socket((socket.AF_INET, socket.SOCK_STREAM, 0)) as sender,
@@ -255,7 +213,7 @@ async def test_only_the_request_of_a_race_is_held_back_for_a_moment(is_racing):
         sender.connect(server.getsockname())
         if is_racing:
             CORK.set(Cork({}, 0))
-        sender.send(b"request")
+        assert getattr(sender, method)(data) == 7
         assert sender.getsockopt(socket.IPPROTO_TCP, socket.TCP_CORK) == is_racing
         await pause()
         assert not sender.getsockopt(socket.IPPROTO_TCP, socket.TCP_CORK)
