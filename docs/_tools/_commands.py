@@ -16,6 +16,8 @@ _CLIENT_OPTIONS = "[options of all clients](#options-of-all-clients)"
 
 Row = tuple[str, str, str]
 
+_CLIENT_JSON: Row = ("`--json`", "", "Print the API's JSON objects, one per line.")
+
 
 def page() -> Iterator[str]:
     """Yield the page's paragraphs."""
@@ -36,6 +38,7 @@ def page() -> Iterator[str]:
     yield "## Options of all clients"
     yield "The commands that send requests to a node take these options, before or after the subcommand."
     yield table(_COLUMNS, shared)
+    yield "After the subcommand, `--json` prints the API's JSON objects, one per line."
 
 
 def _with_subcommands(path: str, command: Any) -> Iterator[tuple[str, Any]]:
@@ -56,11 +59,11 @@ def _section(path: str, command: Any, shared: list[Row]) -> Iterator[str]:
         yield from map(_paragraph, filter(None, inspect.cleandoc(text or "").split("\n\n")))
     rows = _rows(command)
     is_client = set(shared) <= set(rows)
-    own = [row for row in rows if not (is_client and row in shared)]
+    own = [row for row in rows if not (is_client and row in (*shared, _CLIENT_JSON))]
     if own:
         yield table(_COLUMNS, own)
     if is_client and hasattr(command, "commands"):
-        yield f"It and its subcommands take the {_CLIENT_OPTIONS}."
+        yield f"The subcommands take `--json` and the {_CLIENT_OPTIONS}."
 
 
 def _rows(command: Any) -> list[Row]:

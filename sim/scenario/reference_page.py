@@ -18,23 +18,40 @@ All keys of [scenario files](../guides/write_a_scenario.md). `recarga show --key
 - A key whose unit is a time takes a number in that unit, or a duration with units: `250ms`, `90s`, `10m`, `1h30m`, `7d`.
 - Times are in the scenario's own time, unless the description says otherwise.
 """
+_DESCRIBED_AT = {
+    "network.kinds[]": "network.sites[].chargers",
+    "network.power": "network.sites[].power",
+    "network.power.battery": "network.sites[].power.battery",
+    "network.power.circuits[]": "network.sites[].power.circuits[]",
+}
+"""Sections that share keys with an earlier section. The page describes these keys only once."""
 
 
 def page() -> str:
     """Return the reference page in Markdown."""
-    found = sections()
-    paths = [section.path for section in found]
-    return "\n".join([_HEAD, *(line for section in found for line in _section(section, paths))])
+    by_path = {section.path: section for section in sections()}
+    return "\n".join([_HEAD, *(line for section in by_path.values() for line in _section(section, by_path))])
 
 
-def _section(section: Section, paths: list[str]) -> Iterator[str]:
-    """Yield the Markdown lines of a section. ``paths`` holds the paths of all sections, as link targets."""
+def _section(section: Section, by_path: dict[str, Section]) -> Iterator[str]:
+    """Yield the Markdown lines of a section. ``by_path`` holds all sections, as link targets."""
     yield f"## {section.path or 'Top level'}\n"
     if section.description:
         yield f"{flat(section.description)}\n"
-    yield "| key | type, unit and range | default | |\n|---|---|---|---|"
-    yield from (_row(key, next(filter(_is_part_of(key), paths), None)) for key in section.keys)
-    yield ""
+    shared = []
+    if earlier := _DESCRIBED_AT.get(section.path):
+        described = {key.description for key in by_path[earlier].keys}
+        shared = [key for key in section.keys if key.description in described]
+        names = ", ".join(_code(key.path) for key in shared)
+        yield f"These keys are as in [`{earlier}`]({_anchor(earlier)}): {names}.\n"
+    if own := [key for key in section.keys if key not in shared]:
+        yield "| key | type, unit and range | default | |\n|---|---|---|---|"
+        yield from (_row(key, next(filter(_is_part_of(key), by_path), None)) for key in own)
+        yield ""
+
+
+def _anchor(path: str) -> str:
+    return "#" + re.sub(r"[^a-z_]", "", path.lower())
 
 
 def _is_part_of(key: Key) -> Callable[[str], bool]:
@@ -50,7 +67,7 @@ def _row(key: Key, part: str | None) -> str:
         text += f" Example: {_code(key.example)}"
     value = key.type_and_range
     if part is not None:
-        value = re.sub("mapping(?! to)", f"[mapping](#{re.sub(r'[^a-z_]', '', part.lower())})", value)
+        value = re.sub("mapping(?! to)", f"[mapping]({_anchor(part)})", value)
     return f"| `{key.path}` | {value} | {default} | {_cell(text)} |"
 
 
