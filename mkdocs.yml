@@ -49,15 +49,6 @@ nav:
       - Begin:
           - guides/install.md
           - guides/write_a_scenario.md
-      - Plan sites:
-          - guides/size_a_grid_connection.md
-          - guides/add_solar_and_a_battery.md
-          - guides/charge_a_fleet_by_timetable.md
-          - Choose a scheduler: guides/choose_a_scheduler.md
-          - guides/estimate_payback.md
-          - guides/replay_sessions.md
-          - guides/sweep_and_compare.md
-          - guides/use_python.md
       - Test servers:
           - guides/inspect_a_race.md
           - guides/measure_capacity.md
@@ -69,20 +60,6 @@ nav:
           - guides/simulate_companies.md
           - guides/find_bugs.md
           - Bring your own code: guides/bring_your_own_code.md
-      - Run a company:
-          - guides/operate_in_the_browser.md
-          - guides/connect_a_station.md
-          - guides/simulate_a_charger.md
-          - Share a grid connection: guides/share_a_grid_connection.md
-          - guides/write_a_tariff.md
-          - guides/manage_bills.md
-          - guides/charge_at_partners.md
-          - guides/ocpi.md
-          - guides/waiting.md
-          - guides/import_drivers.md
-          - guides/mail.md
-          - guides/receive_alerts.md
-          - guides/erase_a_driver.md
       - Run servers:
           - guides/deploy.md
           - guides/join_nodes.md
@@ -102,6 +79,29 @@ nav:
           - guides/use_the_terminal_client.md
           - guides/use_the_http_api.md
           - guides/reserve_a_trip.md
+      - Plan sites:
+          - guides/size_a_grid_connection.md
+          - guides/add_solar_and_a_battery.md
+          - guides/charge_a_fleet_by_timetable.md
+          - Choose a scheduler: guides/choose_a_scheduler.md
+          - guides/estimate_payback.md
+          - guides/replay_sessions.md
+          - guides/sweep_and_compare.md
+          - guides/use_python.md
+      - Run a company:
+          - guides/operate_in_the_browser.md
+          - guides/connect_a_station.md
+          - guides/simulate_a_charger.md
+          - Share a grid connection: guides/share_a_grid_connection.md
+          - guides/write_a_tariff.md
+          - guides/manage_bills.md
+          - guides/charge_at_partners.md
+          - guides/ocpi.md
+          - guides/waiting.md
+          - guides/import_drivers.md
+          - guides/mail.md
+          - guides/receive_alerts.md
+          - guides/erase_a_driver.md
   - Reference:
       - Interfaces:
           - reference/commands.md
@@ -120,11 +120,17 @@ nav:
           - reference/ocpi.md
           - reference/security.md
           - reference/settings.md
+          - reference/failures.md
+          - reference/site_power.md
+          - reference/mail.md
       - Laboratory:
           - reference/scenario_keys.md
           - reference/runs.md
           - reference/report.md
           - reference/tables.md
+          - reference/audit.md
+          - reference/adapters.md
+          - reference/planning.md
           - reference/sweeps.md
           - reference/series_files.md
           - reference/session_files.md
@@ -142,7 +148,9 @@ nav:
       - explanation/fairness.md
       - explanation/simulation.md
       - explanation/decisions.md
+      - explanation/features.md
   - Project:
       - repository/CONTRIBUTING.md
+      - contributing/recipes.md
       - repository/bench/README.md
       - repository/CHANGELOG.md

@@ -13,6 +13,7 @@ from sim.cli import app
 
 ROOT = Path(__file__).parents[1]
 PAGES = sorted([*ROOT.glob("*.md"), *ROOT.glob("docs/**/*.md"), *ROOT.glob("bench/*.md")])
+RECIPES = ROOT / "docs/contributing/recipes.md"
 _BLOCK = re.compile(r"^```.*?^```", re.MULTILINE | re.DOTALL)
 _LINK = re.compile(r"\]\(([^)\s]+)\)|src=\"([^\"]+)\"")
 _COMMAND = re.compile(r"\brecarga ((?:[a-z][\w-]*\b|--[a-z][\w-]*)[^\n`|;&#)]*)")
@@ -109,7 +110,7 @@ def _unknown_names(text: str, *, for_contributors: bool = False) -> set[str]:
 )
 def test_code_names_exist(page: Path) -> None:
     """A renamed class must not live on in the manual."""
-    unknown = _unknown_names(page.read_text(), for_contributors=page.name == "CONTRIBUTING.md")
+    unknown = _unknown_names(page.read_text(), for_contributors=page.name in ("CONTRIBUTING.md", RECIPES.name))
     assert unknown - _NOT_IN_THE_CODE.get(page.name, set()) == set()
 
 
@@ -127,6 +128,11 @@ def test_pages_that_the_product_names_exist() -> None:
     assert len(named) > 20
 
 
+def test_the_readme_quotes_the_benchmark() -> None:
+    [rate] = re.findall(r"([\d,]+) durable reservations", (ROOT / "README.md").read_text())
+    assert f"| node on SQLite | {rate} |" in (ROOT / "bench/README.md").read_text()
+
+
 def test_names_that_are_gone_are_found() -> None:
     text = (
         "`BodyRoute`, `no_such_key`, `gone.py` and `Dispatcher.levitate`; `DirectCalls`, `node.py`, `Dispatcher.handle`"
@@ -142,7 +148,7 @@ def test_names_that_are_gone_are_found() -> None:
     ],
 )
 def test_bundled_libraries_have_their_documented_versions(library: str, file: str, mark: str) -> None:
-    [version] = re.findall(rf"^\| \[{library}\]\S+ \| (\S+) \|", (ROOT / "CONTRIBUTING.md").read_text(), re.MULTILINE)
+    [version] = re.findall(rf"^\| \[{library}\]\S+ \| (\S+) \|", RECIPES.read_text(), re.MULTILINE)
     assert (ROOT / file).read_text().count(mark % version) == 1
 
 

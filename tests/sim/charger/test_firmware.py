@@ -210,7 +210,7 @@ def test_a_reading_is_invalid_json_at_the_first_attempt(dialect):
 
 def test_the_manual_describes_every_quirk():
     table = (
-        Path("docs/guides/simulate_a_charger.md")
+        Path("docs/reference/simulated_station.md")
         .read_text(encoding="utf-8")
         .partition("| quirk |")[2]
         .partition("\n\n")[0]
