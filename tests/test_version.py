@@ -6,6 +6,8 @@ from pathlib import Path
 
 from packaging.version import Version
 
+from nodes.store.schema_version import SCHEMA_VERSION
+
 ROOT = Path(__file__).parents[1]
 VERSION = Version(tomllib.loads((ROOT / "pyproject.toml").read_text())["project"]["version"])
 
@@ -24,6 +26,12 @@ def test_the_chart_has_the_version():
 
 def test_the_manual_names_the_version():
     assert f"This is `{VERSION}`." in (ROOT / "docs/reference/compatibility.md").read_text()
+
+
+def test_the_manual_names_the_schema_of_the_database():
+    page = (ROOT / "docs/reference/compatibility.md").read_text()
+    [row] = re.findall(r"^\| node database .*", page, re.MULTILINE)
+    assert re.findall(r"\d+", row)[-1] == str(SCHEMA_VERSION)
 
 
 def test_the_changelog_begins_with_the_version():
