@@ -31,6 +31,15 @@ class RacingSocket(socket.socket):
 
     def send(self, *arguments: Any) -> int:
         """Write into the kernel's buffer, as any socket does."""
+        self._cork_if_racing()
+        return super().send(*arguments)
+
+    def sendmsg(self, *arguments: Any) -> int:
+        """Write several buffers. Since Python 3.12, asyncio sends a request with a larger body in this way."""
+        self._cork_if_racing()
+        return super().sendmsg(*arguments)
+
+    def _cork_if_racing(self) -> None:
         cork = CORK.get(None)
         if cork is not None and _OPTION is not None and cork.corked.get(cork.position, self) is self:
             if not cork.corked:  # the client may write a request with a body a turn later than one without
@@ -38,7 +47,6 @@ class RacingSocket(socket.socket):
                 loop.call_soon(loop.call_soon, _uncork, cork.corked, _OPTION)
             self.setsockopt(socket.IPPROTO_TCP, _OPTION, 1)
             cork.corked[cork.position] = self
-        return super().send(*arguments)
 
 
 def new_socket(address: tuple[Any, ...]) -> socket.socket:
