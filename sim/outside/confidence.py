@@ -1,7 +1,7 @@
 """Says how rare a fault must be to have escaped the races of a run."""
 
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 from math import floor
 
@@ -30,10 +30,11 @@ def ruled_out(races: int) -> int:
     return floor(1 / chance_per_race)
 
 
-def race_counts(races: Sequence[Race]) -> list[RaceCount]:
-    """Return the number of contests of each kind, crowds first."""
+def race_counts(races: Sequence[Race], failed_steps: Collection[str]) -> list[RaceCount]:
+    """Return the number of contests of each kind, crowds first. A pair with a step that never succeeded is no contest."""
     contests = (race for race in races if race.kind in (Kind.CROWD, Kind.PAIR) and is_contest(race))
-    kinds = Counter(map(_kind_words, contests))
+    tested = (race for race in contests if not any(call.function in failed_steps for call in race.pair))
+    kinds = Counter(map(_kind_words, tested))
     ordered = sorted(kinds, key=lambda kind: kind != CROWD)
     return [RaceCount(kind, kinds[kind], ruled_out(kinds[kind])) for kind in ordered]
 

@@ -1,6 +1,6 @@
 """Finds gaps: tests that a run was asked for, but has not decided. A run with a gap doesn't pass."""
 
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import Collection, Iterator, Sequence
 from enum import StrEnum, auto
 from http import HTTPStatus
@@ -8,8 +8,10 @@ from math import inf
 
 from sim.measure.columns import Outcome
 from sim.outside.checks import Check, is_decided, tested_by
-from sim.outside.record import Kind, Race
+from sim.outside.record import Call, Kind, Race
 from sim.outside.trial import Bench
+
+_REBOOKING = "booking of a cancelled place"
 
 
 class Phase(StrEnum):
@@ -30,6 +32,8 @@ def gaps_of(bench: Bench, races: Sequence[Race], phases: Collection[Phase]) -> I
         # Such a point could be overbooked, or lose a booking, and still seem to be within its places.
         yield f"A point refused a driver while it seemed to have a free place. {_for_other_holders(bench)}"
         return
+    for step, call in failed_steps(bench, races).items():
+        yield f"No {step} succeeded, for example: {call.last}. Check the adapter's request, and the server's log."
     if Phase.CHURN in phases and not any(race.kind is Kind.CHURN and is_decided(race) for race in races):
         yield f"No cancellation met a reservation. {_for_points(bench)}To leave that test out, set race.churn_s to 0."
     if Phase.TRIPS in phases and Check.WHOLE_TRIPS not in tested:
@@ -38,6 +42,35 @@ def gaps_of(bench: Bench, races: Sequence[Race], phases: Collection[Phase]) -> I
         yield f"No trip with a full stop was checked. {advice}To leave trips out, remove trip from the adapter."
     if Phase.CRASHES in phases:
         yield from _of_crashes(bench, tested)
+
+
+def failed_steps(bench: Bench, races: Sequence[Race]) -> dict[str, Call]:
+    """Return each kind of step that the run has asked for without any success, with a call that shows the response."""
+    tries: dict[str, list[Call]] = defaultdict(list)
+    for call in bench.servers.history:
+        if call.function in ("move", "trip"):  # any other function has succeeded in the trial
+            tries[call.function].append(call)
+    for race in races:
+        tries["list after a booking"] += [reading.call for reading in race.at_once]
+        if all(call.function != "move" for call in race.pair):  # a move frees a place without a cancellation
+            tries[_REBOOKING] += race.rebookings
+
+    failed = {}
+    for step, calls in tries.items():
+        sent = [call for call in calls if call.exchanges]
+        if sent and not any(call.is_accepted for call in sent):
+            # Some steps are meant to conflict, so any other response says more.
+            failed[step] = min(sent, key=lambda call: call.last.status == HTTPStatus.CONFLICT)
+    return failed
+
+
+def unjudged_checks(bench: Bench, races: Sequence[Race]) -> Iterator[Check]:
+    """Yield the promises of which the run has tested at most a part, and which therefore can't pass."""
+    if _REBOOKING in failed_steps(bench, races):
+        yield Check.FREED
+    repeated = {call.function for call in bench.servers.history if call.is_repeated and call.is_decided}
+    if bench.servers.adapter.cancel is not None and "cancel" not in repeated:
+        yield Check.REPEATED
 
 
 def _of_unknown_outcomes(races: Sequence[Race]) -> Iterator[str]:

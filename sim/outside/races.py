@@ -139,7 +139,8 @@ class Racer:
     async def _was_due(self, refused: Call) -> bool:
         """Whether a driver of a wholly refused crowd should have won.
 
-        If the cause may be the driver's account, or a booking from before the run, the driver asks again alone.
+        If the cause may be the driver's account, or a booking from before the run, the driver asks again alone, and
+        then a new driver.
         """
         is_known_free = refused.points[0].creation is not None or self._adapter.has_lists
         if is_known_free and self._adapter.login is None:
@@ -147,8 +148,9 @@ class Racer:
         call = await self._servers.book(
             Call("reserve", refused.target, refused.points, refused.driver, refused.variant)
         )
-        await self._servers.release([call])
-        if call.is_refused:
+        last_try = await self._servers.confirm_refusal(call)
+        await self._servers.release([last_try])
+        if last_try.is_refused:
             self._bench.warnings.append(f"a point was refused to a crowd, and to one driver alone: {call.last.answer}")
         return call.is_accepted and refused.last.status != HTTPStatus.UNAUTHORIZED
 
@@ -232,19 +234,16 @@ class Racer:
         if not rebooks:
             return
         for point in race.points:
-            if _is_bookable(point) and point.most_holders() < point.room:
+            if any(won.was_cancelled(point) for won in cancelled) and point.most_holders() < point.room:
                 race.rebookings.append(await self._rebook(point))
 
     async def _rebook(self, point: Point) -> Call:
-        """Book a point that should be free, again and again within ``sync_s``. Returns the last try."""
-        until_s = time.perf_counter() + self._servers.settings.sync_s
+        """Book a point that should be free within ``sync_s``, and cancel the booking. Returns the last try."""
         variant = next((call.variant for call in reversed(point.bookings) if call.is_accepted), 0)
-        while True:
-            call = await self._servers.book(Call("reserve", point.owner, [point], letter(point.room + 1), variant))
-            if not call.is_refused or call.sent_s >= until_s:
-                await self._servers.release([call])
-                return call
-            await asyncio.sleep(self._servers.settings.sync_s / 4)
+        call = await self._servers.book(Call("reserve", point.owner, [point], letter(point.room + 1), variant))
+        call = await self._servers.confirm_refusal(call, self._servers.settings.sync_s)
+        await self._servers.release([call])
+        return call
 
     def _listing(self, point: Point) -> list[str]:
         """Return the servers whose lists show a point."""

@@ -139,6 +139,8 @@ class Call:
     cancellations: dict[Point, "Call"] = field(default_factory=dict)
     booking: "Call | None" = None
     """The booking that this call cancels, moves or repeats."""
+    grant: "Call | None" = None
+    """The booking or move whose id this cancellation or move sends; by default the booking's newest."""
     is_repeated: bool = False
 
     def follow_up(self, function: str, window: Window | None = None, *, is_repeated: bool = False) -> "Call":
@@ -191,6 +193,11 @@ class Call:
     def is_decided(self) -> bool:
         """Whether the server accepted or refused the request."""
         return self.outcome is not Outcome.UNKNOWN
+
+    @property
+    def has_issued_id(self) -> bool:
+        """Whether the adapter has returned a value by which a granted booking or move can be cancelled."""
+        return self.is_accepted and self.function != "cancel" and not isinstance(self.result, bool | None)
 
     @property
     def is_crashed(self) -> bool:

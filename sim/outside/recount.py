@@ -1,14 +1,11 @@
 """Counts the taken places of a point by booking the free places. A recount replaces a list if the adapter has none."""
 
-import asyncio
 import time
 from collections.abc import Iterable
 from http import HTTPStatus
 
 from sim.outside.record import Call, Point, Reading
 from sim.outside.trial import Bench
-
-_TRIES = 4
 
 
 async def recount_stops(trips: Iterable[Call], bench: Bench, within_s: float = 0) -> list[Reading]:
@@ -29,12 +26,12 @@ async def _recount(point: Point, bench: Bench, within_s: float) -> Reading:
     granted: list[Call] = []
     while True:
         call = await servers.book(Call("reserve", point.owner, [point], servers.new_driver()))
+        if point.room - len(granted) > most:
+            call = await servers.confirm_refusal(call, until_s - call.sent_s)
         if call.is_accepted:
             granted.append(call)
         taken = point.room - len(granted)
-        if call.is_refused and taken > most and call.sent_s < until_s:
-            await asyncio.sleep(within_s / _TRIES)
-        elif not call.is_accepted or taken == len(holders):
+        if not call.is_accepted or taken == len(holders):
             break
     await servers.release(granted)
 

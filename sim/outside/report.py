@@ -20,6 +20,7 @@ from sim.outside.checks import Check, is_decided, tested_by, violations_of, warn
 from sim.outside.commands import curl_lines
 from sim.outside.confidence import RaceCount, confidence_words, race_counts
 from sim.outside.evidence import diagram_of
+from sim.outside.gaps import failed_steps, unjudged_checks
 from sim.outside.record import Kind, Race
 from sim.outside.reuse import CREATED_MAX
 from sim.outside.servers import Servers
@@ -103,7 +104,8 @@ def build_report(name: str, command: str, bench: Bench, races: Sequence[Race], g
     tested = {race: tested_by(race) for race in races}
     for race in filter(Race.overbookings, races):
         tested[race] = [check for check in tested[race] if check is not Check.ONE_WINNER]
-    counts = race_counts(races)
+    counts = race_counts(races, failed_steps(bench, races))
+    unjudged = set(unjudged_checks(bench, races))
     checks = []
     examples = []
     for check in Check:
@@ -115,6 +117,9 @@ def build_report(name: str, command: str, bench: Bench, races: Sequence[Race], g
             examples.append(
                 Example(diagram_of(own[0]), curl_lines(own[0], servers.settings.sync_s), *advice_for(own[0]))
             )
+        elif check in unjudged:
+            verdict = NO_DATA
+            tried.clear()
         else:
             verdict = PASS if tried else NO_DATA
         checks.append(CheckResult(check, verdict, len(tried), len(broken), check.unit))
@@ -179,6 +184,8 @@ def _advice(bench: Bench, decided: list[Race]) -> str:
 
 def _warnings(bench: Bench, crowds: Sequence[Race]) -> Iterator[str]:
     yield from dict.fromkeys(bench.warnings)
+    if bench.servers.has_quota:
+        yield "the server seems to limit each account, so later bookings used new accounts"
     if unplayed := sum(not (race.is_finished and race.attempts) for race in crowds):
         yield f"races that were not completed, because time ran out or their point didn't appear: {unplayed}"
 

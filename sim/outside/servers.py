@@ -7,6 +7,7 @@ import time
 from collections.abc import Awaitable, Callable, Coroutine, Iterable, Sequence
 from contextlib import suppress
 from dataclasses import replace
+from functools import partial
 from http import HTTPStatus
 from itertools import count
 from math import inf
@@ -49,6 +50,11 @@ async def together(coroutines: Iterable[Coroutine[Any, Any, T]]) -> list[T]:
     except ExceptionGroup as errors:
         raise errors.exceptions[0] from None
     return [task.result() for task in tasks]
+
+
+async def _back_off(waited_s: float, limit_s: float) -> None:
+    """Pause before the next try. The pauses grow, and end at the time limit."""
+    await asyncio.sleep(min(0.05 + waited_s / 3, limit_s - waited_s))
 
 
 def _spoils_session(call: Call) -> bool:
@@ -97,6 +103,8 @@ class Servers:
         """Whether a server has granted other points than were asked for."""
         self.hides_full_points = False
         """Whether a possibly full point was missing in the owner's list."""
+        self.has_quota = False
+        """Whether a server has refused a driver's account a place that a new account then got."""
         self._has_restarted = False
         self._session = session
         self._broker = broker
@@ -119,6 +127,10 @@ class Servers:
     def lists_tell(self) -> bool:
         """Whether the lists show if a booking was lost. A list without the full points also lacks the lost points."""
         return self.adapter.has_lists and not self.hides_full_points
+
+    @property
+    def _reuses_accounts(self) -> bool:
+        return self.adapter.login is not None and not self.has_quota
 
     def has_carried_window(self, call: Call) -> bool:
         """Whether a call has certainly asked for its window, if it has one."""
@@ -158,20 +170,9 @@ class Servers:
         return await self._call(Call(function, target, name=f"{self.prefix}-{_READER}"), *arguments)
 
     async def book(self, call: Call, timeout_s: float | None = None) -> Call:
-        """Send a reservation or a trip.
-
-        Unless drivers sign in, each booking uses a new driver's name, because a server may limit the bookings per
-        driver.
-        """
+        """Send a reservation or a trip."""
         first = call.points[0]
-        if call.booking is not None:
-            call.name = call.booking.name
-        elif self.adapter.login is not None:
-            call.name = f"{self.prefix}-{call.driver}"
-        elif first.is_fresh and len(first.bookings) < self.settings.crowd:
-            call.name = f"{first.name}-{call.driver}{len(first.bookings)}"
-        else:
-            call.name = f"{self.new_name()}-{call.driver}"
+        call.name = self._name_for(call)
         ids = [point.id for point in call.points]
         arguments = [ids if call.function == "trip" else ids[0], self._driver(call.name)]
         if first.day is not None and takes_window(getattr(self.adapter, call.function)):
@@ -185,6 +186,41 @@ class Servers:
         elif self.chooses_points and not call.is_refused:
             for point in self.points:
                 point.is_doubtful = True
+        return call
+
+    def _name_for(self, call: Call) -> str:
+        """Return the name of a call's driver at the server.
+
+        Each booking gets a new name, because a server may limit the bookings per driver. Signing in takes time, so
+        accounts are used again until such a limit shows.
+        """
+        first = call.points[0]
+        if call.name:
+            return call.name
+        if self._reuses_accounts:
+            return f"{self.prefix}-{call.driver}"
+        if first.is_fresh and len(first.bookings) < self.settings.crowd:
+            return f"{first.name}-{call.driver}{len(first.bookings)}"
+        return f"{self.new_name()}-{call.driver}"
+
+    async def confirm_refusal(self, booking: Call, within_s: float = 0) -> Call:
+        """Let a new driver repeat a refused booking of a place that should be free, and return the last try.
+
+        A refusal may be due to the driver's account, or to a cancellation that takes up to ``within_s`` to have effect.
+        A booking that wasn't refused is returned as it is.
+        """
+        if not booking.is_refused:
+            return booking
+        new_try = partial(Call, "reserve", booking.target, booking.points, self.new_driver(), window=booking.window)
+        call = await self.book(new_try()) if self._reuses_accounts else booking
+        if call.is_accepted and booking.last.status != HTTPStatus.UNAUTHORIZED:
+            self.has_quota = True
+            # The refusals so far are no sign that strangers hold places.
+            for point in self.points:
+                point.bookings = [earlier for earlier in point.bookings if not earlier.is_refused]
+        while call.is_refused and (waited_s := call.sent_s - booking.sent_s) < within_s:
+            await _back_off(waited_s, within_s)
+            call = await self.book(new_try())
         return call
 
     def _move_to_chosen(self, call: Call, ids: Sequence[Any]) -> None:
@@ -238,8 +274,9 @@ class Servers:
         won = call.booking
         assert won is not None
         times = [] if call.window is None else [call.window.start, call.window.end]
-        await self._call(call, call.points[0].id, self._moved.get(won, won).result, *times)
-        if call.function == "move" and call.is_accepted and not isinstance(call.result, bool | None):
+        call.grant = call.grant or self._moved.get(won, won)
+        await self._call(call, call.points[0].id, call.grant.result, *times)
+        if call.has_issued_id:
             self._moved[won] = call
         return call
 
@@ -290,7 +327,7 @@ class Servers:
             waited_s = reading.call.sent_s - began_s
             if reading.is_right or waited_s >= limit_s:
                 return reading
-            await asyncio.sleep(min(0.05 + waited_s / 3, limit_s - waited_s))
+            await _back_off(waited_s, limit_s)
 
     async def send_together(self, calls: Sequence[Call], send: Callable[[Call], Awaitable[Call]]) -> list[Call]:
         """Open a connection for each call, and then let ``send`` begin all calls at the same moment."""
@@ -302,6 +339,11 @@ class Servers:
             await barrier.wait()
             return await send(call)
 
+        if self.has_quota:  # a sign-in during the race would keep the calls apart
+            for call in calls:
+                call.name = self._name_for(call)
+                with suppress(NoDecision):
+                    await self._client(call.target, call.name)
         await together(self.warm(call.target) for call in calls)
         return await together(map(drive, calls))
 

@@ -122,8 +122,11 @@ class Bench:
         excluded = {*holders, *busy}
         drivers = [driver for driver in map(letter, range(point.room + 1 + len(excluded))) if driver not in excluded]
         for driver in drivers[: max(1, point.room + 1 - len(holders))]:
-            calls.append(await self.servers.book(Call("reserve", target, [point], driver)))
-            if not calls[-1].is_accepted:
+            call = await self.servers.book(Call("reserve", target, [point], driver))
+            if point.most_holders() < point.room:
+                call = await self.servers.confirm_refusal(call)
+            calls.append(call)
+            if not call.is_accepted:
                 break
         return calls
 

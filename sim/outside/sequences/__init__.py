@@ -3,6 +3,7 @@
 =================  ==========================================================
 ``drawing``        the kinds of window, and the steps of a sequence
 ``playback``       sends the steps to a point, and tells the model the outcomes
+``booking_ids``    the id by which a cancellation names its booking
 ``playing``        plays the sequences of a run
 ``shrinking``      deletes the steps that a violation doesn't need
 ``pairs``          the kinds of race between two steps, and their plans

@@ -157,8 +157,9 @@ class Drawer:
             self._fill(neighbour.span)
             self._add(Action.MOVE, neighbour, held.after(2))
             self._fill(held.after(2))
-        for action in (Action.CANCEL, Action.CANCEL_AGAIN):
-            self._add(action, holder)
+        self._add(Action.CANCEL, holder)
+        for _ in range(2):  # before and after the next booking, which may get the same id
+            self._add(Action.CANCEL_AGAIN, holder)
             self._book(held)
         self._book(neighbour.span)
 

@@ -1,7 +1,5 @@
 """Sends two steps to one point at the same moment, and asks whether the point's state fits some order of the two."""
 
-import asyncio
-import time
 from contextlib import suppress
 from itertools import permutations
 
@@ -11,9 +9,6 @@ from sim.outside.record import Call
 from sim.outside.sequences.drawing import Action, Span, Step
 from sim.outside.sequences.pairs import Plan
 from sim.outside.sequences.playback import Playback
-
-_PAUSE_S = 0.05
-"""Pause after which a cancelled place is asked for again."""
 
 
 class PairPlayback(Playback):
@@ -100,10 +95,6 @@ class PairPlayback(Playback):
                 return
 
     async def _book_patiently(self, span: Span) -> Call:
-        """Book a window again and again within ``race.sync_s``, which a cancellation may take. Return the last try."""
-        until_s = time.perf_counter() + self._servers.settings.sync_s
-        while True:
-            call = await self._send(self._new_booking(span))
-            if not call.is_refused or call.sent_s >= until_s:
-                return call
-            await asyncio.sleep(_PAUSE_S)
+        """Book a window that should be free within ``race.sync_s``. Return the last try."""
+        await self._send(self._new_booking(span))
+        return await self._confirm_last_attempt(self._servers.settings.sync_s)

@@ -3,12 +3,14 @@
 import asyncio
 import time
 from contextlib import suppress
+from dataclasses import replace
 from datetime import date, datetime, timedelta
 from itertools import count
 
 from sim.errors import TargetError
 from sim.outside.model import Model
 from sim.outside.record import Call, Race, letter
+from sim.outside.sequences.booking_ids import certainly_names, may_name
 from sim.outside.sequences.drawing import Action, Span, Step, WindowKind, origin_of, window_of
 from sim.outside.servers import Servers
 from sim.outside.windows import Window
@@ -69,13 +71,15 @@ class Playback:
         won = self._won.get(step.booking)
         if step.action is Action.BOOK:
             call = await self._send(self._new_booking(step.span))
+            if not self._won:  # drivers who have used up a quota would test nothing
+                with suppress(TargetError):
+                    call = await self._confirm_last_attempt()
             if call.is_accepted:
                 self._won[step.booking] = call
         elif won is None:
             return None
         elif step.action is Action.CANCEL_AGAIN:
-            has_twin = any(other.result == won.result for other in self._won.values() if other is not won)
-            if has_twin or not won.cancellations:
+            if not won.cancellations or self._is_issued_again(won.cancellations[self._point]):
                 return None
             call = await self._send(won.follow_up("cancel", is_repeated=True))
         elif won.driver not in self._model.certain:
@@ -87,6 +91,17 @@ class Playback:
         else:
             call = await self._change(won, step)
         return call if call.exchanges else None
+
+    def _is_issued_again(self, cancellation: Call) -> bool:
+        """Whether a cancelled id may belong to a later grant, which a repeated cancellation would rightly end."""
+        later = (call for call in self.race.steps if call.sent_s > cancellation.sent_s and call.function != "cancel")
+        return any(call.is_accepted and may_name(cancellation, call) for call in later)
+
+    async def _confirm_last_attempt(self, within_s: float = 0) -> Call:
+        """Replace the last booking by a new driver's try if the booking was refused, and return the result."""
+        attempts = self.race.attempts
+        attempts[-1] = await self._servers.confirm_refusal(attempts[-1], within_s)
+        return attempts[-1]
 
     async def _change(self, won: Call, step: Step) -> Call:
         """Repeat, move or cancel a booking that is certainly held."""
@@ -148,3 +163,20 @@ class Playback:
                     repeat.booking.cancellations = repeat.cancellations
                 elif all(call.is_refused or not call.exchanges for call in repeat.cancellations.values()):
                     repeat.cancellations = repeat.booking.cancellations
+        # An old id may have been issued again, so the other ids wait until all bookings have ended.
+        for won in self._won.values():
+            if won.was_cancelled(self._point):
+                await self._cancel_other_ids(won)
+
+    async def _cancel_other_ids(self, won: Call) -> None:
+        """Cancel each id that was granted for a booking or its moves, unless the booking's cancellation has sent that id.
+
+        Sending the same id again would hide a move that has revived a cancelled booking.
+        """
+        moves = [call for call in self.race.steps if call.booking is won and call.function == "move"]
+        for grant in (won, *moves):
+            if grant.has_issued_id and not certainly_names(won.cancellations[self._point], grant):
+                call = await self._send(replace(won.follow_up("cancel"), grant=grant))
+                has_ended = call.is_decided or call.is_crashed  # an unknown id often causes status 500
+                self._point.is_doubtful |= not has_ended
+            self._point.is_doubtful |= grant.is_unanswered  # the lost response may have had a new id

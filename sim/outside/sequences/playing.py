@@ -9,6 +9,7 @@ from random import Random
 
 from sim.outside.races import Racer
 from sim.outside.record import Call, Kind, Point, Race
+from sim.outside.sequences.booking_ids import cancellations_name_bookings
 from sim.outside.sequences.drawing import Action, Drawer, Step, WindowKind, kinds_for
 from sim.outside.sequences.playback import Playback
 from sim.outside.sequences.shrinking import shrink
@@ -136,13 +137,3 @@ class Sequencer:
         if (stays_within_day and not point.most_holders()) or not self._supply.runs_out:
             return point.day
         return self._supply.distant_day(point)
-
-
-def cancellations_name_bookings(probed: Point) -> bool:
-    """Whether the drivers who had a point one after the other have all cancelled with different requests.
-
-    If a request names only the point, or an id that the server issues again, it rightly ends another driver's booking.
-    """
-    by_driver = {won.name: call for won in probed.bookings for call in won.cancellations.values()}
-    requests = {call.sent_text for call in by_driver.values() if len(call.exchanges) == 1}
-    return len(requests) == len(by_driver) > probed.room

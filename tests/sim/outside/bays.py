@@ -158,8 +158,6 @@ class Bays:
         window = tuple(map(datetime.fromisoformat, await request.json())) if request.can_read_body else ()
         if self.needs_login and request.cookies.get("user") != driver:
             return web.Response(status=401)
-        if self.fault == "one-booking-per-driver" and any(driver in each for each in self.holders.values()):
-            return web.Response(status=409)
         await self.take_locks("reserve", "cancel")
         if not self.is_free(bay, window) and self.fault != "no-check":
             await asyncio.sleep(3_600 * (self.fault == "ignores-losers"))

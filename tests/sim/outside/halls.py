@@ -23,7 +23,7 @@ _TIMES = {
 }
 """The fields in which each kind of adapter sends a window."""
 _DECLARATIONS = {"slots": "from datetime import timedelta\nBOOKS = timedelta(minutes=30)", "nights": "BOOKS = 'nights'"}
-_CANCELLED = {"id": "id=booking[0]", "reused-id": "id=booking[0]", "driver": "who=booking[1]", "point": "hall=point"}
+_CANCELLED = {"id": "id=booking[0]", "driver": "who=booking[1]", "point": "hall=point"}
 _EPOCH = datetime.fromtimestamp(0, UTC)
 
 
@@ -143,7 +143,7 @@ class Halls:
                 return False
             if self.shape.has_lists:  # these servers are idempotent, and the others book a second place
                 return number
-        number = max(self.bookings, default=0) + 1 if self.shape.cancels_by == "reused-id" else next(self._numbers)
+        number = next(self._numbers)
         if not self._fits(fields | {"id": number}):
             return False
         self.bookings[number] = fields | {"id": number}

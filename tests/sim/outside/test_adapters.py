@@ -70,12 +70,9 @@ def test_a_server_without_a_check_is_not_said_to_have_a_race(parts: str, fault: 
     assert re.search(words, report()["sentence"])
 
 
-@pytest.mark.parametrize(
-    ("parts", "fault"), [("create reserve login", "one-booking-per-driver"), ("points reserve cancel", "cancels-late")]
-)
-def test_a_crowd_that_is_refused_for_another_cause_than_its_race_is_no_violation(parts: str, fault: str) -> None:
-    write_scenario(parts)
-    with serving(Bays(dict(THREE), fault=fault)) as urls:
+def test_a_crowd_that_is_refused_because_of_a_late_cancellation_is_no_violation() -> None:
+    write_scenario("points reserve cancel")
+    with serving(Bays(dict(THREE), fault="cancels-late")) as urls:
         said = recarga(
             "run", "bays.yaml", *targets(urls), *QUICK, "--out=out", "--set=race.crowd=2", "--set=race.points=8"
         )

@@ -3,10 +3,10 @@
 import pytest
 
 from sim.outside.gaps import Phase, gaps_of
-from sim.outside.record import Kind
+from sim.outside.record import Call, Kind
 from sim.outside.report import build_report
 from tests.sim.outside.halls import Halls, Shape
-from tests.sim.outside.records import bench_of, bench_with, booking, point, race, returning
+from tests.sim.outside.records import bench_of, bench_with, booking, call, point, race, returning
 
 
 def crowd(*statuses, apart_s=0):
@@ -42,6 +42,20 @@ def test_the_advice_for_bookings_that_never_overlap_fits_the_protocol(speaks_htt
     assert advice in gap
 
 
+@pytest.mark.parametrize("function", ["move", "trip"])
+def test_a_step_is_a_gap_from_its_first_response_until_its_first_success(function):
+    bench = bench_of(create=returning())
+    history = bench.servers.history
+    history += [Call(function, "never sent"), call("taken", 404)]
+    assert not list(gaps_of(bench, [], []))
+    history += [call(function, 409), call(function, 404)]
+    (gap,) = gaps_of(bench, [], [])
+    assert gap.startswith(f"No {function} succeeded")
+    assert ": 404" in gap
+    history.append(call(function, 200))
+    assert not list(gaps_of(bench, [], []))
+
+
 def test_a_kill_that_has_checked_no_booking_is_a_gap():
     bench = bench_of(create=returning())
     bench.processes.append(Halls(Shape()))
@@ -72,5 +86,5 @@ async def test_the_advice_for_a_missing_phase_names_what_keeps_points_from_being
 async def test_is_route_is_advised_if_a_trip_over_existing_points_was_refused(functions, status, is_advised):
     bench, *stops = await bench_with(["p1", "p2"], **functions)
     bench.servers.history.append(booking(status, *stops))
-    (gap,) = gaps_of(bench, [], [Phase.TRIPS])
+    *_, gap = gaps_of(bench, [], [Phase.TRIPS])
     assert ("is_route" in gap) is is_advised

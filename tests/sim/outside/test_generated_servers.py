@@ -78,8 +78,6 @@ async def test_a_right_server_with_few_points_of_several_places_passes_the_churn
         (Shape(cancels_by="point"), "repeated cancellations"),
         (Shape(cancels_by="point", fixed_points=1), "repeated cancellations"),
         (Shape("places", cancels_by="point"), "repeated cancellations"),
-        (Shape(cancels_by="reused-id"), "repeated cancellations"),
-        (Shape(places=2, cancels_by="reused-id"), "repeated cancellations"),
     ],
     ids=str,
 )
@@ -87,6 +85,7 @@ async def test_an_adapter_that_sends_less_than_it_gets_causes_no_false_alarm(run
     report = await run(Halls(shape), seed)
     assert report.verdict == "PASS", report.sentence
     assert untested in " ".join(report.untested)
+    assert (Check.REPEATED in with_verdict(report, "NO DATA")) == (untested == "repeated cancellations")
 
 
 async def test_windows_outside_the_opening_hours_are_listed_as_not_tested(run):

@@ -1,0 +1,94 @@
+"""A server of any ordinary design passes, and none passes with a lock removed or a step broken.
+
+``SERVER_DESIGNS`` is the number of drawn designs; 180 plays all. ``SERVER_DESIGN_SEED`` draws other points and adapters.
+"""
+
+import os
+from itertools import product
+from random import Random
+
+import pytest
+
+from sim.errors import TargetError
+from sim.outside.checks import Check
+from tests.sim.outside.designs import SWITCHES, Design, DesignedHalls
+
+SEED = int(os.environ.get("SERVER_DESIGN_SEED", "1"))
+
+
+def drawn_designs():
+    rng = Random(SEED)
+    designs = [
+        Design(*choice, places=rng.randint(1, 3), fixed_points=rng.choice((0, 12)), keeps_records=rng.random() < 0.5)
+        for choice in product(*SWITCHES.values())
+    ]
+    rng.shuffle(designs)
+    return designs[: int(os.environ.get("SERVER_DESIGNS", "3"))]
+
+
+DESIGNS = [
+    Design("reused", keeps_records=True),
+    Design("random", "soft", quota="one-in-all", fixed_points=12),
+    Design("reused", cancellation="idempotent", move="new-id", quota="five-in-all", places=2),
+    Design(cancellation="idempotent", move="new-id", quota="once-per-point", fixed_points=12, keeps_records=True),
+    *drawn_designs(),
+]
+
+
+def case(design, *arguments):
+    """Return a test's parameters. A design with moves is slow, because a run plays each kind of window."""
+    return pytest.param(design, *arguments, marks=[pytest.mark.slow] if design.move else [])
+
+
+FAULTS = [(design, *fault) for design in DESIGNS for fault in design.faults()]
+MISSING_LOCKS = [case(design, step) for design, step, defect in FAULTS if defect == "no-lock"]
+BROKEN_STEPS = [case(design, step, defect) for design, step, defect in FAULTS if defect != "no-lock"]
+
+
+def verdicts(report):
+    return {check.promise: check.verdict for check in report.checks}
+
+
+@pytest.mark.parametrize("churn_s", [0, pytest.param(0.2, marks=pytest.mark.slow)])
+@pytest.mark.parametrize("design", [case(design) for design in DESIGNS], ids=str)
+async def test_a_correct_server_passes_and_keeps_no_booking(run, design, churn_s):
+    halls = DesignedHalls(design)
+    report = await run(halls, seed=SEED, churn_s=churn_s)
+    assert report.verdict == "PASS", report.sentence
+    assert verdicts(report)[Check.REPEATED] == verdicts(report)[Check.FREED] == "PASS"
+    assert "one cancellation sent twice" in report.sentence
+    assert not halls.bookings
+    assert all("each account" in warning for warning in report.warnings)
+
+
+async def test_crowds_get_new_accounts_once_bookings_that_stay_have_used_up_a_quota(run):
+    halls = DesignedHalls(Design(quota="one-at-a-time", has_cancel=False))
+    report = await run(halls, crowd=2, points=8)
+    assert report.verdict == "PASS", report.sentence
+    assert report.races[0].played == 8
+    assert {booking["hall"] for booking in halls.bookings.values()} == set(halls.places)
+    assert "limit each account" in report.warnings[0]
+
+
+@pytest.mark.parametrize(("design", "step"), MISSING_LOCKS, ids=str)
+async def test_a_server_without_one_of_its_locks_fails(run, design, step):
+    report = await run(DesignedHalls(design, (step, "no-lock")), seed=SEED)
+    assert report.verdict == "FAIL", report.sentence
+    assert {"book": "Double booking", "cancel": "cancellation", "move": "move"}[step] in report.sentence
+
+
+@pytest.mark.parametrize(("design", "step", "status"), BROKEN_STEPS, ids=str)
+async def test_a_server_with_a_broken_step_does_not_pass(run, design, step, status):
+    halls = DesignedHalls(design, (step, status))
+    if step == "cancel":
+        with pytest.raises(TargetError, match=str(status)):
+            await run(halls, seed=SEED)
+        return
+    report = await run(halls, seed=SEED)
+    if (step, status) == ("rebook", 404):
+        assert verdicts(report)[Check.FREED] == "FAIL", report.sentence
+        return
+    assert report.verdict == "INVALID", report.sentence
+    assert f" {status}" in report.sentence
+    assert not [races for races in report.races if step in races.kind]
+    assert (verdicts(report)[Check.FREED] == "PASS") == (step != "rebook")
