@@ -1,6 +1,5 @@
 """Scenarios from Python objects, and as the files that the laboratory reads."""
 
-import inspect
 import os
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
@@ -113,7 +112,7 @@ def _plain_object(value: Any) -> Any:
         return dict(value)
     if isinstance(value, range | set | frozenset):
         return sorted(value)
-    if inspect.isfunction(value):
+    if callable(value) and not isinstance(value, type):
         return address_of(value)
     raise TypeError(f"{type(value).__name__} {value!r}")
 

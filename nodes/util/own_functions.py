@@ -64,7 +64,7 @@ def load_function(address: str, kind: str, folder: Path | None = None) -> Callab
 
 def address_of(function: Callable[..., Any]) -> str:
     """Return an address for a function. Only this process can load a function of a script, a notebook or a closure."""
-    name = function.__name__
+    name = getattr(function, "__name__", "")
     module = sys.modules.get(function.__module__)
     if function.__module__ != "__main__" and getattr(module, name, None) is function:
         file = getattr(module, "__file__", None)

@@ -323,6 +323,7 @@ class FleetClient:
     def record_vehicle_outcome(self, caller: Identity, outcome: str, **facts: Any) -> None:
         """Record how a vehicle ended."""
         self.counts[f"fate.{outcome}"] += 1
+        ended_ms = facts.pop("ended_ms", None) or self.civil_ms()
         self.history.append(
             {
                 "index": 0,
@@ -333,7 +334,7 @@ class FleetClient:
                 "value": {"fate": outcome, **facts},
                 "vehicle": caller.vehicle,
                 "class": caller.class_name,
-                "civil_ms": self.civil_ms(),
+                "civil_ms": ended_ms,
             }
         )
 

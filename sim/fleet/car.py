@@ -51,12 +51,16 @@ class Record:
 
     calls: list[Event] = field(default_factory=list)
     """The calls that are under way."""
+    last_call_s: float | None = None
+    """When the last call ended."""
     first_wish: Plan | None = None
     """The vehicle's plan with the point and the window that the behaviour asked for first."""
     denied_s: float = inf
     """The earliest start that the vehicle has asked or searched for in vain since its last granted reservation."""
     delays_s: dict[str, float] = field(default_factory=dict)
     """How much later than wished each granted reservation starts, by id."""
+    given_up_delay_s: float = 0.0
+    """The delay of the reservation that was cancelled last, which the next reservation inherits."""
     held: dict[str, Json] = field(default_factory=dict)
     """The reservations that were granted and are not cancelled, by id, with their present windows."""
     charges: list[Json] = field(default_factory=list)
@@ -170,8 +174,12 @@ class Car:
     def _call(self, steps: Generator[Event, Any, Any]) -> Call:
         call = Call(self.env, steps)
         self._record.calls.append(call)
-        call.callbacks.append(self._record.calls.remove)
+        call.callbacks.append(self._end_call)
         return call
+
+    def _end_call(self, call: Event) -> None:
+        self._record.calls.remove(call)
+        self._record.last_call_s = self.env.now
 
     def _new_lane(self) -> Driver:
         return Driver(self._driver.plan, self._driver.client, next(self._lanes))
@@ -200,7 +208,7 @@ class Car:
         reply = yield from self._send("reserve", point_id, Reserve(**value), value)
         self._record.denied_s = inf if reply.ok else min(self._record.denied_s, wished_s)
         if reply.ok:
-            self._record.delays_s[reply.body["id"]] = start_s - wished_s
+            self._record.delays_s[reply.body["id"]] = start_s - wished_s + self._record.given_up_delay_s
         return reply
 
     def _send(self, f: str, point_id: str, action: Action, value: Json) -> Generator[Event, Any, Reply]:
@@ -209,12 +217,15 @@ class Car:
         self._driver.take_over(lane)
         if outcome.kind == "ok" and f == "cancel":
             self._record.held.pop(value["id"], None)
+            self._record.given_up_delay_s = self._record.delays_s.get(value["id"], 0)
         elif outcome.kind == "ok":
             self._record.held[outcome.body["id"]] = dict(outcome.body)
         return _reply(outcome)
 
     def _charge(self, lane: Driver, reservation: Json) -> Generator[Event, Any, Reply]:
         stay = Stay(lane)
+        yield from lane.wait(lane.simulated_s(reservation["start_ms"]) - lane.now_s)
+        reservation = self._record.held.get(reservation["id"], reservation)  # another process may have moved it
         outcome = yield from stay.arrive(reservation, lane.simulated_s(reservation["end_ms"]))
         wished_s = lane.simulated_s(reservation["start_ms"]) - self._record.delays_s.get(reservation["id"], 0)
         figures: Json = {"wished_ms": lane.civil_ms(wished_s), "wanted_wh": stay.wanted_wh}
@@ -225,7 +236,8 @@ class Car:
             figures |= {name: outcome.body[name] for name in ("energy_wh", "cost_minor")}
         else:
             figures["error"] = outcome.error
-        self._record.charges.append(figures)
+        if lane.has_charged or reservation["id"] in self._record.held:
+            self._record.charges.append(figures)
         self._driver.take_over(lane)
         return _reply(outcome)
 

@@ -303,8 +303,13 @@ class Driver:
                 self.limited_by.add(reason_to_give_up(self.plan, self.attempts, client.city, radius_m))
             self.end("gave_up", **facts)
 
-    def end(self, outcome: str, **facts: Any) -> None:
-        """Record how the vehicle ended. ``wished_ms`` and ``wanted_wh`` are None if a user's behaviour hasn't said them."""
+    def end(self, outcome: str, ended_s: float | None = None, /, **facts: Any) -> None:
+        """Record how the vehicle ended, now or at ``ended_s``.
+
+        ``wished_ms`` and ``wanted_wh`` are None if a user's behaviour hasn't said them.
+        """
+        if ended_s is not None:
+            facts["ended_ms"] = self.civil_ms(ended_s)
         decided_ms = self.civil_ms(self.plan.arrival_s)
         wished_ms = facts.pop("wished_ms", self.civil_ms(self.plan.wished_s))
         if self.plan.site is not None:
@@ -320,9 +325,9 @@ class Driver:
             facts["idle_s"] = round(self.idle_s, 1)
         self.client.record_vehicle_outcome(self._identity, outcome, decided_ms=decided_ms, wished_ms=wished_ms, **facts)
         if not self.has_charged and "wanted_wh" in facts:
-            self._log_visit_without_charger(facts["wanted_wh"])
+            self._log_visit_without_charger(facts["wanted_wh"], ended_s or self.now_s)
 
-    def _log_visit_without_charger(self, wanted_wh: int | None) -> None:
+    def _log_visit_without_charger(self, wanted_wh: int | None, ended_s: float) -> None:
         plan = self.plan
         city = self.client.city
         if not city.power_sites:
@@ -342,7 +347,7 @@ class Driver:
             arrival_s=plan.wished_s,
             plugged_s=None,
             departure_s=plan.end_of_stay_s(plan.wished_s),
-            unplugged_s=max(self.now_s, plan.wished_s),
+            unplugged_s=max(ended_s, plan.wished_s),
             wanted_wh=wanted_wh,
             max_w=plan.power_w,
             own=plan.own_record(),

@@ -13,9 +13,10 @@ from sim.scenario.own_code import is_own_code
 from sim.scenario.schema import Scenario
 
 Kind = Literal["strategy", "behaviour", "check"]
+BEHAVIOUR_FORM = "a behaviour is a function that yields what it waits for: def {}(car)"
 _FORMS: dict[Kind, tuple[Callable[[Any], bool], str]] = {
     "strategy": (inspect.iscoroutinefunction, "a strategy is a coroutine: async def {}(attempt)"),
-    "behaviour": (inspect.isgeneratorfunction, "a behaviour is a function that yields what it waits for: def {}(car)"),
+    "behaviour": (callable, BEHAVIOUR_FORM),  # as in SimPy, a function may return another function's generator
     "check": (
         inspect.isgeneratorfunction,
         "a check is a function that yields a sentence for each violation: def {}(run)",

@@ -129,6 +129,9 @@ def blaming_own_code(scenario: dict[str, Any]) -> Iterator[None]:
                 raise OwnCodeError(str(cause)) from error
             if any(Path(frame.filename).resolve() in files for frame in traceback.extract_tb(cause.__traceback__)):
                 raise OwnCodeError(describe_error(cause)) from error
+            is_failed_event = type(cause.__cause__) is type(cause) and not cause.__cause__.__traceback__
+            if is_failed_event and files:
+                raise OwnCodeError(f"no process handles an event's failure: {describe_error(cause)}") from error
             cause = cause.__cause__
         raise
 

@@ -78,6 +78,7 @@ def test_a_run_replays_after_its_file_has_changed(tmp_path):
         ("yield car.env.process(random.random() for _ in 'a')", "attempt.rng (mine.py, line 3)"),
         ("def f():\n        yield 1 / 0\n    yield car.env.process(f()) | car.wait(1)", "by zero (mine.py, line 4)"),
         ("car.wait(60)", "yields what it waits for: def mine(car) (mine.py, line 2)"),
+        ("car.env.event().fail(KeyError('x'))\n    yield car.wait(1)", "an event's failure: KeyError"),
         ("yield 60", "can only yield an event"),
         ("yield car.wiat(60)", "no attribute 'wiat' (mine.py, line 3)"),
         ("yield car.wait(random.choice([1, 2]))", "use car.rng or attempt.rng (mine.py, line 3)"),

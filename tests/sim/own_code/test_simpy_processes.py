@@ -2,6 +2,8 @@
 
 import math
 import os
+from functools import partial
+from itertools import count
 
 import pytest
 import simpy
@@ -81,6 +83,23 @@ def test_retries_count_as_waiting_and_an_unknown_wish_gives_no_share():
     [site] = run.table("sites", "plain")
     assert (site["vehicles"], site["wanted_wh"]) == (6, None)
     assert "% of the wanted energy" not in (run.folder / "report.html").read_text()
+
+
+def test_a_monitor_changes_no_column():
+    def monitored(every_s, car):
+        car.env.process(car.wait(every_s) for _ in count())
+        return retrying(car)
+
+    plain, watched = (list(play(each).table("vehicles", "plain")) for each in (retrying, partial(monitored, 60)))
+    assert watched == plain
+
+
+def test_a_behaviour_that_is_cut_after_its_first_charge_gets_a_warning():
+    def behaviour(car):
+        yield from retrying(car)
+        yield car.wait(9_000)
+
+    assert "time.drain_s" in [note.key for note in play(behaviour).notes if note.is_warning]
 
 
 def test_no_column_depends_on_the_habits_of_built_in_drivers():
