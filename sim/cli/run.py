@@ -265,8 +265,8 @@ def run(
 
             raise typer.Exit(int(race(loaded.scenario, remote.targets, folder, command, json=json, project=project)))
         with (
-            _reporting_if_interrupted(folder, json=json, details=details),
             watching(folder, mode, json=json) if watch else nullcontext() as spectator,
+            _reporting_if_interrupted(folder, json=json, details=details),  # before the live page closes
         ):
             if remote.is_central_system:
                 play_stations(scenario, changes, remote, folder, command, json=json)

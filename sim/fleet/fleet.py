@@ -34,6 +34,7 @@ from sim.fleet.site_visitors import SiteVisitors, visitors_of, warnings_of
 from sim.own_code.loading import check_own_code, load
 from sim.own_code.processes import start_process
 from sim.scenario.schema import Scenario
+from sim.scenario.size import check_size
 from sim.scenario.tariffs import uses_done_charging
 from sim.scenario.visits import VisitBounds
 
@@ -49,13 +50,17 @@ class Fleet:
     """The vehicles of a scenario and their city. Raises ``DocumentError`` for invalid files.
 
     ``locate`` gives problems of the scenario their position: ``LoadedScenario.problem``. The user's own code is
-    loaded, so that its errors come before the run, unless ``runs_code`` is False.
+    loaded, so that its errors come before the run, unless ``runs_code`` is False. A scenario that can't fit into memory is
+    refused; ``has_nodes`` says that the run's nodes need this machine's memory too.
     """
 
-    def __init__(self, scenario: Scenario, locate: Locate | None = None, *, runs_code: bool = True) -> None:
+    def __init__(
+        self, scenario: Scenario, locate: Locate | None = None, *, runs_code: bool = True, has_nodes: bool = False
+    ) -> None:
         self._scenario = scenario
         self._randomness = Randomness(scenario.seed)
         locate = locate or (lambda path, message: Problem(scenario.name, 1, 1, dotted(path), message))
+        check_size(scenario, locate, has_nodes=has_nodes)
         if runs_code:
             check_own_code(scenario, locate)
         replay = scenario.fleet.replay
@@ -72,8 +77,7 @@ class Fleet:
         self.drain_s = visits.drain_s(scenario.time)
         """How long vehicles may stay after ``time.duration_s``: as the scenario says, or else as long as they need."""
         zipf_s = scenario.fleet.popularity_zipf_s
-        start = scenario.time.start
-        self.city: City = build_city(network, zipf_s, self._randomness, stations, start)
+        self.city: City = build_city(network, zipf_s, self._randomness, stations, scenario.time.start)
         if scenario.fleet.near_points:
             self.city.near_points_m = scenario.fleet.look_radius_m / 2
         if replay is not None:

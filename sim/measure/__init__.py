@@ -7,6 +7,7 @@
 ``databases``          points, reservations, sessions and journals from the nodes' databases
 ``operation_table``    requests by kind, outcome and error
 ``timeline``           requests to reserve over time, and the latency heatmap
+``recovery``           how long errors and stale lists outlast a fault
 ``latency``            percentiles, from the intended and from the send time
 ``latency_breakdown``  parts of the latency, the slowest requests, and mailbox queues
 ``contention``         concentration of demand on points (Gini), fairness between vehicle classes (Jain)

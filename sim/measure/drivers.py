@@ -5,12 +5,12 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import UTC, date, datetime, timedelta, tzinfo
 from itertools import pairwise
-from math import floor, isnan
+from math import ceil, floor, isnan
 
 from sim.measure.databases import NodeDatabase
 from sim.measure.intervals import Interval, union
 from sim.measure.points import PointUse
-from sim.measure.timeline import Timeline
+from sim.measure.timeline import Timeline, bucket_width_s
 from sim.measure.vehicle_outcomes import NO_ANSWER_KEY, VehicleOutcomes, VehicleTimes
 from sim.scenario.schema import Network
 from sim.statistics.samples import percentile
@@ -103,6 +103,16 @@ class FullTime:
 
 
 @dataclass(frozen=True, slots=True)
+class Activity:
+    """The series ``under_way``, ``charging`` and ``idle`` of ``Drivers``, with the width of their buckets."""
+
+    civil_bucket_ms: int
+    under_way: list[float]
+    charging: list[float]
+    idle: list[float]
+
+
+@dataclass(frozen=True, slots=True)
 class Drivers:
     """The drivers' results of a run, for people who plan chargers."""
 
@@ -136,6 +146,8 @@ class Drivers:
     """Number of vehicles with the outcome ``refused_at_start`` by error, the most frequent first."""
     unanswered: int = 0
     """Number of the vehicles with the outcome ``gave_up`` whose last request no node decided."""
+    whole_run: Activity | None = None
+    """The vehicles over time in wider buckets, if the run went on after the end of ``timeline``."""
 
 
 def drivers(
@@ -145,10 +157,12 @@ def drivers(
     use: Mapping[str, PointUse],
     series: Timeline,
     zone: tzinfo,
+    duration_s: float = 0,
 ) -> Drivers:
     """Return the drivers' results.
 
-    ``planned`` is the number of vehicles that had arrived, ``places`` the result of ``places_of``.
+    ``planned`` is the number of vehicles that had arrived, ``places`` the result of ``places_of``, and ``duration_s``
+    the run's length in the history's time.
     """
     totals: Counter[str] = Counter()
     for class_fates in outcomes.by_class():
@@ -156,7 +170,20 @@ def drivers(
     unfinished = max(0, planned - totals.total())
     totals.update({UNFINISHED: unfinished} if unfinished else {})
     times = outcomes.times()
-    buckets = series.civil_start_ms, max(1, series.civil_bucket_ms), len(series.offered)
+
+    def activity(bucket_s: float, count: int) -> Activity:
+        bucket_ms = max(1, round(series.civil_bucket_ms * bucket_s / series.bucket_s))
+        buckets = series.civil_start_ms, bucket_ms, count
+        return Activity(
+            bucket_ms,
+            mean_number(((vehicle.decided_ms, vehicle.ended_ms) for vehicle in times), *buckets),
+            mean_number((session for point in use.values() for session in point.charging), *buckets),
+            mean_number((interval for point in use.values() for interval in point.idle), *buckets),
+        )
+
+    during_load = activity(series.bucket_s, len(series.offered))
+    wide_s = bucket_width_s(duration_s)
+    outlasts_load = duration_s > series.span_s + series.bucket_s
     return Drivers(
         vehicles=totals.total(),
         outcomes=dict(sorted(totals.items(), key=lambda item: (-item[1], item[0]))),
@@ -165,9 +192,10 @@ def drivers(
         days=_days(times, zone),
         sites=_visits(times, places),
         full=_full_times(places, use),
-        under_way=mean_number(((vehicle.decided_ms, vehicle.ended_ms) for vehicle in times), *buckets),
-        charging=mean_number((session for point in use.values() for session in point.charging), *buckets),
-        idle=mean_number((interval for point in use.values() for interval in point.idle), *buckets),
+        under_way=during_load.under_way,
+        charging=during_load.charging,
+        idle=during_load.idle,
+        whole_run=activity(wide_s, ceil(duration_s / wide_s)) if outlasts_load else None,
         start_refusals=dict(outcomes.start_refusals.most_common()),
         unanswered=outcomes.limited_by.get(NO_ANSWER_KEY, Counter()).total(),
     )

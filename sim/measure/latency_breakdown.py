@@ -182,8 +182,9 @@ def queues(operations: Operations, gauges: Sequence[Gauge], duration_s: float, b
             queue, service = waited[owners[operations.point[row]]]
             queue.append(queue_us)
             service.append(operations.decide_us[row] + operations.write_us[row])
-            bucket = min(buckets - 1, int(max(0, operations.sent_ns[row]) / bucket_ns))
-            waiting[bucket] += queue_us / 1e6 / bucket_s
+            bucket = int(max(0, operations.sent_ns[row]) / bucket_ns)
+            if bucket < buckets:
+                waiting[bucket] += queue_us / 1e6 / bucket_s
     depths = {gauge.node: gauge for gauge in gauges if gauge.name == _DEPTH}
     nodes = [_queue(node, *both, duration_s, depths.get(node)) for node, both in sorted(waited.items())]
     return Queues(nodes, [round(length, 5) for length in waiting])

@@ -239,6 +239,8 @@ class Recorder:
             self._undecided[key] = sent
         elif key is not None:
             self._undecided.pop(key, None)
+        if line["process"] not in _AFTERMATH and self.recording.begin.has_nodes:
+            self.recording.faults.symptoms.take(invoked["time_ns"] / 1e9, line, is_decided=outcome not in _UNDECIDED)
         self._take_waiting(line, outcome)
         if self._has_takeovers:
             self._take_trip_wait(sent, invoked.get("value") or {}, line)

@@ -253,7 +253,7 @@ def _recovery(faults: Sequence[Fault]) -> Figure:
     """Return the longest recovery, with the preceding fault."""
     slowest = max(faults, key=lambda fault: inf if fault.recovery_s is None else fault.recovery_s)
     if slowest.mending is None or slowest.recovery_s is None:
-        return Figure("never", "longest recovery", f"after the {slowest.words}")
+        return Figure("not measured" if slowest.mended else "never", "longest recovery", f"after the {slowest.words}")
     outage = duration(slowest.mending.at_s - slowest.broken.at_s)
     return Figure(duration(slowest.recovery_s), "longest recovery", f"after the {slowest.words}, which lasted {outage}")
 

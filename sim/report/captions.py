@@ -113,7 +113,7 @@ def longest_fault(report: Report) -> str:
     if fault.is_observed:
         return f"{begun}; the run observed it, but didn't cause it."
     if fault.mending is None or fault.recovery_s is None:
-        return f"{begun}; no recovery."
+        return f"{begun}; {'the recovery was not measured' if fault.mended else 'no recovery'}."
     return f"{begun}; for {duration(fault.mending.at_s - fault.broken.at_s)}, then {duration(fault.recovery_s)} to recover."
 
 
@@ -148,13 +148,12 @@ def unfinished_words(report: Report) -> str:
 
 def vehicles_caption(report: Report) -> str:
     """Title the vehicles over time, with the highest mean of a bucket. More vehicles may have been there at once."""
-    found = report.drivers
-    series = report.timeline
+    found = report.activity
     most = max(found.under_way, default=0)
     if not most:
         return _title("Active vehicles over time")
-    clock = report.run.clock(series.civil_start_ms + found.under_way.index(most) * series.civil_bucket_ms)
-    mean = f"mean over {duration(series.civil_bucket_ms / 1000)}"
+    clock = report.run.clock(report.timeline.civil_start_ms + found.under_way.index(most) * found.civil_bucket_ms)
+    mean = f"mean over {duration(found.civil_bucket_ms / 1000)}"
     highest = f"highest {mean}: {decimal(most)}, from {clock}" if most >= 1 else f"{mean} always below 1"
     return _title("Active vehicles over time", highest)
 

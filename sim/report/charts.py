@@ -73,7 +73,7 @@ def _data(report: Report) -> dict[str, Any]:
             if any(counts)
         ]
         charts["demand"] = {"unit": f"per {rate.per}", "series": lines}
-    if any(report.drivers.under_way):
+    if any(report.drivers.under_way) and report.drivers.whole_run is None:  # the charts that zoom share one axis
         vehicles = (
             ("charging", "charging", report.drivers.charging),
             *([("idle", "idle", report.drivers.idle)] if any(report.drivers.idle) else []),

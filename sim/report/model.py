@@ -10,7 +10,7 @@ from sim.measure.columns import Tally
 from sim.measure.companies import CompanyCharges
 from sim.measure.contention import Concentration, Fairness
 from sim.measure.crowds import CrowdFigures
-from sim.measure.drivers import Drivers
+from sim.measure.drivers import Activity, Drivers
 from sim.measure.economics import SiteEconomics
 from sim.measure.faults import Fault
 from sim.measure.latency import LatencyPair
@@ -273,6 +273,13 @@ class Report(BaseModel):
     def bookings(self) -> Tally:
         """Counts of all requests to reserve: reservations and whole trips."""
         return bookings(self.operations)
+
+    @property
+    def activity(self) -> Activity:
+        """The vehicles over the whole run."""
+        drivers = self.drivers
+        on_timeline = Activity(self.timeline.civil_bucket_ms, drivers.under_way, drivers.charging, drivers.idle)
+        return drivers.whole_run or on_timeline
 
     @property
     def main_booking(self) -> str:

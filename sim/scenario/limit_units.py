@@ -2,11 +2,11 @@
 
 import re
 from dataclasses import replace
+from math import isclose
 from typing import NamedTuple
 
 from sim.scenario.limit_terms import COUNTS, RATE, Comparison, Figure, Number, Term, Value, figures_in
 from sim.scenario.thousands import GROUPED
-from sim.wording import numeral
 
 
 class Unit(NamedTuple):
@@ -18,6 +18,7 @@ class Unit(NamedTuple):
 
 SHARE = "a share"
 COUNT = "a count"
+_MEAN = "a mean"
 UNITS = {
     "%": Unit(SHARE),
     "s": Unit("a time"),
@@ -31,7 +32,7 @@ UNITS = {
     "/s": Unit("a rate"),
 }
 """The units that a number may have."""
-_OF_FIGURES = UNITS | {"count": Unit(COUNT), "minor": Unit("money"), "years": Unit("years"), "mean": Unit("a mean")}
+_OF_FIGURES = UNITS | {"count": Unit(COUNT), "minor": Unit("money"), "years": Unit("years"), "mean": Unit(_MEAN)}
 _UNIT_OF_ENDING = {"ms": "ms", "s": "s", "w": "W", "share": "%", "minor": "minor", "years": "years"}
 """The unit of a figure, by the last word of the figure's name. Other figures are counts, except those of ``_UNIT_OF_NAME``."""
 _UNIT_OF_NAME = {
@@ -44,6 +45,9 @@ _UNIT_OF_NAME = {
 _WHOLE_OF = dict.fromkeys((*COUNTS.keys() - {"offered"}, "double_bookings"), "offered")
 _WHOLE_OF |= dict.fromkeys(("ocpp.refused", "ocpp.errors"), "ocpp.calls")
 """The counts that may stand beside a percentage, each with the count of which it is a share then."""
+_PERCENTAGE = Number(1, "%")
+_COUNT_NAME = re.compile(rf"\b(?:\w+\.)?(?:errors|{'|'.join(COUNTS)})\b")
+_RATE_OF = re.compile(r"\brate\s*\(\s*([\w.]+)\s*\)")
 
 
 def unit_of(figure: Figure) -> str:
@@ -59,22 +63,52 @@ def with_units_resolved(comparison: Comparison, text: str) -> Comparison:
     ``text`` is the limit as written.
     """
     figures = comparison.figures
-    left = _as_share(_converted(comparison.left, figures), beside=comparison.right)
-    right = _as_share(_converted(comparison.right, figures), beside=comparison.left)
+    left = _as_share(_converted(comparison.left, figures, comparison.right), beside=comparison.right)
+    right = _as_share(_converted(comparison.right, figures, comparison.left), beside=comparison.left)
     resolved = replace(comparison, left=left, right=right)
     return replace(resolved, mismatch=_mismatch(resolved, text))
 
 
-def _converted(value: Value, figures: list[Figure]) -> Value:
-    """Convert each number to the unit of the limit's first figure of the same dimension."""
+def _converted(value: Value, figures: list[Figure], beside: Value) -> Value:
+    """Convert each number to the unit of the limit's first figure of the same dimension.
+
+    ``beside`` is what the value is compared with. If that side converts units by hand, as ``p99 / 1000`` does, the
+    number gets the resulting unit.
+    """
     if isinstance(value, Term):
-        return replace(value, left=_converted(value.left, figures), right=_converted(value.right, figures))
-    if isinstance(value, Number) and value.unit:
-        written = UNITS[value.unit]
-        for name in () if written.dimension == SHARE else map(unit_of, figures):
-            if _OF_FIGURES[name].dimension == written.dimension:
-                return replace(value, value=round(value.value * written.size / _OF_FIGURES[name].size, 9), unit=name)
+        is_sum = value.operator in "+-"
+        is_constant = not figures_in(value)
+        other = beside if is_constant else value if is_sum else Number(1)
+        return replace(
+            value, left=_converted(value.left, figures, other), right=_converted(value.right, figures, other)
+        )
+    if not isinstance(value, Number) or not value.unit:
+        return value
+    written = UNITS[value.unit]
+    factor = _factor(beside)
+    if written.dimension == SHARE:
+        return replace(value, value=round(value.value * 100, 9)) if isclose(factor, 100) else value
+    sizes = [unit.size for unit in UNITS.values() if unit.dimension == written.dimension]
+    for name in map(unit_of, figures):
+        unit = _OF_FIGURES[name]
+        if unit.dimension == written.dimension:
+            size = next((size for size in sizes if isclose(size * factor, unit.size)), unit.size)
+            return replace(value, value=round(value.value * written.size / size, 9), unit=name)
     return value
+
+
+def _factor(value: Value) -> float:
+    """Return the plain number by which a side multiplies its figures."""
+    match value:
+        case Number(unit=""):
+            return value.value or 1
+        case Term("*", left, right):
+            return _factor(left) * _factor(right)
+        case Term("/", left, right):
+            return _factor(left) / (_factor(right) or 1)
+        case Term(_, left, right):
+            return _factor(left if figures_in(left) else right)
+    return 1
 
 
 def _as_share(value: Value, *, beside: Value) -> Value:
@@ -110,48 +144,94 @@ def _dimension(value: Value) -> str | None:
 
 def _mismatch(comparison: Comparison, text: str) -> str | None:
     """Return why the sides of a limit can't be compared, with the line that was probably meant; or None."""
-    left = comparison.left
-    right = comparison.right
-    if isinstance(left, Number):
-        left, right = right, left
-    dimensions = _dimension(left), _dimension(right)
-    if not isinstance(right, Number):
-        if None not in dimensions and dimensions[0] != dimensions[1]:
+    side, bound = _side_and_bound(comparison)
+    dimensions = _dimension(side), _dimension(bound)
+    are_unlike = None not in dimensions and dimensions[0] != dimensions[1]
+    if not isinstance(bound, Number):
+        if are_unlike:
             return f"it compares {dimensions[0]} with {dimensions[1]}"
-        if isinstance(left, Figure) and isinstance(right, Figure) and unit_of(left) != unit_of(right):
-            return f"{left.name} and {right.name} have different units; multiply one side by 1000"
+        if isinstance(side, Figure) and isinstance(bound, Figure) and unit_of(side) != unit_of(bound):
+            return f"{side.name} and {bound.name} have different units; multiply one side by 1000"
         return None
-    meant = _meant_number(left, right, is_lower_bound=(">" in comparison.relation) == (left is comparison.left))
-    if meant is None:
+    reason = f"it compares {dimensions[0]} with {bound.text}"
+    if bound.unit:
+        if not are_unlike or dimensions == (_MEAN, SHARE):
+            return None
+        meant = _with_figure_for(bound.unit, side, text)
+    elif dimensions[0] == COUNT and GROUPED.fullmatch(bound.text) and bound.text.endswith("00"):  # not 99.999
+        meant = _with_bound(comparison, text, bound.text.replace(".", ""))
+    elif dimensions[0] == COUNT and _is_misleading_fraction(comparison, side, bound):
+        meant = _in_percent(comparison, text, bound) if _has_whole(side) and bound.value < 100 else None
+    elif dimensions[0] == SHARE and _lacks_percent_sign(side, bound):
+        meant = _with_bound(comparison, text, f"{bound.text} %")
+    else:
         return None
-    line = text.replace(right.text, meant, 1) if right is comparison.left else meant.join(_around_bound(text, right))
-    return f"it compares {dimensions[0]} with {right.text}; you probably meant '{line}'"
+    return reason if meant is None else f"{reason}; you probably meant '{meant}'"
 
 
-def _around_bound(text: str, bound: Number) -> tuple[str, str]:
-    """Return the text of a limit before and after the number on its right side."""
-    relation = re.search("[<>=]+", text)
-    at = text.index(bound.text, relation.end() if relation else 0)
-    return text[:at], text[at + len(bound.text) :]
+def count_warning(comparison: Comparison, text: str) -> str | None:
+    """Return a warning about a valid limit on a count of requests whose number looks like a share, or None."""
+    side, bound = _side_and_bound(comparison)
+    if not isinstance(bound, Number) or bound.unit or not _has_whole(side):
+        return None
+    is_like_percentage = _is_lower_bound(comparison) and 1 <= bound.value <= 100
+    if not is_like_percentage and not 0 < bound.value < 1:
+        return None
+    return f"this limit counts requests; for a share of the requests, write '{_in_percent(comparison, text, bound)}'"
 
 
-def _meant_number(side: Value, number: Number, *, is_lower_bound: bool) -> str | None:
-    """Return what to write in place of a number that doesn't fit the limit's other side, or None if the number fits."""
-    dimension = _dimension(side)
-    first = figures_in(side)[0]
-    if not number.unit:
-        is_error_rate = isinstance(side, Term) and side.is_error_rate
-        if dimension == SHARE and (
-            number.value >= 1 if is_error_rate else isinstance(side, Figure) and number.value > 1
-        ):
-            return f"{numeral(number.value)} %"
-        if dimension == COUNT and GROUPED.fullmatch(number.text):
-            return number.text.replace(".", "")
-        if dimension == COUNT and 0 < number.value < 1 and is_lower_bound and first.name in _WHOLE_OF:
-            return f"{numeral(number.value * 100)} %"
-        return None
-    if dimension in (None, UNITS[number.unit].dimension):
-        return None
-    amount = number.value * 100 if number.unit == "%" else number.value
-    unit = "%" if dimension == SHARE else unit_of(first)
-    return f"{numeral(amount)} {unit}" if unit in UNITS else numeral(amount)
+def _side_and_bound(comparison: Comparison) -> tuple[Value, Value]:
+    """Return the sides of a limit, with a lone number last."""
+    if isinstance(comparison.left, Number):
+        return comparison.right, comparison.left
+    return comparison.left, comparison.right
+
+
+def _is_lower_bound(comparison: Comparison) -> bool:
+    return ("<" if isinstance(comparison.left, Number) else ">") in comparison.relation
+
+
+def _has_whole(side: Value) -> bool:
+    """Whether a side is a count that a percentage would turn into a share."""
+    return _as_share(side, beside=_PERCENTAGE) != side
+
+
+def _is_misleading_fraction(comparison: Comparison, count: Value, bound: Number) -> bool:
+    """Whether a count's bound is a fraction that can give a wrong verdict. An upper bound below 1 only demands zero."""
+    could_be_percentage = _has_whole(count) and bound.value > 1
+    return bound.value % 1 != 0 and (_is_lower_bound(comparison) or could_be_percentage)
+
+
+def _lacks_percent_sign(share: Value, bound: Number) -> bool:
+    """Whether a bound is too high for a share. Other ratios, such as ``p99 / p50``, may be above 1."""
+    if not isinstance(share, Term):
+        return bound.value > 1
+    if share.is_error_rate:
+        return bound.value >= 1
+    return bound.value > 1 and _as_share(share.left, beside=_PERCENTAGE) == share
+
+
+def _with_figure_for(unit: str, side: Value, text: str) -> str | None:
+    """Return a limit with the figure that has the unit of its bound, or None if there is no such figure."""
+    names = {figure.name for figure in figures_in(side)}
+    if unit == "%" and names <= _WHOLE_OF.keys() and _dimension(side) != COUNT:
+        return _RATE_OF.sub(r"\1", text)
+    is_error_rate = isinstance(side, Term) and side.is_error_rate
+    if unit == "/s" and names <= COUNTS.keys() and (_dimension(side) == COUNT or is_error_rate):
+        return _COUNT_NAME.sub(r"rate(\g<0>)", text.replace("error_rate", "errors"))
+    return None
+
+
+def _in_percent(comparison: Comparison, text: str, bound: Number) -> str:
+    """Return a limit with its bound as a percentage: both 0.9 and 90 become 90 %."""
+    percent = bound.value * 100 if bound.value <= 1 else bound.value
+    return _with_bound(comparison, text, f"{percent:.12g} %")
+
+
+def _with_bound(comparison: Comparison, text: str, new: str) -> str:
+    """Return a limit with other text in place of its lone number."""
+    if isinstance(comparison.left, Number):
+        return text.replace(comparison.left.text, new, 1)
+    assert isinstance(comparison.right, Number)
+    before, relation, after = text.partition(comparison.relation)
+    return before + relation + after.replace(comparison.right.text, new, 1)

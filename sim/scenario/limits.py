@@ -238,6 +238,8 @@ class _Parser:
         if before and last in (*OF_GROUPS, *OF_POWER, *OF_ECONOMICS):
             forms = f"site.NAME.{last}" + (f", class.NAME.{last} or site.NAME.class.NAME.{last}" * (last in OF_GROUPS))
             raise self._wrong(f"there is no figure {name!r}; expected {forms}")
+        if name in ("availability", "available", "uptime"):  # the nearest name, unavailable, means the opposite
+            raise self._wrong(f"there is no figure {name!r}; did you mean 'goodput', as in goodput >= 99.9 %?")
         if name not in COUNTS and name not in DISTRIBUTIONS and name not in SCALARS:
             known = [*_ERROR_FIGURES, *figure_names()]
             raise self._wrong(

@@ -5,7 +5,8 @@ from collections.abc import Iterator
 from nodes.documents import Path
 from nodes.points.draft import USUAL_POWER_W_MIN
 from sim.scenario.fleet import CROWD_KEYS
-from sim.scenario.limit_terms import COUNTS, Figure, Number
+from sim.scenario.limit_terms import Figure, Number
+from sim.scenario.limit_units import count_warning
 from sim.scenario.schema import Scenario
 from sim.scenario.tariffs import tariff_mistakes, tariffs_of
 from sim.wording import count, numeral
@@ -39,13 +40,9 @@ def probable_mistakes(scenario: Scenario) -> Iterator[Finding]:
     for number, limit in enumerate(scenario.slo):
         if limit.comparison.mismatch is not None:
             yield ("slo", number), f"this limit can't hold: {limit.comparison.mismatch}"
+        elif warning := count_warning(limit.comparison, limit.limit):
+            yield ("slo", number), warning
         match limit.comparison.left, limit.comparison.right:
-            case (Figure(name=name, function=None), Number(value=value, unit="")) if name in COUNTS and 0 < value < 1:
-                if limit.comparison.mismatch is None:
-                    yield (
-                        ("slo", number),
-                        f"{name} counts requests; for a share of them, write {numeral(value * 100)} %",
-                    )
             case (Figure(name=name), Number(value=value)) | (Number(value=value), Figure(name=name)):
                 if name in ("peak_w", "peak_15min_w") and 0 < value < USUAL_POWER_W_MIN:
                     yield ("slo", number), f"{numeral(value)} W is below 1 kW; the unit of {name} is watts"

@@ -366,7 +366,10 @@ class Scenario(ScenarioModel):
             if host not in ids and not (may_be_other and host in NOT_NODES):
                 known = [*ids, *(NOT_NODES if may_be_other else ())]
                 what = "host" if may_be_other else "node"
-                raise ValueError(f"{path}: there is no {what} {host}; there are {', '.join(known)}")
+                message = f"{path}: there is no {what} {host}; there are {', '.join(known)}"
+                if host == "broker" and path.startswith("faults"):
+                    message += "; for the broker, write kind: broker_crash or broker_pause, without a node"
+                raise ValueError(message)
         for number, storm in enumerate(self.network.stations.storms):
             if storm.at_s + storm.for_s >= self.time.duration_s:
                 raise ValueError(f"network.stations.storms[{number}].at_s: expected it to end before time.duration_s")

@@ -35,13 +35,13 @@ _FOOT = 26.0
 def not_charging(report: Report) -> list[float]:
     """Return the mean number of vehicles under way that were not plugged in, per bucket."""
     return [
-        max(0.0, round(all_ - some, 3)) for all_, some in zip(report.drivers.under_way, _plugged(report), strict=True)
+        max(0.0, round(all_ - some, 3)) for all_, some in zip(report.activity.under_way, _plugged(report), strict=True)
     ]
 
 
 def _plugged(report: Report) -> list[float]:
     """Return the mean number of vehicles that were plugged in, per bucket."""
-    return [some + idle for some, idle in zip_longest(report.drivers.charging, report.drivers.idle, fillvalue=0.0)]
+    return [some + idle for some, idle in zip_longest(report.activity.charging, report.activity.idle, fillvalue=0.0)]
 
 
 def vehicles_figure(report: Report, size: Size, label: str) -> Markup:
@@ -49,13 +49,13 @@ def vehicles_figure(report: Report, size: Size, label: str) -> Markup:
 
     The report must have vehicles under way.
     """
-    charging = report.drivers.charging
-    idle = report.drivers.idle
+    charging = report.activity.charging
+    idle = report.activity.idle
     plugged = _plugged(report)
     others = not_charging(report)
     most = max(one + other for one, other in zip(plugged, others, strict=True))
     bottom = _TOP + _HEIGHT
-    width_s = report.timeline.civil_bucket_ms / 1000
+    width_s = report.activity.civil_bucket_ms / 1000
     x = Scale(0, len(charging) * width_s, _LEFT, size.width - _RIGHT)
     history_x = Scale(0, x.high / report.run.scale, x.at_low, x.at_high)
     y, grid = _vertical(most, x, bottom)
@@ -94,11 +94,10 @@ def _steps(values: Sequence[float], below: Sequence[float], x: Scale, y: Scale, 
 
 
 def _tooltips(report: Report, x: Scale, width_s: float, bottom: float) -> Markup:
-    series = report.timeline
-    found = report.drivers
+    found = report.activity
     parts: list[str] = []
     for at, (under_way, charging) in enumerate(zip(found.under_way, found.charging, strict=True)):
-        when = report.run.clock(series.civil_start_ms + at * series.civil_bucket_ms)
+        when = report.run.clock(report.timeline.civil_start_ms + at * found.civil_bucket_ms)
         title = element("title", f"{when}: {under_way:.1f} active vehicles, {charging:.1f} of them charging")
         left = x(at * width_s)
         size = {"width": x((at + 1) * width_s) - left, "height": bottom - _TOP}

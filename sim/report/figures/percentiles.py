@@ -38,7 +38,7 @@ _LEAST_MS = 0.01
 def percentiles_figure(report: Report, latency: LatencyOverTime, size: Size, label: str) -> Markup:
     """Draw a line for each percentile. The axis is logarithmic, because a fault can slow requests a thousandfold."""
     columns = latency.columns
-    span_s = max(report.run.duration_s, columns[-1].from_s + latency.column_s)
+    span_s = max(min(report.run.duration_s, report.timeline.span_s), columns[-1].from_s + latency.column_s)
     lowest_ms = max(_LEAST_MS, min(column.p50_ms for column in columns))
     low_ms, high_ms = log_bounds(lowest_ms, max(column.p99_ms for column in columns))
     x = Scale(0, span_s, _LEFT, size.width - _RIGHT)

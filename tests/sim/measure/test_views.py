@@ -77,4 +77,4 @@ def test_a_fault_tells_how_views_came_through(tmp_path: Path) -> None:
     assert fault.views is not None
     assert (fault.views.looked, fault.views.behind, fault.views.fresh_after_s) == (3, 2, 30.0)
     assert fault.views.worst_ms == 1_333.333
-    assert fault.recovery_s == 0.5
+    assert fault.recovery_s == 1  # until the first response after the fault was mended

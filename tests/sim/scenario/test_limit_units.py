@@ -25,6 +25,9 @@ from sim.scenario.load import scenario_from_data
         ("5% > reserve.refused until 9 s", "0.05 > reserve.refused / reserve.offered until 9 s"),
         ("offered - goodput < 5 %", "(offered - goodput) / offered < 0.05"),
         ("ocpp.Authorize.errors < 1 %", "ocpp.Authorize.errors / ocpp.Authorize.calls < 0.01"),
+        ("p99 / 2 < 1s", "p99 / 2 < 1000"),
+        ("(p99 - 1s) / 1000 < 2s + 500ms", "(p99 - 1000) / 1000 < 2 + 0.5"),
+        ("peak_w / 1000 < 150 kW", "peak_w / 1000 < 150"),
         ("errors == 0", "unavailable + unknown == 0"),
         ("error_rate < 1 %", "(unavailable + unknown) / offered < 0.01"),
         ("errors < 1 %", "error_rate < 0.01"),
@@ -40,13 +43,18 @@ def test_a_short_form_means_the_long_one(short, long):
     [
         ("served_share >= 60", "it compares a share with 60; you probably meant 'served_share >= 60 %'"),
         ("goodput >= 1.000", "you probably meant 'goodput >= 1000'"),
-        ("error_rate < 1s", "you probably meant 'error_rate < 1 %'"),
+        ("error_rate < 1s", "it compares a share with 1s"),
+        ("error_rate < 1/s", "you probably meant 'rate(errors) < 1/s'"),
+        ("reserve.goodput > 100/s from 1m", "you probably meant 'rate(reserve.goodput) > 100/s from 1m'"),
+        ("goodput >= 99.999", "you probably meant 'goodput >= 99.999 %'"),
+        ("errors < 2.5", "you probably meant 'errors < 2.5 %'"),
+        ("errors / offered < 5", "you probably meant 'errors / offered < 5 %'"),
         ("60 >= served_share", "you probably meant '60 % >= served_share'"),
         ("goodput >= 0.9 from 9 s", "you probably meant 'goodput >= 90 % from 9 s'"),
         ("error_rate < 1", "you probably meant 'error_rate < 1 %'"),
-        ("p95 < 95 %", "it compares a time with 95 %; you probably meant 'p95 < 95 ms'"),
-        ("rate(goodput) >= 70 %", "you probably meant 'rate(goodput) >= 70 /s'"),
-        ("offered >= 70 %", "you probably meant 'offered >= 70'"),
+        ("p95 < 95 %", "it compares a time with 95 %"),
+        ("rate(goodput) >= 70 %", "you probably meant 'goodput >= 70 %'"),
+        ("offered >= 70 %", "it compares a count with 70 %"),
         ("ocpp.lost_connections < 5 %", "it compares a count with 5 %"),
         ("unavailable < 5ms", "it compares a count with 5ms"),
         ("served_share >= 90 % * offered", "it compares a share with a count"),
@@ -69,6 +77,7 @@ def test_unlike_sides_get_a_warning_with_the_line_that_was_probably_meant(text, 
         "rate(goodput) > offered / 3600",
         "rate(goodput) > 0.5",
         "unknown < 0.5",
+        "attempts_per_intent <= 500 %",
         "served_share >= 1",
         "p99 < 1000 * mean(waited_s)",
         "attempts_per_intent < 1.5",
@@ -81,7 +90,7 @@ def test_limits_with_their_own_arithmetic_are_no_mismatch(text):
 def test_a_fraction_of_a_request_as_an_upper_bound_gets_a_warning_and_keeps_its_meaning():
     loaded = scenario_from_data({"name": "s", "time": {"duration_s": 600}, "slo": ["unavailable < 0.01"]}, "s")
     (warning,) = loaded.warnings()
-    assert warning.endswith("unavailable counts requests; for a share of them, write 1 %")
+    assert warning.endswith("for a share of the requests, write 'unavailable < 1 %'")
 
 
 def test_a_refusal_shows_limits_that_work():

@@ -1,0 +1,41 @@
+"""What the drivers' responses say about the recovery from a fault that ends at second 100."""
+
+import pytest
+
+from sim.measure.faults import Faults
+
+FRESH = {"status": 200, "value": {"count": 3, "stale": 0}}
+STALE = {"status": 200, "value": {"count": 3, "stale": 1}}
+PARTIAL = {"status": 200, "value": {"count": 3, "missing": 1}}
+BOOKED = {"status": 201}
+BUSY = {"status": 429}
+FAILED = {"status": 503}
+
+
+@pytest.mark.parametrize(
+    ("kind", "responses", "crash_s", "recovery_s"),
+    [
+        ("partition", {}, None, None),
+        ("partition", {99: FAILED, 101: FRESH}, None, 1),
+        ("partition", {101: FRESH, 120: STALE, 121: BOOKED, 122: FRESH}, None, 22),
+        ("partition", {120: PARTIAL, 122: FRESH}, None, 22),
+        ("partition", {105: STALE, 140: FRESH}, None, None),
+        ("partition", {101: FRESH, 105: STALE}, None, None),
+        ("partition", {101: FRESH, 110: BUSY, 170: FAILED}, None, 1),
+        ("partition", {103: FAILED, 104: BOOKED}, None, 4),
+        ("partition", {101: FRESH, 115: FAILED, 121: FRESH}, (110, 120), 1),
+        ("partition", {101: FRESH, 115: FAILED, 121: FRESH}, (90, 120), None),
+        ("partition", {101: FRESH}, (90, 120), 1),
+        ("crash", {}, None, 0),
+        ("crash", {107: FAILED}, None, 7),
+        ("crash", {107: FAILED}, (90, 120), 0),
+    ],
+)
+def test_a_recovery_is_measured_or_has_no_value(kind, responses, crash_s, recovery_s):
+    faults = Faults()
+    for name, node, span_s in ((kind, "server1", (50, 100)), ("crash", "server2", crash_s)):
+        for state, end in (("broken", 0), ("mending", 1), ("mended", 1)) if span_s else ():
+            faults.add(name, node, span_s[end] * 10**9, 0, {"state": state})
+    for sent_s, response in responses.items():
+        faults.symptoms.take(sent_s, response, is_decided=response["status"] < 429)
+    assert faults.longest_recovery_s() == recovery_s
