@@ -5,6 +5,7 @@ import re
 from collections import defaultdict
 from collections.abc import Iterator
 from datetime import UTC, date, datetime, timedelta
+from functools import lru_cache
 from math import gcd
 from typing import Any
 from xml.etree import ElementTree as ET
@@ -96,6 +97,7 @@ def sdat_readings(root: ET.Element) -> Iterator[dict[str, str]]:
             }
 
 
+@lru_cache(maxsize=1)  # a line has up to 288 intervals, and advice reads a file in many ways
 def nem12_readings(text: str) -> list[dict[str, str]]:
     """Return a row for each interval, with a column for each channel, such as ``Import E1 (kWh)``.
 

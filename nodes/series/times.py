@@ -5,6 +5,7 @@ from collections import Counter
 from collections.abc import Iterator
 from contextlib import suppress
 from datetime import UTC, datetime, timedelta, tzinfo
+from functools import lru_cache
 from math import inf
 from typing import get_args
 
@@ -41,6 +42,8 @@ _BESIDE_DATE = re.compile(
     r"^[^\W\d]{2,12}\.?,? (?=\d{1,4}[-/.]\d\d?[-/.]\d\d)|(?<=[-/.\d]{8}) (-|[^\W\d]{1,3}\.?)(?= \d\d?:)"
 )
 """Matches a weekday before a date; or a dash, a weekday or a word such as "kl." between a date and a time of day."""
+_remembered = lru_cache(maxsize=2**16)
+"""Lets all readings of a file parse each time once. The other readings of a larger file are tried on a sample."""
 _SECOND = timedelta(seconds=1)
 _TYPICAL_YEAR = 2023
 """The year assumed for times that have only a month, a day and an hour. Like such files, the year has no leap day."""
@@ -182,7 +185,13 @@ class Times:
         return min((moment_s for moment_s in moments_s if moment_s > after_s), default=max(moments_s))
 
     def _seconds(self, time: datetime, fold: int) -> float:
-        return time.replace(tzinfo=self.zone, fold=int(fold)).timestamp()
+        return _timestamps(time, self.zone)[fold]
+
+
+@_remembered
+def _timestamps(local: datetime, zone: tzinfo) -> tuple[float, ...]:
+    """Return a local time in seconds since 1970, by the offsets before and after a change of the clocks."""
+    return tuple(local.replace(tzinfo=zone, fold=fold).timestamp() for fold in (0, 1))
 
 
 def _period_of(table: Table, column: int) -> timedelta:
@@ -206,7 +215,12 @@ def time_text(row: Row, columns: list[int]) -> str:
         return f"{cells[0]} {clocks['clock']}"
     if len(cells) == 2 and cells[1].isdecimal():
         return f"{cells[0]} {cells[1]}:00"
-    return _BESIDE_DATE.sub("", " ".join(cells))
+    return _without_weekday(" ".join(cells))
+
+
+@_remembered
+def _without_weekday(text: str) -> str:
+    return _BESIDE_DATE.sub("", text)
 
 
 def _rounded(time: datetime) -> datetime:
@@ -214,6 +228,7 @@ def _rounded(time: datetime) -> datetime:
     return time.replace(microsecond=0) + _SECOND if time.microsecond >= 999_000 else time
 
 
+@_remembered
 def _written(text: str, order: DateOrder | None) -> datetime:
     if of_pvgis := _OF_PVGIS.fullmatch(text):
         return datetime.strptime(of_pvgis[1] + of_pvgis[2], "%Y%m%d%H").replace(tzinfo=UTC)
