@@ -30,10 +30,11 @@ from nodes.cluster.gossip.topics import Kind, node_topic, point_topic
 from nodes.domain.cells import DEPTH, SAMPLE_MAX, WORLD, Area, Sample, cell_at
 from nodes.domain.cluster import NodeState
 from nodes.domain.ids import owner_of
+from nodes.domain.json_object import Json
 from nodes.domain.point import Connector, Location, Point, PointSpec
 from nodes.point_search.places import Coordinates, Near, Places, squared_chord
 from nodes.requests.request import PING_PAYLOAD, Claim, PingPayload
-from nodes.responses.record_json import Json, availability_json
+from nodes.responses.record_json import availability_json
 
 REAL = "node000"
 """The node that the script does not stand in for."""

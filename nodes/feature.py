@@ -1,4 +1,4 @@
-"""The base class of a node's features. ``CONTRIBUTING.md`` shows how to add a feature."""
+"""The base class of a node's features. ``docs/contributing/recipes.md`` shows how to add a feature."""
 
 from collections.abc import Callable, Iterable, Mapping
 from typing import TYPE_CHECKING

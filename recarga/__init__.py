@@ -22,9 +22,9 @@ if TYPE_CHECKING:
     from recarga._comparison import compare as compare
     from recarga._errors import Error as Error
     from recarga._errors import ScenarioError as ScenarioError
+    from recarga._finished_run import Run as Run
     from recarga._own_code import Attempt as Attempt
     from recarga._own_code import Car as Car
-    from recarga._runs import Run as Run
     from recarga._runs import open as open  # noqa: A004 - like gzip.open
     from recarga._runs import run as run
     from recarga._scenarios import Scenario as Scenario
@@ -39,7 +39,7 @@ _PLACES = {
     "Car": "_own_code",
     "Comparison": "_comparison",
     "Error": "_errors",
-    "Run": "_runs",
+    "Run": "_finished_run",
     "Scenario": "_scenarios",
     "ScenarioError": "_errors",
     "Sweep": "_sweeps",

@@ -9,10 +9,11 @@ from pathlib import Path
 from typing import Any, Literal
 
 from recarga._errors import ScenarioError, readable_errors
+from recarga._finished_run import TemporaryFolder
 from recarga._frames import frame_of_rows
 from recarga._page import Page, page_at
 from recarga._progress import ProgressLine
-from recarga._runs import _ONE_AT_A_TIME, TemporaryFolder
+from recarga._runs import _ONE_AT_A_TIME
 from recarga._scenarios import ScenarioLike, overrides, scenario_file
 from sim.capacity import HTML_FILE, CapacityPlan, CapacityReport, Listener, find_capacity
 from sim.processes.dask import LOCAL, WORKERS_MAX, engine_problem

@@ -6,9 +6,9 @@ from pathlib import Path
 from typing import Any, TypeAlias
 
 from recarga._errors import readable_errors
+from recarga._finished_run import Run, TemporaryFolder
 from recarga._frames import frame_of_rows
 from recarga._page import Page, page_at
-from recarga._runs import Run, TemporaryFolder
 from recarga._sweeps import Sweep
 from sim.experiments import comparison
 from sim.experiments.comparison_page import write_comparison

@@ -10,7 +10,7 @@ from typing import Any, TypeAlias
 
 import orjson
 
-from nodes.util.own_functions import address_of
+from nodes.documents.own_functions import address_of
 from recarga._errors import ScenarioError, readable_errors
 from sim.scenario.load import load_scenario, with_absolute_paths
 from sim.scenario.shipped import find_scenario, shipped_scenarios, summary_of

@@ -14,10 +14,10 @@ import orjson
 from nodes.documents import check
 from nodes.documents.problems import dotted
 from recarga._errors import ScenarioError, readable_errors
+from recarga._finished_run import TemporaryFolder
 from recarga._frames import frame_of_rows
 from recarga._page import Page, page_at
 from recarga._progress import ProgressLine
-from recarga._runs import TemporaryFolder
 from recarga._scenarios import ScenarioLike, plain, scenario_file
 from sim.experiments.measuring import MEASURES
 from sim.experiments.page import HTML_FILE

@@ -23,13 +23,12 @@ A segment is ``[from_s, until_s, first_w, last_w, energy_wh]``: the power is con
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
-from typing import Any
 
 import orjson
 
 from sim.errors import LaboratoryError
+from sim.history import Json
 
-Json = dict[str, Any]
 Segment = tuple[float, float, float, float, float]
 
 

@@ -116,6 +116,25 @@ def test_every_released_function_takes_its_released_arguments():
     assert not refused, "\n".join(refused)
 
 
+LAST_RELEASED_LENGTHS = {"PointRow": 24, "ReservationRow": 20, "Transaction": 25}
+"""The tuples whose lengths differ between releases, with the length in the last release."""
+
+
+def test_every_released_tuple_unpacks_into_its_released_fields():
+    lengths = {}
+    for module, name, arguments in RELEASED:
+        record = getattr(import_module(module), name, None)
+        if arguments and isclass(record) and issubclass(record, tuple):
+            lengths[record] = LAST_RELEASED_LENGTHS.get(record.__name__, len(arguments.split(",")))
+    assert {"Gauge", "Fault"} <= {record.__name__ for record in lengths}
+    assert {record: len(record._fields) for record in lengths} == lengths
+
+
+def test_an_argument_in_another_position_is_noticed():
+    with pytest.raises(TypeError, match="another order"):
+        _bind(lambda first, new=0, second=0: (first, new, second), ["first", "second="], {})
+
+
 def _bind(function: Callable[..., Any], arguments: list[str], renamed: dict[str, str]) -> None:
     """Raise ``TypeError`` unless a function takes these arguments by name and by position, and needs no others."""
     if isclass(function) and issubclass(function, BaseModel):

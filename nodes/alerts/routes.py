@@ -15,9 +15,9 @@ from nodes.api.schemas.fields import NodeId
 from nodes.cluster.fan_out import Question, api_get
 from nodes.core import Core
 from nodes.domain.ids import NODE_ID_PATTERN, owner_of
+from nodes.domain.json_object import Json
 from nodes.requests.principal import Caller
 from nodes.responses.answer import Answer
-from nodes.responses.record_json import Json
 
 _ALERT_ID_PATTERN = NODE_ID_PATTERN[:-1] + r"\.a[0-9]{1,15}-[0-9]{1,15}$"
 _AlertPath = Annotated[str, Path(alias="id", pattern=_ALERT_ID_PATTERN, examples=["server1.a1793602800000-1"])]

@@ -12,10 +12,10 @@ import orjson
 from nodes.actors.node_actor import NodeActor
 from nodes.alerts import queries
 from nodes.domain.alerts import WebhookMessage
+from nodes.domain.json_object import Json
 from nodes.errors import NodeBusy, StoreError
 from nodes.ocpp.times import time_text
 from nodes.ports import Clock, Outcome, Receiver
-from nodes.responses.record_json import Json
 from nodes.util.backoff import backoff
 from nodes.util.trusted_clock import TrustedClock
 

@@ -4,13 +4,11 @@ Swagger UI reads its whole document again for each operation that is opened, whi
 """
 
 import re
-from typing import Any
 
 import orjson
 
 from nodes.api.documentation import COMMON_PROBLEMS
-
-Json = dict[str, Any]
+from nodes.domain.json_object import Json
 
 AUDIENCES = ("drivers", "operators", "partners")
 _FIRST_STEPS = ("listPoints", "reserve", "startReservation", "stop")

@@ -4,7 +4,7 @@ from nodes.cluster.gossip.view import NodeView
 from nodes.cluster.membership.reason import Reason, ReasonCode
 from nodes.core import Core
 from nodes.domain.cluster import NodeState
-from nodes.responses.record_json import Json
+from nodes.domain.json_object import Json
 
 
 def known_nodes(node: Core) -> list[Json]:

@@ -5,7 +5,7 @@ Swagger UI needs more than twice the time for 3.1: https://github.com/swagger-ap
 
 from typing import Any
 
-Json = dict[str, Any]
+from nodes.domain.json_object import Json
 
 _NULL = {"type": "null"}
 _LEFT_OUT = ("propertyNames", "patternProperties", "ge", "le")

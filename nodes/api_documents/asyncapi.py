@@ -27,10 +27,11 @@ from nodes.cluster.gossip.messages import (
     encode_event,
 )
 from nodes.cluster.gossip.topics import POINT_KINDS, Kind, feed_topic, node_topic, point_topic, validity_topic
+from nodes.domain.json_object import Json
 from nodes.domain.point import Connector, Location, Point, PointSpec
 from nodes.domain.reservation import ReservationStatus
 from nodes.domain.session import SessionStatus
-from nodes.responses.record_json import Json, point_json, windows_json
+from nodes.responses.record_json import point_json, windows_json
 
 EXAMPLE_CLUSTER = "recarga"
 EXAMPLE_NODE = "server1"

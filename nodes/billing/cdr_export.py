@@ -8,13 +8,13 @@ from hashlib import sha256
 from nodes.domain.amounts import minor_digits
 from nodes.domain.billing.bill import Bill, BillKind
 from nodes.domain.billing.rules import REFUND
+from nodes.domain.json_object import Json
 from nodes.domain.partners.contract import home_of
 from nodes.domain.tariffs.pricing import Period, Priced, Tariff, TaxAmount, cdr_members, simple_tariff, write_tariff
 from nodes.domain.tariffs.pricing.calendar import instant_text
 from nodes.domain.tariffs.pricing.numbers import decimal_text
 from nodes.domain.tariffs.pricing.tariff import UNBOUNDED, Limit
 from nodes.domain.tariffs.pricing.tariff_output import NO_PARTY, party_members
-from nodes.responses.record_json import Json
 from nodes.store.codec import decoder
 
 _ID_CHARS = 36

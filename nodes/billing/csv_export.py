@@ -9,7 +9,7 @@ from datetime import UTC, datetime, tzinfo
 from decimal import Decimal
 
 from nodes.domain.amounts import minor_digits
-from nodes.responses.record_json import Json
+from nodes.domain.json_object import Json
 
 # fmt: off
 _DECIMAL_COMMA = frozenset({

@@ -14,10 +14,10 @@ from nodes.billing import queries
 from nodes.billing.periods import Period, PeriodKind, compared_periods, cuts_ms
 from nodes.cluster.fan_out import FanOut, Question, api_get
 from nodes.domain.billing.figures import Figures, added
+from nodes.domain.json_object import Json
 from nodes.ports import Store
 from nodes.requests.principal import Caller
 from nodes.responses.answer import Answer
-from nodes.responses.record_json import Json
 
 _Intervals = list[tuple[int, int]]
 _FIGURES = TypeAdapter(list[Figures])

@@ -4,9 +4,9 @@ from typing import Protocol
 
 from nodes.domain.billing.bill import BillQuery
 from nodes.domain.billing.charges import ChargeQuery
+from nodes.domain.json_object import Json
 from nodes.domain.tariffs.pricing import Tariff
 from nodes.requests.principal import Caller
-from nodes.responses.record_json import Json
 
 Receipt = tuple[Json, Tariff | None]
 

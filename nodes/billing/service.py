@@ -16,13 +16,13 @@ from nodes.billing.other_items import OtherItems
 from nodes.cluster.fan_out import FanOut
 from nodes.domain.billing.bill import BillQuery, number_of
 from nodes.domain.ids import owner_of
+from nodes.domain.json_object import Json
 from nodes.domain.tariffs.pricing import Tariff, read_tariff, simple_tariff, summary, summary_line, write_tariff
 from nodes.ports import Clock, Store
 from nodes.requests.principal import Caller
 from nodes.requests.request import Ask, CallApi, Request
 from nodes.responses.answer import Answer
 from nodes.responses.problems import problem
-from nodes.responses.record_json import Json
 from nodes.sites.registry import SiteRegistry
 from nodes.stations.gateway import StationGateway
 from nodes.stations.signatures import ocpi_signed_data

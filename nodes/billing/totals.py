@@ -10,8 +10,9 @@ from pydantic import TypeAdapter
 from nodes.actors.node_actor import NodeActor
 from nodes.billing import queries
 from nodes.billing.other_items import OtherItems
-from nodes.cluster.fan_out import FanOut, Json, Question, api_get
+from nodes.cluster.fan_out import FanOut, Question, api_get
 from nodes.domain.billing.bill import BillQuery
+from nodes.domain.json_object import Json
 from nodes.ports import Store
 from nodes.requests.principal import Caller
 from nodes.responses.answer import Answer

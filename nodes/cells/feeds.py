@@ -14,9 +14,10 @@ from nodes.cluster.gossip.messages import split_by_size
 from nodes.cluster.gossip.publisher import GossipPublisher
 from nodes.cluster.gossip.replication_responses import PointsHash
 from nodes.domain.cells import WORLD, Area, cell_at
+from nodes.domain.json_object import Json
 from nodes.errors import BusError, StoreError
 from nodes.ports import Clock, JournalEvent, Timer
-from nodes.responses.record_json import Json, availability_json
+from nodes.responses.record_json import availability_json
 from nodes.util.long_work import paced
 from nodes.util.tasks import end
 

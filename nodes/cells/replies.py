@@ -7,8 +7,8 @@ from pydantic import Field
 from nodes.cells.results import ROUNDING_M, HeldSearch, place_of
 from nodes.cluster.gossip.messages import NodeId, PointId, PointState, Strict, Version, read_strictly
 from nodes.domain.ids import owner_of
+from nodes.domain.json_object import Json
 from nodes.point_search.index import Filters, Near
-from nodes.responses.record_json import Json
 
 
 class _FoundPoint(PointState):  # type: ignore[misc] # as for ``PointState``

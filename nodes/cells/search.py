@@ -24,6 +24,7 @@ from nodes.domain.cells import WORLD, box_of, cell_at, nearest_places
 from nodes.domain.cluster import NodeState
 from nodes.domain.frozen import replaced
 from nodes.domain.ids import owner_of
+from nodes.domain.json_object import Json
 from nodes.errors import PeerTimeout, PeerUnreachable
 from nodes.point_search.index import Filters, Near, PointIndex
 from nodes.point_search.places import HALF_CIRCLE_M, Coordinates, box_around
@@ -32,7 +33,6 @@ from nodes.ports import Clock
 from nodes.requests.request import Ask, ReadPoint, Request, SearchHeld
 from nodes.responses.answer import Answer, Timing
 from nodes.responses.problems import AREA_MISSING, error_answer, problem
-from nodes.responses.record_json import Json
 
 K = TypeVar("K")
 V = TypeVar("V")

@@ -18,10 +18,10 @@ from nodes.cluster.fan_out import FanOut, Gathered, Question
 from nodes.domain.cells import DEPTH, cell_at
 from nodes.domain.events import PointChanged, PointCreated
 from nodes.domain.fields import MAX_NAME_CHARS
+from nodes.domain.json_object import Json
 from nodes.ports import Clock, JournalEvent
 from nodes.requests.request import CallApi
 from nodes.responses.answer import Answer
-from nodes.responses.record_json import Json
 from nodes.util.long_work import paced
 
 _OWN_GROUPS_MAX = 256

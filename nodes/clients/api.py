@@ -14,7 +14,6 @@ from nodes.clients.objects import (
     Calendar,
     Identified,
     Identity,
-    Json,
     KnownNode,
     Point,
     Reservation,
@@ -22,6 +21,7 @@ from nodes.clients.objects import (
     Trip,
     UnavailableNode,
 )
+from nodes.domain.json_object import Json
 
 T = TypeVar("T", bound=ApiObject)
 Item = TypeVar("Item", bound=Identified)

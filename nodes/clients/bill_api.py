@@ -10,10 +10,11 @@ from nodes.billing.schemas import BillAnswer, ComparisonAnswer
 from nodes.clients.api import Network
 from nodes.clients.errors import InvalidResponse, NotAllowed, NotFound, TemporaryFailure, Unreachable
 from nodes.clients.http_client import Query, query_text
-from nodes.clients.objects import ApiObject, Identified, Json, Station
+from nodes.clients.objects import ApiObject, Identified, Station
 from nodes.clients.output import Localizer, plain
 from nodes.clients.times import local_time
 from nodes.domain.billing.bill import Bill as BillRecord
+from nodes.domain.json_object import Json
 from nodes.responses.record_models import ClientModelOf, TypedAs
 
 _SILENCE_S = 60.0

@@ -22,7 +22,8 @@ from nodes.clients.errors import (
     Unreachable,
 )
 from nodes.clients.http_client import HttpClient
-from nodes.clients.objects import ApiObject, Json
+from nodes.clients.objects import ApiObject
+from nodes.domain.json_object import Json
 from nodes.util.backoff import backoff
 
 _SILENCE_S = 40.0

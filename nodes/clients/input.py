@@ -16,7 +16,8 @@ from nodes.domain.ids import is_point_id
 
 if TYPE_CHECKING:
     from nodes.clients.api import Network, StopRequest
-    from nodes.clients.objects import Identity, Json
+    from nodes.clients.objects import Identity
+    from nodes.domain.json_object import Json
 
 # Numbers have a point or a comma before the decimals, and no separator between thousands. Prices and powers are never
 # rounded: with too many decimals, such as in 1.500, 1500 may be meant, so they are rejected.

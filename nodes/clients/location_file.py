@@ -10,10 +10,11 @@ from typing import Any
 
 from pydantic import BaseModel
 
-from nodes.clients.objects import Json, Point
+from nodes.clients.objects import Point
 from nodes.documents import Document, Path, Problem, check
 from nodes.documents.validation import value_at
 from nodes.domain.ids import point_id, slug_from
+from nodes.domain.json_object import Json
 from nodes.ocpi.schemas import EvseBody, LocationBody
 
 _NOT_IN_SERVICE = ("REMOVED", "PLANNED")

@@ -3,13 +3,14 @@
 ``raw`` holds the whole JSON object.
 """
 
-from typing import Any, Self
+from typing import Self
 
 from pydantic import BaseModel, ConfigDict, PrivateAttr, ValidationError
 
 from nodes.api.schemas import responses
 from nodes.clients.errors import PROBLEM_PREFIX, InvalidResponse, Refused
 from nodes.domain import point, reservation, session
+from nodes.domain.json_object import Json
 from nodes.domain.stations import station
 from nodes.domain.trips import trip
 from nodes.domain.waiting import entry
@@ -17,7 +18,6 @@ from nodes.responses.record_models import ClientModelOf, TypedAs
 from nodes.stations import schemas as stations
 from nodes.trips.schemas import TripAnswer
 
-Json = dict[str, Any]
 RESERVATION_OPEN = frozenset({"PENDING", "RESERVED", "ACTIVE"})
 """Statuses of reservations that are not over."""
 

@@ -5,7 +5,8 @@ from dataclasses import dataclass, field
 
 from nodes.clients.api import new_key
 from nodes.clients.http_client import HttpClient
-from nodes.clients.objects import Json, Point
+from nodes.clients.objects import Point
+from nodes.domain.json_object import Json
 
 
 @dataclass(frozen=True, slots=True)

@@ -4,7 +4,8 @@ from collections.abc import Sequence
 from urllib.parse import quote
 
 from nodes.clients.api import ListResult, Network
-from nodes.clients.objects import ApiObject, Identified, Json
+from nodes.clients.objects import ApiObject, Identified
+from nodes.domain.json_object import Json
 
 
 class GridLimit(ApiObject):

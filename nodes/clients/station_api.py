@@ -16,7 +16,8 @@ from nodes.clients.errors import (
     Refused,
     Undecided,
 )
-from nodes.clients.objects import ApiObject, Card, Json, Station
+from nodes.clients.objects import ApiObject, Card, Station
+from nodes.domain.json_object import Json
 from nodes.responses.record_models import ClientModelOf
 from nodes.stations import schemas
 

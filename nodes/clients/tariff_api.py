@@ -6,7 +6,8 @@ from urllib.parse import quote
 
 from nodes.clients.api import ListResult, Network, look_up
 from nodes.clients.errors import ClientError
-from nodes.clients.objects import ApiObject, Identified, Json, Point, Reservation, Session
+from nodes.clients.objects import ApiObject, Identified, Point, Reservation, Session
+from nodes.domain.json_object import Json
 
 
 class _Described(ApiObject):

@@ -6,8 +6,9 @@ from typing import Any
 
 from nodes.clients.api import ListResult, Network, new_key, read_items
 from nodes.clients.errors import Problem, Refused, problem_from
-from nodes.clients.objects import ApiObject, Entry, Json, Point, Reservation
+from nodes.clients.objects import ApiObject, Entry, Point, Reservation
 from nodes.clients.times import local_time
+from nodes.domain.json_object import Json
 
 
 class DayResult(ApiObject):

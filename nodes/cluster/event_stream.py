@@ -12,9 +12,10 @@ from nodes.cluster.gossip.view import NodeView
 from nodes.domain.events import PointChanged, PointCreated
 from nodes.domain.frozen import statically_frozen
 from nodes.domain.ids import is_trip_id, owner_of
+from nodes.domain.json_object import Json
 from nodes.errors import NodeBusy, TooManyRequests
 from nodes.ports import JournalEvent
-from nodes.responses.record_json import Json, json_bytes, public_fault, spec_json
+from nodes.responses.record_json import json_bytes, public_fault, spec_json
 from nodes.util.hooks import Observers
 
 

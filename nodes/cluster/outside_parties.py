@@ -3,8 +3,8 @@
 from collections.abc import Awaitable, Sequence
 from typing import Protocol
 
+from nodes.domain.json_object import Json
 from nodes.domain.partners.bills import PartnerBill
-from nodes.responses.record_json import Json
 
 
 class OutsideParties(Protocol):

@@ -62,6 +62,7 @@ NAMES: dict[str, dict[str, str]] = {
     "nodes.auth.rates": {"Rate": "RateLimit", "Rates": "RateLimiter"},
     "nodes.buggify": {"PLACES": "nodes.util.fault_points:FAULT_POINTS"},
     "nodes.catalogue": {"Catalogue": "PointIndex"},
+    "nodes.cells.layout": {"Layout": "Placement", "layout_of": "placement_of"},
     "nodes.cli": {
         **dict.fromkeys(("Orphan", "RootPath", "TlsCert", "TlsKey", "WebBroker"), "nodes.server_options:"),
         "broker": "nodes.broker_commands:",
@@ -148,6 +149,8 @@ NAMES: dict[str, dict[str, str]] = {
         "MAX_PRICE_MINOR": "nodes.domain.fields:",
     },
     "nodes.domain.trip": {"stops_in_order": "first_overlap"},
+    "nodes.drivers.homes.directory": {"Directory": "MarkIndex"},
+    "nodes.drivers.homes.service": {"Homes": "BookingDirectory"},
     "nodes.ear": {"Ear": "NodeBusListener"},
     "nodes.entrance": {"Entrance": "PointsImporter"},
     "nodes.errors": {"NoWord": "InvalidReplicationResponse"},
@@ -178,6 +181,7 @@ NAMES: dict[str, dict[str, str]] = {
     "nodes.membership.rounds": {"Rounds": "ProbeOrder"},
     "nodes.membership.watch": {"Watch": "PeerStatus"},
     "nodes.node_events": {"P": "nodes.util.hooks:"},
+    "nodes.ocpi.lane": {"Lane": "RetryQueue"},
     "nodes.peers.guarded_peers": {"GuardedPeers": "CircuitBreakerPeers"},
     "nodes.peers.under_way": {"UnderWay": "InFlightLimit"},
     "nodes.records": {
@@ -196,6 +200,9 @@ NAMES: dict[str, dict[str, str]] = {
     },
     "nodes.request": {"HeldKind": "BookingKind", "ReadAttested": "ReadConfirmedPosition", "ReadHeld": "ReadBookings"},
     "nodes.search": {"Search": "PointSearch"},
+    "nodes.series.green_button": {"readings_of": "green_button_readings"},
+    "nodes.series.nem12": {"readings_of": "nem12_readings"},
+    "nodes.series.sdat": {"readings_of": "sdat_readings"},
     "nodes.standing": {"Standing": "FencingState"},
     "nodes.store.changes": {"SPEC_COLUMNS": "nodes.deprecated.constants:"},
     "nodes.store.codec": {

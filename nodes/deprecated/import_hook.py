@@ -166,13 +166,15 @@ def _released_attribute(module: str, name: str) -> object:
         value = getattr(import_module(target), new_name)
     except AttributeError:
         raise AttributeError(f"module {module!r} has no attribute {name!r}") from None
+    for base in getattr(value, "__mro__", ()):
+        _add_request_arguments(base.__module__)
     warn_of_old_name(f"{module}.{name}", f"{target}.{new_name}")
     return value
 
 
 def _star_names(module: str) -> list[str]:
     """Return what ``import *`` takes from a module: the names of its present module, and the renamed ones."""
-    present = vars(import_module(MODULES.get(module, module)))
+    present = vars(import_module(MODULES.get(module, module))) | NAMES.get(MODULES.get(module, ""), {})
     names = [name for name in [*present, *present.get("__all__", ())] if not name.startswith("_")]
     return [name for name in dict.fromkeys([*names, *NAMES.get(module, ())]) if f"{module}:{name}" not in REMOVED]
 

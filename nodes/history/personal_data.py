@@ -8,16 +8,8 @@ from dataclasses import replace
 import orjson
 from sqlalchemy import ColumnElement, Connection, Table, false, or_, select, true
 
-from nodes.domain.history.erasure import (
-    ERASED,
-    UNKNOWN_DRIVER,
-    Erasure,
-    Json,
-    Person,
-    Rewrite,
-    card_digest,
-    name_digest,
-)
+from nodes.domain.history.erasure import ERASED, UNKNOWN_DRIVER, Erasure, Person, Rewrite, card_digest, name_digest
+from nodes.domain.json_object import Json
 from nodes.drivers.queries import driver_names
 from nodes.store.batch import REWRITTEN
 from nodes.store.codec import json_text

@@ -17,7 +17,8 @@ from nodes.api.request_handler import RequestHandler, ok, read_headers
 from nodes.api.schemas.fields import WHO_DRIVES, DriverId, NodeId
 from nodes.cluster.fan_out import Gathered, Question, api_get
 from nodes.core import Core
-from nodes.domain.history.erasure import Json, card_digest
+from nodes.domain.history.erasure import card_digest
+from nodes.domain.json_object import Json
 from nodes.drivers.blocks import Blocks, erasure_subject
 from nodes.drivers.notices import CARDS_MAX, Notices
 from nodes.drivers.routes.accounts import authority_of

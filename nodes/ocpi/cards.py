@@ -8,6 +8,7 @@ from typing import NamedTuple
 
 from nodes.actors.node_actor import NodeActor
 from nodes.domain.history.erasure import UNKNOWN_DRIVER
+from nodes.domain.json_object import Json
 from nodes.domain.ocpi import Party, Pass
 from nodes.domain.partners.contract import home_of, parent_of
 from nodes.domain.stations.station import Card, CardStatus
@@ -20,7 +21,6 @@ from nodes.ocpi.tokens import CARD_TYPES, Tokens
 from nodes.partners.cards import CARD_GRACE_MS
 from nodes.partners.service import Partners
 from nodes.ports import Clock
-from nodes.responses.record_json import Json
 from nodes.stations.registry import StationRegistry
 
 ASK_S = 4.0

@@ -5,6 +5,7 @@ from dataclasses import replace
 import orjson
 
 from nodes.billing.cdr_export import CdrFormat, standard_in
+from nodes.domain.json_object import Json
 from nodes.domain.ocpi import party_session_id
 from nodes.domain.partners.bills import PartnerBill
 from nodes.ocpi.messages import time_text
@@ -13,7 +14,6 @@ from nodes.ocpi.prices import for_other_readers
 from nodes.ocpi.publication import Publication
 from nodes.ocpi.queries import StoredCdr
 from nodes.ocpi.sessions import connector_of, consent_json
-from nodes.responses.record_json import Json
 from nodes.tariffs.catalog import TariffCatalog
 
 

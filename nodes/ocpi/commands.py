@@ -14,6 +14,7 @@ from nodes.actors.node_actor import NodeActor
 from nodes.auth.rate_limits import RateLimit, RateLimiter
 from nodes.domain.commands import PlugIn, Stop
 from nodes.domain.ids import point_of
+from nodes.domain.json_object import Json
 from nodes.domain.ocpi import Party, origin_of
 from nodes.domain.session import Session
 from nodes.ocpi import queries
@@ -27,7 +28,6 @@ from nodes.partners.agreements import PARTNERS_MAX
 from nodes.partners.books import Books
 from nodes.ports import Clock
 from nodes.requests.request import Ask, Request
-from nodes.responses.record_json import Json
 from nodes.stations.gateway import StationGateway
 
 TIMEOUT_S = 60

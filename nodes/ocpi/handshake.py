@@ -3,12 +3,12 @@
 from dataclasses import replace
 from typing import Any
 
+from nodes.domain.json_object import Json
 from nodes.domain.ocpi import VERSIONS, Party, PartyState, origin_of
 from nodes.domain.tariffs.pricing.tariff_output import NO_PARTY, party_members
 from nodes.ocpi.client import Client
 from nodes.ocpi.messages import Credentials, Refused, Status, VersionDetails, Versions, read
 from nodes.ocpi.parties import Parties, digest_of
-from nodes.responses.record_json import Json
 from nodes.tariffs.catalog import TariffCatalog
 
 OWN_ROLES = dict.fromkeys(("locations", "tariffs", "sessions", "cdrs"), "SENDER") | {

@@ -6,6 +6,7 @@ from hashlib import sha256
 import orjson
 
 from nodes.actors.node_actor import NodeActor
+from nodes.domain.json_object import Json
 from nodes.domain.ocpi import Party, PartyState
 from nodes.domain.tariffs.pricing.tariff_output import party_members
 from nodes.ocpi.client import Client, Reply, url_of
@@ -15,7 +16,6 @@ from nodes.ocpi.publication import Publication
 from nodes.ocpi.receiver_queues import ReceiverQueues, Spawn
 from nodes.ocpi.retry_queue import DONE
 from nodes.ports import Clock
-from nodes.responses.record_json import Json
 
 _UNUSED_TARIFFS = ""
 """Special key in the queue of tariffs: delete the unused tariffs. All other keys identify locations."""

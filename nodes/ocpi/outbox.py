@@ -1,6 +1,7 @@
 """The outgoing pushes to a party. Each module has a queue for each receiver, so that none waits for another."""
 
 from nodes.actors.node_actor import NodeActor
+from nodes.domain.json_object import Json
 from nodes.domain.ocpi import Party, PartyState
 from nodes.domain.partners.bills import PartnerBill
 from nodes.ocpi import queries
@@ -16,7 +17,6 @@ from nodes.ocpi.sessions import LAST_STATES, Sessions
 from nodes.partners.books import Books
 from nodes.partners.messages import REASON_CHARS_MAX
 from nodes.ports import Clock
-from nodes.responses.record_json import Json
 
 NEXT_CDR = ""
 """Special key in the queue of CDRs: send the first unconfirmed CDR.

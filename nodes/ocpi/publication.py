@@ -10,6 +10,7 @@ import orjson
 
 from nodes.actors.node_actor import NodeActor
 from nodes.billing.cdr_export import connector_json, evse_id_of, standard_in
+from nodes.domain.json_object import Json
 from nodes.domain.ocpi import Evse, PublishedLocation
 from nodes.domain.point import Point, PointStatus, StationState
 from nodes.domain.tariffs.pricing.tariff_output import NO_PARTY, party_members
@@ -17,7 +18,6 @@ from nodes.node_events import NodeEvents
 from nodes.ocpi.messages import time_text
 from nodes.ocpi.prices import Price, price_of
 from nodes.ports import Clock, JournalEvent
-from nodes.responses.record_json import Json
 from nodes.stations.registry import StationRegistry
 from nodes.tariffs.catalog import TariffCatalog
 from nodes.util.hooks import Observers

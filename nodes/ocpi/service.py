@@ -8,6 +8,7 @@ from typing import Any
 from nodes.actors.node_actor import NodeActor
 from nodes.cluster.lease import Lease
 from nodes.domain.alerts import AlertDetails, AlertKind, Condition
+from nodes.domain.json_object import Json
 from nodes.domain.ocpi import Party, PartySession, PartyState
 from nodes.domain.partners.bills import PartnerBill
 from nodes.errors import StoreError, StoreUnreadable
@@ -29,7 +30,6 @@ from nodes.ocpi.tokens import Tokens
 from nodes.partners.service import Partners
 from nodes.ports import Clock, Web
 from nodes.requests.request import Ask
-from nodes.responses.record_json import Json
 from nodes.stations.gateway import StationGateway
 from nodes.tariffs.catalog import TariffCatalog
 

@@ -6,6 +6,7 @@ from collections.abc import Collection
 from dataclasses import replace
 
 from nodes.domain.history.erasure import UNKNOWN_DRIVER
+from nodes.domain.json_object import Json
 from nodes.domain.ocpi import Consent, ConsentChange, Party, PartyState, Pass, PushedToken
 from nodes.domain.stations.station import Card, CardStatus
 from nodes.ocpi import queries
@@ -15,7 +16,6 @@ from nodes.ocpi.parties import Parties
 from nodes.ocpi.unlisted_cards import UnlistedCards
 from nodes.partners.books import Books
 from nodes.ports import Clock
-from nodes.responses.record_json import Json
 from nodes.stations.gateway import StationGateway
 from nodes.store.journal import Journal
 from nodes.util.trusted_clock import TrustedClock

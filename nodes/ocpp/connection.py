@@ -12,8 +12,9 @@ from typing import Any, NamedTuple, Protocol
 
 import orjson
 
+from nodes.domain.json_object import Json
 from nodes.ocpp.frames import ID_CHARS_MAX, LARGE_BYTES, head_of, parse_interruptibly, read_frame
-from nodes.ocpp.schemas import CallFailed, ErrorCode, Json, Version, check, error_code
+from nodes.ocpp.schemas import CallFailed, ErrorCode, Version, check, error_code
 from nodes.util.long_work import in_thread, let_others_run
 
 CALL_TIMEOUT_S = 30.0

@@ -9,10 +9,11 @@ from enum import Enum
 from typing import Protocol
 
 from nodes.domain.frozen import statically_frozen
+from nodes.domain.json_object import Json
 from nodes.domain.stations.ocmf import SignedValue
 from nodes.domain.stations.readings import Reading
 from nodes.domain.stations.station import Card, CardStatus, Registration
-from nodes.ocpp.schemas import Json, Version
+from nodes.ocpp.schemas import Version
 from nodes.ocpp.times import time_text
 
 Call = tuple[str, Json]

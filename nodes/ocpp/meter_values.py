@@ -3,8 +3,8 @@
 from collections.abc import Iterable
 from decimal import Decimal, InvalidOperation
 
+from nodes.domain.json_object import Json
 from nodes.domain.stations.ocmf import ocmf_text, registers_in
-from nodes.ocpp.schemas import Json
 from nodes.ocpp.times import read_time
 
 _REGISTER = "Energy.Active.Import.Register"

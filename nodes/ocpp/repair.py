@@ -11,7 +11,8 @@ import hashlib
 from contextlib import suppress
 from typing import Any, NamedTuple
 
-from nodes.ocpp.schemas import Json, Version, request_schema, response_schema
+from nodes.domain.json_object import Json
+from nodes.ocpp.schemas import Version, request_schema, response_schema
 from nodes.ocpp.times import UnreadableTime, read_time
 
 _TEXT_CHARS = 100

@@ -6,11 +6,11 @@ import math
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 
+from nodes.domain.json_object import Json
 from nodes.domain.session import Session
 from nodes.domain.stations.ocmf import SignedValue
 from nodes.domain.stations.readings import Reading
 from nodes.ocpp.messages import TransactionReport
-from nodes.ocpp.schemas import Json
 from nodes.ocpp.times import UnreadableTime, read_time
 
 _MEASURANDS: dict[str, tuple[int, dict[str | None, int], int]] = {

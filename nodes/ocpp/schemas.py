@@ -7,12 +7,11 @@ check takes a hundred times as long.
 from enum import StrEnum
 from functools import cache
 from importlib.resources import files
-from typing import Any
 
 import orjson
 from jsonschema_rs import Draft4Validator, Draft6Validator, ValidationError
 
-Json = dict[str, Any]
+from nodes.domain.json_object import Json
 
 
 class Version(StrEnum):

@@ -3,6 +3,7 @@
 import hashlib
 from contextlib import suppress
 
+from nodes.domain.json_object import Json
 from nodes.domain.stations.station import Card, CardStatus
 from nodes.ocpp.messages import (
     Authorize,
@@ -23,7 +24,7 @@ from nodes.ocpp.messages import (
 from nodes.ocpp.meter_values import reading_at, registers
 from nodes.ocpp.passwords import in_hexadecimal
 from nodes.ocpp.samples import samples_of
-from nodes.ocpp.schemas import CallFailed, ErrorCode, Json, Version
+from nodes.ocpp.schemas import CallFailed, ErrorCode, Version
 from nodes.ocpp.times import UnreadableTime, read_time, time_text
 
 CARD_STATUS = {

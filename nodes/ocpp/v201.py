@@ -7,6 +7,7 @@ from contextlib import suppress
 from functools import partial
 
 from nodes.domain.amounts import minor_digits
+from nodes.domain.json_object import Json
 from nodes.domain.stations.station import Card
 from nodes.ocpp.messages import (
     Authorize,
@@ -28,7 +29,7 @@ from nodes.ocpp.messages import (
 )
 from nodes.ocpp.meter_values import registers
 from nodes.ocpp.samples import samples_of
-from nodes.ocpp.schemas import CallFailed, ErrorCode, Json, Version
+from nodes.ocpp.schemas import CallFailed, ErrorCode, Version
 from nodes.ocpp.times import UnreadableTime, read_time, time_text
 from nodes.ocpp.v16 import CARD_STATUS, status_time
 

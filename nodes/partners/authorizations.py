@@ -8,6 +8,7 @@ from dataclasses import replace
 from nodes.cluster.guests import Booking
 from nodes.domain.commands import PrepareStop
 from nodes.domain.ids import owner_of
+from nodes.domain.json_object import Json
 from nodes.domain.partners.contract import CLOCK_ERROR_MS, Authorization, Contract
 from nodes.domain.stations.station import Card
 from nodes.errors import RequestError
@@ -16,7 +17,6 @@ from nodes.partners.contracts import Contracts
 from nodes.partners.messages import Price, VouchCard
 from nodes.partners.publications import Publications
 from nodes.ports import Clock, Store
-from nodes.responses.record_json import Json
 from nodes.store.journal import Journal
 from nodes.util.trusted_clock import TrustedClock
 

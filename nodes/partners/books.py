@@ -9,6 +9,7 @@ import orjson
 from nodes.cluster.outside_parties import OutsideParties
 from nodes.domain.billing.bill import Bill
 from nodes.domain.ids import owner_of
+from nodes.domain.json_object import Json
 from nodes.domain.partners import bills, objections
 from nodes.domain.partners.bills import PartnerBill
 from nodes.domain.partners.contract import Contract, home_of
@@ -21,7 +22,6 @@ from nodes.partners.disputes import Disputes
 from nodes.partners.messages import REASON_CHARS_MAX, Entry
 from nodes.partners.publications import Publications, digest_of, tariff_from
 from nodes.ports import Clock, Query, Store, T, Ts
-from nodes.responses.record_json import Json
 from nodes.store.codec import json_text
 from nodes.store.journal import Journal
 from nodes.util.hooks import ExtensionPoint, Observers

@@ -12,6 +12,7 @@ from nodes.cluster.fan_out import FanOut, Gathered, Question, api_get
 from nodes.domain.billing.bill import BillQuery
 from nodes.domain.billing.charges import Charge, ChargeQuery, ChargeStatus, charge_of
 from nodes.domain.ids import is_session_id, owner_of
+from nodes.domain.json_object import Json
 from nodes.domain.partners.contract import Contract
 from nodes.domain.tariffs.pricing import Tariff
 from nodes.partners.contracts import caller_under
@@ -19,7 +20,7 @@ from nodes.partners.publications import tariff_from
 from nodes.partners.service import Partners
 from nodes.requests.principal import Caller
 from nodes.responses.answer import Answer
-from nodes.responses.record_json import Json, record_json
+from nodes.responses.record_json import record_json
 
 _adapter = cache(TypeAdapter)
 

@@ -4,8 +4,8 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from enum import StrEnum
 
+from nodes.domain.json_object import Json
 from nodes.domain.partners.agreement import NOT_ACCEPTED_TEXT, NOT_SENT_TEXT
-from nodes.responses.record_json import Json
 
 
 class NoteCode(StrEnum):

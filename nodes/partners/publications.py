@@ -7,6 +7,7 @@ import orjson
 
 from nodes.cluster.gossip.view import View
 from nodes.domain.ids import owner_of
+from nodes.domain.json_object import Json
 from nodes.domain.partners.contract import Contract, PublishedPoint
 from nodes.domain.tariffs.catalog import MAX_TARIFFS
 from nodes.domain.tariffs.pricing import Tariff, read_tariff, write_tariff
@@ -15,7 +16,6 @@ from nodes.partners.bounds import TARIFF_BYTES_MAX
 from nodes.partners.contracts import caller_under
 from nodes.partners.messages import PointFacts, Send
 from nodes.requests.request import CallApi, ReadPoint, Request
-from nodes.responses.record_json import Json
 
 _ANSWER_MS = 1_000
 """Time limit for reading a point or tariff. It is short, because a driver may be waiting for a confirmation."""

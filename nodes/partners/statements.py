@@ -3,6 +3,7 @@
 from collections import defaultdict
 from collections.abc import Iterable, Sequence
 
+from nodes.domain.json_object import Json
 from nodes.domain.partners.bills import PartnerBill, in_force
 from nodes.partners import queries
 from nodes.partners.agreements import Agreements
@@ -13,7 +14,6 @@ from nodes.partners.notes import notes_json
 from nodes.partners.queries import Side
 from nodes.partners.totals import Comparisons
 from nodes.ports import Store
-from nodes.responses.record_json import Json
 
 
 class Statements:

@@ -14,12 +14,13 @@ from nodes.domain.calendar import Window
 from nodes.domain.cluster import NodeState, Refused
 from nodes.domain.frozen import statically_frozen
 from nodes.domain.ids import owner_of
+from nodes.domain.json_object import Json
 from nodes.domain.point import Connector, Point, PointStatus
 from nodes.point_search.places import Coordinates, Near, Places
 from nodes.point_search.text_search import TEXT_CHARS_MAX, PointTexts
 from nodes.ports import BrokerRefusal, Clock, ReportsRefusals
 from nodes.responses.answer import Answer, Timing
-from nodes.responses.record_json import Json, point_json
+from nodes.responses.record_json import point_json
 
 __all__ = ["Filters", "Near", "PointIndex", "PointSearch"]
 

@@ -3,8 +3,8 @@
 Case and accents don't count. The web client has the same rule in ``matches`` (``js/core/point_text.js``).
 """
 
+from nodes.domain.json_object import Json
 from nodes.domain.point import Connector, PointSpec
-from nodes.responses.record_json import Json
 from nodes.util.names import folded
 
 TEXT_CHARS_MAX = 100

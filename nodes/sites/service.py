@@ -10,6 +10,7 @@ from nodes.actors.node_actor import NodeActor
 from nodes.domain.commands import Meter
 from nodes.domain.events import SessionMetered, SessionStateChanged, StationStateChanged
 from nodes.domain.frozen import replaced
+from nodes.domain.json_object import Json
 from nodes.domain.sites.allotment import Allotment, Reason, Traits
 from nodes.domain.sites.site import Site, SitePoint
 from nodes.errors import StoreError
@@ -29,7 +30,7 @@ from nodes.sites.schedulers import fair
 from nodes.sites.slot import Slot, Stations, Wiring
 from nodes.sites.station_link import StationLink
 from nodes.sites.station_watch import StationWatch
-from nodes.sites.status import Json, SiteState
+from nodes.sites.status import SiteState
 from nodes.sites.usage import Reading, Usage
 
 _RELEASE_PAUSES_S = (5, 60, 300)

@@ -2,8 +2,8 @@
 
 from collections.abc import Mapping, Sequence
 from enum import StrEnum
-from typing import Any
 
+from nodes.domain.json_object import Json
 from nodes.domain.sites.allotment import Reason
 from nodes.domain.sites.site import MeterValue
 from nodes.sites import safety
@@ -11,8 +11,6 @@ from nodes.sites.limits import SiteLimits
 from nodes.sites.problems import problem_of, shortages
 from nodes.sites.safety import Count
 from nodes.sites.slot import Hindrance, Share, Slot
-
-Json = dict[str, Any]
 
 
 class PointState(StrEnum):

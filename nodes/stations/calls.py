@@ -4,11 +4,12 @@ import asyncio
 from collections.abc import Callable, Coroutine
 from typing import Any
 
+from nodes.domain.json_object import Json
 from nodes.domain.session import Session
 from nodes.errors import StoreError
 from nodes.ocpp.connection import CALL_TIMEOUT_S, Disconnected
 from nodes.ocpp.messages import ACCEPTING, Call, status_in
-from nodes.ocpp.schemas import CallFailed, Json, Version
+from nodes.ocpp.schemas import CallFailed, Version
 from nodes.ports import Clock
 from nodes.stations.actor import StationActor
 

@@ -11,8 +11,9 @@ from urllib.parse import unquote
 
 import orjson
 
+from nodes.domain.json_object import Json
 from nodes.ocpp.messages import status_in
-from nodes.ocpp.schemas import Json, Version
+from nodes.ocpp.schemas import Version
 from nodes.ocpp.secrets import is_secret_name, shown_text
 from nodes.responses.answer import Answer
 from nodes.responses.problems import INVALID_REQUEST, STATION_REFUSED, problem

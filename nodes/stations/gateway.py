@@ -18,6 +18,7 @@ from nodes.domain.events import (
     SessionStateChanged,
     StationStateChanged,
 )
+from nodes.domain.json_object import Json
 from nodes.domain.point import Point, StationState
 from nodes.domain.stations.history import EventKind
 from nodes.domain.stations.station import Registration, Station, canonical_tag
@@ -25,7 +26,7 @@ from nodes.errors import NodeBusy, RequestError
 from nodes.ocpp.connection import CALL_TIMEOUT_S, Connection, Link, TryLater
 from nodes.ocpp.messages import Dialect, Phase, TransactionReport
 from nodes.ocpp.meter_values import flow_of
-from nodes.ocpp.schemas import Json, Version
+from nodes.ocpp.schemas import Version
 from nodes.ocpp.v16 import Dialect16
 from nodes.ocpp.v201 import Dialect201
 from nodes.ports import Clock, JournalEvent, Store

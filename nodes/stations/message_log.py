@@ -9,8 +9,9 @@ from typing import Any, NamedTuple
 
 import orjson
 
+from nodes.domain.json_object import Json
 from nodes.ocpp.frames import head_of, read_frame
-from nodes.ocpp.schemas import CallFailed, Json
+from nodes.ocpp.schemas import CallFailed
 from nodes.ocpp.secrets import HIDDEN, has_secret, shown_fragment, shown_json, shown_text
 
 MESSAGES_MAX = 100

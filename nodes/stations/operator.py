@@ -7,11 +7,12 @@ from typing import Any
 import orjson
 
 from nodes.actors.node_actor import NodeActor
+from nodes.domain.json_object import Json
 from nodes.domain.stations.history import EventKind
 from nodes.domain.stations.station import Card, CardStatus, ConnectorPoint, Registration, Station, canonical_tag
 from nodes.ocpp.connection import Disconnected
 from nodes.ocpp.messages import ACCEPTING, status_in
-from nodes.ocpp.schemas import CallFailed, ErrorCode, Json, check
+from nodes.ocpp.schemas import CallFailed, ErrorCode, check
 from nodes.ports import Clock
 from nodes.responses.answer import Answer
 from nodes.responses.problem_types import PROBLEM_TYPES

@@ -3,9 +3,10 @@
 import asyncio
 from contextlib import suppress
 
+from nodes.domain.json_object import Json
 from nodes.ocpp.connection import CALL_TIMEOUT_S, Disconnected, NotSent
 from nodes.ocpp.messages import Call, status_in
-from nodes.ocpp.schemas import CallFailed, Json
+from nodes.ocpp.schemas import CallFailed
 from nodes.sites.safety import Outcome
 from nodes.stations.setting_calls import UNSUPPORTED, Setting, SettingCalls, count_in
 

@@ -1,11 +1,12 @@
 """Decides which of one station's messages and calls become events of its history, and describes events in English."""
 
+from nodes.domain.json_object import Json
 from nodes.domain.point import Point
 from nodes.domain.stations.history import EventKind, StationEvent
 from nodes.domain.stations.station import CardStatus, Registration, canonical_tag
 from nodes.ocpp.connection import Disconnected, NotSent
 from nodes.ocpp.messages import ACCEPTING, status_in
-from nodes.ocpp.schemas import CallFailed, Json
+from nodes.ocpp.schemas import CallFailed
 from nodes.ocpp.secrets import has_secret, is_app_tag, shown_text
 from nodes.ports import Clock
 from nodes.responses.record_json import record_json

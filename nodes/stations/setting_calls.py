@@ -4,9 +4,10 @@ from collections.abc import Mapping
 from contextlib import suppress
 from typing import NamedTuple
 
+from nodes.domain.json_object import Json
 from nodes.ocpp.connection import CALL_TIMEOUT_S, Connection, Disconnected
 from nodes.ocpp.messages import status_in
-from nodes.ocpp.schemas import CallFailed, ErrorCode, Json, Version
+from nodes.ocpp.schemas import CallFailed, ErrorCode, Version
 from nodes.stations.actor import StationActor
 
 UNSUPPORTED = (ErrorCode.NOT_IMPLEMENTED, ErrorCode.NOT_SUPPORTED)

@@ -8,9 +8,9 @@ from base64 import b64encode
 from collections.abc import Iterable, Sequence
 from xml.etree.ElementTree import Element, SubElement, indent, tostring
 
+from nodes.domain.json_object import Json
 from nodes.domain.session import Session
 from nodes.domain.stations.ocmf import SIGNED_TOLERANCE_WH, SignedValue, Verdict, ocmf_text, registers_in, sent_key
-from nodes.ocpp.schemas import Json
 
 _BEGIN = "Transaction.Begin"
 _END = "Transaction.End"

@@ -7,10 +7,11 @@ from functools import partial
 
 from nodes.actors.node_actor import NodeActor
 from nodes.domain.history.erasure import card_digest
+from nodes.domain.json_object import Json
 from nodes.domain.stations.station import Card, CardStatus, Registration, Withdrawal
 from nodes.ocpp.connection import Disconnected
 from nodes.ocpp.messages import status_in
-from nodes.ocpp.schemas import CallFailed, ErrorCode, Json
+from nodes.ocpp.schemas import CallFailed, ErrorCode
 from nodes.ports import Clock
 from nodes.stations import queries
 from nodes.stations.actor import StationActor

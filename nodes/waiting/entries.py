@@ -11,6 +11,7 @@ from nodes.domain import ids
 from nodes.domain.calendar import Window
 from nodes.domain.commands import ReserveAny
 from nodes.domain.events import ReservationReleased
+from nodes.domain.json_object import Json
 from nodes.domain.point import Point
 from nodes.domain.reservation import Reservation
 from nodes.domain.reservation_rules import entries_there
@@ -20,7 +21,7 @@ from nodes.requests.request import LeaveLine, ReadEntry, Request
 from nodes.responses.answer import Answer
 from nodes.responses.problem_types import PROBLEM_TYPES
 from nodes.responses.problems import problem
-from nodes.responses.record_json import Json, json_bytes, record_json
+from nodes.responses.record_json import json_bytes, record_json
 from nodes.sites.registry import SiteRegistry
 from nodes.util.trusted_clock import TrustedClock
 from nodes.waiting import queries

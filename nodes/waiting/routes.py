@@ -15,10 +15,11 @@ from nodes.api.parameters import AuthorQuery, ByQuery, WhoseQuery, invalid
 from nodes.api.request_handler import RequestHandler, ok
 from nodes.api.schemas.fields import NodeId
 from nodes.api.schemas.responses import EntryAnswer
-from nodes.cluster.fan_out import Json, Question, api_get
+from nodes.cluster.fan_out import Question, api_get
 from nodes.domain.calendar import Window
 from nodes.domain.fields import MS_MAX
 from nodes.domain.ids import ENTRY_ID_PATTERN, POINT_ID_PATTERN, owner_of
+from nodes.domain.json_object import Json
 from nodes.domain.waiting.entry import WaitingEntry
 from nodes.errors import Forbidden
 from nodes.requests.request import LeaveLine, ReadEntry

@@ -5,13 +5,13 @@ The balance is computed again from the site's records, independently, and compar
 
 from bisect import bisect_left, bisect_right
 from collections import defaultdict
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Sequence
 from datetime import datetime
 from itertools import accumulate, pairwise
 from math import fsum, inf
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
-Json = Mapping[str, Any]
+from sim.history import Json
 
 _ROUNDING_WH = 5.0
 _ROUNDING_W = 5.0

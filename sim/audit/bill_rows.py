@@ -14,8 +14,7 @@ from typing import Any, NamedTuple
 import orjson
 
 from sim.errors import AuditError
-
-Json = dict[str, Any]
+from sim.history import Json
 
 FILE = "bills.jsonl"
 

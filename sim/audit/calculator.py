@@ -11,10 +11,11 @@ from datetime import datetime
 from fractions import Fraction
 from itertools import pairwise
 from math import ceil, floor, gcd
-from typing import Any, NamedTuple
+from typing import NamedTuple
 from zoneinfo import ZoneInfo
 
-Json = dict[str, Any]
+from sim.history import Json
+
 Interval = tuple[int, int]
 
 _GRID_S = 900

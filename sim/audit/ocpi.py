@@ -22,16 +22,15 @@ The types, with their further members:
 from dataclasses import dataclass, field
 from math import inf
 from pathlib import Path
-from typing import Any
 
 import orjson
 
 from sim.audit.databases import Database
 from sim.audit.rows import PassRow
 from sim.errors import AuditError
+from sim.history import Json
 
 FILE = "parties.jsonl"
-Json = dict[str, Any]
 
 
 @dataclass(frozen=True, slots=True)

@@ -8,10 +8,11 @@ from collections.abc import Iterator
 from math import inf
 
 from sim.audit.audit_input import AuditInput
-from sim.audit.ocpi import Connection, Json
+from sim.audit.ocpi import Connection
 from sim.audit.rows import PassRow, SessionRow
 from sim.audit.run_metadata import RunMetadata
 from sim.audit.verdicts import Findings
+from sim.history import Json
 
 _DECISION_S = 60
 """Longest delay between a refusal and a charge or pass that the node had allowed just before."""

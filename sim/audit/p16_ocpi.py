@@ -17,10 +17,11 @@ from hashlib import sha256
 from sim.audit.audit_input import AuditInput
 from sim.audit.bill_rows import BillRow
 from sim.audit.calculator import minor_digits
-from sim.audit.ocpi import Connection, Json
+from sim.audit.ocpi import Connection
 from sim.audit.p16_consent import check_consent
 from sim.audit.p16_receivers import check_receivers
 from sim.audit.verdicts import Findings
+from sim.history import Json
 
 _STATES = {"locations": ("evses",), "sessions": ("status", "kwh")}
 """The members that are compared. A running session's cost grows without a change."""

@@ -26,7 +26,7 @@ from math import ceil
 from typing import NamedTuple
 
 from sim.audit.audit_input import AuditInput
-from sim.audit.bill_rows import FILE, BillRow, Json, parsed, read_operator_log
+from sim.audit.bill_rows import FILE, BillRow, parsed, read_operator_log
 from sim.audit.calculator import Calculator, Slice, Usage, exact, rounded
 from sim.audit.databases import Database
 from sim.audit.erasures import ERASED
@@ -41,6 +41,7 @@ from sim.audit.stations import Transaction
 from sim.audit.usage import Stage, stages_of
 from sim.audit.verdicts import Findings
 from sim.audit.violation_story import civil
+from sim.history import Json
 
 _FAILURES = ("PowerLoss", "Reboot", "HardReset", "SoftReset", "ImmediateReset", "GroundFault", "OvercurrentFault")
 """Stops after which a session without energy doesn't pay for its reservation."""

@@ -3,11 +3,12 @@
 from collections.abc import Iterator
 
 from sim.audit.audit_input import AuditInput
-from sim.audit.bill_rows import Books, Json, parsed
+from sim.audit.bill_rows import Books, parsed
 from sim.audit.point_model import PointLog
 from sim.audit.point_prices import began_ms_of, new_starts
 from sim.audit.rows import Event
 from sim.audit.verdicts import Findings
+from sim.history import Json
 
 _BOOKED = ("reservation.reserved", "reservation.prepared", "session.recorded")
 

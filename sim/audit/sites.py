@@ -5,14 +5,13 @@ from dataclasses import dataclass, field
 from datetime import UTC, datetime, time, timedelta
 from math import inf
 from pathlib import Path
-from typing import Any, NamedTuple
+from typing import NamedTuple
 from zoneinfo import ZoneInfo
 
 import orjson
 
 from sim.errors import AuditError
-
-Json = dict[str, Any]
+from sim.history import Json
 
 FILE = "power.jsonl"
 NOTICE_S = 300.0

@@ -14,7 +14,7 @@ from nodes.domain.commands import Cancel, Reserve
 from nodes.requests.request import Request
 from sim.city.city import CityPoint
 from sim.city.free_time import FreeTime, window_ms
-from sim.client.fleet_client import FleetClient, SingleUseIdentities
+from sim.client.request_client import RequestClient, SingleUseIdentities
 from sim.client.request_outcome import RequestOutcome
 from sim.client.volley import Call, Volleys
 from sim.scenario.crowds import Crowd, Windows
@@ -66,7 +66,7 @@ class Crowds:
 
     def __init__(
         self,
-        client: FleetClient,
+        client: RequestClient,
         rng: Random,
         *,
         per_hour: float,
@@ -93,7 +93,7 @@ class Crowds:
         """Triggers when all drivers of the latest crowd have finished; None: there was none yet."""
 
     @classmethod
-    def of_scenario(cls, client: FleetClient, volleys: Volleys | None = None) -> "Crowds":
+    def of_scenario(cls, client: RequestClient, volleys: Volleys | None = None) -> "Crowds":
         """Return the crowds that the client's scenario asks for."""
         scenario = client.scenario
         return cls(

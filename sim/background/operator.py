@@ -15,7 +15,8 @@ from nodes.util.backoff import backoff
 from sim.background.background_client import BackgroundClient
 from sim.city.generated_points import place_in
 from sim.city.outages import Outage
-from sim.client.fleet_client import FleetClient, Identity
+from sim.client.fleet_client import FleetClient
+from sim.client.request_client import Identity
 from sim.client.request_outcome import RequestOutcome
 from sim.history import Json
 

@@ -14,7 +14,8 @@ from sim.charger.energy import MJ_PER_WH, Vehicle, Visit
 from sim.charger.station import Station
 from sim.city.city import CityStation
 from sim.city.power_sites import ONE_PHASE_W_MAX
-from sim.client.fleet_client import FleetClient, SingleUseIdentities
+from sim.client.fleet_client import FleetClient
+from sim.client.request_client import SingleUseIdentities
 from sim.client.request_outcome import RequestOutcome
 from sim.history import Json
 from sim.scenario.quirks import Quirk

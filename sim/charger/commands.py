@@ -9,8 +9,9 @@ from sim.charger.configuration import Setting
 from sim.charger.connector import Connector, Permit
 from sim.charger.dialect import Call
 from sim.charger.limits import PURPOSES, Profile, Purpose, add_profile, schedule
-from sim.charger.memory import Authorization, Json, Reservation, Transaction
+from sim.charger.memory import Authorization, Reservation, Transaction
 from sim.charger.station import Station
+from sim.history import Json
 from sim.scenario.quirks import Quirk
 
 _AFTER_ANSWER_S = 1.0

@@ -8,7 +8,8 @@ from typing import ClassVar, Protocol
 from nodes.ocpp.schemas import Version
 from sim.charger.configuration import Configuration
 from sim.charger.connector import Connector, Status
-from sim.charger.memory import Authorization, Json, Reading, StoredMessage, Transaction
+from sim.charger.memory import Authorization, Reading, StoredMessage, Transaction
+from sim.history import Json
 
 Call = tuple[str, Json]
 """An OCPP call: action and payload."""

@@ -8,9 +8,10 @@ from nodes.ocpp.connection import Link
 from nodes.ocpp.schemas import CallFailed, ErrorCode
 from nodes.ports import Clock
 from sim.charger.dialect import Call, Dialect
-from sim.charger.memory import Charge, Json, Memory, Reading, StoredMessage, Transaction
+from sim.charger.memory import Charge, Memory, Reading, StoredMessage, Transaction
 from sim.charger.timers import Timers
 from sim.charger.times import to_text
+from sim.history import Json
 from sim.scenario.quirks import Quirk
 
 BROKEN_JSON = '"sampledValue":[,'

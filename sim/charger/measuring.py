@@ -6,8 +6,9 @@ from typing import Any
 
 import orjson
 
+from nodes.domain.json_object import Json
 from nodes.ocpp.connection import Answer, Connection, Disconnected, Link
-from nodes.ocpp.schemas import CallFailed, Json, Version, is_known
+from nodes.ocpp.schemas import CallFailed, Version, is_known
 from sim.charger.dialect import Dialect
 
 _CODE_CHARS_MAX = 40

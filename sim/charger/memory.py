@@ -2,13 +2,11 @@
 
 from collections import deque
 from dataclasses import dataclass, field
-from typing import Any
 
 from sim.charger.configuration import Configuration
 from sim.charger.energy import Conduct
 from sim.charger.limits import VOLTAGE_V, Profile
-
-Json = dict[str, Any]
+from sim.history import Json
 
 
 @dataclass(slots=True)

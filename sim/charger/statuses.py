@@ -4,8 +4,9 @@ from collections.abc import Callable, Mapping
 
 from sim.charger.connector import Connector, Status
 from sim.charger.dialect import Dialect
-from sim.charger.memory import Json, Memory
+from sim.charger.memory import Memory
 from sim.charger.uplink import Uplink
+from sim.history import Json
 
 
 class Statuses:

@@ -12,8 +12,9 @@ from nodes.ocpp.schemas import CallFailed, ErrorCode, Version
 from nodes.ports import Clock
 from sim.charger.dialect import Call, Dialect
 from sim.charger.firmware import Firmware, FirmwareLink
-from sim.charger.memory import Json, Memory, StoredMessage, Transaction
+from sim.charger.memory import Memory, StoredMessage, Transaction
 from sim.charger.timers import Timers
+from sim.history import Json
 from sim.scenario.quirks import Quirk
 
 _RESPONSE_MAX_S = 30.0

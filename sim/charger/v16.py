@@ -11,10 +11,11 @@ from sim.charger.configuration import Access, Setting
 from sim.charger.connector import Connector, Status
 from sim.charger.dialect import Call, Dialect, samples
 from sim.charger.limits import Profile, Purpose, read_profile
-from sim.charger.memory import Authorization, Json, Reading, Reservation, StoredMessage, Transaction
+from sim.charger.memory import Authorization, Reading, Reservation, StoredMessage, Transaction
 from sim.charger.signing import signed_value
 from sim.charger.station import Station
 from sim.charger.times import to_ms, to_text
+from sim.history import Json
 from sim.scenario.quirks import Quirk
 
 _NO_ERROR = "NoError"

@@ -7,11 +7,12 @@ from sim.charger.cards import ACCEPTED
 from sim.charger.configuration import STARTED_MEASURANDS
 from sim.charger.connector import Connector, Status
 from sim.charger.dialect import Call, Dialect, samples
-from sim.charger.memory import Authorization, Json, Reading, StoredMessage, Transaction
+from sim.charger.memory import Authorization, Reading, StoredMessage, Transaction
 from sim.charger.signing import signed_value
 from sim.charger.station import Station
 from sim.charger.times import to_ms
 from sim.charger.v201_commands import Answers
+from sim.history import Json
 
 _STATUSES = {
     Status.AVAILABLE: "Available",

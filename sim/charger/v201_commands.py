@@ -6,9 +6,10 @@ from sim.charger.commands import Commands, accepted_if, is_chosen
 from sim.charger.configuration import Access, Setting
 from sim.charger.dialect import Call
 from sim.charger.limits import PURPOSES, Profile, Purpose, read_profile
-from sim.charger.memory import Authorization, Charge, Json, Reservation
+from sim.charger.memory import Authorization, Charge, Reservation
 from sim.charger.station import Station
 from sim.charger.times import to_ms, to_text
+from sim.history import Json
 
 _REPORT_SIZE = 10
 """Number of variables in one ``NotifyReport``."""

@@ -1,6 +1,6 @@
 """Names and positions of places in Recife and Olinda, for points that people look at. The positions are approximate."""
 
-from nodes.responses.record_json import Json
+from nodes.domain.json_object import Json
 from sim.city.city import City
 
 _PLACES = (

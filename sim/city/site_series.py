@@ -11,7 +11,7 @@ from nodes.series.layouts import LOAD, PRICE, SOLAR
 from nodes.series.reader import read_series
 from nodes.series.reading import Series
 from nodes.sites.prices import prices_of
-from sim.power_log import Json
+from sim.history import Json
 from sim.scenario.power import Power
 from sim.scenario.schema import Time
 from sim.scenario.week import Step, levels

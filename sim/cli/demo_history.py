@@ -18,6 +18,7 @@ from simpy import Environment
 from nodes.config import NodeConfig
 from nodes.domain.commands import Command, Meter, PlugIn, Reserve, Stop
 from nodes.domain.ids import owner_of
+from nodes.domain.json_object import Json
 from nodes.domain.stations.station import Card, CardStatus
 from nodes.errors import PeerUnreachable
 from nodes.node import Node
@@ -26,7 +27,6 @@ from nodes.points import read_points_file
 from nodes.ports import Batch, Loader, Query, Recovered, T, Ts
 from nodes.requests.request import Request
 from nodes.responses.answer import Answer
-from nodes.responses.record_json import Json
 from nodes.stations.operator import StationOperator
 from nodes.store.database import SqliteDatabase
 from nodes.store.sqlite.file import FLEETING

@@ -9,7 +9,8 @@ from simpy.events import Event
 
 from nodes.requests.request import Request
 from nodes.responses.answer import Answer
-from sim.client.fleet_client import FleetClient, Identity, ObservedVersion
+from sim.client.fleet_client import FleetClient
+from sim.client.request_client import Identity, ObservedVersion
 from sim.client.request_outcome import RequestOutcome
 from sim.client.volley import Call
 from sim.engine.pacing import Pacer

@@ -7,12 +7,12 @@ from typing import Any, NamedTuple
 from simpy.events import Event
 
 from nodes.requests.request import Request
-from sim.client.fleet_client import FleetClient, Identity
+from sim.client.request_client import Identity, RequestClient
 from sim.history import Json
 
 
 class Call(NamedTuple):
-    """A request, with the other arguments of ``FleetClient.send``."""
+    """A request, with the other arguments of ``RequestClient.send``."""
 
     caller: Identity
     f: str
@@ -24,7 +24,7 @@ class Call(NamedTuple):
 class Volleys:
     """Sends volleys in virtual time, where sending takes no time. ``HttpVolleys`` adds the preparation for real nodes."""
 
-    def __init__(self, client: FleetClient) -> None:
+    def __init__(self, client: RequestClient) -> None:
         self._client = client
 
     def time_to_prepare(self, due_s: float, size: int) -> Event:

@@ -68,9 +68,9 @@ ARGUMENTS: dict[str, dict[str, dict[str, str]]] = {
 """Renamed arguments of released functions, by present module and functions: old name and new name, or several new names."""
 
 REQUEST_ARGUMENTS: dict[str, dict[str, dict[str, str]]] = {
-    "sim.client.fleet_client": {
-        "FleetClient.search_points": {"look": "search"},
-        "FleetClient.record_vehicle_outcome": {"fate": "outcome"},
+    "sim.client.request_client": {
+        "RequestClient.search_points": {"look": "search"},
+        "RequestClient.record_vehicle_outcome": {"fate": "outcome"},
     },
 }
 """The same for functions that every request calls, and whose module or name has changed. They are only wrapped when a program

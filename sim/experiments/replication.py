@@ -9,8 +9,8 @@ from typing import Any
 
 import orjson
 
+from nodes.documents.own_functions import with_siblings
 from nodes.points import files_of
-from nodes.util.own_functions import with_siblings
 from nodes.version import VERSION
 from sim.errors import ExperimentError
 from sim.experiments.grid import Cell

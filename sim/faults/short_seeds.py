@@ -15,14 +15,13 @@ other clients   crowds, late repeats, a hoarder, the operator, the misbehaving c
 """
 
 from random import Random
-from typing import Any, get_args
+from typing import get_args
 
 from sim.engine.randomness import Randomness
 from sim.faults.drawn_limits import TINY, TINY_IN_SHORT_SEEDS, draw_limits
+from sim.history import Json
 from sim.scenario.faults import STANDBY_KINDS, Moment
 from sim.scenario.random_faults import RandomFaults
-
-Json = dict[str, Any]
 
 _AIMED_KINDS = {
     "crash": 0.8,

@@ -59,13 +59,14 @@ Each setting has a separate random stream, so that a new fault point or limit ch
 import json
 import math
 from random import Random
-from typing import Any, get_args
+from typing import get_args
 
 from nodes.util.fault_points import FAULT_POINTS
 from sim.engine.randomness import Randomness
 from sim.faults.drawn_limits import TINY, draw_limits
 from sim.faults.plan import plan_faults
 from sim.faults.short_seeds import with_short_seed_settings
+from sim.history import Json
 from sim.scenario.companies import Lie
 from sim.scenario.faults import STANDBY_KINDS, plain_fault
 from sim.scenario.fleet import CROWD_KEYS
@@ -73,8 +74,6 @@ from sim.scenario.parties import PartyFault
 from sim.scenario.quantities import BROKER, NOT_NODES
 from sim.scenario.random_faults import RandomFaults
 from sim.scenario.schema import Scenario
-
-Json = dict[str, Any]
 
 _NO_FAULTS_SHARE = 0.05
 _KIND_SHARE = 1 / 3

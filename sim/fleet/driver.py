@@ -14,7 +14,8 @@ from nodes.point_search.places import EARTH_RADIUS_M
 from nodes.requests.request import Request
 from nodes.util.backoff import backoff
 from sim.city.city import City
-from sim.client.fleet_client import FleetClient, Identity, ObservedVersion
+from sim.client.fleet_client import FleetClient
+from sim.client.request_client import Identity, ObservedVersion
 from sim.client.request_outcome import RequestOutcome
 from sim.client.target import PointSearch
 from sim.fleet.plan import Plan
@@ -303,7 +304,7 @@ class Driver:
                 self.limited_by.add(reason_to_give_up(self.plan, self.attempts, client.city, radius_m))
             self.end("gave_up", **facts)
 
-    def end(self, outcome: str, ended_s: float | None = None, /, **facts: Any) -> None:
+    def end(self, outcome: str, ended_s: float | None = None, **facts: Any) -> None:
         """Record how the vehicle ended, now or at ``ended_s``.
 
         ``wished_ms`` and ``wanted_wh`` are None if a user's behaviour hasn't said them.

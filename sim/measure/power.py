@@ -9,6 +9,7 @@ from operator import itemgetter, mul
 from statistics import fmean
 from typing import Self
 
+from sim.history import Json
 from sim.measure.balance.battery import operate_battery
 from sim.measure.balance.figures import (
     Balance,
@@ -24,7 +25,7 @@ from sim.measure.own_vehicles import OwnVehicles, own_vehicles
 from sim.measure.site_log import DAY_S, QUARTER_S, LoadProfile, SiteLog
 from sim.measure.vehicle_outcomes import ClassOutcomes
 from sim.measure.year import seasonal_inputs, year_of
-from sim.power_log import Json, by_site
+from sim.power_log import by_site
 from sim.scenario.economics import is_yearly
 from sim.scenario.limits import Limit
 from sim.scenario.schema import Scenario

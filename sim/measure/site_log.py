@@ -6,8 +6,8 @@ from math import inf
 from operator import sub
 
 from nodes.domain.amounts import minor_digits
+from sim.history import Json
 from sim.measure.load import Segment, Steps, clock_edges, energies_wh, peaks_w, values_at
-from sim.power_log import Json
 from sim.scenario.power import Power
 from sim.scenario.schema import Scenario
 from sim.scenario.week import levels

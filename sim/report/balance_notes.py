@@ -4,11 +4,11 @@ ignore.
 
 from collections.abc import Iterator, Sequence
 
+from sim.history import Json
 from sim.measure.economics import arrivals_end_s
 from sim.measure.power import site_logs
 from sim.measure.site_log import SiteLog
 from sim.measure.year import WEEK_S, YEAR_S, seasonal_inputs, year_of
-from sim.power_log import Json
 from sim.report.model import Note
 from sim.report.run_files import RunFiles
 from sim.report.wording import duration, listed

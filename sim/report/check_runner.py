@@ -2,10 +2,10 @@
 
 from collections.abc import Mapping
 from pathlib import Path
-from pkgutil import resolve_name
 from typing import Any
 
 from nodes.documents.problems import one_line
+from recarga._finished_run import Run
 from sim.errors import ReportError
 from sim.files import replace_file
 from sim.own_code.loading import load
@@ -33,13 +33,13 @@ def run_checks(run_dir: Path, audit: Mapping[str, Any]) -> list[CheckResult]:
         return []
     report = report_of(read_run_files(run_dir), audit, heeds_checks=False)
     write_tables(report, run_dir)
-    run = resolve_name("recarga:Run")(run_dir, report)  # by name, because the Python API is built on this package
+    run = Run(run_dir, report)
     results = [_result_of(address, run) for address in addresses]
     replace_file(folder.checks, RESULTS.dump_json(results, indent=2), ReportError)
     return results
 
 
-def _result_of(address: str, run: object) -> CheckResult:
+def _result_of(address: str, run: Run) -> CheckResult:
     check = load(address, "check")
     found = 0
     kept: list[str] = []

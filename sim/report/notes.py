@@ -5,7 +5,7 @@ from pathlib import Path
 
 from nodes.documents.problems import dotted
 from nodes.domain.amounts import NO_CURRENCY
-from sim.power_log import Json
+from sim.history import Json
 from sim.report.balance_notes import balance_notes, replay_notes, timetable_notes, year_notes
 from sim.report.challenges import RACE_NEEDS
 from sim.report.control import Control

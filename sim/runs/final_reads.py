@@ -7,7 +7,7 @@ from nodes.config import Limits
 from nodes.domain.ids import owner_of
 from nodes.requests.request import ReadPoint, Request
 from sim.city.city import CityPoint
-from sim.client.fleet_client import FleetClient, Identity
+from sim.client.request_client import Identity, RequestClient
 from sim.runs.run_folder import RunRecord
 from sim.worlds.local_convergence import compare_views, polling_session, wait_for_convergence
 
@@ -21,7 +21,7 @@ _PING_S = 12.5
 
 
 async def read_final_views(
-    client: FleetClient, record: RunRecord, urls: Mapping[str, str], headers: Mapping[str, str], *, are_own: bool
+    client: RequestClient, record: RunRecord, urls: Mapping[str, str], headers: Mapping[str, str], *, are_own: bool
 ) -> None:
     """Wait until views and trips have converged, and read the nodes' views of the run's points, for P7.
 
@@ -47,7 +47,7 @@ async def read_final_views(
         )
 
 
-async def read_final_points(client: FleetClient, points: Sequence[CityPoint]) -> None:
+async def read_final_points(client: RequestClient, points: Sequence[CityPoint]) -> None:
     """Read every point from its owner."""
     for start in range(0, len(points), _CONCURRENT_READS):
         reads = []

@@ -16,7 +16,7 @@ from nodes.domain.point import Point
 from nodes.domain.session import Session
 from nodes.requests.request import ReadPoint, Request
 from nodes.util.backoff import backoff
-from sim.client.fleet_client import LONG_TIMEOUT_MS, FleetClient, Identity, SingleUseIdentities, UnknownOutcome
+from sim.client.request_client import LONG_TIMEOUT_MS, Identity, RequestClient, SingleUseIdentities, UnknownOutcome
 from sim.client.request_outcome import RequestOutcome
 from sim.history import Json
 
@@ -52,7 +52,7 @@ class InspectedWorld(Protocol):
 class LivenessPhase:
     """Sends the requests of the liveness phase. Without a ``world``, it stops no charge and knows of no free time."""
 
-    def __init__(self, client: FleetClient, rng: Random, world: InspectedWorld | None = None) -> None:
+    def __init__(self, client: RequestClient, rng: Random, world: InspectedWorld | None = None) -> None:
         self._world = world
         self._client = client
         self._rng = rng

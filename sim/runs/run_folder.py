@@ -39,7 +39,7 @@ from simpy import Event
 
 from nodes.config import Limits
 from nodes.documents import Plain
-from nodes.util.own_functions import copy_with_siblings
+from nodes.documents.own_functions import copy_with_siblings
 from nodes.version import VERSION
 from sim.client.fleet_client import FleetClient
 from sim.fleet.fleet import Fleet

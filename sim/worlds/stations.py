@@ -20,7 +20,8 @@ from sim.charger.v16 import Dialect16
 from sim.charger.v201 import Dialect201
 from sim.city.city import CityStation
 from sim.city.power_sites import PowerSite
-from sim.client.fleet_client import FleetClient, SingleUseIdentities
+from sim.client.fleet_client import FleetClient
+from sim.client.request_client import SingleUseIdentities
 from sim.engine.randomness import Randomness
 from sim.history import Json
 from sim.scenario.quirks import Quirk

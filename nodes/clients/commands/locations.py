@@ -15,7 +15,7 @@ from nodes.clients.errors import BadInput, NotFound
 from nodes.clients.output import json_line, plain
 
 if TYPE_CHECKING:
-    from nodes.clients.objects import Json
+    from nodes.domain.json_object import Json
 
 
 async def _list(context: CommandContext, server: _Server = None) -> None:

@@ -18,8 +18,8 @@ from nodes.clients.output import json_line, plain
 from nodes.clients.times import local_zone, parse_duration_s
 
 if TYPE_CHECKING:
-    from nodes.clients.objects import Json
     from nodes.clients.partner_api import Partner, Statement
+    from nodes.domain.json_object import Json
 
 _Partner = Annotated[
     str, typer.Argument(metavar="PARTNER", help="The other company's node, such as server2, or an outside party.")

@@ -14,8 +14,8 @@ from nodes.clients.output import plain
 from nodes.clients.times import parse_day
 
 if TYPE_CHECKING:
-    from nodes.clients.objects import Json
     from nodes.clients.waiting_api import Waiting
+    from nodes.domain.json_object import Json
 
 PointArgument = Annotated[str, typer.Argument(help="Id of a point, such as server1.centro-01.")]
 AnyOption = Annotated[bool, typer.Option("--any", help="Take any point of the same site that has the same connector.")]

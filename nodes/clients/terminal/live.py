@@ -8,12 +8,13 @@ from enum import Enum
 from nodes.clients.api import ListResult, Network, look_up
 from nodes.clients.errors import ClientError, NotAllowed, NotFound
 from nodes.clients.event_stream import Connected, Disconnected, EventStream, ReceivedEvent
-from nodes.clients.objects import Json, Point, Reservation, Session, is_unfinished
+from nodes.clients.objects import Point, Reservation, Session, is_unfinished
 from nodes.clients.tariff_api import learn_tariffs
 from nodes.clients.terminal.state import POINTS_MAX, AppState
 from nodes.clients.times import now_ms
 from nodes.clients.waiting_api import Waiting
 from nodes.domain.ids import is_point_id
+from nodes.domain.json_object import Json
 
 _DEBOUNCE_S = 0.15
 """Delay between an event and reading: one change often causes several events."""

@@ -13,10 +13,10 @@ from nodes.domain.events import (
     SessionStarted,
     SessionStopped,
 )
+from nodes.domain.json_object import Json
 from nodes.domain.reservation import ReservationStatus
 from nodes.domain.session import SessionStatus
 from nodes.ports import JournalEvent
-from nodes.responses.record_json import Json
 
 
 class PendingPointChanges:

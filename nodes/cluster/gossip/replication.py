@@ -17,11 +17,12 @@ from nodes.cluster.gossip.view import View
 from nodes.config import Limits
 from nodes.domain.cells import Area
 from nodes.domain.events import PointChanged, PointCreated
+from nodes.domain.json_object import Json
 from nodes.ports import Clock, JournalEvent, Store
 from nodes.requests.request import FindPoints, ReadConfirmedPosition, ReadJournal, ReadSnapshot
 from nodes.responses.answer import Answer, Witness
 from nodes.responses.problems import JOURNAL_TRIMMED, problem
-from nodes.responses.record_json import Json, availability_json
+from nodes.responses.record_json import availability_json
 from nodes.store.queries import journal_after
 from nodes.util.hooks import Hook
 from nodes.util.long_work import paced

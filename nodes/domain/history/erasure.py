@@ -9,8 +9,8 @@ from hashlib import sha256
 from typing import Any
 
 from nodes.domain.fields import Millis
+from nodes.domain.json_object import Json
 
-Json = dict[str, Any]
 ERASED = "erased"
 """Replacement for erased free text, and prefix of drivers' pseudonyms."""
 ERASED_CARD = "ERASED"

@@ -19,6 +19,7 @@ from nodes.cluster.fan_out import Question, api_get
 from nodes.core import Core
 from nodes.domain.drivers import DriverQuery, Invitation
 from nodes.domain.ids import is_node_id
+from nodes.domain.json_object import Json
 from nodes.drivers import queries
 from nodes.drivers.blocks import NOTICES_PATH, Blocks, device_subject, driver_subject
 from nodes.drivers.invitations import Invitations
@@ -325,9 +326,6 @@ def _qr_code(url: str) -> list[str]:
     import segno
 
     return ["".join(map(str, row)) for row in segno.make_qr(url, error="m").matrix]
-
-
-Json = dict[str, Any]
 
 
 def device_json(node_id: str, invitation: Invitation) -> Json:

@@ -12,6 +12,7 @@ from nodes.api.parameters import AskedNode, invalid
 from nodes.api.request_handler import RequestHandler, ok
 from nodes.core import Core
 from nodes.domain.ids import NODE_ID_PATTERN
+from nodes.domain.json_object import Json
 from nodes.domain.ocpi import VERSIONS, Party
 from nodes.ocpi.messages import Refused
 from nodes.ocpi.schemas import ConnectionAnswer, ConnectionBody, HubClientsBody
@@ -19,7 +20,6 @@ from nodes.ocpi.service import Ocpi
 from nodes.partners.routes.partners import put_in_group, unknown_partner
 from nodes.partners.schemas import PartyAnswer
 from nodes.responses.answer import Answer
-from nodes.responses.record_json import Json
 from nodes.tariffs.routes.tariffs import at_owner, operator
 
 _PartyPath = Annotated[str, Path(alias="id", pattern=NODE_ID_PATTERN, examples=["north"])]

@@ -14,6 +14,7 @@ from nodes.api.request_handler import RequestHandler, ok
 from nodes.billing.cdr_export import ocpi_id
 from nodes.core import Core
 from nodes.documents import Finding
+from nodes.domain.json_object import Json
 from nodes.domain.ocpi import VERSIONS, Evse
 from nodes.ocpi.messages import ID_PATTERN
 from nodes.ocpi.publication import Publication, names_of
@@ -21,7 +22,6 @@ from nodes.ocpi.schemas import EVSES_MAX, EvseBody, LocationAnswer, LocationBody
 from nodes.responses.answer import Answer
 from nodes.responses.problem_types import PROBLEM_TYPES
 from nodes.responses.problems import problem
-from nodes.responses.record_json import Json
 from nodes.tariffs.routes.tariffs import at_owner
 
 _LocationPath = Annotated[str, Path(alias="id", pattern=ID_PATTERN, examples=["centro"])]

@@ -14,6 +14,7 @@ from starlette.exceptions import HTTPException
 from nodes.api.middleware.body_limit import BodyLimit
 from nodes.api.operations import CostlyRoute
 from nodes.core import Core
+from nodes.domain.json_object import Json
 from nodes.domain.ocpi import VERSIONS, PartyState
 from nodes.ocpi import queries
 from nodes.ocpi.commands import response
@@ -22,7 +23,6 @@ from nodes.ocpi.messages import ID_PATTERN, Credentials, Refused, StartSession, 
 from nodes.ocpi.prices import Price
 from nodes.ocpi.routes.transport import Call, Transport
 from nodes.ocpi.service import Ocpi
-from nodes.responses.record_json import Json
 
 _CONNECTED = (PartyState.CONNECTED,)
 _REGISTERED = (*_CONNECTED, PartyState.ENDED)

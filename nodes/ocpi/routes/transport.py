@@ -14,6 +14,7 @@ from fastapi import Response
 from nodes.auth.rate_limits import RateLimit, RateLimiter, address_name
 from nodes.core import Core
 from nodes.domain.fields import MS_MAX
+from nodes.domain.json_object import Json
 from nodes.domain.ocpi import VERSIONS, Party, PartyState
 from nodes.errors import RecargaError
 from nodes.ocpi.client import REQUEST_IDS
@@ -21,7 +22,6 @@ from nodes.ocpi.messages import Refused, Status, time_ms, time_text
 from nodes.ocpi.parties import digest_of
 from nodes.ocpi.queries import PageQuery
 from nodes.ocpi.service import Ocpi
-from nodes.responses.record_json import Json
 
 T = TypeVar("T")
 PAGE_MAX = 100

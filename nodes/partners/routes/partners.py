@@ -12,6 +12,7 @@ from nodes.api.parameters import AskedNode, invalid
 from nodes.api.request_handler import RequestHandler, ok
 from nodes.core import Core
 from nodes.domain.ids import NODE_ID_PATTERN
+from nodes.domain.json_object import Json
 from nodes.partners.notes import notes_json
 from nodes.partners.schemas import MessageBody, PartnerAnswer, PartnerBody, PartnerList, RoamingAnswer
 from nodes.partners.service import Partners
@@ -19,7 +20,6 @@ from nodes.requests.request import AskPartner
 from nodes.responses.answer import Answer
 from nodes.responses.problem_types import PROBLEM_TYPES
 from nodes.responses.problems import problem
-from nodes.responses.record_json import Json
 from nodes.tariffs.catalog import TariffCatalog
 from nodes.tariffs.routes.tariffs import at_owner, operator
 

@@ -24,6 +24,7 @@ from nodes.cluster.fan_out import Question, api_get
 from nodes.core import Core
 from nodes.domain.billing.bill import BillQuery
 from nodes.domain.fields import MS_MAX
+from nodes.domain.json_object import Json
 from nodes.domain.tariffs.pricing import money_text
 from nodes.errors import Forbidden
 from nodes.partners.notes import Note, NoteCode, notes_json
@@ -43,7 +44,6 @@ from nodes.requests.principal import Caller
 from nodes.responses.answer import Answer
 from nodes.responses.problem_types import PROBLEM_TYPES
 from nodes.responses.problems import problem
-from nodes.responses.record_json import Json
 from nodes.tariffs.routes.tariffs import at_owner
 
 _IssuedMs = Annotated[

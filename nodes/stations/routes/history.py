@@ -12,9 +12,9 @@ from nodes.api.parameters import AskedNode
 from nodes.api.request_handler import RequestHandler, ok
 from nodes.api.schemas.fields import Body, Millis, response_field
 from nodes.api.schemas.responses import AnswerModel
+from nodes.domain.json_object import Json
 from nodes.domain.stations.history import EventKind, Uptime
 from nodes.domain.stations.station import STATION_ID_PATTERN
-from nodes.ocpp.schemas import Json
 from nodes.responses.answer import Answer
 from nodes.responses.record_json import record_json
 from nodes.responses.record_models import ModelOf

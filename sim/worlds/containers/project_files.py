@@ -9,7 +9,7 @@ import orjson
 from jinja2 import Environment, StrictUndefined
 from ruamel.yaml import YAML
 
-from nodes.util.own_functions import copy_with_siblings
+from nodes.documents.own_functions import copy_with_siblings
 from sim.archives import FOLDER
 from sim.city.city import City
 from sim.city.power_setup import own_schedulers

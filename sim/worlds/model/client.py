@@ -10,7 +10,8 @@ from simpy.events import Event
 from nodes.domain.session import ChargeState
 from nodes.requests.request import CancelTrip, PlanTrip, Request
 from nodes.responses.answer import Answer
-from sim.client.fleet_client import Answered, FleetClient, Identity, ObservedVersion
+from sim.client.fleet_client import FleetClient
+from sim.client.request_client import Answered, Identity, ObservedVersion
 from sim.client.request_outcome import RequestOutcome, recorded_answer, trip_of
 from sim.client.target import NotSentError, PointSearch
 from sim.history import Json

@@ -22,7 +22,7 @@ from nodes.domain.reservation_rules import against_terms
 from nodes.requests.request import Request
 from sim.city.point_queue import QueuePosition
 from sim.city.power_sites import ONE_PHASE_W_MAX
-from sim.client.fleet_client import Answered, Identity
+from sim.client.request_client import Answered, Identity
 from sim.client.request_outcome import RequestOutcome
 from sim.client.target import PointSearch
 from sim.fleet.charging_stay import Stay

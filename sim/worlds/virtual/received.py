@@ -37,7 +37,7 @@ from nodes.requests.request import (
     Request,
 )
 from nodes.responses.answer import Answer
-from sim.client.fleet_client import LONG_TIMEOUT_MS
+from sim.client.request_client import LONG_TIMEOUT_MS
 from sim.worlds.virtual.node_adapter import NodeAdapter
 
 _STRANGER = "stranger"

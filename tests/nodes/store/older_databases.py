@@ -128,7 +128,7 @@ def missing_migration(migrated: Place, wanted: dict[str, list[Any]]) -> str:
         [
             "The models and the migrations disagree:",
             *differences,
-            f"Add nodes/store/migrations/{SCHEMA_VERSION + 1:04}_<subject>.py (CONTRIBUTING.md), or correct the migration",
+            f"Add nodes/store/migrations/{SCHEMA_VERSION + 1:04}_<subject>.py (docs/contributing/recipes.md), or correct the migration",
             "that you have just added. Don't change one that databases have run. A draft of upgrade(op):",
             *(line for line in code.splitlines() if "###" not in line),
         ]

@@ -6,7 +6,7 @@ import pytest
 from nodes.domain.commands import Reserve
 from nodes.requests.request import Request
 from nodes.responses.answer import Answer
-from sim.client.fleet_client import Identity
+from sim.client.request_client import Identity
 from sim.client.request_outcome import RequestOutcome, read_answer
 from sim.client.target import NoAnswerError, NotSentError, PointSearch
 from tests.sim.fleet.scripted_city import Reply, ScriptedCity, problem

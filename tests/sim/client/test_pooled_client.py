@@ -5,8 +5,9 @@ from dataclasses import fields
 
 from nodes.requests.request import ReadPoint, Request
 from nodes.responses.answer import Answer
-from sim.client.fleet_client import FleetClient, Identity
+from sim.client.fleet_client import FleetClient
 from sim.client.pooled_client import PooledClient
+from sim.client.request_client import Identity
 from tests.sim.fleet.examples import scenario
 from tests.sim.fleet.scripted_city import ScriptedCity
 

@@ -98,7 +98,7 @@ def test_the_timeline_counts_a_trip_as_one_request_and_tells_the_kinds_apart(tmp
     assert series.offered[:4] == [0, 3, 0, 0]
     assert (series.accepted[1], series.refused[1]) == (2, 1)
     assert {kind: counts[:3] for kind, counts in series.by_kind.items()} == {"reserve": [0, 1, 0], "trip": [0, 2, 0]}
-    assert series.by_reason == {"window-taken": [0, 1] + [0] * 58}
+    assert series.by_reason == {"window-taken": [0, 1] + [0] * 18}
 
 
 def test_a_trips_driver_had_not_looked_at_the_point_that_refused(tmp_path: Path) -> None:

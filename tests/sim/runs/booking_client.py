@@ -7,7 +7,8 @@ from random import Random
 
 from nodes.domain.commands import Cancel, Command, Reserve
 from nodes.requests.request import Request
-from sim.client.fleet_client import FleetClient, Identity
+from sim.client.fleet_client import FleetClient
+from sim.client.request_client import Identity
 from sim.client.request_outcome import RequestOutcome
 from sim.history import Json
 

@@ -12,7 +12,7 @@ from nodes.domain.ids import owner_of
 from nodes.requests.request import PlanTrip, ReadPoint, Request, StopWish
 from sim.audit import Verdict, audit
 from sim.audit.audit_input import read_audit_input
-from sim.client.fleet_client import Identity
+from sim.client.request_client import Identity
 from sim.client.target import NoAnswerError
 from sim.engine.loop import VirtualLoop
 from sim.runs.liveness_phase import TRIES, LivenessPhase

@@ -1,0 +1,5 @@
+"""The type of a JSON object. The audit imports nothing of the nodes, so the laboratory's alias is in ``sim.history``."""
+
+from typing import Any
+
+Json = dict[str, Any]
