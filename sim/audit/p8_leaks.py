@@ -205,9 +205,8 @@ def _check_timers(audit_input: AuditInput, findings: Findings) -> None:
             if clocks.may_hold(event) or metadata.had_wrong_clock(node_id, until_ns, until_ns):
                 continue
             since_ns = until_ns - _TIMER_GRACE_MS * 1_000_000
-            if metadata.is_undisturbed(node_id, since_ns, until_ns) and not downtimes.overlaps(
-                node_id, since_ns, until_ns
-            ):
+            was_down = downtimes.overlaps(node_id, since_ns, until_ns)
+            if not was_down and metadata.is_undisturbed(node_id, since_ns, until_ns):
                 _report_late(audit_input, event, due_ms, findings)
 
 
