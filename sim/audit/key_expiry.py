@@ -5,7 +5,7 @@ A node may execute such a key anew, so no single response tells what the request
 
 from collections.abc import Iterable, Iterator, Mapping
 
-from sim.audit.databases import Database
+from sim.audit.databases import Database, node_of
 from sim.audit.history import History, Operation
 from sim.audit.run_metadata import RunMetadata
 
@@ -29,7 +29,7 @@ def is_within_retention(metadata: RunMetadata, first: Operation, time_ns: int, n
 
 def keepers(first: Operation, databases: Mapping[str, Database]) -> Iterable[str]:
     """Return the nodes that may store a request's response: the point's owner, or any node if it names no point."""
-    return databases if first.point is None else [first.point.partition(".")[0]]
+    return databases if first.point is None else [node_of(first.point)]
 
 
 def outlived_keys(history: History, databases: Mapping[str, Database]) -> set[str]:

@@ -24,6 +24,7 @@ from nodes.series.shapes import likely_day_columns
 from nodes.series.sources import rows_of, table_of
 from nodes.series.times import Times, consecutive_order, time_text
 from nodes.series.units import stated_unit, words_of
+from nodes.util.infrequent_gc import infrequent_gc
 from sim.cli.terminal import say
 from sim.wording import count, duration, numeral
 
@@ -105,6 +106,7 @@ def _has_equal_steps(stamps_s: list[float]) -> bool:
     return any(step_s <= longest_s and number >= max(2, steps.total() / 2) for step_s, number in steps.items())
 
 
+@infrequent_gc()  # the rows of each reading are many small objects
 def show_series(path: Path, changes: list[str], *, json: bool, site_key: str = "") -> None:
     """Print how a file is read, and a summary of the values. Raises ``DocumentError``.
 
