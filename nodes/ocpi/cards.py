@@ -1,4 +1,8 @@
-"""Authorises the cards of outside parties' drivers at this node's stations."""
+"""Authorises the cards of outside parties' drivers at this node's stations.
+
+Of a party with several eMSPs, the first eMSP is asked about an unknown card. The other eMSPs are asked too, unless the
+first allows the card within 0.5 s.
+"""
 
 import asyncio
 from collections import OrderedDict

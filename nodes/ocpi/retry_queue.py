@@ -1,4 +1,8 @@
-"""A queue of objects due at a single module of a party, with the task that sends the objects."""
+"""A queue of objects due at a single module of a party, with the task that sends the objects.
+
+After a failure the pause doubles from 2 up to 30 seconds, and other objects go first. Objects that fail again share
+that pause, down to 2 seconds each.
+"""
 
 import asyncio
 import logging

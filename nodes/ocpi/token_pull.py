@@ -1,6 +1,9 @@
 """Reads a party's list of tokens, and stores what has changed.
 
 Some providers push no tokens at all. A party doesn't repeat a push that the node has missed, and a restored node has lost some.
+
+The node follows ``Link``. If a link names an origin that isn't one of the party's, the node asks for the next page by
+offset instead. The node takes a token that is new, is invalid or has a later ``last_updated``.
 """
 
 from collections.abc import Sequence

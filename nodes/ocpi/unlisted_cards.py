@@ -1,4 +1,9 @@
-"""The history of consent of cards that a party has neither pushed nor listed, and answers for only in real time."""
+"""The history of consent of cards that a party has neither pushed nor listed, and answers for only in real time.
+
+The history of a card that is neither pushed nor listed begins with a refusal, and is deleted 90 days after its last
+change. Of such cards that have no pass, the node keeps the 10,000 that each party has refused last, and deletes the
+surplus after every 100 refusals. The history of a card with a pass is never deleted to make room.
+"""
 
 from collections import Counter
 from dataclasses import replace

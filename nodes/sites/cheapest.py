@@ -1,6 +1,9 @@
 """The scheduler ``cheapest``, which moves charging to cheap hours and keeps the billed peak low.
 
 It also leaves room for the cars that are still to come.
+
+The scheduler raises the billed peak if the cars need that, or if today's saving would pay for it on half of the period's
+remaining days.
 """
 
 from bisect import bisect_left, bisect_right

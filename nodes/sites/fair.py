@@ -1,4 +1,9 @@
-"""The default scheduler: nobody leaves empty, known departures are met, and each car's power changes seldom."""
+"""The default scheduler: nobody leaves empty, known departures are met, and each car's power changes seldom.
+
+Cars with a known need are ordered by a ratio: the time until departure, divided by the time that the charge still takes
+at full power plus half an hour. Because a paused car may fall asleep, a car that charges gives way only to a car whose
+ratio is a third lower. A car with a known need goes before cars without a need once it can wait less than two hours.
+"""
 
 from collections.abc import Sequence
 from itertools import groupby, zip_longest

@@ -1,4 +1,8 @@
-"""Finds the reasons for which an operator should look at the bill of a station's charge."""
+"""Finds the reasons for which an operator should look at the bill of a station's charge.
+
+The register is compared with the sum of the reported power. Power from before the node's last start isn't counted. If a
+station reports only a current, that current counts at 100 V.
+"""
 
 from collections.abc import Iterable
 from dataclasses import dataclass

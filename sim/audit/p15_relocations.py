@@ -5,6 +5,8 @@
 - The rest of a charge that a failure has interrupted may get such an entry, too.
 - A move to another point books the new reservation first, and then releases the old one (``relocation-differs``).
 - No reservation for any point lapses at a point that has been out of service since before its start (``stranded``).
+
+For offline or blocked points, the audit doesn't check whether the relocation came in time.
 """
 
 from collections import defaultdict

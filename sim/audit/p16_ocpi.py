@@ -8,6 +8,9 @@
 - ``state-not-sent``: the last state of a location or session wasn't pushed.
 
 ``sim.audit.p16_consent`` checks who pays, and ``sim.audit.p16_receivers`` checks that no provider waits for another.
+
+These rules also hold after a restore, because peers stop a node that runs on an old database. A node without peers
+serves from the old copy, and the audit reports what is lost.
 """
 
 from collections import Counter

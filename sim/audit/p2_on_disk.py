@@ -1,6 +1,10 @@
 """P2, continued: no node reports anything that isn't on its disk yet, whether or not a crash follows.
 
 A virtual run records what was durable at the moment when the owner sent each answer. Reported as ``not-on-disk``.
+
+The point's version or the trip's status in a response must be on disk, and so must a response that is stored under an
+idempotency key. The same holds between nodes: for forwarded requests, for the votes on a trip's stops, and for a
+coordinator's decision to confirm.
 """
 
 from sim.audit.audit_input import AuditInput

@@ -1,4 +1,7 @@
-"""Kills a server while drivers book, restarts the server, and checks which bookings have survived."""
+"""Kills a server while drivers book, restarts the server, and checks which bookings have survived.
+
+The check includes the run's earlier bookings at up to eight points, so a kill needs no free point.
+"""
 
 import asyncio
 import random

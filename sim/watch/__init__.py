@@ -11,4 +11,6 @@
 ``server``       the process that serves the live view
 ``live_view``    the run's side of that process
 ``page``         the page's script and style
+
+A process of its own serves the page, so that the load generator stays on time.
 """

@@ -1,4 +1,7 @@
-"""The pytest plugin that runs tests without a guard. Each run is a fork of the process that has collected them."""
+"""The pytest plugin that runs tests without a guard. Each run is a fork of the process that has collected them.
+
+Processes that a test starts keep all guards.
+"""
 
 import builtins
 import gc

@@ -3,5 +3,5 @@
 A driver's *mark*, a short hash of their id, picks two *directory nodes* (``ring``). Every node has three roles. As an
 owner, it registers its marks with directory nodes (``registrar``). As a directory node, it knows which owners have a
 mark (``index``). To serve a list, it asks both directory nodes (``service``). Everything is in memory.
-docs/explanation/cluster.md gives the rules.
+docs/explanation/cluster.md says what a list guarantees.
 """

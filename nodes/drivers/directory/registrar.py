@@ -2,6 +2,11 @@
 
 One directory node's confirmation is enough, because lists ask both. A mark is in ``_marks`` before it is sent, so a directory
 node that loses or ignores a registration gets the mark with its next handover.
+
+Charges that a station starts and bills that an operator reassigns are registered too, but nothing waits for their
+registration. After a change of the ring, the owner also tells the former directory nodes.
+
+After the erasure of a driver, the owner also revokes its handovers, and the next handovers lack the driver's mark.
 """
 
 import asyncio

@@ -1,4 +1,9 @@
-"""The directory's interface: finds the nodes that a list must ask, and lets a booking wait for its registration."""
+"""The directory's interface: finds the nodes that a list must ask, and lets a booking wait for its registration.
+
+A list asks all nodes if a directory node is down, is slow or has another ring, or if a directory node or the listing
+node has a company's key. A list always asks an owner that serves a company's drivers, has no directory, or has more
+than its share of ``home_marks_max``.
+"""
 
 import asyncio
 from collections import OrderedDict

@@ -1,4 +1,9 @@
-"""Physical limits of a stationary battery under a run's load, and the reserve needed to keep the connection's limit."""
+"""Physical limits of a stationary battery under a run's load, and the reserve needed to keep the connection's limit.
+
+The battery starts with the energy that it would have if its first week repeated, and ends with at least as much. So the
+bill includes all the energy that the battery delivers, and the battery isn't empty at its first peak. Vehicles can't
+use the energy that the building will need.
+"""
 
 from collections.abc import Iterable
 from math import fsum, inf

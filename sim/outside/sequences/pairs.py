@@ -1,4 +1,9 @@
-"""Draws pairs of steps that race, each with the bookings that the two steps need in order to contend for a place."""
+"""Draws pairs of steps that race, each with the bookings that the two steps need in order to contend for a place.
+
+Two changes race for different bookings and for the same booking, so one cancellation is also sent twice. Bookings and
+moves race for windows that only overlap, in each kind of window that the server has granted, such as across midnight.
+Both requests go to the point's owner.
+"""
 
 from collections.abc import Collection, Iterator, Sequence
 from enum import Enum, auto

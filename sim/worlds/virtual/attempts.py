@@ -1,4 +1,13 @@
-"""Plays a strategy in a simulated node: each request that reserves becomes an ``Attempt`` in a task of its own."""
+"""Plays a strategy in a simulated node: each request that reserves becomes an ``Attempt`` in a task of its own.
+
+A retry counts as endless if an attempt commits an outdated row again with ``if_unchanged``, reads an unchanged row 100
+times, or waits 10,000 times while no time passes.
+
+A lock counts as never released if an attempt still waits 10 s after its request's deadline. The time in which the node
+is paused, an attempt waits for the disk, or the point's queue moves doesn't count. The same mistake is assumed if a
+point's requests are refused at least 10 times over 60 s without a commit, while no other attempt runs and ``shared``
+isn't empty.
+"""
 
 import asyncio
 from collections import defaultdict
