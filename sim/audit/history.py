@@ -40,7 +40,7 @@ class Operation:
     time_ns: int
     process: int
     f: str
-    asked: dict[str, Any]
+    asked: Json
     node: str | None
     """The node that was asked."""
     point: str | None
@@ -49,7 +49,7 @@ class Operation:
     end_index: int | None = None
     """Line of the completion; None: the operation never completed."""
     end_ns: int | None = None
-    told: dict[str, Any] = field(default_factory=dict)
+    told: Json = field(default_factory=dict)
     error: str | None = None
     status: int | None = None
     witness: Witness | None = None
@@ -189,7 +189,7 @@ class Pairing:
         self._open[process] = operation
         (self.views if operation.is_view else self.operations).append(operation)
 
-    def _asked(self, line: Json, f: str) -> dict[str, Any]:
+    def _asked(self, line: Json, f: str) -> Json:
         asked = line.get("value")
         if not isinstance(asked, dict):
             asked = {}
@@ -263,7 +263,7 @@ def _is_right(name: str, value: Any) -> bool:
     return isinstance(value, str) or not name.endswith("id")
 
 
-def _point_in(asked: dict[str, Any]) -> str | None:
+def _point_in(asked: Json) -> str | None:
     """Return the point in a reservation's or session's id."""
     found = asked.get("reservation_id") or asked.get("id")
     return found.rpartition(".")[0] or None if isinstance(found, str) else None

@@ -32,7 +32,7 @@ def check_searches(audit_input: AuditInput, findings: Findings) -> None:
     for search in searches:
         findings.checked += 1
         is_last = search.asked.get("last") is True and history.metadata.heal_ns is not None
-        listed = Counter(search.told["points"])
+        listed: Counter[str] = Counter(search.told["points"])
         for point_id in (point_id for point_id, times in listed.items() if times > 1):
             message = f"a search at {search.node} lists {point_id} twice"
             findings.violated("point-twice", point_id, message, operations=[search])

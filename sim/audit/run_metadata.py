@@ -380,7 +380,7 @@ def _cuts_only_broker(fault: Json) -> bool:
     return is_broker_apart or ["broker"] in (fault.get("from"), fault.get("to"))
 
 
-def _value(line: Json) -> dict[str, Any]:
+def _value(line: Json) -> Json:
     value = line.get("value")
     return value if isinstance(value, dict) else {}
 

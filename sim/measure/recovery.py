@@ -4,7 +4,9 @@ A symptom is a request without a decision, or a list that is stale or incomplete
 """
 
 from array import array
-from bisect import bisect_left, insort
+from bisect import bisect_left, bisect_right, insort
+from collections import defaultdict
+from math import inf
 
 from sim.history import Json
 
@@ -20,7 +22,8 @@ class Symptoms:
 
     def __init__(self) -> None:
         self._symptoms_s = array("d")
-        self._fresh_lists_s = array("d")
+        self._lists: defaultdict[str | None, list[tuple[float, bool]]] = defaultdict(list)
+        """The time of each list, and whether the list was stale, by the node that was asked."""
         self._decisions_s = array("d")
 
     def take(self, sent_s: float, completion: Json, *, is_decided: bool) -> None:
@@ -28,10 +31,11 @@ class Symptoms:
         if completion.get("status") == _TOO_MANY_REQUESTS:
             return
         response = completion.get("value") or {}
-        if not is_decided or response.get("stale") or response.get("missing"):
+        is_stale = bool(response.get("stale") or response.get("missing"))
+        if "count" in response:
+            insort(self._lists[completion.get("node")], (sent_s, is_stale))
+        if is_stale or not is_decided:
             insort(self._symptoms_s, sent_s)
-        elif "count" in response:
-            insort(self._fresh_lists_s, sent_s)
         else:
             insort(self._decisions_s, sent_s)
 
@@ -47,8 +51,17 @@ class Symptoms:
     def proof_s(self, from_s: float) -> float | None:
         """Return the time of the first fresh list from ``from_s`` on, or None if none came soon.
 
-        Where drivers read no lists, as in crowds, a decision is the proof.
+        Each node whose last list was stale must give a fresh list. Where drivers read no lists, as in crowds, a decision
+        is the proof.
         """
-        proofs_s = self._fresh_lists_s or self._decisions_s
-        first = bisect_left(proofs_s, from_s)
-        return proofs_s[first] if first < len(proofs_s) and proofs_s[first] <= from_s + _GAP_S_MAX else None
+        fresh_s = []
+        of_stale_nodes_s = []
+        for lists in self._lists.values():
+            following = bisect_right(lists, (from_s, True))
+            fresh_s.append(next((at_s for at_s, is_stale in lists[following:] if not is_stale), inf))
+            if following and lists[following - 1][1]:
+                of_stale_nodes_s.append(fresh_s[-1])
+        later_decisions_s = self._decisions_s[bisect_left(self._decisions_s, from_s) :]
+        first_s = min(fresh_s or later_decisions_s[:1], default=inf)
+        proof_s = max(of_stale_nodes_s, default=first_s)
+        return proof_s if proof_s <= from_s + _GAP_S_MAX else None

@@ -7,6 +7,7 @@ from typing import NamedTuple
 
 from sim.scenario.limit_terms import COUNTS, RATE, Comparison, Figure, Number, Term, Value, figures_in
 from sim.scenario.thousands import GROUPED
+from sim.wording import numeral
 
 
 class Unit(NamedTuple):
@@ -19,6 +20,7 @@ class Unit(NamedTuple):
 SHARE = "a share"
 COUNT = "a count"
 _MEAN = "a mean"
+_PER_TIME = "a rate"
 UNITS = {
     "%": Unit(SHARE),
     "s": Unit("a time"),
@@ -29,7 +31,10 @@ UNITS = {
     "h": Unit("a time", 3_600),
     "W": Unit("a power"),
     "kW": Unit("a power", 1_000),
-    "/s": Unit("a rate"),
+    "/s": Unit(_PER_TIME),
+    "/m": Unit(_PER_TIME, 1 / 60),
+    "/min": Unit(_PER_TIME, 1 / 60),
+    "/h": Unit(_PER_TIME, 1 / 3_600),
 }
 """The units that a number may have."""
 _OF_FIGURES = UNITS | {"count": Unit(COUNT), "minor": Unit("money"), "years": Unit("years"), "mean": Unit(_MEAN)}
@@ -62,15 +67,17 @@ def with_units_resolved(comparison: Comparison, text: str) -> Comparison:
 
     ``text`` is the limit as written.
     """
-    figures = comparison.figures
-    left = _as_share(_converted(comparison.left, figures, comparison.right), beside=comparison.right)
-    right = _as_share(_converted(comparison.right, figures, comparison.left), beside=comparison.left)
+    units = [unit_of(figure) for figure in comparison.figures]
+    if _PER_TIME in map(_dimension, (comparison.left, comparison.right)):
+        units += ["s", "/s"]  # for a rate that is computed by hand, as in goodput / 5m
+    left = _as_share(_converted(comparison.left, units, comparison.right), beside=comparison.right)
+    right = _as_share(_converted(comparison.right, units, comparison.left), beside=comparison.left)
     resolved = replace(comparison, left=left, right=right)
     return replace(resolved, mismatch=_mismatch(resolved, text))
 
 
-def _converted(value: Value, figures: list[Figure], beside: Value) -> Value:
-    """Convert each number to the unit of the limit's first figure of the same dimension.
+def _converted(value: Value, units: list[str], beside: Value) -> Value:
+    """Convert each number to the first of the figures' ``units`` that has the same dimension.
 
     ``beside`` is what the value is compared with. If that side converts units by hand, as ``p99 / 1000`` does, the
     number gets the resulting unit.
@@ -79,17 +86,15 @@ def _converted(value: Value, figures: list[Figure], beside: Value) -> Value:
         is_sum = value.operator in "+-"
         is_constant = not figures_in(value)
         other = beside if is_constant else value if is_sum else Number(1)
-        return replace(
-            value, left=_converted(value.left, figures, other), right=_converted(value.right, figures, other)
-        )
+        return replace(value, left=_converted(value.left, units, other), right=_converted(value.right, units, other))
     if not isinstance(value, Number) or not value.unit:
         return value
     written = UNITS[value.unit]
     factor = _factor(beside)
     if written.dimension == SHARE:
-        return replace(value, value=round(value.value * 100, 9)) if isclose(factor, 100) else value
+        return replace(value, value=round(value.value * 100, 9), unit="") if isclose(factor, 100) else value
     sizes = [unit.size for unit in UNITS.values() if unit.dimension == written.dimension]
-    for name in map(unit_of, figures):
+    for name in units:
         unit = _OF_FIGURES[name]
         if unit.dimension == written.dimension:
             size = next((size for size in sizes if isclose(size * factor, unit.size)), unit.size)
@@ -163,7 +168,8 @@ def _mismatch(comparison: Comparison, text: str) -> str | None:
     elif dimensions[0] == COUNT and _is_misleading_fraction(comparison, side, bound):
         meant = _in_percent(comparison, text, bound) if _has_whole(side) and bound.value < 100 else None
     elif dimensions[0] == SHARE and _lacks_percent_sign(side, bound):
-        meant = _with_bound(comparison, text, f"{bound.text} %")
+        is_sum = isinstance(side, Term) and side.operator in "+-"  # 100 - error_rate lacks two signs
+        meant = None if is_sum else _with_bound(comparison, text, f"{bound.text} %")
     else:
         return None
     return reason if meant is None else f"{reason}; you probably meant '{meant}'"
@@ -206,8 +212,12 @@ def _lacks_percent_sign(share: Value, bound: Number) -> bool:
     """Whether a bound is too high for a share. Other ratios, such as ``p99 / p50``, may be above 1."""
     if not isinstance(share, Term):
         return bound.value > 1
-    if share.is_error_rate:
-        return bound.value >= 1
+    if isinstance(share.left, Number):
+        return share.operator == "-" and share.left.value > 1
+    if {figure.name for figure in figures_in(share)} == {"unavailable", "unknown", "offered"} and _has_whole(
+        share.left
+    ):
+        return bound.value >= 1  # an error rate
     return bound.value > 1 and _as_share(share.left, beside=_PERCENTAGE) == share
 
 
@@ -225,7 +235,7 @@ def _with_figure_for(unit: str, side: Value, text: str) -> str | None:
 def _in_percent(comparison: Comparison, text: str, bound: Number) -> str:
     """Return a limit with its bound as a percentage: both 0.9 and 90 become 90 %."""
     percent = bound.value * 100 if bound.value <= 1 else bound.value
-    return _with_bound(comparison, text, f"{percent:.12g} %")
+    return _with_bound(comparison, text, f"{numeral(percent)} %")
 
 
 def _with_bound(comparison: Comparison, text: str, new: str) -> str:

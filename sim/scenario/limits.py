@@ -55,6 +55,9 @@ _WINDOW = re.compile(rf"(?:\sfrom\s+{_SECONDS})?(?:\s+until\s+{_SECONDS})?$")
 _RELATIONS = get_args(Relation)
 _OTHER_NAMES = {"avg": "mean", "med": "p50", "median": "p50"}
 """The names that other load testing tools have for functions."""
+_MEANT = dict.fromkeys(("availability", "available", "uptime"), "goodput")
+"""Figures for common names whose nearest spelling would mislead, as ``unavailable`` does."""
+_MEANT |= dict.fromkeys(("rate", "http_req_failed", "fail_ratio"), "error_rate")
 _ERROR_FIGURES = ("errors", "error_rate")
 _EXAMPLES = "limits look like p95 < 200ms, error_rate < 1 % or served_share >= 90 %"
 _GROUP = r"(?:(?:site|class)\.[\w -]+\.)*"
@@ -238,8 +241,8 @@ class _Parser:
         if before and last in (*OF_GROUPS, *OF_POWER, *OF_ECONOMICS):
             forms = f"site.NAME.{last}" + (f", class.NAME.{last} or site.NAME.class.NAME.{last}" * (last in OF_GROUPS))
             raise self._wrong(f"there is no figure {name!r}; expected {forms}")
-        if name in ("availability", "available", "uptime"):  # the nearest name, unavailable, means the opposite
-            raise self._wrong(f"there is no figure {name!r}; did you mean 'goodput', as in goodput >= 99.9 %?")
+        if meant := _MEANT.get(name):
+            raise self._wrong(f"there is no figure {name!r}; did you mean {meant!r}?")
         if name not in COUNTS and name not in DISTRIBUTIONS and name not in SCALARS:
             known = [*_ERROR_FIGURES, *figure_names()]
             raise self._wrong(

@@ -42,6 +42,8 @@ def probable_mistakes(scenario: Scenario) -> Iterator[Finding]:
             yield ("slo", number), f"this limit can't hold: {limit.comparison.mismatch}"
         elif warning := count_warning(limit.comparison, limit.limit):
             yield ("slo", number), warning
+        if any((figure.function or "").startswith("p0_") for figure in limit.comparison.figures):
+            yield ("slo", number), "percentiles go up to 100; for the quantile 0.95, write p95"
         match limit.comparison.left, limit.comparison.right:
             case (Figure(name=name), Number(value=value)) | (Number(value=value), Figure(name=name)):
                 if name in ("peak_w", "peak_15min_w") and 0 < value < USUAL_POWER_W_MIN:

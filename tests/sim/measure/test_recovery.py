@@ -26,6 +26,8 @@ FAILED = {"status": 503}
         ("partition", {101: FRESH, 115: FAILED, 121: FRESH}, (110, 120), 1),
         ("partition", {101: FRESH, 115: FAILED, 121: FRESH}, (90, 120), None),
         ("partition", {101: FRESH}, (90, 120), 1),
+        ("partition", {90: STALE, 101: FRESH | {"node": "other"}, 108: FRESH}, None, 8),
+        ("partition", {90: STALE, 101: FRESH | {"node": "other"}, 117: FRESH}, None, None),
         ("crash", {}, None, 0),
         ("crash", {107: FAILED}, None, 7),
         ("crash", {107: FAILED}, (90, 120), 0),

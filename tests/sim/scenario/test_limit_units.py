@@ -28,6 +28,8 @@ from sim.scenario.load import scenario_from_data
         ("p99 / 2 < 1s", "p99 / 2 < 1000"),
         ("(p99 - 1s) / 1000 < 2s + 500ms", "(p99 - 1000) / 1000 < 2 + 0.5"),
         ("peak_w / 1000 < 150 kW", "peak_w / 1000 < 150"),
+        ("goodput / 5m > 10/s", "goodput / 300 > 10"),
+        ("rate(goodput) > 30/min", "rate(goodput) > 0.5"),
         ("errors == 0", "unavailable + unknown == 0"),
         ("error_rate < 1 %", "(unavailable + unknown) / offered < 0.01"),
         ("errors < 1 %", "error_rate < 0.01"),
@@ -47,6 +49,9 @@ def test_a_short_form_means_the_long_one(short, long):
         ("error_rate < 1/s", "you probably meant 'rate(errors) < 1/s'"),
         ("reserve.goodput > 100/s from 1m", "you probably meant 'rate(reserve.goodput) > 100/s from 1m'"),
         ("goodput >= 99.999", "you probably meant 'goodput >= 99.999 %'"),
+        ("errors / offered < 1", "you probably meant 'errors / offered < 1 %'"),
+        ("goodput > 10/h", "you probably meant 'rate(goodput) > 10/h'"),
+        ("100 - error_rate > 99", "it compares a share with 99"),
         ("errors < 2.5", "you probably meant 'errors < 2.5 %'"),
         ("errors / offered < 5", "you probably meant 'errors / offered < 5 %'"),
         ("60 >= served_share", "you probably meant '60 % >= served_share'"),
@@ -91,6 +96,12 @@ def test_a_fraction_of_a_request_as_an_upper_bound_gets_a_warning_and_keeps_its_
     loaded = scenario_from_data({"name": "s", "time": {"duration_s": 600}, "slo": ["unavailable < 0.01"]}, "s")
     (warning,) = loaded.warnings()
     assert warning.endswith("for a share of the requests, write 'unavailable < 1 %'")
+
+
+def test_a_quantile_in_place_of_a_percentile_gets_a_warning():
+    loaded = scenario_from_data({"name": "s", "time": {"duration_s": 600}, "slo": ["p(0.95) < 200ms"]}, "s")
+    (warning,) = loaded.warnings()
+    assert warning.endswith("write p95")
 
 
 def test_a_refusal_shows_limits_that_work():
