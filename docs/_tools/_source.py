@@ -65,7 +65,7 @@ def _members(owner: ast.ClassDef) -> Iterator[str]:
         if method.name == "__init__":
             for value in _values(method.body):
                 name = value.name.removeprefix("self.")
-                if not name.startswith("_"):
+                if name != value.name and not name.startswith("_"):
                     yield f"### `{owner.name}.{name}`"
                     yield prose(value.meaning)
         elif not method.name.startswith("_"):
