@@ -57,7 +57,7 @@ test-all: $(VENV)/.dev ## run the tests that 'make test' leaves out: 'make test-
 	$(MAKE) test-containers
 	$(MAKE) test-nightly
 
-test-slow: $(VENV)/.dev ## run the tests that take a second or more, or start real processes, but are not long
+test-slow: $(VENV)/.dev ## run the tests that are too expensive for 'make test', or start real processes, but are not long
 	$(BIN)/python -m pytest -m '(slow or system) and not long' $(PARALLEL) $(PYTEST_ARGS)
 
 test-long: $(VENV)/.dev ## run the long tests without containers: cycles of kill -9, long runs, the web client

@@ -101,6 +101,7 @@ def test_a_node_starts_with_a_login_in_its_url_and_does_not_publish_it(
     assert "user and password are left out" in caplog.text
 
 
+@pytest.mark.slow
 def test_a_url_whose_option_was_forgotten() -> None:
     command = [sys.executable, "-m", "sim", *NODE, f"mqtt://me:{SECRET}@host"]
     done = subprocess.run(command, capture_output=True, text=True, check=False)

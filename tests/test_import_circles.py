@@ -18,6 +18,7 @@ def circle_in(*packages: str) -> list[str]:
     return []
 
 
+@pytest.mark.slow
 def test_there_is_no_import_circle():
     assert circle_in("nodes", "sim", "recarga", "bench") == []
 

@@ -26,6 +26,7 @@ def imports_of_test_modules(source: str) -> Iterator[int]:
             yield node.lineno
 
 
+@pytest.mark.slow
 def test_no_module_imports_a_test_module():
     found = []
     for path in sorted(TESTS.rglob("*.py")):

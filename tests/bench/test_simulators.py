@@ -43,6 +43,7 @@ def test_the_garage_is_short_of_power(tmp_path: Path) -> None:
     assert delivered_kwh < 0.99 * sum(session.energy_kwh for session in task.read())
 
 
+@pytest.mark.slow
 def test_steps_keep_the_total_stay(tasks: dict[str, Task]) -> None:
     """Rounding up would raise the load, and with it the queue."""
     task = tasks["queue"]

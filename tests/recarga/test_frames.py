@@ -48,6 +48,7 @@ def test_pandas_has_types_and_keeps_whole_numbers(path: Path) -> None:
 
 
 @pytest.mark.usefixtures("_arrow")
+@pytest.mark.slow
 def test_polars_has_types(path: Path) -> None:
     frame = _frames.read_frame(path, "polars")
     assert frame["class"].to_list() == ["=taxi", "car"]

@@ -11,6 +11,8 @@ import pytest
 
 import recarga
 
+pytestmark = pytest.mark.slow
+
 SATURDAY = {
     "name": "saturday",
     "time": {"duration_s": 3600},
@@ -111,7 +113,6 @@ def test_probable_mistakes_are_warnings() -> None:
     assert warned[0].filename == __file__
 
 
-@pytest.mark.slow
 def test_runs_in_several_threads_take_turns() -> None:
     with ThreadPoolExecutor(2) as pool:
         runs = list(pool.map(lambda seed: recarga.run(SATURDAY, seed=seed), (1, 2)))
@@ -131,7 +132,6 @@ def test_everything_is_described_with_an_example(name: str) -> None:
     assert [each for each in described if "::\n\n" not in (each.__doc__ or "")] == []
 
 
-@pytest.mark.slow
 def test_importing_the_package_imports_nothing_large() -> None:
     program = (
         "import sys, recarga; print(*{'sim', 'pydantic', 'pandas', 'polars', 'pyarrow', 'rich'} & set(sys.modules))"

@@ -149,6 +149,7 @@ def test_taper_from_lowers_the_chargers_power_linearly_to_a_tenth(tmp_path: Path
     assert found == pytest.approx([(25 + 10 * math.log(10) / 0.9) / 11 * 60] * len(found), abs=0.1)
 
 
+@pytest.mark.slow
 def test_the_stations_of_a_scenario_have_the_connectors_of_their_points(tmp_path: Path, monkeypatch) -> None:
     vehicles: list[Vehicle] = []
     monkeypatch.setattr(station_drivers, "Vehicle", lambda *args: vehicles.append(Vehicle(*args)) or vehicles[-1])

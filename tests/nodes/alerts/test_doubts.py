@@ -12,6 +12,8 @@ from tests.nodes.alerts.alerting import alerts
 from tests.nodes.billing.charges import bills, correct
 from tests.nodes.stations.virtual_site import VERSIONS, Box, VirtualSite, charging, play
 
+pytestmark = pytest.mark.slow
+
 
 async def sample_9_kw(box: Box, register: Callable[[int], int]) -> None:
     for minute in range(5, 61, 5):

@@ -15,6 +15,7 @@ from tests.nodes.billing.charges import charge
 from tests.nodes.running import Client, running_node
 
 
+@pytest.mark.slow
 async def test_lists_say_whose_bills_they_have(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(lists, "_EXPORT_PAGE", 2)
     ports = {"server1": free_port(), "server2": free_port()}

@@ -18,6 +18,8 @@ from nodes.domain.session import ChargeState, Session, SessionStatus
 from nodes.domain.tariffs.pricing import price_cdr, price_usage, read_tariff, simple_tariff, simple_usage
 from tests.nodes.domain.tariffs.pricing.tariffs import element
 
+pytestmark = pytest.mark.slow
+
 START_MS = 1_777_878_000_000
 ZONE = "America/Recife"
 POINT = Point(

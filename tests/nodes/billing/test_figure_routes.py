@@ -13,6 +13,8 @@ from sim.worlds.process import free_port
 from tests.nodes.billing.charges import charge
 from tests.nodes.running import Client, running_node
 
+pytestmark = pytest.mark.slow
+
 HOUR = 3_600_000
 
 

@@ -14,6 +14,8 @@ from nodes.ports import Batch
 from tests.nodes.billing.charges import DAY_S, bills, correct, unreported, with_tariff
 from tests.nodes.stations.virtual_site import POINT, VERSIONS, VirtualSite, charging, play
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.mark.parametrize("version", VERSIONS)
 def test_a_bill_is_written_in_one_transaction_with_the_stations_stop(tmp_path: Path, version: Version) -> None:

@@ -18,6 +18,8 @@ from sim.worlds.process import free_port
 from tests.nodes.clients.scripted_server import problem, server
 from tests.nodes.running import Client, running_node
 
+pytestmark = pytest.mark.slow
+
 
 class EventRecorder:
     """Collects the items of a stream, and waits for expected ones."""

@@ -26,7 +26,7 @@ from sim.worlds.virtual.store import VirtualStore
 from tests.nodes.contracts.author import NOW, SPEC, Author
 from tests.nodes.manual_clock import ManualClock
 
-pytestmark = pytest.mark.filterwarnings("ignore:.* is deprecated. .*:DeprecationWarning")
+pytestmark = [pytest.mark.slow, pytest.mark.filterwarnings("ignore:.* is deprecated. .*:DeprecationWarning")]
 
 HOUR = 3_600_000
 STATION = Station(id="CP1", created_ms=1)

@@ -10,6 +10,8 @@ from nodes.drivers import queries
 from tests.nodes.drivers.companies import companies
 from tests.nodes.running import ok, running_node
 
+pytestmark = pytest.mark.slow
+
 HEADER = "Employee ID;Name;E-mail;Card"
 TIMO = "1041;Timo Brandt;timo@works.example;04AA0001"
 OTHER_TIMO = "1187;Timo Brandt;;04AA0002"

@@ -22,6 +22,8 @@ from nodes.store.queries import find_reservation, journal_after
 from tests.nodes.history.erasures import a_minute_later, columns_with, erase, progress
 from tests.nodes.stations.virtual_site import ELSEWHERE, POINT, SECOND, VERSIONS, VirtualSite, play
 
+pytestmark = pytest.mark.slow
+
 HOUR = 3_600_000
 
 

@@ -26,6 +26,8 @@ from tests.nodes.sites.garage import SITE, Garage
 from tests.nodes.stations import virtual_site
 from tests.nodes.stations.virtual_site import POINT, START_MS, VERSIONS, charging
 
+pytestmark = pytest.mark.slow
+
 FIRST = "server1.p1"
 SECOND = "server1.p2"
 DOWN = MailFailure("no usable connection")

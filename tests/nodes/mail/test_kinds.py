@@ -13,6 +13,8 @@ from tests.nodes.sites import garage as sites
 from tests.nodes.stations import virtual_site
 from tests.nodes.stations.virtual_site import START_MS, VERSIONS, charging
 
+pytestmark = pytest.mark.slow
+
 
 async def full_car(place, energy_wh=3_000):
     session = await place.ask(PlugIn("ana", duration_s=7_200))

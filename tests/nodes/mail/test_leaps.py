@@ -10,6 +10,7 @@ from tests.nodes.stations.virtual_site import START_MS
 
 
 @pytest.mark.parametrize("leap_min", [30, 108, 540, 500_000, -500_000])
+@pytest.mark.slow
 def test_a_wrong_leap_sends_no_mail_and_the_reminder_comes_at_its_true_time(tmp_path, mailer, leap_min):
     async def story(place):
         give_address(place)

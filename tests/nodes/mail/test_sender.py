@@ -17,6 +17,8 @@ from tests.nodes.sites import garage as sites
 from tests.nodes.stations import virtual_site
 from tests.nodes.stations.virtual_site import POINT, START_MS
 
+pytestmark = pytest.mark.slow
+
 DOWN = MailFailure("no usable connection")
 LATER = MailFailure("451 ana@works.example is busy", is_of_server=False)
 GONE = MailFailure("550 no such user", is_of_server=False, is_final=True)

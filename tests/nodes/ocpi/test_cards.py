@@ -11,6 +11,8 @@ from tests.nodes.ocpi.quay import at_quay
 from tests.nodes.ocpi.steps import DOWN, is_accepted
 from tests.nodes.stations.virtual_site import VERSIONS
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.mark.parametrize(
     ("whitelist", "valid", "answer", "expected"),

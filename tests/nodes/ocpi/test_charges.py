@@ -11,6 +11,8 @@ from tests.nodes.ocpi.quay import QUAY, at_quay
 from tests.nodes.ocpi.steps import start, with_card
 from tests.nodes.stations.virtual_site import VERSIONS
 
+pytestmark = pytest.mark.slow
+
 
 async def correct(quay, bill_id, **change):
     await quay.do("POST", f"/v1/bills/{bill_id}/corrections", {"reason": "why", **change}, 201)

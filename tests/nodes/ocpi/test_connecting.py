@@ -15,6 +15,8 @@ from tests.nodes.ocpi.quay import at_quay
 from tests.nodes.ocpi.steps import invited
 from tests.nodes.stations.virtual_site import POINT, START_MS
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.mark.parametrize(
     ("url", "origin"),

@@ -10,6 +10,8 @@ from tests.nodes.ocpi.quay import QUAY, at_quay
 from tests.nodes.ocpi.steps import DOWN, LATER, is_accepted, report_offline_charge, start, statuses, with_card
 from tests.nodes.stations.virtual_site import POINT, SECOND
 
+pytestmark = pytest.mark.slow
+
 
 async def block(quay):
     await quay.push(quay.north, quay.north.token("CARD", valid=False))

@@ -13,6 +13,8 @@ from tests.nodes.ocpi.party import Platform, envelope
 from tests.nodes.ocpi.quay import QUAY, at_quay
 from tests.nodes.ocpi.steps import DOWN, LATER, hold, is_accepted, report_offline_charge
 
+pytestmark = pytest.mark.slow
+
 
 def is_for_twin(asked):
     return asked.headers.get("OCPI-to-party-id") == "TWO"

@@ -10,6 +10,8 @@ from nodes.ports import WebResponse
 from tests.nodes.ocpi.party import Platform, envelope
 from tests.nodes.ocpi.quay import at_quay
 
+pytestmark = pytest.mark.slow
+
 LATER = "2026-05-04T08:00:00Z"
 
 

@@ -13,6 +13,8 @@ from tests.nodes.partners.rivals import A, B, C, agree, brl, driver, ok, operato
 from tests.nodes.running import MINUTE
 from tests.support.waiting import until
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.mark.parametrize("started", ["reservations/{id}", "points/{point_id}"])
 async def test_drivers_book_only_while_both_sides_agree(net, started):

@@ -60,6 +60,8 @@ from tests.nodes.partners.rivals import (
 from tests.nodes.running import POINT
 from tests.support.waiting import until
 
+pytestmark = pytest.mark.slow
+
 MAX = 2**53 - 1
 NOWHERE = "http://127.0.0.1:1"
 
@@ -350,7 +352,6 @@ async def test_an_address_with_a_login_is_unreachable(two):
         await two.nodes[A].membership.peers.ask(B, url, Request(f"{B}.a", ReadPoint()), 5_000)
 
 
-@pytest.mark.slow
 async def test_a_rivals_points_get_only_their_share_of_the_view(three):
     view = three.nodes[A].view
     await until(lambda: len(view.points) == 2)

@@ -8,6 +8,8 @@ from nodes.series.layouts import LOAD, PRICE, SOLAR
 from nodes.series.recognition import UncertainFileError
 from tests.nodes.series.exports import export, total_and_peak_hour
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.mark.parametrize(
     ("header", "row", "quantity", "is_advised"),

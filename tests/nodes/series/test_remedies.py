@@ -13,6 +13,8 @@ from nodes.series.recognition import UncertainFileError
 from nodes.series.time_formats import fitting_formats
 from tests.nodes.series.exports import BERLIN, START, export, quarters, spans_of, total_and_peak_hour, values_of
 
+pytestmark = pytest.mark.slow
+
 JUNE_15_S = (START + timedelta(days=14)).timestamp()
 
 

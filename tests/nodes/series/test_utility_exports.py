@@ -71,6 +71,7 @@ def test_a_plants_flows_are_added_below_a_row_with_the_zone_and_the_units(paste)
     assert total_and_peak_hour(paste(text, SOLAR, "have to be added")) == (20, 13)
 
 
+@pytest.mark.slow
 def test_a_days_total_in_each_row_is_not_offered_first(choose):
     times = [datetime.fromisoformat("2026-06-01") + timedelta(hours=hour) for hour in range(24 * 62)]
     rows = [f"{at},{at:%j},{number % 70},kWh" for number, at in enumerate(times)]

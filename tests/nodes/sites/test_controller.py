@@ -21,6 +21,8 @@ from sim.scenario.quirks import Quirk
 from tests.nodes.sites.garage import LIMIT_W, MAX_W, SITE, Garage, forget_profiles, play, two_cars
 from tests.nodes.stations.virtual_site import VERSIONS
 
+pytestmark = pytest.mark.slow
+
 MIN_W = 4_140
 
 

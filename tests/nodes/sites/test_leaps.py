@@ -5,6 +5,8 @@ import pytest
 from tests.nodes.sites.garage import LIMIT_W, play, two_cars
 from tests.nodes.stations.virtual_site import VERSIONS
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.mark.parametrize("version", VERSIONS)
 @pytest.mark.parametrize("is_just_started", [False, True])

@@ -14,6 +14,8 @@ from sim.scenario.quirks import Quirk
 from tests.nodes.sites.garage import MAX_W, SITE, Charger, Garage, play
 from tests.nodes.stations.virtual_site import VERSIONS
 
+pytestmark = pytest.mark.slow
+
 LIMIT_W = 13_800
 """20 A on three phases."""
 MIN_W = 4_140

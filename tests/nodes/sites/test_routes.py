@@ -9,6 +9,8 @@ from sim.audit.databases import read_database
 from sim.audit.point_model import PointLog
 from tests.nodes.running import MINUTE, Client, Reply, running_node
 
+pytestmark = pytest.mark.slow
+
 DEPOT = {"limit_a": 63, "points": ["a", {"point_id": "server1.b", "phases": ["L2"]}]}
 
 

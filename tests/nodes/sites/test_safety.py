@@ -67,6 +67,7 @@ def _drawn_w(applied: list[tuple[int, Grant]], default_w: int, now_ms: int) -> i
     return max(offered_w(time_ms) for time_ms in range(now_ms - REACTION_MS, now_ms + 1, STEP_MS))
 
 
+@pytest.mark.slow
 def test_stations_that_obey_never_exceed_a_limit() -> None:
     assert [seed for seed in range(60) if _is_overloaded(seed)] == []
 

@@ -57,6 +57,7 @@ def random_situation(rng):
 
 
 @pytest.mark.parametrize("name", SCHEDULERS)
+@pytest.mark.slow
 def test_no_result_exceeds_a_limit_and_no_power_is_withheld(name):
     for seed in range(60 if name == "cheapest" else 300):
         now = random_situation(random.Random(seed))

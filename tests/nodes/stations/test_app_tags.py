@@ -15,6 +15,8 @@ from nodes.ocpp.schemas import Version
 from nodes.stations.queries import find_transaction
 from tests.nodes.stations.virtual_site import ELSEWHERE, POINT, SECOND, START_MS, VERSIONS, Box, VirtualSite, play
 
+pytestmark = pytest.mark.slow
+
 both_versions = pytest.mark.parametrize("version", VERSIONS)
 
 

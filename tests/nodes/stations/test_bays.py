@@ -14,6 +14,8 @@ from tests.nodes.billing.charges import DAY_S, bills, correct, with_tariff
 from tests.nodes.stations.idle_cars import assign_tariff, cost, full_car, says
 from tests.nodes.stations.virtual_site import VERSIONS, Box, VirtualSite, charging, play
 
+pytestmark = pytest.mark.slow
+
 
 async def totals(place: VirtualSite) -> list[Any]:
     await asyncio.sleep(70)

@@ -15,6 +15,8 @@ from websockets.exceptions import InvalidStatus
 from tests.nodes.stations.messages_16 import ACCEPTED, IN_AN_HOUR, PERIODS, PROFILE, RESERVE
 from tests.nodes.stations.stations import POINTS, Site, Station16, ago, command, connected, site_with_cards, strict
 
+pytestmark = pytest.mark.slow
+
 PASSWORD = "a-long-password-1"
 
 
@@ -87,7 +89,6 @@ async def test_a_driver_shows_the_card_first(place: Site) -> None:
         await begin(station)
 
 
-@pytest.mark.slow
 async def test_a_driver_shows_the_card_and_never_plugs_in(place: Site) -> None:
     """TC_004_2."""
     async with strict(place) as station:
@@ -367,7 +368,6 @@ async def test_a_message_of_an_unknown_vendor_is_refused(place: Site) -> None:
         assert response.status == "UnknownVendorId"
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("is_text", [True, False], ids=["as text", "as bytes"])
 async def test_an_operator_changes_the_password_by_a_command(place: Site, is_text: bool) -> None:
     """TC_073, TC_085. Stations use the hexadecimal key as it is, or the bytes that it means."""
@@ -444,7 +444,6 @@ async def test_an_operator_has_a_certificate_signed(place: Site) -> None:
         await station.heard("CertificateSigned")
 
 
-@pytest.mark.slow
 async def test_the_common_version_is_chosen(place: Site) -> None:
     """TC_088. Without one the connection is refused."""
     with pytest.raises(InvalidStatus) as refusal:

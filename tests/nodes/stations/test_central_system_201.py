@@ -13,6 +13,8 @@ from websockets.exceptions import InvalidStatus
 
 from tests.nodes.stations.stations import Site, Station201, ago, command, connected, site_with_cards, strict
 
+pytestmark = pytest.mark.slow
+
 PASSWORD = "a-long-password-1"
 LATER = "2099-01-01T00:00:00Z"
 ACCEPTED = {"status": "Accepted"}
@@ -295,7 +297,6 @@ async def test_a_message_of_an_unknown_vendor_is_refused(place: Site) -> None:
         assert (await station.call(call.DataTransfer(vendor_id="com.example"))).status == "UnknownVendorId"
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("status", ["Accepted", "Rejected"], ids=["TC_A_09", "TC_A_10"])
 async def test_a_station_gets_a_new_password(place: Site, status: str) -> None:
     """TC_A_01, TC_A_03. One that refuses keeps the old one."""

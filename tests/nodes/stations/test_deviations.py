@@ -18,6 +18,8 @@ from tests.nodes.stations.messages_201 import Transaction
 from tests.nodes.stations.raw_station import raw, send, warning
 from tests.nodes.stations.stations import POINTS, Site, Station201, ago, connected, site, site_with_cards
 
+pytestmark = pytest.mark.slow
+
 BOOT = {"chargePointVendor": "A Vendor With A Long Name GmbH", "chargePointModel": 22, "iccid": None}
 HARMLESS = [{"idTag": "X" * 21}, {"transactionData": None}, {"connectorId": 1}]
 ENERGY = {"value": "6000"}
@@ -30,7 +32,6 @@ async def place(tmp_path: Path) -> AsyncIterator[Site]:
         yield running
 
 
-@pytest.mark.slow
 async def test_a_station_that_cannot_boot_is_listed_with_the_reason_and_boots_when_lenient(tmp_path: Path) -> None:
     async with site(tmp_path) as place, raw(place) as station:
         assert await send(station, "BootNotification", BOOT | {"chargePointVendor": "V"}) == "TypeConstraintViolation"
@@ -125,7 +126,6 @@ def test_of_too_many_readings_the_first_and_last_are_repaired() -> None:
     assert {len(each["sampledValue"]) for each in kept} == {2}
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("lenient", [False, True])
 @pytest.mark.parametrize(
     "deviation",

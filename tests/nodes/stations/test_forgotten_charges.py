@@ -9,6 +9,8 @@ from nodes.domain.commands import PlugIn
 from nodes.ocpp.schemas import Version
 from tests.nodes.stations.virtual_site import VERSIONS, VirtualSite, charging, play
 
+pytestmark = pytest.mark.slow
+
 both_versions = pytest.mark.parametrize("version", VERSIONS)
 
 

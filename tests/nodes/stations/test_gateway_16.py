@@ -15,6 +15,8 @@ from tests.nodes.stations.messages_16 import reading, start, stop
 from tests.nodes.stations.stations import POINTS, Site, ago, connected, site
 from tests.support.waiting import until
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture
 async def place(tmp_path: Path) -> AsyncIterator[Site]:
@@ -256,7 +258,6 @@ async def test_a_restart_of_the_node_loses_nothing(tmp_path: Path) -> None:
         assert [each["energy_wh"] for each in await place.sessions("ana")] == [1_000]
 
 
-@pytest.mark.slow
 async def test_a_node_with_an_old_backup_answers_no_station(place: Site) -> None:
     """It doesn't know the transaction. The station keeps the message until the node has the right data again."""
     await place.accept()

@@ -10,6 +10,8 @@ from ocpp.v201 import call
 from tests.nodes.stations.messages_201 import TOKEN, boot, event
 from tests.nodes.stations.stations import POINTS, Site, Station201, ago, connected, site
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture
 async def place(tmp_path: Path) -> AsyncIterator[Site]:

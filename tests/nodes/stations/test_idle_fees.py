@@ -20,6 +20,8 @@ from tests.nodes.sites.garage import MAX_W, Garage
 from tests.nodes.stations.idle_cars import assign_tariff, cost, full_car, says
 from tests.nodes.stations.virtual_site import VERSIONS, VirtualSite, play
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.mark.parametrize("version", VERSIONS)
 def test_the_cost_grows_without_reports_and_a_restart_keeps_what_was_idle(tmp_path: Path, version: Version) -> None:

@@ -12,6 +12,8 @@ from nodes.ocpp.schemas import Version
 from tests.nodes.billing.charges import DAY_S, bills
 from tests.nodes.stations.virtual_site import VERSIONS, Box, VirtualSite, charging, play
 
+pytestmark = pytest.mark.slow
+
 
 def unassigned(place: VirtualSite) -> list[tuple[Any, ...]]:
     entries = place.node.stations.actor("CP1").record.unassigned

@@ -20,6 +20,8 @@ from nodes.store.queries import list_bookings
 from sim.worlds.virtual.store import VirtualStore
 from tests.nodes.stations.virtual_site import POINT, SECOND, VERSIONS, play
 
+pytestmark = pytest.mark.slow
+
 ODD_IDS = [-1, 0, 1, 4_711, 2**31, 2**63 - 1, -1_804_289_383]
 
 
@@ -557,7 +559,6 @@ async def test_a_charge_at_a_connector_without_a_point_is_one_entry(garage):
     assert (entry.cause, entry.connector, entry.id_tag, entry.energy_wh) == ("no-point", 3, "ANA1", 3_000)
 
 
-@pytest.mark.slow
 @story
 async def test_of_too_many_entries_those_with_the_most_energy_stay(garage, caplog):
     for number in range(205):

@@ -10,6 +10,8 @@ from yarl import URL
 from tests.nodes.running import running_node
 from tests.nodes.stations.stations import PASSWORD, connected, site
 
+pytestmark = pytest.mark.slow
+
 
 async def test_any_node_passes_on_requests_about_the_stations_of_another_one(tmp_path: Path) -> None:
     async with site(tmp_path) as owner, running_node(tmp_path, "server2", peers={"server1": owner.node.url}) as near:

@@ -12,6 +12,8 @@ from nodes.responses.answer import Answer
 from tests.nodes.billing.charges import DAY_S, bills, with_tariff
 from tests.nodes.stations.virtual_site import POINT, START_MS, VERSIONS, Box, VirtualSite, play
 
+pytestmark = pytest.mark.slow
+
 HOUR_S = 3_600
 
 

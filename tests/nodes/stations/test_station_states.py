@@ -12,6 +12,8 @@ from nodes.ocpp.schemas import Version
 from nodes.point_search.index import Filters, Window
 from tests.nodes.stations.virtual_site import ELSEWHERE, POINT, SECOND, VERSIONS, VirtualSite, charging, play
 
+pytestmark = pytest.mark.slow
+
 both_versions = pytest.mark.parametrize("version", VERSIONS)
 FREE = ("AVAILABLE", None)
 OFFLINE = ("INOPERATIVE", "OFFLINE")

@@ -13,6 +13,8 @@ from tests.nodes.stations.messages_201 import Transaction
 from tests.nodes.stations.stations import POINTS, Site, Station201, ago, connected, site, site_with_cards
 from tests.support.waiting import until
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture
 async def place(tmp_path: Path) -> AsyncIterator[Site]:

@@ -20,6 +20,8 @@ from tests.nodes.stations.stations import connected, site_with_cards
 from tests.nodes.stations.virtual_site import VERSIONS, Box, VirtualSite, play
 from tests.sim.charger.central import End
 
+pytestmark = pytest.mark.slow
+
 BLOCKED = Card(id_tag="ANA1", driver_id="ana", status=CardStatus.BLOCKED, created_ms=0)
 
 

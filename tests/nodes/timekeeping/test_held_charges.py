@@ -10,6 +10,8 @@ from tests.nodes.billing.charges import bills
 from tests.nodes.stations.virtual_site import START_MS, play
 from tests.nodes.timekeeping.machine import HOUR_MS, MINUTE_MS, PLAIN, by_the_minute, price_minor, status_of
 
+pytestmark = pytest.mark.slow
+
 
 async def held_charge(place):
     """Return a charge with a window of an hour, after ten minutes of which the clock has leapt by nine hours."""

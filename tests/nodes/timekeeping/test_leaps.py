@@ -36,6 +36,8 @@ from tests.nodes.timekeeping.machine import (
     status_of,
 )
 
+pytestmark = pytest.mark.slow
+
 LEAPS_MS = [2 * HOUR_MS, 30 * DAY_MS, 3_650 * DAY_MS, -2 * HOUR_MS, -365 * DAY_MS]
 
 
@@ -76,7 +78,6 @@ def test_a_running_node_follows_only_a_leap_forward_and_keeps_its_bookings_until
     play(tmp_path, story)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("step_ms", [50 * MINUTE_MS, 30 * DAY_MS])
 def test_no_fee_is_charged_for_a_window_that_a_step_has_skipped_or_that_passes_in_doubt(tmp_path, step_ms):
     async def story(place):

@@ -17,6 +17,8 @@ from tests.nodes.stations.virtual_site import POINT, START_MS, play
 from tests.nodes.store.older_databases import write_older
 from tests.nodes.timekeeping.machine import HOUR_MS, MINUTE_MS, PLAIN, by_the_minute, price_minor
 
+pytestmark = pytest.mark.slow
+
 _UPGRADES = pytest.mark.parametrize(
     ("dump", "minute"),
     [("point_behind", 563), ("point_behind", 23), ("point_ahead", 23)],
@@ -112,7 +114,6 @@ def test_readings_after_the_leap_get_the_nodes_time_in_the_upgrade(tmp_path):
     play(tmp_path, story, START_MS + 563 * MINUTE_MS)
 
 
-@pytest.mark.slow
 @_UPGRADES
 async def test_a_lagging_point_is_upgraded_on_postgresql(tmp_path, monkeypatch, new_database, dump, minute):
     url = make_url(new_database())

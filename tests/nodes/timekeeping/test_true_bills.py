@@ -10,6 +10,8 @@ from tests.nodes.stations.virtual_site import VERSIONS
 from tests.nodes.timekeeping.drawn_charges import Day, Outage, WrongClock, drawn_day, outcome_of
 from tests.nodes.timekeeping.machine import by_time_of_day
 
+pytestmark = pytest.mark.slow
+
 _ROUNDING_MINOR = 2
 _SEEDS = [*range(20), *(pytest.param(seed, marks=(pytest.mark.long, pytest.mark.nightly)) for seed in range(20, 600))]
 _FOLLOWER = Day(Version.V1_6, power_w=11_000, reading_interval=2, takes_node_time=True)

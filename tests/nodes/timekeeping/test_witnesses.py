@@ -19,6 +19,8 @@ from tests.nodes.drivers.companies import companies
 from tests.nodes.running import running_node
 from tests.support.waiting import until
 
+pytestmark = pytest.mark.slow
+
 DAY_MS = 86_400_000
 ANA = Grant("recarga", Role.DRIVER, "ana")
 
@@ -83,7 +85,6 @@ async def test_an_operator_confirms_with_or_without_an_own_time(tmp_path, machin
         assert (confirmed.status, confirmed.body["points_ahead"], client.node.clock.is_in_doubt()) == (200, [], False)
 
 
-@pytest.mark.slow
 async def test_a_peer_with_the_same_time_ends_the_doubt(tmp_path, machines):
     machines["server1"].ahead_ms = -40 * DAY_MS
     async with running_node(tmp_path):
@@ -93,7 +94,6 @@ async def test_a_peer_with_the_same_time_ends_the_doubt(tmp_path, machines):
         await until(lambda: not net.nodes["server1"].clock.is_in_doubt())
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("leaping", [["server1"], ["server1", "server2"]])
 async def test_a_peer_with_another_time_or_its_own_doubt_ends_no_doubt(tmp_path, machines, leaping):
     async with companies(tmp_path) as net:
@@ -164,7 +164,6 @@ def operators_token(net, issued_days_ago):
     return sign(signing_key(net.keys, (Role.OPERATOR, "me")), Grant("recarga", Role.OPERATOR, "me"), issued_ms, 3_600)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("is_right", [True, False])
 async def test_postgresql_ends_the_doubt_only_if_it_has_the_same_time(tmp_path, machines, new_database, is_right):
     machines["server1"].ahead_ms = -7 * DAY_MS if is_right else 0

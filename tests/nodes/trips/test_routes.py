@@ -14,6 +14,8 @@ from nodes.cluster.peers.http_encoding import timing_from
 from sim.worlds.process import free_port
 from tests.nodes.running import MINUTE, Client, Reply, running_node
 
+pytestmark = pytest.mark.slow
+
 FIRST = "server1.centro-01"
 SECOND = "server2.centro-01"
 Wish = dict[str, Any]
@@ -180,7 +182,6 @@ CASES: dict[str, tuple[list[tuple[float, float, dict[str, Any]]], int, str, int 
 }
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("wishes", "status", "slug", "stop"), CASES.values(), ids=CASES)
 async def test_a_refused_trip_names_the_stop_and_leaves_nothing_reserved(
     network: TripNodes, wishes: list[tuple[float, float, dict[str, Any]]], status: int, slug: str, stop: int | None
@@ -205,7 +206,6 @@ MALFORMED: dict[str, Any] = {
 }
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("stops", MALFORMED.values(), ids=MALFORMED)
 async def test_an_invalid_trip_is_refused_with_the_name_of_its_field(network: TripNodes, stops: list[Wish]) -> None:
     """Before any owner is asked."""
@@ -215,7 +215,6 @@ async def test_an_invalid_trip_is_refused_with_the_name_of_its_field(network: Tr
     assert await network.busy() == []
 
 
-@pytest.mark.slow
 async def test_a_trip_may_have_twenty_stops(network: TripNodes) -> None:
     """The limit itself is allowed."""
     stops = [network.wish(1 + at, point_id=(FIRST, SECOND)[at % 2]) for at in range(20)]
@@ -230,7 +229,6 @@ async def test_a_trip_without_a_key_is_refused(network: TripNodes) -> None:
     assert await network.busy() == []
 
 
-@pytest.mark.slow
 async def test_an_unknown_trip_is_not_found(network: TripNodes) -> None:
     """At this node, at the coordinator, and for another driver."""
     for name in ("server1.trip.t1-99", "server2.trip.t1-99"):

@@ -8,6 +8,8 @@ from nodes.domain.reservation import ReservationStatus
 from sim.scenario.faults import Crash, Partition
 from tests.nodes.trips.trip_world import HOUR_MS, TripWorld, body, kind, played
 
+pytestmark = pytest.mark.slow
+
 RESERVED = ReservationStatus.RESERVED
 PENDING = ReservationStatus.PENDING
 
@@ -179,7 +181,6 @@ async def test_an_owner_that_dies_with_a_prepared_stop_keeps_it(world: TripWorld
     await world.eventually(lambda: world.statuses() == expected)
 
 
-@pytest.mark.slow
 @played()
 async def test_a_prepared_stop_outlives_its_window_while_nobody_can_be_asked(world: TripWorld) -> None:
     """To let it expire would be to decide alone."""
@@ -233,7 +234,6 @@ async def test_a_cancelled_trip_gives_all_its_stops_back(world: TripWorld) -> No
     assert (await world.cancel(trip_id, via=2)).body == first.body
 
 
-@pytest.mark.slow
 @played("network.terms.cancel_until_s=600")
 async def test_a_stop_whose_terms_are_over_is_kept_when_its_trip_is_cancelled(world: TripWorld) -> None:
     """Per their terms: the driver is told which."""

@@ -12,6 +12,8 @@ from sim.scenario.faults import Partition
 from tests.nodes.manual_clock import ManualClock
 from tests.nodes.trips.trip_world import TripWorld, body, kind, played
 
+pytestmark = pytest.mark.slow
+
 
 async def test_of_several_things_that_are_waited_for_each_moment_counts_once() -> None:
     """Else a trip of ten stops would seem to wait ten times as long as it took."""

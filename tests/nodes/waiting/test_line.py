@@ -3,6 +3,8 @@
 import asyncio
 from unittest.mock import patch
 
+import pytest
+
 from nodes.domain.commands import AbortStop, ClearFault, CommitStop, MoveReservation, PlugIn, PrepareStop, ReportFault
 from nodes.drivers.blocks import driver_subject
 from nodes.drivers.notices import Notices
@@ -10,6 +12,8 @@ from nodes.requests.request import LeaveLine, ReadEntry, Request
 from tests.nodes.history.erasures import erase, progress
 from tests.nodes.stations.virtual_site import ELSEWHERE, POINT, SECOND
 from tests.nodes.waiting.yard import DAY, HOUR, MINUTE, YARD, hours, in_yard, with_station
+
+pytestmark = pytest.mark.slow
 
 TRIP = "server2.trip.t1-1"
 

@@ -8,6 +8,8 @@ from nodes.domain.commands import Meter, PlugIn, ReserveNow, Stop
 from tests.nodes.stations.virtual_site import ELSEWHERE, POINT, SECOND
 from tests.nodes.waiting.yard import HOUR, in_yard
 
+pytestmark = pytest.mark.slow
+
 
 async def charge(yard, point_id=SECOND, *, energy_wh=100, stops=True, driver_id="ana"):
     session = await yard.send(point_id, PlugIn(driver_id))

@@ -2,6 +2,8 @@
 
 import asyncio
 
+import pytest
+
 from nodes.domain.commands import MoveReservation, PlugIn
 from tests.nodes.stations.virtual_site import ELSEWHERE, POINT, SECOND
 from tests.nodes.waiting.yard import hours, in_yard
@@ -33,6 +35,7 @@ async def test_days_count_once_and_by_week_with_waiting_entries(yard):
 
 
 @in_yard
+@pytest.mark.slow
 async def test_a_day_that_is_over_still_counts_after_a_restart_but_a_cancelled_day_does_not(yard):
     yard.define(POINT, SECOND, max_days_per_week=1)
     await yard.cancel((await yard.ask("ana", **WEDNESDAY))["id"])

@@ -17,6 +17,8 @@ from sim.runs.run_folder import RunFolder
 from sim.runs.virtual_run import VirtualRun
 from sim.scenario.load import scenario_from_data
 
+pytestmark = pytest.mark.slow
+
 SEEDS = int(os.environ.get("CROWD_SEEDS", "12"))
 DURATION_MS = 12_000
 
@@ -121,7 +123,6 @@ def test_crowds_come_as_written_on_real_processes(tmp_path):
     assert (report.verdict, report.run.scale, report.generator.connection_waits) == ("PASS", 1, 0)
 
 
-@pytest.mark.slow
 def test_random_crowds_come_at_the_same_times_while_a_node_is_frozen(tmp_path):
     times = []
     for name, faults in (("calm", []), ("frozen", [{"kind": "pause", "node": "server1", "at_s": 1, "for_s": 10}])):

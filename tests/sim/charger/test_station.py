@@ -13,6 +13,8 @@ from sim.charger.v201 import Dialect201
 from sim.engine.trace import Trace
 from tests.sim.charger.central import Central, play
 
+pytestmark = pytest.mark.slow
+
 HOUR_S = 3_600
 
 
@@ -339,7 +341,6 @@ def test_whatever_happens_every_watt_hour_is_reported_once(seed, dialect):
     play(story, dialect=dialect, seed=seed)
 
 
-@pytest.mark.slow
 def test_a_seed_plays_the_same_again():
     """Explorations repeat failing runs, callback by callback."""
 

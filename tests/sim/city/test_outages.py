@@ -14,6 +14,8 @@ from sim.runs.run_folder import RunFolder
 from sim.runs.virtual_run import VirtualRun
 from sim.scenario.load import LoadedScenario, scenario_from_data
 
+pytestmark = pytest.mark.slow
+
 SATURDAY = {"start": "2026-05-09T08:00:00-03:00", "duration_s": 36_000, "drain_s": 3_600}
 HOUR_S = 3_600
 

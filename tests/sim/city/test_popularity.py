@@ -16,6 +16,7 @@ def zipf(points: int, exponent: float = 1.5) -> dict[str, float]:
 
 @pytest.mark.parametrize("points", [5, 60, 300])
 @pytest.mark.parametrize("is_group", [False, True])
+@pytest.mark.slow
 def test_each_choice_follows_the_weights_of_the_points_that_are_left(points: int, is_group: bool) -> None:
     weights = zipf(points)
     rng = Random(points)

@@ -7,6 +7,8 @@ from ruamel.yaml import YAML
 
 from tests.sim.cli.commands import recarga
 
+pytestmark = pytest.mark.slow
+
 
 def test_a_project_has_a_service_a_port_and_points_for_each_node(tmp_path):
     changes = ("--set", "network.nodes=4", "--set", "network.container_cpus=0.5")
@@ -75,7 +77,6 @@ def test_what_containers_cannot_play_is_refused_before_anything_starts(tmp_path,
     assert not (tmp_path / "run").exists()
 
 
-@pytest.mark.slow
 def test_without_docker_a_run_suggests_local_mode(tmp_path, monkeypatch):
     monkeypatch.setenv("PATH", str(tmp_path))
     said = recarga("run", "contention", "--mode", "compose", "--out", tmp_path / "run")

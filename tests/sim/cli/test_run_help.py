@@ -9,6 +9,7 @@ from tests.cli_runner import CliRunner
 
 
 @pytest.mark.parametrize("command", [[], ["run"], ["node"], ["client", "point"], ["keys"]])
+@pytest.mark.slow
 def test_the_short_option_prints_the_help(command):
     short, long = (CliRunner().invoke(app, [*command, option]) for option in ("-h", "--help"))
     assert short.exit_code == 0

@@ -16,6 +16,8 @@ from sim.report.files import read_report
 from tests.sim.cli.commands import QUICK, command, recarga
 from tests.support.waiting import wait_until
 
+pytestmark = pytest.mark.slow
+
 LONG = QUICK.replace("duration_s: 60", "duration_s: 3600000").replace("vehicles: 4", "vehicles: 20000")
 
 
@@ -33,7 +35,6 @@ def _report(folder: str) -> dict[str, dict[str, object]]:
     return report
 
 
-@pytest.mark.slow
 def test_the_same_command_comes_to_the_same_hash(quick: Path) -> None:
     """That is what a trace hash is for; another seed comes to another."""
     hashes = []
@@ -149,7 +150,6 @@ def test_a_fault_that_misses_its_moment_is_named_with_its_start(quick: Path, aim
 
 
 @pytest.mark.system
-@pytest.mark.slow
 @pytest.mark.parametrize(("scale", "for_s", "is_stretched"), [(60, 5, True), (1, 1, False)])
 def test_real_nodes_name_the_clock_and_an_outage_that_it_stretches(
     quick: Path, scale: int, for_s: int, is_stretched: bool

@@ -7,6 +7,8 @@ import pytest
 
 from tests.sim.cli.commands import recarga
 
+pytestmark = pytest.mark.slow
+
 SESSIONS = (
     "charger;start;end;kWh\n"
     "Quay 1;2.3.2026 8:00;2.3.2026 12:00;8,5\n"
@@ -53,7 +55,6 @@ def test_sessions_are_shown_with_the_rows_that_are_none(sessions: Path) -> None:
     assert "energy_kwh: column kWh" in text
 
 
-@pytest.mark.slow
 def test_the_scenario_that_show_prints_repeats_the_sessions(
     sessions: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

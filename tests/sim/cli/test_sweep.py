@@ -12,6 +12,8 @@ from tests.sim.cli.commands import PATIENCE_S, Said, command, recarga, running
 from tests.sim.experiments.made import QUICK, scenario_file
 from tests.support.waiting import wait_until
 
+pytestmark = pytest.mark.slow
+
 BUSY = QUICK.replace("duration_s: 600", "duration_s: 3600").replace("rate_per_h: 60", "rate_per_h: 200")
 """About a second of CPU per replication."""
 ARGUMENTS = ("--replications", "2", "--workers", "2", "--out", "out", "--json")
@@ -178,7 +180,6 @@ def test_the_folder_of_another_sweep_is_not_overwritten(tmp_path: Path) -> None:
     assert "2 of the results are from earlier sweeps" in swept("1..3", 2, "--mode", "model").out
 
 
-@pytest.mark.slow
 @pytest.mark.usefixtures("sweeps_in_process")
 def test_a_sweep_of_the_scenarios_own_section(tmp_path: Path) -> None:
     """Without an option."""
@@ -191,7 +192,6 @@ def test_a_sweep_of_the_scenarios_own_section(tmp_path: Path) -> None:
     assert [cell["settings"] for cell in report["cells"]] == [{"fleet.rate_per_h": rate} for rate in (30, 60)]
 
 
-@pytest.mark.slow
 def test_two_runs_are_compared_and_a_regression_has_its_exit_code(tmp_path: Path) -> None:
     """For the CI of who uses it: 99 only where it is asked for."""
     path = scenario_file(tmp_path, QUICK.replace("points_per_node: 2", "points_per_node: 6"))
@@ -219,7 +219,6 @@ def test_two_runs_are_compared_and_a_regression_has_its_exit_code(tmp_path: Path
     assert "holds neither a run" in nothing.err
 
 
-@pytest.mark.slow
 def test_two_runs_of_different_scenarios_are_said_to_differ(tmp_path: Path) -> None:
     """A change of figures may come from there; and a limit that no longer holds is a regression."""
     path = scenario_file(tmp_path)
@@ -233,7 +232,6 @@ def test_two_runs_of_different_scenarios_are_said_to_differ(tmp_path: Path) -> N
     assert recarga("compare", tmp_path / "other", tmp_path / "other", "--fail-on-regression").code == 0
 
 
-@pytest.mark.slow
 @pytest.mark.usefixtures("sweeps_in_process")
 def test_a_comparison_says_which_side_ran_without_nodes(tmp_path: Path) -> None:
     """Its latencies and faults are missing for that reason, not by a change."""
@@ -250,7 +248,6 @@ def test_a_comparison_says_which_side_ran_without_nodes(tmp_path: Path) -> None:
         assert recarga("compare", model, virtual, "--json").events[-1]["without_nodes"] == ["before"]
 
 
-@pytest.mark.slow
 @pytest.mark.usefixtures("sweeps_in_process")
 def test_what_has_no_effect_without_nodes_is_said(tmp_path: Path) -> None:
     """Faults of the scenario do not happen then, which is no reason to leave them out of it."""
@@ -305,7 +302,6 @@ def test_a_sweep_over_points_that_a_replay_ignores_is_an_error(tmp_path: Path, f
     assert not (tmp_path / "out").exists()
 
 
-@pytest.mark.slow
 @pytest.mark.usefixtures("sweeps_in_process")
 def test_a_released_sweep_without_effect_runs_with_a_warning_and_no_answer(tmp_path: Path) -> None:
     said = recarga("sweep", _replay(tmp_path, "acn"), "--set", "network.points_per_node=4,8", *ONCE)

@@ -62,11 +62,13 @@ print(cost_minor(1_000, 189))
 """
 
 
+@pytest.mark.slow
 def test_a_program_plants_its_own_edit_and_a_bug_of_the_catalogue():
     done = subprocess.run([sys.executable, "-c", _PLANTS], capture_output=True, text=True, check=False)
     assert done.stdout == "200\n", done.stderr
 
 
+@pytest.mark.slow
 def test_replaced_code_is_still_found_under_nodes_by_a_program_that_has_not_imported_sim():
     program = "from nodes.deprecated.source_edits import Edit; print(Edit.__module__)"
     done = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True, check=False)

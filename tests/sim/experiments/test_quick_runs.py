@@ -13,6 +13,8 @@ from sim.experiments.replication import Result, Task
 from sim.runs.run_folder import RunFolder
 from sim.scenario.load import load_scenario, scenario_from_data
 
+pytestmark = pytest.mark.slow
+
 SCENARIOS = Path(__file__).parents[3] / "scenarios"
 START = "2026-05-04T00:00:00+00:00"
 LIMITS = [
@@ -162,7 +164,6 @@ def test_random_scenarios_with_tariffs_have_the_same_result_without_files(seed: 
     assert_same_as_with_files(task, tmp_path / "run")
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("name", ["supermarket", "depot", pytest.param("schedulers", marks=pytest.mark.long)])
 def test_the_sweeps_that_come_with_the_package_are_quick(name: str, tmp_path: Path) -> None:
     task = task_of(load_scenario(SCENARIOS / f"{name}.yaml").resolved)

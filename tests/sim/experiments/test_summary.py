@@ -21,6 +21,8 @@ from sim.experiments.summary import _untested
 from sim.report.wording import typeset
 from tests.sim.experiments.made import QUICK, result_of, rising, scenario_file, summed, task_for
 
+pytestmark = pytest.mark.slow
+
 
 def test_pairs_of_the_same_seed_show_what_cells_alone_do_not(tmp_path: Path) -> None:
     """That is what common random numbers are for."""
@@ -128,7 +130,6 @@ def swept(folder: Path, play: Callable[[Task], Result]) -> Path:
     return folder
 
 
-@pytest.mark.slow
 def test_a_small_loss_in_every_pair_is_a_regression_and_noise_is_none(tmp_path: Path) -> None:
     """Both change the mean by about the same."""
     before = swept(tmp_path / "before", lambda task: result_of(task, 0.4 + 0.05 * task.seed))

@@ -17,6 +17,8 @@ from sim.scenario.load import load_scenario
 from sim.scenario.random_faults import RandomFaults
 from sim.scenario.schema import Scenario
 
+pytestmark = pytest.mark.slow
+
 Json = dict[str, Any]
 EXPLORATION = Path(__file__).parents[3] / "scenarios" / "exploration.yaml"
 SEEDS = range(1, 201)
@@ -36,7 +38,6 @@ def scenario(data: Json) -> Scenario:
     return Scenario.model_validate_json(json.dumps(data))
 
 
-@pytest.mark.slow
 def test_every_seed_gives_a_valid_scenario_with_all_faults_listed(worlds: list[Json]) -> None:
     """It is written to the run's folder, replayed from there, and shrunk fault by fault."""
     for seed, world in zip(SEEDS, worlds, strict=True):
@@ -48,7 +49,6 @@ def test_every_seed_gives_a_valid_scenario_with_all_faults_listed(worlds: list[J
         assert isinstance(played.virtual.node_limits(), Limits)
 
 
-@pytest.mark.slow
 def test_the_same_seed_draws_the_same_scenario(data: Json, worlds: list[Json]) -> None:
     """Reports name the seed only."""
     before = json.dumps(data)
@@ -120,7 +120,6 @@ def test_tiny_limits_are_below_the_defaults() -> None:
             assert value < getattr(Limits(), name) or name in ("gossip_flush_ms", "digest_ms", "point_gossip_ms")
 
 
-@pytest.mark.slow
 def test_only_scenarios_with_stations_draw_what_happens_to_them(data: Json, worlds: list[Json]) -> None:
     """Given settings are kept."""
     assert not any("stations" in world["network"] for world in worlds)
@@ -131,7 +130,6 @@ def test_only_scenarios_with_stations_draw_what_happens_to_them(data: Json, worl
     assert len({each["offline_per_hour"] for each in drawn}) > 2
 
 
-@pytest.mark.slow
 def test_only_stations_with_quirks_draw_how_common_those_are(data: Json) -> None:
     """In some seeds all stations are well-behaved, because quirks hide other bugs."""
 

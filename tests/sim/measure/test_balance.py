@@ -11,6 +11,8 @@ from sim.report import power
 from sim.report.html import render
 from tests.sim.measure.planning import play
 
+pytestmark = pytest.mark.slow
+
 NOON = ("2026-06-01 10:00", "2026-06-01 14:00")
 EVENING = ("2026-06-01 18:00", "2026-06-01 23:00")
 FILES = {

@@ -4,6 +4,8 @@ import pytest
 
 from tests.sim.measure.planning import CAR, play
 
+pytestmark = pytest.mark.slow
+
 CHEAPEST = {"limit_w": 50_000, "scheduler": "cheapest", "knows_departures": True, "period_s": 900}
 RATES = {"rates.csv": "time,price\n00:00,0.10\n05:00,0.40\n"}
 

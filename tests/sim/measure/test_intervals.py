@@ -1,9 +1,12 @@
 from itertools import pairwise
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
 from sim.measure.intervals import Interval, clipped, covering_grid, length, on_grid, overlaps, union
+
+pytestmark = pytest.mark.slow
 
 INTERVALS = st.lists(
     st.tuples(st.integers(0, 60), st.integers(1, 20)).map(lambda pair: (pair[0], sum(pair))), max_size=9

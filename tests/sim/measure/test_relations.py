@@ -9,6 +9,8 @@ from sim.report.html import render
 from sim.report.model import Note
 from tests.sim.measure.planning import play
 
+pytestmark = pytest.mark.slow
+
 STAYS = [("2026-06-01 10:00", "2026-06-01 14:00", 20)] * 3 + [("2026-06-01 18:00", "2026-06-01 23:00", 30)]
 POWER = {
     "limit_w": 50_000,

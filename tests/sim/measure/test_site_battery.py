@@ -11,6 +11,8 @@ from sim.power_log import read_power_log
 from sim.report.balance import figure_rows, sentences, table
 from tests.sim.measure.planning import CAR, play, report_of, scenario
 
+pytestmark = pytest.mark.slow
+
 FILES = {
     "peak.csv": "time,power_kw\n00:00,20\n08:00,100\n11:00,20\n",
     "flat.csv": "time,power_kw\n00:00,50\n",
@@ -75,7 +77,6 @@ def test_a_long_day_spoils_only_its_own_month(tmp_path):
     assert site.balance.bill.peaks_w["2026-07"] < 41_000
 
 
-@pytest.mark.slow
 def test_it_pays_for_a_higher_peak_that_only_many_cheap_nights_earn_back(tmp_path):
     power = SHAVING | {"load": "flat.csv", "prices": "rates.csv"}
     (site,) = hall(tmp_path, power, start="2026-06-15 13:00", days=16).power

@@ -13,6 +13,8 @@ from sim.measure.year import seasonal_inputs, year_of
 from sim.report.run_files import read_run_files
 from tests.sim.measure.planning import CAR, play, scenario
 
+pytestmark = pytest.mark.slow
+
 HEADER = "vehicle,days,out,back,kwh\n"
 FILES = {
     "working.csv": f"{HEADER}1,Mo-Fr,07:00,10:00,20\n",
@@ -235,7 +237,6 @@ YEARLY = {"demand_charge_per_kw": 100, "demand_charge_period": "year"}
 MONTHLY = {"demand_charge_per_kw": 10}
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("power", "kw_at", "words"),
     [
@@ -252,7 +253,6 @@ def test_a_peak_that_the_run_misses_gives_no_year(tmp_path, power, kw_at, words)
     assert works(tmp_path, power, kw_at, days=61).bill_per_year_minor
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("power", "kw_at", "options"),
     [

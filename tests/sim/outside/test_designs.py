@@ -13,6 +13,8 @@ from sim.errors import TargetError
 from sim.outside.checks import Check
 from tests.sim.outside.designs import SWITCHES, Design, DesignedHalls
 
+pytestmark = pytest.mark.slow
+
 SEED = int(os.environ.get("SERVER_DESIGN_SEED", "1"))
 
 

@@ -17,6 +17,8 @@ from sim.scenario.schema import Scenario
 from tests.sim.outside.halls import Halls, Shape
 from tests.sim.outside.servers import serving
 
+pytestmark = pytest.mark.slow
+
 BOOKS = ("places", "windows", "slots", "nights")
 SHAPES = [Shape(*choice) for choice in product(BOOKS, (1, 3), (False, True), (None, "id"), (0, 12))]
 WINDOW_BUGS = ("begun", "midnight", "month-end", "days", "half-hour", "offset", "within", "around")
@@ -58,7 +60,6 @@ async def test_a_right_server_passes(run, shape, seed):
     assert bool(halls.bookings) == (shape.cancels_by is None)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("books", BOOKS)
 async def test_a_right_server_with_few_points_of_several_places_passes_the_churn(run, books):
     report = await run(Halls(Shape(books, places=2, fixed_points=2)), churn_s=0.5, crowd=8)
@@ -127,7 +128,6 @@ async def test_a_kill_checks_earlier_bookings_when_no_point_is_free(run, has_lis
     assert Check.DURABLE in with_verdict(report, verdict)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("shape", "bug", "commands", "holders"),
     [

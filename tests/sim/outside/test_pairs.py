@@ -14,6 +14,8 @@ from sim.scenario.race import RaceSettings
 from tests.sim.outside.halls import Halls, Shape, pause
 from tests.sim.outside.records import booking, cancel, point, race
 
+pytestmark = pytest.mark.slow
+
 
 class RacyHalls(Halls):
     """A server that is right for one request at a time, and pauses between a read and a write in one route."""
@@ -157,7 +159,6 @@ async def test_further_races_use_later_days_and_end_at_a_number_of_points(run, m
     assert report.races[0].played >= least_races
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("shape", [Shape(), Shape("places", 3, has_lists=True)], ids=str)
 async def test_further_races_use_cancelled_points_again(run, shape):
     short = Halls(shape)

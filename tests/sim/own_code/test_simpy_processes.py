@@ -26,6 +26,7 @@ def play(behaviour, vehicles=1, mode="model", **habits):
 
 
 @pytest.mark.parametrize("mode", ["virtual", "model"])
+@pytest.mark.slow
 def test_drawn_programs_log_the_same_as_in_plain_simpy(mode):
     programs = []
 

@@ -11,6 +11,8 @@ import pytest
 from sim.planted_bugs import Change, PlantingError
 from sim.planted_bugs.planting import find_target
 
+pytestmark = pytest.mark.slow
+
 ROOT = Path(__file__).parents[3]
 
 
@@ -36,7 +38,6 @@ print(len(modules) > 10, sorted(modules & sys.modules.keys()))
     assert printed(program) == "True []"
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("imported", ["", "import nodes.domain.charging_rules\n"], ids=["later", "before"])
 def test_modules_that_import_a_function_by_name_get_the_bug_too(imported: str) -> None:
     """Imported before or after the planting. Other processes don't have the bug."""

@@ -21,6 +21,8 @@ from sim.runs.run_folder import RunFolder
 from sim.runs.virtual_run import VirtualRun
 from sim.scenario.load import scenario_from_data
 
+pytestmark = pytest.mark.slow
+
 HOUR = {"duration_s": 3600, "drain_s": 1800}
 SITE = {"nodes": 1, "points_per_node": 4}
 FIGURES = ("served_share", "waiting_mean_s", "refused_share", "busy_share", "energy_kwh_per_h", "revenue")

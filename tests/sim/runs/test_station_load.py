@@ -274,6 +274,7 @@ def test_stations_connect_along_the_ramp_and_come_back_after_a_storm_in_virtual_
         ("{at_s: 5, for_s: 5}, {at_s: 6, for_s: 20}", "2 stations came back within 0 s"),
     ],
 )
+@pytest.mark.slow
 def test_recovery_is_right_after_storms_that_hit_nobody_or_overlap(tmp_path: Path, storms: str, expected: str) -> None:
     changes = short("per_node=2", f"storms=[{storms}]", "pause_s={constant: 100}", duration_s=30)
     loaded = load_scenario(SCENARIO, [*changes, "slo=[ocpp.recovery_s < 10]"])

@@ -21,6 +21,8 @@ from sim.report.run_files import read_run_files
 from sim.runs.run_folder import RunFolder
 from sim.scenario.load import scenario_from_data
 
+pytestmark = pytest.mark.slow
+
 Data = dict[str, Any]
 IDLE = {"energy": 0.289, "start_fee": 1, "idle": {"after_min": 10, "per_min": 0.1}}
 VAN = {
@@ -161,7 +163,6 @@ def mixed(**site: Any) -> Data:
     return scenario
 
 
-@pytest.mark.slow
 def test_model_and_nodes_give_the_same_revenue(tmp_path: Path) -> None:
     """Requests take time only with nodes, which may move a bill by a second."""
     model, nodes = (played(mixed(), tmp_path / mode, mode) for mode in ("model", "virtual"))

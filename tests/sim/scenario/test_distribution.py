@@ -91,6 +91,7 @@ SHAPES = st.one_of(
 
 @settings(max_examples=300)
 @given(SHAPES, st.none() | NUMBER, st.none() | NUMBER, st.integers())
+@pytest.mark.slow
 def test_every_valid_distribution_can_be_drawn(
     shape: dict[str, object], low: float | None, high: float | None, seed: int
 ) -> None:

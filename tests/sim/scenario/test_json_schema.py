@@ -16,6 +16,8 @@ from sim.scenario.load import load_scenario
 from sim.scenario.schema import Scenario
 from tests.sim.scenario.scenario_files import SMALLEST
 
+pytestmark = pytest.mark.slow
+
 SCENARIOS = Path(__file__).parents[3] / "scenarios"
 COMMITTED = sorted(SCENARIOS.glob("*.yaml"))
 DAY = "arrival,departure,delivered_energy (kWh),station_id\n{0}T08:00:00-07:00,{0}T09:00:00-07:00,7.5,CA-1\n"
@@ -40,7 +42,6 @@ def test_every_scenario_of_the_project_is_valid_and_names_its_schema(path: Path,
     assert fleet.size + len(fleet.city.stations) >= 1 or "crowds:" in path.read_text()
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("path", COMMITTED, ids=lambda path: path.stem)
 def test_editors_find_nothing_wrong_with_the_scenarios_of_the_project(path: Path) -> None:
     """They check formats, too."""
@@ -56,7 +57,6 @@ def test_there_are_scenarios() -> None:
     assert {"smoke", "rush_hour"} <= {path.stem for path in COMMITTED}
 
 
-@pytest.mark.slow
 def test_the_committed_schema_is_up_to_date() -> None:
     """``make schemas`` updates it."""
     committed = (SCENARIOS / "scenario.schema.json").read_text()

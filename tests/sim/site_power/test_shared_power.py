@@ -242,9 +242,9 @@ def test_a_scheduler_that_raises_is_a_warning_and_its_file_is_part_of_the_scenar
     power = {"limit_w": 10_000, "scheduler": "own.py:schedule", "period_s": HOUR}
     scenario = loaded(tmp_path, power, site={"vehicles_per_day": 6}, fleet=VISITORS)
     played(scenario, run := tmp_path / "run")
-    before = _file_hashes(scenario.scenario)
+    before = _file_hashes(scenario.scenario, scenario.resolved)
     own.write_text("def schedule(situation):\n    return {}\n")
-    assert _file_hashes(scenario.scenario) != before
+    assert _file_hashes(scenario.scenario, scenario.resolved) != before
     own.unlink()
     notes = {note.key: note for note in build_report(run, audit(run).to_json()).notes}
     assert notes["power.scheduler"].is_warning

@@ -9,6 +9,7 @@ VALUES = strategies.lists(strategies.one_of(strategies.just(0.0), strategies.flo
 
 
 @given(strategies.lists(VALUES, min_size=1, max_size=5), strategies.floats(0.001, 1))
+@pytest.mark.slow
 def test_a_merged_percentile_is_that_of_all_values_together(runs: list[list[float]], share: float) -> None:
     """To within a hundredth, whatever the values are and however they are spread over runs."""
     merged = Histogram.merged(map(Histogram, runs))

@@ -246,6 +246,7 @@ def test_at_constant_power_the_cost_does_not_depend_on_the_interval_of_the_sampl
 
 @settings(max_examples=40, derandomize=True)
 @given(st.lists(st.tuples(st.sampled_from([*ChargeState, 0, 10, 900, -30]), st.integers(0, 20), st.integers(0, 9))))
+@pytest.mark.slow
 def test_any_reports_give_a_usage_whose_idle_time_is_outside_all_pauses(reports: list[tuple[Any, int, int]]) -> None:
     charge = Charge().begin()
     now = 0.5

@@ -21,6 +21,8 @@ from nodes.domain.tariffs.pricing import (
 )
 from tests.nodes.domain.tariffs.pricing.tariffs import MINUTE, at, element, tariff_of, totals
 
+pytestmark = pytest.mark.slow
+
 SEEDS = range(100)
 NIGHTS = [
     ("Europe/Berlin", "2026-03-28T22:00"),  # clocks go forward
