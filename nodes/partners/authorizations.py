@@ -62,7 +62,7 @@ class Authorizations:
             id=self._random_bytes(12).hex(),
             contract_id=contract.id,
             point_id=point_id,
-            from_ms=getattr(booking, "start_ms", None) or self._clock.counted_ms(),  # a leap in doubt may be wrong
+            from_ms=getattr(booking, "start_ms", None) or self._clock.earliest_ms(),
             until_ms=end_ms,
             key=key and contract.key(key),
             trip_id=booking.trip_id if isinstance(booking, PrepareStop) else None,
@@ -124,14 +124,14 @@ class Authorizations:
             id=name,
             contract_id=contract.id,
             point_id=asked.point_id,
-            from_ms=max(card.created_ms, self._clock.counted_ms() - _BACKLOG_MS),
+            from_ms=max(card.created_ms, self._clock.earliest_ms() - _BACKLOG_MS),
             until_ms=self._clock.latest_ms() + _CHECK_COVERS_MS,
             is_for_card=True,
         )
         if offline_ms:
             # An authorization with the contract's id is never used up, so it covers any number of unchecked charges.
             until_ms = check.until_ms + offline_ms
-            from_ms = max(card.created_ms, self._clock.counted_ms() - _BACKLOG_MS - offline_ms)
+            from_ms = max(card.created_ms, self._clock.earliest_ms() - _BACKLOG_MS - offline_ms)
             self._save_check(replace(check, id=contract.id, point_id=None, from_ms=from_ms, until_ms=until_ms))
         check = await self._with_published(check)
         await self._journal.flushed(self._save_check(check))

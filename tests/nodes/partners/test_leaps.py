@@ -57,3 +57,14 @@ async def test_a_home_that_has_started_with_a_slow_clock_vouches_for_the_true_ti
     await rig.clock.machine.advance(10)
     authorization = await rig.partners.authorizations.for_booking(ANAS, POINT, PlugIn("ana"), None)
     assert authorization.covers(true_ms + 10_000)
+
+
+async def test_a_charge_is_vouched_for_while_a_starting_home_holds_a_leap_silently():
+    rig = home_after_leap(2 * HOUR_MS)
+    rig.clock.believe("the node has stopped")
+    rig.clock.resume(StartTime(last_ms=NOW_MS, gap_max_ms=24 * HOUR_MS))
+    assert not rig.clock.is_in_doubt()
+    await rig.partners.authorizations.for_booking(ANAS, POINT, PlugIn("ana"), None)
+    rig.clock.machine.civil_ms = NOW_MS
+    await rig.clock.machine.advance(3_600)
+    assert await is_accepted(rig, bill_of(started_ms=NOW_MS, ended_ms=NOW_MS + HOUR_MS))
