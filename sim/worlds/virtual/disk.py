@@ -16,6 +16,7 @@ from pathlib import Path
 from random import Random
 from typing import Protocol
 
+from nodes.domain.timekeeping import ClockMark
 from nodes.errors import StoreFull
 from nodes.ports import Batch
 from nodes.store.batch import rows_of
@@ -166,6 +167,8 @@ class VirtualDisk:
         self.slowness = 1.0
         self.on_commit: Callable[[float], None] = lambda _: None
         """Called at the beginning of a commit with its duration in seconds."""
+        self.has_only_marked_time = False
+        """Whether the latest commit has nothing but the node's time, which even an idle node stores every minute."""
         self.database = SqliteDatabase(folder, node_id, answer_retention_s=answer_retention_s, settings=FLEETING)
         self.contents = DiskContents(node_id)
         self._node_id = node_id
@@ -197,6 +200,7 @@ class VirtualDisk:
         if self.cpu is not None:
             takes_s += self.cpu.commit(len(batch))
         self._sync_after(takes_s, batch, done)
+        self.has_only_marked_time = len(batch) == 1 and (ClockMark, self._node_id) in batch.registered
         self.on_commit(takes_s)
         return done
 

@@ -10,12 +10,14 @@ from contextlib import suppress
 from typing import Protocol
 
 from nodes.domain.events import ReservationPrepared
+from nodes.domain.timekeeping import ClockMark
 from nodes.domain.trips.trip import TripCancelAsked, TripConfirmed
 from nodes.node import Node
 from nodes.ports import JournalEvent
 from nodes.requests.request import ReadSnapshot, Request
 from sim.scenario.faults import Moment
 from sim.worlds.virtual.clock import VirtualClock
+from sim.worlds.virtual.disk import VirtualDisk
 
 _WHEN_DURABLE: dict[type, Moment] = {
     ReservationPrepared: "trip_prepared",
@@ -33,6 +35,7 @@ class Host(Protocol):
     id: str
     node: Node | None
     clock: VirtualClock
+    disk: VirtualDisk
 
     def hold(self) -> bool:
         """Suspend the process. Returns False if no process is running freely."""
@@ -65,7 +68,8 @@ class Moments:
         def on_records(records: Sequence[object]) -> None:
             if any(isinstance(record, TripConfirmed) for record in records):
                 self.report(host, "trip_decided")
-            self.report(host, "change")
+            if list(map(type, records)) != [ClockMark]:
+                self.report(host, "change")
 
         def on_durable(events: Sequence[JournalEvent]) -> None:
             for journal_event in events:
@@ -88,6 +92,8 @@ class Moments:
 
     def report(self, host: Host, moment: Moment) -> None:
         """Hold a host's process for the first fault that waits for this moment, if any."""
+        if moment in ("commit", "answer") and host.disk.has_only_marked_time:
+            return  # no request depends on this commit
         waiting = self._waiting.get((host.id, moment))
         if waiting and not waiting[0].done() and host is self._hosts[host.id] and host.hold():
             waiting[0].set_result(host)
