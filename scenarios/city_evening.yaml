@@ -2,8 +2,8 @@
 # Races for chargers and a killed node; 'make run' runs it.
 name: city_evening
 description: >-
-  An evening in a city: three companies, 180 points, 1,000 drivers. Taxis watch the few fast chargers, and race for each one
-  that is freed. At 18:00 a match ends and some 250 drivers open the app. In that burst one company's server is killed.
+  An evening in a city: three companies, 180 points, 1,000 drivers. Taxis race for the few fast chargers.
+  At 18:00 a match ends, some 250 drivers open the app, and a server is killed.
 seed: 1
 time:
   start: 2026-05-04T17:00:00-03:00
