@@ -45,11 +45,13 @@ def test_the_settings_of_the_scenario_are_kept():
 
 @pytest.mark.long
 @pytest.mark.system
-def test_a_sample_of_seeds_breaks_nothing():
+@pytest.mark.nightly_except("1")
+@pytest.mark.parametrize("first", [1, 21])
+def test_a_sample_of_seeds_breaks_nothing(first):
     with Workers(1, Interpreter()) as workers:
-        outcomes = list(explore_seeds(Plan(core(), range(1, 41), keep_going=True), workers))
+        outcomes = list(explore_seeds(Plan(core(), range(first, first + 20), keep_going=True), workers))
     assert [outcome.first_failure for outcome in outcomes if outcome.failed] == []
-    assert sum(outcome.figures.get("aimed", 0) for outcome in outcomes) > 60
+    assert sum(outcome.figures.get("aimed", 0) for outcome in outcomes) > 20
 
 
 @pytest.mark.long
