@@ -51,7 +51,7 @@ def test_a_sample_of_seeds_breaks_nothing(first):
     with Workers(1, Interpreter()) as workers:
         outcomes = list(explore_seeds(Plan(core(), range(first, first + 20), keep_going=True), workers))
     assert [outcome.first_failure for outcome in outcomes if outcome.failed] == []
-    assert sum(outcome.figures.get("aimed", 0) for outcome in outcomes) > 20
+    assert sum(outcome.figures.get("aimed", 0) for outcome in outcomes) > 30
 
 
 @pytest.mark.long
