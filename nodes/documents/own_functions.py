@@ -133,7 +133,7 @@ class _Importer:
         self,
         name: str,
         globals: Any = None,  # noqa: A002 - the signature of ``__import__``
-        locals: Any = None,  # noqa: A002
+        locals: Any = None,  # noqa: A002 - the signature of ``__import__``
         fromlist: Sequence[str] = (),
         level: int = 0,
     ) -> ModuleType:

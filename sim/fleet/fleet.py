@@ -155,6 +155,7 @@ class Fleet:
         for steered in self._scenario.fleet.classes:
             if steered.behaviour is not None:  # loaded only now, because a worker process gets this object as a pickle
                 client.behaviours[steered.name] = steered.behaviour, load(steered.behaviour, "behaviour")
+                # SimPy has no hook for new processes, and binds ``process`` to each instance in this way itself.
                 client.environment.process = partial(start_process, client.environment)  # type: ignore[method-assign]
         return client.environment.process(self._send_off(client, kind or Vehicle))
 

@@ -83,10 +83,9 @@ def _converted(value: Value, units: list[str], beside: Value) -> Value:
     number gets the resulting unit.
     """
     if isinstance(value, Term):
-        is_sum = value.operator in "+-"
-        is_constant = not figures_in(value)
-        other = beside if is_constant else value if is_sum else Number(1)
-        return replace(value, left=_converted(value.left, units, other), right=_converted(value.right, units, other))
+        if figures_in(value):  # a summand has its sum's unit, and a factor has no such context
+            beside = value if value.operator in "+-" else Number(1)
+        return replace(value, left=_converted(value.left, units, beside), right=_converted(value.right, units, beside))
     if not isinstance(value, Number) or not value.unit:
         return value
     written = UNITS[value.unit]
@@ -163,7 +162,9 @@ def _mismatch(comparison: Comparison, text: str) -> str | None:
         if not are_unlike or dimensions == (_MEAN, SHARE):
             return None
         meant = _with_figure_for(bound.unit, side, text)
-    elif dimensions[0] == COUNT and GROUPED.fullmatch(bound.text) and bound.text.endswith("00"):  # not 99.999
+    elif (
+        dimensions[0] == COUNT and GROUPED.fullmatch(bound.text) and not bound.text.startswith("99.")
+    ):  # as in 99.999 %
         meant = _with_bound(comparison, text, bound.text.replace(".", ""))
     elif dimensions[0] == COUNT and _is_misleading_fraction(comparison, side, bound):
         meant = _in_percent(comparison, text, bound) if _has_whole(side) and bound.value < 100 else None
@@ -214,10 +215,10 @@ def _lacks_percent_sign(share: Value, bound: Number) -> bool:
         return bound.value > 1
     if isinstance(share.left, Number):
         return share.operator == "-" and share.left.value > 1
-    if {figure.name for figure in figures_in(share)} == {"unavailable", "unknown", "offered"} and _has_whole(
-        share.left
-    ):
-        return bound.value >= 1  # an error rate
+    names = {figure.name for figure in figures_in(share)}
+    is_error_rate = names == {"unavailable", "unknown", "offered"} and _has_whole(share.left)
+    if is_error_rate:
+        return bound.value >= 1
     return bound.value > 1 and _as_share(share.left, beside=_PERCENTAGE) == share
 
 

@@ -14,7 +14,7 @@ from sim.wording import duration, numeral
 
 
 class _Cost(NamedTuple):
-    """The cost of one thing in a run, with its audit and report, as measured in virtual time on one server core."""
+    """The estimated cost of one vehicle, request, point or view, with audit and report, on one server core."""
 
     cpu_ms: float
     memory_kb: float

@@ -52,6 +52,7 @@ def test_a_short_form_means_the_long_one(short, long):
         ("errors / offered < 1", "you probably meant 'errors / offered < 1 %'"),
         ("goodput > 10/h", "you probably meant 'rate(goodput) > 10/h'"),
         ("100 - error_rate > 99", "it compares a share with 99"),
+        ("goodput >= 1.250", "you probably meant 'goodput >= 1250'"),
         ("errors < 2.5", "you probably meant 'errors < 2.5 %'"),
         ("errors / offered < 5", "you probably meant 'errors / offered < 5 %'"),
         ("60 >= served_share", "you probably meant '60 % >= served_share'"),
