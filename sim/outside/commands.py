@@ -19,8 +19,10 @@ from sim.wording import numeral
 
 _EACH_DRIVER = "EACH"
 """Stands for the driver's letter in the body of a loop."""
-_SHELL_LEAD_S = 3
+_SHELL_LEAD_S = 5
 """Time that the commands get to book a window before the window begins."""
+_UTC_FUNCTION = 'utc() { date -u -d "@$1" "+$2" 2>/dev/null || date -u -r "$1" "+$2"; }'
+"""A shell function that formats a Unix time, with GNU's or BSD's ``date``. Starting Python could use up the lead."""
 
 
 def curl_lines(violation: Violation, wait_s: float) -> list[str]:
@@ -143,6 +145,7 @@ def _with_new_id(call: Call, ids: dict[Call, Any], variables: dict[str, str]) ->
 def _times_from_now(calls: list[Call], began_at: datetime, variables: dict[str, str]) -> Iterator[str]:
     """Yield shell lines that shift the requests' times to the moment of the replay, and add their variables."""
     times = times_in(" ".join(call.sent_text for call in calls))
+    yield _UTC_FUNCTION
     if any(call.window and call.window.start < began_at for call in calls):
         yield "NOW=$(($(date +%s) / 3600 * 3600))"
         from_s = began_at.timestamp() // 3600 * 3600
@@ -159,8 +162,7 @@ def _times_from_now(calls: list[Call], began_at: datetime, variables: dict[str, 
         else:
             form = re.sub(r"^.{10}(.).{5}", r"%F\1%R", text)
             form = re.sub(r"%R:\d\d", "%T", form)
-            program = f"import time; print(time.strftime('{form}', time.gmtime($NOW + {ahead_s})))"
-            yield f'TIME{number}=$(python3 -c "{program}")'
+            yield f"TIME{number}=$(utc $((NOW + {ahead_s})) {shlex.quote(form)})"
 
 
 def _at_once(calls: list[Call], ids: dict[Call, Any], variables: dict[str, str]) -> list[str]:

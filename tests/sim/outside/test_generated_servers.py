@@ -135,6 +135,7 @@ async def test_a_kill_checks_earlier_bookings_when_no_point_is_free(run, has_lis
         (Shape(), "move", 3, 2),
         (Shape("places"), "cancel-again", 5, 2),
         (Shape(places=20), "half-hour", 2, 21),
+        pytest.param(Shape(), "begun", 2, 2, marks=pytest.mark.long),
         pytest.param(Shape(), "beginning", 2, 2, marks=pytest.mark.long),
     ],
     ids=str,
@@ -149,6 +150,7 @@ def test_the_shortest_sequence_overbooks_a_fresh_point_from_a_shell(shape, bug, 
     assert script.count("curl ") == 1 + commands, script
     assert (len(halls.bookings), done.stderr) == (holders, ""), script
     assert done.stdout.endswith(" 200\n")
+    assert "python" not in script.partition("NOW=")[2], "an interpreter's start may take until the window has begun"
 
 
 @pytest.mark.parametrize(
