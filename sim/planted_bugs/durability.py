@@ -165,6 +165,12 @@ def batch_in_two_transactions(original: Callable[..., None], database: Database,
     original(database, type(batch)(answers=batch.answers))
 
 
+@planted_bug("nodes.store.database:Database.append", "P4", budget_seeds=20)
+def batch_keeps_one_key(original: Callable[..., None], database: Database, batch: Batch) -> None:
+    """The store writes only the last idempotency key of each batch. Reported as ``answer-lost``."""
+    original(database, replace(batch, answers=batch.answers[-1:]))
+
+
 def _never_stored(original: Callable[..., bool], cache: IdempotencyCache, key: str, now_ms: int) -> bool:
     return False
 

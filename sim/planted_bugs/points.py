@@ -130,6 +130,17 @@ def restart_excuses_nobody(original: Callable[..., None], node_actor: Any, point
 
 
 @planted_bug(
+    "nodes.util.trusted_clock:TrustedClock.note_gap",
+    "P8",
+    budget_seeds=10,
+    scenario=("pause",),
+    faults=({"kind": "pause", "node": "server1", "at_s": 1_500, "for_s": 280},),
+)
+def freeze_excuses_nobody(original: Callable[..., None], clock: TrustedClock) -> None:
+    """A driver who came while the node was frozen is a no-show. Reported as ``fee-for-outage``."""
+
+
+@planted_bug(
     "nodes.actors.point_actor:PointActor.note_leap",
     "P8",
     budget_seeds=10,

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Coroutine
+from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
 from sim.planted_bugs.planting import planted_bug
@@ -12,7 +13,7 @@ if TYPE_CHECKING:
     from nodes.domain.decide import Decision
     from nodes.domain.point import Point
     from nodes.domain.trips.trip import TripStatus
-    from nodes.requests.request import ReadDecision
+    from nodes.requests.request import ReadDecision, Request
     from nodes.responses.answer import Answer
     from nodes.trips.coordinator import Coordinator
     from nodes.trips.participant import InDoubtStops
@@ -67,6 +68,12 @@ async def every_stop_belongs(
 
     status, _ = await original(coordinator, query)
     return status, status is TripStatus.CONFIRMED
+
+
+@planted_bug("nodes.trips.preparation:Preparation._request", "P4", budget_seeds=10, needs_trips=True)
+def stops_share_a_key(original: Callable[..., Request], self: Any, at: int, index: int, point_id: str) -> Request:
+    """A coordinator prepares all stops of a trip under one idempotency key. Reported as ``two-effects``."""
+    return replace(original(self, at, index, point_id), key=original(self, 0, 0, point_id).key)
 
 
 @planted_bug(
