@@ -16,7 +16,7 @@ from amqtt.broker import Broker
 from fastapi import Body, FastAPI, Request, Response
 from fastapi.routing import APIRoute
 from paho.mqtt import client as paho
-from simpy import Environment, Event
+from simpy import Environment, Event, Process
 from simpy.events import NORMAL
 from starlette.middleware.errors import ServerErrorMiddleware
 from starlette.middleware.gzip import GZipMiddleware
@@ -283,6 +283,31 @@ def test_a_simpy_event_can_be_given_its_outcome_directly():
     event._ok = True
     event._value = 7
     assert (event.triggered, event.ok, event.value) == (True, True, 7), f"{SIMPY}: Event._ok and _value have changed"
+
+
+def test_a_simpy_process_takes_each_step_in_a_method_that_can_be_overridden():
+    times = []
+
+    class Watched(Process):
+        def _resume(self, event):
+            times.append(self.env.now)
+            super()._resume(event)
+
+    environment = Environment()
+    environment.run(Watched(environment, (environment.timeout(delay) for delay in (1, 2))))
+    assert times == [0, 1, 3], f"{SIMPY}: Process._resume has changed, which OwnProcess overrides"
+
+
+async def test_an_asyncio_task_knows_whether_its_error_was_read():
+    async def fail():
+        raise KeyError
+
+    task = asyncio.create_task(fail())
+    await asyncio.wait([task])
+    why = f"{ASYNCIO}: Task._log_traceback no longer marks an unread error, by which a user's tasks are blamed"
+    assert task._log_traceback, why
+    task.exception()
+    assert not task._log_traceback, why
 
 
 def test_asyncios_handles_have_the_attributes_that_are_set() -> None:
