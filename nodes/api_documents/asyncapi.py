@@ -155,7 +155,7 @@ CHANNELS: tuple[Channel, ...] = (
         "Points of a node that change often (only in a small network)",
         "For other nodes: the state of points that have changed again within a second of their last "
         "`disponibilidade` message. Sent at most four times a second. Other subscribers don't need this "
-        "topic, because the next `disponibilidade` message follows. Nodes of earlier versions don't send it. "
+        "topic, because the next `disponibilidade` message follows. "
         "`points_hash` is as in `digest`.",
         {"points": [_availability()], "points_hash": "5f2c1a9b7e3d4c60"},
     ),
@@ -179,7 +179,7 @@ CHANNELS: tuple[Channel, ...] = (
         "How long the states of a node's points are valid",
         "After `valid_until_ms`, treat the states of the node's points as unknown: the node has stopped, "
         "crashed or lost the broker. A running node sends a new time every 20 s, which is a minute ahead; "
-        "allow for differences between clocks. Nodes of earlier versions don't send this message.",
+        "allow for differences between clocks.",
         {"valid_until_ms": EXAMPLE_MS + 60_000},
     ),
 )
