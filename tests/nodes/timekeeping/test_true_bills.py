@@ -42,6 +42,17 @@ def test_a_bill_that_a_slow_clock_has_dated_is_named(tmp_path, corrected):
     assert outcome_of(day, tmp_path).is_named
 
 
+@pytest.mark.parametrize(("error", "restart"), [(20, 65), (60, 65), (20, 70), (120, 70), (540, 70)])
+def test_a_bill_that_an_earlier_process_has_dated_in_the_future_is_named(tmp_path, error, restart):
+    day = Day(Version.V1_6, takes_node_time=True, wrong_clock=WrongClock(-20, 70, error, True), restarts=(restart,))
+    assert outcome_of(day, tmp_path).is_named
+
+
+def test_a_slow_clock_that_is_corrected_after_the_start_names_no_earlier_bill(tmp_path):
+    day = Day(Version.V1_6, wrong_clock=WrongClock(80, 82, -180, is_from_boot=True))
+    assert not outcome_of(day, tmp_path).is_named
+
+
 def test_a_bill_across_a_pause_is_not_named(tmp_path):
     assert not outcome_of(Day(Version.V1_6, outage=Outage(12, 32, is_pause=True)), tmp_path).is_named
 
