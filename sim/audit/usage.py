@@ -59,12 +59,12 @@ class Stage(NamedTuple):
         stop_ms = end_ms
         end_ms = max([end_ms, *(until_ms for _, until_ms in _long(parked))])
         curve += [(end_ms, row.energy_wh)] * (end_ms > stop_ms)
-        idle, paused = self._stops(curve, stop_ms)
+        idle, resting = self._stops(curve, stop_ms)
         parked = _without(self._quiet(curve, parked), self._times_of("offline", end_ms))
         skipped = self._times_of("skipped", end_ms)
         idle = _without(_long(merged([*idle, *parked])), skipped)
         skipped = _without(skipped, list(self._shown_charging(curve, skipped)))
-        paused = _without(merged([*paused, (stop_ms, end_ms)]), idle)
+        paused = _without(merged([*resting, (stop_ms, end_ms)]), idle)
         volts = 230 if row.max_power_w <= _AC_MAX_W else 400
         currents = [(a, (y - x) * _MS_PER_HOUR // (volts * (b - a))) for (a, x), (b, y) in pairwise(curve) if b > a]
         reserved = None if self.reserved_ms is None else (min(self.reserved_ms, start_ms), start_ms, False)
@@ -123,7 +123,7 @@ class Stage(NamedTuple):
         return [(row.started_ms, 0), *sorted(by_time.items())]
 
     def _stops(self, curve: Curve, end_ms: int) -> tuple[list[Interval], list[Interval]]:
-        """Return the session's idle intervals and paused intervals."""
+        """Return the session's idle intervals, and all intervals in which no energy flowed."""
         row = self.row
         said_idle, said_paused, limited, offline = (
             self._times_of(state, end_ms) for state in ("idle", "paused", "limited", "offline")
@@ -145,7 +145,7 @@ class Stage(NamedTuple):
             if energy_wh - base_wh > _CHARGED_WH or (full_wh is not None and energy_wh - full_wh <= _CHARGED_WH):
                 idle.append((from_ms, until_ms))
                 full_wh = energy_wh
-        return idle, _without(self._quiet(curve, [*said_paused, *limited, *over, *_long(said_idle)]), idle)
+        return idle, self._quiet(curve, [*said_paused, *limited, *over, *_long(said_idle)])
 
     def _times_of(self, state: str, end_ms: int) -> list[Interval]:
         track = next(track for track in _TRACKS if state in track)

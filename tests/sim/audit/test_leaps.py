@@ -4,6 +4,8 @@ from pathlib import Path
 
 import pytest
 
+from sim.audit.rows import Event, SessionRow
+from sim.audit.usage import Stage
 from tests.sim.audit.run_folder import RunFolder
 from tests.sim.audit.scripted_run import C, at, scripted_run
 
@@ -102,3 +104,12 @@ def test_a_pause_that_began_while_the_node_was_down_is_no_outage_of_the_next_pro
     add_fault(run, "pause", 112, "mending")
     release(run, scripted_run().ids["elsewhere"], 120, status="NO_SHOW", released_ms=at(120), reason="no-show")
     assert checks(run, tmp_path) == set()
+
+
+def test_no_energy_flows_in_time_that_a_clock_skips_while_the_car_is_idle():
+    unset = dict.fromkeys(SessionRow._fields)
+    row = SessionRow(**unset | {"started_ms": 0, "ended_ms": 9_000_000, "energy_wh": 1_000, "max_power_w": 22_000})
+    stop = Event(1, "server1", 1, "server1.p1", 1, "session.stopped", 9_000_000, {})
+    states = [(600_000, "idle"), (900_000, "skipped"), (8_000_000, "timed")]
+    usage = Stage(stop, row, [(590_000, 950), (9_000_000, 1_000)], states, None).usage()
+    assert usage.paused == usage.skipped == [(900_000, 8_000_000)]
