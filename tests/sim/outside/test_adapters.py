@@ -5,13 +5,14 @@ import json
 import re
 from pathlib import Path
 from threading import Event, Thread
+from unittest.mock import Mock
 
 import aiomqtt
 import pytest
 from aiohttp import web
 
 from nodes.util.tasks import end
-from sim.outside.checks import Check
+from sim.outside.checks import Check, is_decided
 from sim.outside.hiding import Secrets
 from tests.nodes.brokers import new_broker
 from tests.sim.cli.commands import Said, recarga
@@ -70,14 +71,21 @@ def test_a_server_without_a_check_is_not_said_to_have_a_race(parts: str, fault: 
     assert re.search(words, report()["sentence"])
 
 
-def test_a_crowd_that_is_refused_because_of_a_late_cancellation_is_no_violation() -> None:
+def test_a_crowd_that_is_refused_because_of_a_late_cancellation_is_no_violation(monkeypatch) -> None:
+    """The host's speed decides how many crowds come before a cancellation's effect. None of those counts as a race."""
+    judged = Mock(wraps=is_decided)
+    monkeypatch.setattr("sim.outside.report.is_decided", judged)
     write_scenario("points reserve cancel")
     with serving(Bays(dict(THREE), fault="cancels-late")) as urls:
         said = recarga(
             "run", "bays.yaml", *targets(urls), *QUICK, "--out=out", "--set=race.crowd=2", "--set=race.points=8"
         )
     assert with_verdict("FAIL") == [], said
-    assert "No violation in 8 races" not in report()["sentence"]
+    crowds = [call.args[0] for call in judged.call_args_list]
+    won = sum(bool(crowd.winners) for crowd in crowds)
+    expected = f"No violation in {won} race" if won else "no race was decided"
+    assert crowds
+    assert expected in report()["sentence"]
 
 
 def test_places_that_were_taken_before_are_counted() -> None:
