@@ -15,7 +15,9 @@ _FIRST = (
     "tests/sim/audit/",
     "tests/nodes/contracts/",  # these tests mostly wait, so they run beside simulations, which never do
     "tests/nodes/ocpi/",
-    "tests/sim/outside/",
+    "tests/sim/queueing/",  # in CI the first folders run beside the containers, which disturb no test in virtual time
+    "tests/sim/faults/",
+    "tests/nodes/partners/",
     "tests/sim/measure/",
     "tests/sim/report/",
     "tests/sim/",

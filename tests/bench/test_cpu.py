@@ -15,7 +15,7 @@ def test_loop_and_writer_count_together_towards_the_aim(writer_s: float, verdict
     assert row_of("trip", CpuTime(1, writer_s), CpuTime(1, 1), 10)["within 25 %"] == verdict
 
 
-@pytest.mark.long
+@pytest.mark.nightly
 @pytest.mark.skipif(sys.platform != "linux", reason="does not apply: calibrating needs Linux")
 def test_real_nodes_serve_every_kind_and_do_the_counted_work(tmp_path: Path) -> None:
     calibration = calibrate(tmp_path, 3, checks=checks)

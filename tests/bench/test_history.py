@@ -6,7 +6,7 @@ from bench.compare_history import run
 from bench.result import Options
 
 
-@pytest.mark.long
+@pytest.mark.nightly
 def test_all_figures_are_compared_with_and_without_retention() -> None:
     result = run(Options(rounds=1, duration_s=0.5, warmup_s=0.1, connections=2, patience=0), points=2, days=12)
     assert len(result.rows) == 4

@@ -8,7 +8,7 @@ import pytest
 from bench.compare_stalls import judged, stalls_ms
 
 
-@pytest.mark.long
+@pytest.mark.nightly
 @pytest.mark.system
 def test_every_operation_is_measured():
     paths = json.loads((Path(__file__).parents[2] / "docs/openapi.json").read_text())["paths"].values()

@@ -106,7 +106,7 @@ def measured(case: Case, folder: Path, seeds: range, world: World = VirtualRun) 
 
 
 @pytest.mark.long
-@pytest.mark.nightly_except("M/M/1", "M/M/3/3")
+@pytest.mark.nightly_except("M/M/3/3")
 @pytest.mark.timeout(0 if VEHICLES > 1_000 else 600)
 @pytest.mark.parametrize("case", PLAYED, ids=lambda case: case.name)
 def test_theory_lies_within_the_interval_and_a_longer_service_does_not(case: Case, tmp_path: Path) -> None:

@@ -40,6 +40,7 @@ def test_the_formulas_give_the_documented_values():
 
 
 @pytest.mark.long
+@pytest.mark.nightly_except("line")
 @pytest.mark.parametrize("asks_for", SERVED)
 @pytest.mark.parametrize(
     ("vehicles", "tolerance"),

@@ -31,7 +31,7 @@ print(orjson.dumps(resource_usage(os.getpid())).decode())  # getrusage would tel
 """
 
 
-@pytest.mark.long
+@pytest.mark.nightly
 @pytest.mark.timeout(900)
 @pytest.mark.skipif(sys.platform != "linux", reason="what a process has used is read in /proc")
 def test_a_large_run_is_reported_in_bounded_memory(tmp_path: Path) -> None:

@@ -33,6 +33,7 @@ def greedy_responses(folder: Path) -> Counter[int]:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("options", [(), ("--through-api", "--set=fleet.greedy_burst_size=40")], ids=["direct", "api"])
+@pytest.mark.nightly_for("direct")
 def test_the_drivers_limits_hold_while_the_greedy_caller_is_served(tmp_path, options):
     code, report = run(tmp_path, *options)
     assert (code, report["verdict"]) == (0, "PASS")
