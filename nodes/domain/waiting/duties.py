@@ -129,7 +129,8 @@ class SiteDuties:
         elif point.is_working and self._tolerated is not None:
             for held in site_limits.beyond_limits(point):
                 if held.id not in self._tolerated:
-                    yield ReservationReleased(held.id, ReservationStatus.CANCELED, now_ms, site_limits.OVER_LIMIT)
+                    released_ms = min(now_ms, held.end_ms)  # a held reservation may be overdue
+                    yield ReservationReleased(held.id, ReservationStatus.CANCELED, released_ms, site_limits.OVER_LIMIT)
             self._tolerated = None
 
     def _serve_line(self, now_ms: int) -> Iterator[Event]:

@@ -80,12 +80,15 @@ def _usable_beside(point: Point, site: Site, held: Reservation) -> list[Window]:
     """Return the other windows that a reservation's driver can use at the site, or will get back by a relocation.
 
     The driver's other reservations of that point and day are left out, because cancelling only one would free no day.
+    Overdue reservations count only against each other, because they all return if the clock is corrected.
     """
     zone = zone_of(point.spec, site) or "UTC"
     own = (point.id, local_day(held.start_ms, zone))
+    with_overdue = point.holdings.get(held.driver_id, {}).values()
+    in_force = with_overdue if held.id in point.overdue else held_by(point, held.driver_id)
     windows = [
         Window(other.start_ms, other.end_ms)
-        for other in held_by(point, held.driver_id)
+        for other in in_force
         if is_neighbour(point, other.point_id)
         and not _is_stranded(point, other)
         and (other.point_id, local_day(other.start_ms, zone)) != own

@@ -193,3 +193,18 @@ async def test_a_driver_is_warned_of_a_broken_point_that_has_left_its_site(yard)
     yard.define(SECOND)
     await yard.change(POINT, maintenance=True)
     assert MailKind.POINT_DOWN in {mail.kind for mail in mails_of(yard.node.actor.point(POINT), DAY["start_ms"])}
+
+
+@in_yard
+async def test_a_repair_under_a_wrong_clock_keeps_the_limit_for_the_clocks_return(yard):
+    yard.define(POINT, SECOND, max_days_per_week=1)
+    await yard.reserve("ana", POINT, **hours(24, 25))
+    await yard.change(POINT, maintenance=True)
+    await yard.reserve("ana", SECOND, **hours(48, 49))
+    yard.place.clock.jump(720 * HOUR)
+    await asyncio.sleep(20)
+    await yard.change(POINT, maintenance=False)
+    yard.place.clock.jump(-720 * HOUR)
+    await asyncio.sleep(20)
+    assert points_of(yard, "ana") == [SECOND]
+    await yard.reserve("bia", POINT, **hours(24, 25))
