@@ -19,8 +19,8 @@ from sim.audit.verdicts import Findings
 from sim.audit.violation_story import version_text
 from sim.wording import count
 
-_MOMENT_MS = 5_500
-"""Allowed delay of gossip without faults, in the history's time: the longest drawn ``point_gossip_ms``, and the delivery."""
+_MOMENT_MS = 5_000
+"""Allowed delay of gossip without faults, and difference between clocks, in the history's time."""
 
 
 def check_convergence(audit_input: AuditInput, findings: Findings) -> None:
