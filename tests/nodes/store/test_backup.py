@@ -76,7 +76,8 @@ async def test_a_node_on_an_old_copy_does_not_serve(tmp_path: Path) -> None:
     async with running_node(tmp_path / "other", "server2", broker=broker.url) as other:
         known = {"broker": broker.url, "peers": {"server2": other.url}}
         async with running_node(data, **known) as client:
-            await client.create()
+            await client.create(terms={"no_show_s": 2})
+            assert (await client.reserve(minute=0)).status == 201  # overdue when the copy is started
             port = int(client.url.rpartition(":")[2])
             other.node.view.configure("server1", client.url)
             ver = await asyncio.to_thread(back_up, data / "server1.db", copy)
@@ -91,6 +92,7 @@ async def test_a_node_on_an_old_copy_does_not_serve(tmp_path: Path) -> None:
         async with running_node(data, port=port, **known) as client:
             reply = await client.get("/readyz")
             assert (reply.status, reply.body["status"]) == (503, "forked")
+            assert client.node.actor.journal.ver == ver, "an event of the copy would hide an event that the copy lacks"
     await broker.stop()
 
 

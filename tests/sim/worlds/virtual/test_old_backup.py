@@ -13,13 +13,14 @@ from nodes.node import Node
 from nodes.requests.request import ReadPoint, Request
 from nodes.responses.answer import Answer
 from nodes.trips.answers import slug_of
-from sim.scenario.faults import DiskSlow, GossipForge, GossipLoss, Restore
+from sim.scenario.faults import Crash, DiskSlow, GossipForge, GossipLoss, Restore
 from sim.worlds.virtual.host import Host
 from tests.sim.worlds.virtual.small_world import SmallWorld
 from tests.support.waiting import until
 
 MINUTE_MS = 60_000
 OLD_S = 120
+NO_SHOW_S = 30
 
 
 def played(folder: Path, body: object, *settings: str) -> None:
@@ -90,6 +91,31 @@ def test_a_node_on_an_old_backup_refuses_requests_until_the_right_database_is_ba
 
     played(tmp_path, body)
     assert [record.levelname for record in caplog.records if "outdated copy" in record.message] == ["CRITICAL"]
+
+
+def test_overdue_reservations_in_a_backup_do_not_hide_the_events_that_it_lacks(tmp_path: Path) -> None:
+    """Each no-show would lengthen the journal to the position that the peer knows. A further start must not do so either."""
+
+    async def body(small: SmallWorld) -> None:
+        owner, _ = hosts(small)
+        start_ms = owner.clock.now_ms()
+        for slug, _spec in owner.entries:
+            request = Request(f"{owner.id}.{slug}", Reserve(slug, start_ms, start_ms + 30 * MINUTE_MS), key=slug)
+            assert (await small.world.target.ask(owner.id, request, 5_000)).status == 201
+        backed_up_ver = running(owner).actor.journal.ver
+        mend = small.world.fault_injector.begin(small.fault(Restore, kind="restore", node=owner.id, old_s=OLD_S))
+        assert (await ask(small, owner, owner, 1)).status == 201
+        await asyncio.sleep(NO_SHOW_S - 5)
+        mending = asyncio.ensure_future(mend())
+        await until(lambda: not owner.is_listening)
+        await until(lambda: owner.is_listening)
+        assert is_forked(await ask(small, owner, owner, 1))
+        await small.world.fault_injector.begin(small.fault(Crash, kind="crash", node=owner.id))()
+        assert is_forked(await ask(small, owner, owner, 1))
+        assert running(owner).actor.journal.ver == backed_up_ver
+        await mending
+
+    played(tmp_path, body, f"network.terms.no_show_s={NO_SHOW_S}", "virtual.boot_s=10")
 
 
 def test_a_node_on_an_old_backup_serves_until_a_peer_is_reachable(tmp_path: Path) -> None:
