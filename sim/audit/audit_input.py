@@ -80,6 +80,10 @@ class AuditInput:
         for operation in self.acknowledged("reserve", "start"):
             self._acknowledged.setdefault(operation.told["id"], operation)
 
+    def log_of(self, operation: Operation) -> PointLog | None:
+        """Return the log of the requested point; None if no journal has that point."""
+        return self.logs.get(operation.point or "")
+
     def logs_of(self, database: Database) -> list[PointLog]:
         """Return the logs of the points that a database's node owns."""
         return self._logs_by_node[database.node.id]

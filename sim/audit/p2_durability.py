@@ -148,7 +148,7 @@ class _Kept:
 
     def operated(self, operation: Operation) -> None:
         """Check that the journal has the version of the point that an operator's change was acknowledged with."""
-        log = self._audit_input.logs.get(operation.point or "")
+        log = self._audit_input.log_of(operation)
         if log is not None and operation.witness is not None and (reason := log.state_exists(operation.witness)):
             message = f"an operator's change of {operation.point} was acknowledged, but {reason}"
             self._findings.violated("event-lost", operation.point, message, operations=[operation])

@@ -80,7 +80,7 @@ def _effects(
     for event in made:
         if first.f == "reserve" and not request.is_reuse:
             yield first, (event.epoch, event.seq - 1), event
-    log = audit_input.logs.get(first.point or "")
+    log = audit_input.log_of(first)
     for decision in request.decisions[:1]:
         event_told = None if log is None or decision.witness is None else log.by_witness.get(decision.witness)
         if event_told is not None and event_told not in made and decision.is_ok and is_made_by(event_told, decision):

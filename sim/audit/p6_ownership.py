@@ -109,7 +109,7 @@ def _check_views(audit_input: AuditInput, findings: Findings) -> None:
             unchecked += 1
             continue
         owner = owner_of(view)
-        log = audit_input.logs.get(view.point or "")
+        log = audit_input.log_of(view)
         why = audit_input.objection_to_version(view.point or "", view.witness)
         is_after_move = (view.end_index or 0) > moved.get(owner, inf)
         if why and log and is_after_move and view.witness[0] < audit_input.databases[owner].node.epoch:

@@ -19,8 +19,9 @@ from sim.audit.verdicts import Findings
 from sim.audit.violation_story import version_text
 from sim.wording import count
 
-_MOMENT_MS = 5_000
-"""Allowed delay of gossip without faults, and difference between clocks, in the history's time."""
+_DELIVERY_MS = 4_000
+"""Allowed delay of gossip without faults, beyond the owner's pause between two messages, in the history's time."""
+_CLOCK_DIFFERENCE_MS = 5_000
 
 
 def check_convergence(audit_input: AuditInput, findings: Findings) -> None:
@@ -64,9 +65,9 @@ def _check_last(audit_input: AuditInput, last: list[Operation], findings: Findin
             unanswered += 1
             continue
         findings.checked += 1
-        objection = _objection(audit_input, view)
+        log = audit_input.log_of(view)
+        objection = _objection(audit_input, log, view)
         if objection is not None:
-            log = audit_input.logs.get(view.point or "")
             events = [] if log is None else log.events[-1:]
             message = f"the final view of {view.point} on {view.node} differs from its owner's state: {objection}"
             findings.violated("view-differs", view.point, message, operations=[view], events=events)
@@ -89,52 +90,56 @@ def _check_in_time(audit_input: AuditInput, last: list[Operation], findings: Fin
         findings.violated("view-late", late.point, message, operations=shown)
 
 
-def _objection(audit_input: AuditInput, view: Operation) -> str | None:
+def _objection(audit_input: AuditInput, log: PointLog | None, view: Operation) -> str | None:
     """Return how a final view differs from the owner's state."""
     if not view.is_ok:
         return "it has no such point"
-    log = audit_input.logs.get(view.point or "")
-    owner = audit_input.databases[owner_of(view)]
     if log is None:
         return "the owner's journal has no such point"
-    expected = owner.node.epoch, log.final.seq
-    if view.witness != expected and not _is_just_behind(audit_input, log, view, owner.node.epoch):
+    epoch = audit_input.databases[owner_of(view)].node.epoch
+    expected = epoch, log.final.seq
+    if view.witness != expected and not _is_just_behind(audit_input, log, view, epoch):
         return f"it has version {version_text(view.witness)}, the owner {version_text(expected)}"
     if view.told.get("stale") and not _has_just_changed(audit_input, view):
         return f"it has the owner's version {version_text(expected)}, but is marked as stale"
     return objection_to_read(log.final, view) if view.witness == expected else None
 
 
-def _owners_time_ms(audit_input: AuditInput, point_id: str, time_ns: int) -> float | None:
-    """Return the time on the owner's clock at ``time_ns``, estimated from the response to the next read of
-    the point.
-    """
+def _owners_time_ms(audit_input: AuditInput, view: Operation) -> float | None:
+    """Return the time on the owner's clock when a view was read, estimated from the next read of the point."""
     metadata = audit_input.history.metadata
     for read in audit_input.history.operations:
-        is_later_read = read.time_ns >= time_ns and read.f == "read" and read.point == point_id
+        is_later_read = read.time_ns >= view.time_ns and read.f == "read" and read.point == view.point
         if is_later_read and type(read.told.get("as_of_ms")) is int:
             told_ms: int = read.told["as_of_ms"]
             # In a large network, that read may come many seconds later.
-            passed_ms = (read.time_ns - time_ns) / 1_000_000 * metadata.scale
+            passed_ms = (read.time_ns - view.time_ns) / 1_000_000 * metadata.scale
             return told_ms - passed_ms
-    return metadata.civil_ms(time_ns)
+    return metadata.civil_ms(view.time_ns)
+
+
+def _lag_max_ms(audit_input: AuditInput) -> float:
+    """Return the civil time for which a view may lack a change without faults: 5 s with the nodes' default limits."""
+    metadata = audit_input.history.metadata
+    pause_ms = max(metadata.limits.point_gossip_ms, metadata.limits.digest_ms)
+    return (pause_ms + _DELIVERY_MS) * metadata.scale
 
 
 def _is_just_behind(audit_input: AuditInput, log: PointLog, view: Operation, epoch: int) -> bool:
     """Whether the view lacks only changes that the owner made by itself a moment ago, such as a no-show."""
-    now_ms = _owners_time_ms(audit_input, log.point_id, view.time_ns)
+    now_ms = _owners_time_ms(audit_input, view)
     if now_ms is None or view.witness is None or view.witness[0] != epoch:
         return False
     missing = [event for event in log.events if event.seq > view.witness[1]]
-    return bool(missing) and missing[0].at_ms > now_ms - _MOMENT_MS * audit_input.history.metadata.scale
+    return bool(missing) and missing[0].at_ms > now_ms - _lag_max_ms(audit_input)
 
 
 def _has_just_changed(audit_input: AuditInput, view: Operation) -> bool:
     """Whether the owner has changed any point a moment ago. A node's views are all stale until the change arrives."""
-    now_ms = _owners_time_ms(audit_input, view.point or "", view.time_ns)
+    now_ms = _owners_time_ms(audit_input, view)
     events = audit_input.databases[owner_of(view)].own_events()
-    moment_ms = _MOMENT_MS * audit_input.history.metadata.scale
-    return now_ms is not None and any(abs(event.at_ms - now_ms) < moment_ms for event in events)
+    lag_ms = _lag_max_ms(audit_input)
+    return now_ms is not None and any(abs(event.at_ms - now_ms) < lag_ms for event in events)
 
 
 def _check_order(audit_input: AuditInput, ages: ViewAges, findings: Findings) -> None:
@@ -175,11 +180,10 @@ class _ForgedGossip:
     """
 
     def __init__(self, audit_input: AuditInput) -> None:
-        metadata = audit_input.history.metadata
         self.count = 0
         """Number of views that forged gossip may explain."""
         self._audit_input = audit_input
-        self._first_line = metadata.first_line("gossip_forge")
+        self._first_line = audit_input.history.metadata.first_line("gossip_forge")
         self._begun_ms: dict[tuple[str, int], int] = {}
         """When an owner first wrote something in an epoch."""
         if self._first_line < inf:
@@ -199,14 +203,14 @@ class _ForgedGossip:
     def _certainly_existed(self, view: Operation) -> bool:
         """Whether the owner had written the view's version well before the view was read."""
         owner = owner_of(view)
-        log = self._audit_input.logs.get(view.point or "")
+        log = self._audit_input.log_of(view)
         told_ms = self._audit_input.history.metadata.civil_ms(view.time_ns)
         epoch, seq = _version(view)
         if log is None or told_ms is None or log.state_exists((epoch, seq)) is not None:
             return False
         begun_ms = self._begun_ms.get((owner, epoch))
         written_ms = self._audit_input.clocks.true_ms(log.event_at(seq))
-        return begun_ms is not None and max(begun_ms, written_ms) < told_ms - _MOMENT_MS
+        return begun_ms is not None and max(begun_ms, written_ms) < told_ms - _CLOCK_DIFFERENCE_MS
 
 
 def _check_one_view(

@@ -66,7 +66,7 @@ class ViewAges:
     def lacks_point(self, view: Operation) -> bool:
         """Whether a read has got 404 for a point that exists, and of which the node must have a view."""
         audit_input = self._audit_input
-        log = audit_input.logs.get(view.point or "")
+        log = audit_input.log_of(view)
         holds_all_points = len(audit_input.databases) <= self._metadata.limits.small_network_nodes
         if view.error != _UNKNOWN_POINT or log is None or not holds_all_points or audit_input.has_other_clients:
             return False

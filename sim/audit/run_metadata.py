@@ -57,6 +57,8 @@ class NodeLimits(NamedTuple):
     home_wait_ms: float = 1_000
     suspicion_mult: float = 3
     suspicion_max_mult: float = 4
+    point_gossip_ms: float = 1_000
+    digest_ms: float = 1_000
 
 
 class Observation(NamedTuple):

@@ -180,12 +180,22 @@ def test_without_an_end_of_all_faults_final_views_are_not_compared(tmp_path: Pat
 
 @pytest.mark.parametrize("is_other_point", [False, True])
 @pytest.mark.parametrize("later_s", [0, 20])
-@pytest.mark.parametrize(("seconds", "passes"), [(4, True), (6, False)])
-def test_a_final_view_may_lack_a_change_of_the_last_seconds(tmp_path, seconds, passes, later_s, is_other_point):
+@pytest.mark.parametrize(
+    ("limits", "seconds", "passes"),
+    [
+        ({}, 4, True),
+        ({}, 6, False),
+        ({"point_gossip_ms": 5_000}, 8, True),
+        ({"point_gossip_ms": 5_000}, 10, False),
+        ({"digest_ms": 5_000}, 8, True),
+    ],
+)
+def test_a_final_view_may_lack_a_change_of_the_last_seconds(tmp_path, limits, seconds, passes, later_s, is_other_point):
     """Gossip about a no-show takes a moment, in which the owner's other points are stale. The owner may show its clock
     only ``later_s`` after the view.
     """
     run = healed()
+    run.lines[0]["value"] = {**run.lines[0].get("value", {}), "limits": limits}
     script = scripted_run()
     row = run.row("reservation", script.ids["elsewhere"])
     last = final(run, C)
