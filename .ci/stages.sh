@@ -1,13 +1,13 @@
 # For .ci/run: timed stages in background jobs. Logs are kept in the folder $work.
 
-job_ids=()
+running=() # the id of each job that has not passed yet, with the id as its index
 
 # start COMMAND...: run it in the background, as a process group that end_jobs can end. Its id is in $!.
 start() {
   set -m
   "$@" </dev/null &
   set +m
-  job_ids+=("$!")
+  running[$!]=$!
 }
 
 # stage NAME COMMAND...: run it, and print its output when it has passed. A failure ends the job.
@@ -33,15 +33,26 @@ clock() {
   printf '%02d:%02d' $(($1 / 60)) $(($1 % 60))
 }
 
-# wait_for_all ID...: wait until these jobs have passed, or a stage has failed.
-wait_for_all() {
+# wait_for ID...: wait until these jobs have passed. If any job fails meanwhile, return that job's status.
+wait_for() {
   local job
   for job in "$@"; do
-    while kill -0 "$job" 2>/dev/null; do
-      [ ! -e "$work/failed" ] || return 1
-      sleep 1
+    while [ -n "${running[job]:-}" ]; do
+      sleep 0.5
+      collect_jobs || return
     done
-    wait "$job"
+  done
+}
+
+# Forget each job as soon as it has passed. The tests start so many processes that the system soon reuses a job's id. The shell
+# then loses the job's status, and a signal to that id would reach another process.
+collect_jobs() {
+  local job
+  for job in "${running[@]}"; do
+    if ! kill -0 "$job" 2>/dev/null; then
+      wait "$job" || return
+      unset "running[job]"
+    fi
   done
 }
 
@@ -49,8 +60,8 @@ wait_for_all() {
 end_jobs() {
   local job deadline=$((SECONDS + 120))
   first_failure=$(head -n 1 "$work/failed" 2>/dev/null || true) # interrupted stages fail, too
-  for job in "${job_ids[@]}"; do kill -INT -- "-$job" 2>/dev/null || true; done
-  for job in "${job_ids[@]}"; do
+  for job in "${running[@]}"; do kill -INT -- "-$job" 2>/dev/null || true; done
+  for job in "${running[@]}"; do
     while kill -0 "$job" 2>/dev/null && [ "$SECONDS" -lt "$deadline" ]; do sleep 0.2; done
     kill -KILL -- "-$job" 2>/dev/null || true
   done
