@@ -1,7 +1,10 @@
 """Faults of a node's machine, and what the tests of timekeeping look at afterwards."""
 
+import asyncio
+
 from nodes.domain.commands import ChangePoint, CreatePoint, Reserve
 from nodes.requests.request import ReadReservation
+from nodes.util.trusted_clock import WAKING_S
 from tests.nodes.billing.charges import with_tariff
 from tests.nodes.domain.tariffs.pricing.tariffs import element
 from tests.nodes.stations.virtual_site import POINT
@@ -52,6 +55,13 @@ async def clock_alerts(place):
 
 async def misdated_alerts(place):
     return [alert["text"] for alert in await place.node.alerts.read() if alert["kind"] == "bills_misdated"]
+
+
+async def leap_and_wait(place, by_ms):
+    """Step the clock, and wait until the node accepts starts at stations again."""
+    place.clock.jump(by_ms)
+    place.node.clock.now_ms()
+    await asyncio.sleep(WAKING_S)
 
 
 async def restart_with_leap(place, by_ms):

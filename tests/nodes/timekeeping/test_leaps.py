@@ -30,6 +30,7 @@ from tests.nodes.timekeeping.machine import (
     booked,
     by_the_minute,
     clock_alerts,
+    leap_and_wait,
     misdated_alerts,
     price_minor,
     restart_with_leap,
@@ -178,7 +179,7 @@ def test_a_confirmation_brings_points_back_from_the_future_with_their_charges(tm
         box = await place.box()
         await box.shows("Available")
         await box.shows("Preparing", 2)
-        place.clock.jump(365 * DAY_MS)
+        await leap_and_wait(place, 365 * DAY_MS)
         await place.node.timekeeping.confirm()  # the operator's mistake
         await place.ask(ChangePoint(name="Centro 1"))
         session = await place.ask(PlugIn("bia"), SECOND)
@@ -274,7 +275,7 @@ def test_a_held_reservation_whose_window_has_begun_can_be_started_or_cancelled_f
         start_ms = place.clock.now_ms() + 14 * HOUR_MS
         hers = await place.ask(Reserve("ana", start_ms, start_ms + HOUR_MS))
         his = await place.ask(Reserve("rui", start_ms, start_ms + HOUR_MS), SECOND)
-        place.clock.jump(14 * HOUR_MS + 5 * MINUTE_MS)
+        await leap_and_wait(place, 14 * HOUR_MS + 5 * MINUTE_MS)
         await place.ask(Cancel(his["id"]), SECOND)
         await place.ask(StartReservation(hers["id"]))
         assert await bills(place) == []
@@ -318,7 +319,7 @@ def test_a_clock_that_returns_brings_the_points_back_and_names_its_bills(tmp_pat
     async def story(place):
         await (await place.box()).shows("Preparing", 2)
         for leap_ms in (0, 30 * DAY_MS):
-            place.clock.jump(leap_ms)
+            await leap_and_wait(place, leap_ms)
             session = await place.ask(PlugIn("bia"), SECOND)
             await asyncio.sleep(60)
             await place.ask(Stop(session["id"], 100), SECOND)

@@ -18,12 +18,18 @@ def note_freeze(place, frozen_s):
     place.clock.jump(1000 * frozen_s)
 
 
+def note_pause(place, paused_s):
+    """Step the machine's time alone, as the end of a virtual machine's pause does."""
+    place.clock.jump(1000 * paused_s)
+
+
+@pytest.mark.parametrize("note_gap", [note_freeze, note_pause])
 @pytest.mark.parametrize("is_reserved", [False, True])
-def test_a_start_at_a_station_is_refused_until_its_driver_asks_again(tmp_path, is_reserved):
+def test_a_start_at_a_station_is_refused_until_its_driver_asks_again(tmp_path, is_reserved, note_gap):
     async def story(place):
         reservation_id = await booked(place, in_ms=60_000 if is_reserved else 86_400_000)
         start = StartReservation(reservation_id) if is_reserved else PlugIn("bia")
-        note_freeze(place, 60)
+        note_gap(place, 60)
         with pytest.raises(NodeBusy, match="frozen"):
             await place.ask(start)
         await asyncio.sleep(2)
