@@ -138,6 +138,7 @@ class Forked(RequestError):
     def __init__(self, node_id: str, detail: str) -> None:
         super().__init__(f"the database of {node_id} is an outdated copy: {detail}", retry_after_s=60)
         self.node_id = node_id
+        self.evidence = detail
 
 
 class PeerUnreachable(RequestError):

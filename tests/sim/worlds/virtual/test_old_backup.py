@@ -80,6 +80,8 @@ def test_a_node_on_an_old_backup_refuses_requests_until_the_right_database_is_ba
         assert known.shown == (NodeState.FORKED, Reason(ReasonCode.OLD_HISTORY, detail="as the node itself reports"))
         assert running(other).view.points[f"{owner.id}.{owner.entries[0][0]}"].witness == before
         assert (await ask(small, other, other, 1)).status == 201, "the rest of the network goes on"
+        await asyncio.sleep(OLD_S / 2)
+        assert known.forked == "as the node itself reports", "anti-entropy gives the same reason"
         await mending
         assert running(owner).forked is None
         point = running(owner).actor.point(f"{owner.id}.{owner.entries[0][0]}")
