@@ -56,6 +56,7 @@ asyncio.run(serve())
 
 
 @pytest.mark.parametrize(("packages", "other"), [(["alerts"], "partners"), (["partners", "ocpi"], "alerts")])
+@pytest.mark.nightly_for("packages0")
 def test_a_node_serves_without_a_feature_whose_package_and_lines_are_deleted(
     tmp_path: Path, packages: list[str], other: str
 ) -> None:

@@ -10,6 +10,7 @@ from bench.result import Options
 pytestmark = [pytest.mark.long, pytest.mark.system]
 
 
+@pytest.mark.nightly
 def test_both_sizes_are_sent_by_every_sender_and_played_in_virtual_time(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(compare_crowds, "SIZES", (10, 20))
     rivals = ["plain sockets", "k6"] if shutil.which("k6") else ["plain sockets"]

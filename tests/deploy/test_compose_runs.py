@@ -76,6 +76,7 @@ def test_ctrl_c_during_a_partition_leaves_nothing_behind(tmp_path):
     assert everything_in_docker() == before
 
 
+@pytest.mark.nightly
 def test_the_next_run_removes_a_killed_run_but_not_a_living_one(tmp_path):
     before = everything_in_docker()
     with command(tmp_path, *ON_CONTAINERS) as running:

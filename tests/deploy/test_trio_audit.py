@@ -36,6 +36,7 @@ def slowness(trio: Project) -> float:
     return min(max(1, (time.monotonic() - began_s) / _IDLE_START_S), _SLOWNESS_MAX)
 
 
+@pytest.mark.nightly
 def test_no_promise_is_broken_by_kills_and_cut_networks(trio: Project, slowness: float, tmp_path: Path) -> None:
     """Each of them judged by facts that were there to judge, and drivers noticed the faults."""
     with remote_run(trio, tmp_path, duration_s=round(40 * slowness)) as run:

@@ -43,6 +43,7 @@ def test_a_correction_changes_only_what_was_typed_and_swapped_coordinates_get_a_
 
 
 @pytest.mark.parametrize("width", [390, 1280])
+@pytest.mark.nightly_for("1280")
 def test_points_scroll_with_the_page_and_long_names_dont_widen_it(
     tmp_path: Path, user: BrowserUser, width: int
 ) -> None:

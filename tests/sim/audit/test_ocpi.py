@@ -155,7 +155,7 @@ def test_a_planted_bug_is_found(name, check):
         ("unblocking-covers-the-past", "billed-against-refusal"),
     ],
 )
-@pytest.mark.nightly_for("providers-share-a-cap", "refusal-forgotten")
+@pytest.mark.nightly_except("providers-share-a-pause")
 def test_a_bug_of_receivers_or_refusals_is_found_on_a_day_that_a_right_node_passes(name, check):
     def signatures(workers, seed):
         scenario = load_scenario(SCENARIO, [f"seed={seed}", "time.duration_s=3600", "virtual={cpu: none}"])

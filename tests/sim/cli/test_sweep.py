@@ -76,6 +76,7 @@ def test_a_killed_sweep_goes_on_where_it_was(tmp_path: Path) -> None:
 
 
 @pytest.mark.long
+@pytest.mark.nightly
 def test_a_worker_that_is_killed_does_not_end_the_sweep(tmp_path: Path) -> None:
     """Its replication is played again by another."""
     path = scenario_file(tmp_path, BUSY)

@@ -16,6 +16,7 @@ pytestmark = pytest.mark.long
 
 @pytest.mark.timeout(900)
 @pytest.mark.usefixtures("sweeps_in_process")
+@pytest.mark.nightly
 def test_a_cluster_comes_to_the_same_sweep_as_this_machine(tmp_path: Path) -> None:
     """The same figures, hashes and reports, whoever played them."""
     words = ("sweep", scenario_file(tmp_path), "--set", "fleet.rate_per_h=60,120", "--replications", "2", "--json")

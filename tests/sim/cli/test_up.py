@@ -132,6 +132,7 @@ def free_connectors(url: str) -> list[str]:
 
 
 @pytest.mark.parametrize(("option", "has_history"), [("--json", True), ("--no-history", False)])
+@pytest.mark.nightly_for("False")
 def test_only_a_new_folder_gets_a_history(tmp_path: Path, option: str, has_history: bool) -> None:
     port = free_ports(1)
     counts = []

@@ -46,16 +46,17 @@ def test_the_settings_of_the_scenario_are_kept():
 @pytest.mark.long
 @pytest.mark.system
 @pytest.mark.nightly_except("1")
-@pytest.mark.parametrize("first", [1, 21])
+@pytest.mark.parametrize("first", [1, 11, 21, 31])
 def test_a_sample_of_seeds_breaks_nothing(first):
     with Workers(1, Interpreter()) as workers:
-        outcomes = list(explore_seeds(Plan(core(), range(first, first + 20), keep_going=True), workers))
+        outcomes = list(explore_seeds(Plan(core(), range(first, first + 10), keep_going=True), workers))
     assert [outcome.first_failure for outcome in outcomes if outcome.failed] == []
-    assert sum(outcome.figures.get("aimed", 0) for outcome in outcomes) > 30
+    assert sum(outcome.figures.get("aimed", 0) for outcome in outcomes) > 15
 
 
 @pytest.mark.long
 @pytest.mark.system
+@pytest.mark.nightly
 def test_seeds_with_aimed_faults_repeat():
     playings = list(explore_twice(Plan(core(), range(1, 4)), 1, None, None))
     assert [playing.same for playing in playings] == [True] * 6

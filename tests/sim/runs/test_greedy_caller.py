@@ -44,6 +44,7 @@ def test_the_drivers_limits_hold_while_the_greedy_caller_is_served(tmp_path, opt
 
 
 @pytest.mark.slow
+@pytest.mark.nightly
 def test_a_limit_fails_when_fairness_is_switched_off(tmp_path):
     code, report = run(tmp_path, *BUG)
     assert (code, report["verdict"]) == (99, "FAIL")

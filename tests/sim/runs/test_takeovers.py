@@ -125,6 +125,7 @@ def test_what_a_local_run_cannot_play_is_refused(second: str, message: str) -> N
 @pytest.mark.system
 @pytest.mark.long
 @pytest.mark.timeout(300)
+@pytest.mark.nightly
 def test_an_exploration_finds_a_process_that_answers_beside_its_successor(tmp_path: Path) -> None:
     """The same seed passes without the bug."""
     command = [sys.executable, "-m", "sim", "explore", "takeovers", "--seeds", "1", "--workers", "1"]
