@@ -100,6 +100,8 @@ class Slot:
     """The default that the station last accepted. It is shown at once, but counted only after the reaction time."""
     refusals: int = 0
     """Number of refused calls since the station last accepted a call."""
+    unanswered: int = 0
+    """Number of calls without a response since the station last accepted a call."""
     hindrance: Hindrance | None = None
     had_enough: bool = False
     """Whether the session had reached the driver's wanted energy at the last reading."""

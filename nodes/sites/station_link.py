@@ -163,7 +163,7 @@ class StationLink(Link):
         del gone, now_ms
         self._needs_grant = True
         self._check_w = None
-        self._failures = self._excesses = self.slot.refusals = 0
+        self._failures = self._excesses = self.slot.refusals = self.slot.unanswered = 0
         self.watch.on_session()
 
     def _on_excess(self) -> None:
@@ -217,7 +217,7 @@ class StationLink(Link):
             now_ms = self._clock.now_ms()
             if outcome is Outcome.ACCEPTED:
                 self._step(Event.ACCEPTED)
-                self._failures = slot.refusals = 0
+                self._failures = slot.refusals = slot.unanswered = 0
                 self.due_ms = now_ms + RETRY_MS[-1] if slot.allotment.disobeys and slot.session is not None else None
             else:
                 self._step(Event.FAILED)
@@ -225,6 +225,8 @@ class StationLink(Link):
                 self._failures += 1
                 if outcome is Outcome.REFUSED:
                     self._on_refusal()
+                elif outcome is Outcome.UNKNOWN:
+                    slot.unanswered += 1
             self._site.wake(decides=was_failing != slot.is_failing)
 
         self._step(Event.SENT)

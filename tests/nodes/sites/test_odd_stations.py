@@ -250,6 +250,28 @@ def test_readings_that_name_the_previous_transaction_show_an_excess(tmp_path: Pa
     play(tmp_path, story, points=1)
 
 
+@pytest.mark.parametrize("version", VERSIONS)
+def test_a_limit_rises_although_readings_name_the_previous_transaction_and_refusals_come_late(
+    tmp_path: Path, version: Version
+) -> None:
+    """No try of all forms ends with a refusal, because every third response is late."""
+
+    async def story(garage: Garage) -> None:
+        odd = await _add(garage, "profile-times-out stale-id", version)
+        await _join(garage, limit_w=MIN_W, scheduler="fair")
+        await odd.arrive()
+        await garage.wait(300)
+        odd.station.unplug(1)
+        await garage.wait(300)
+        await odd.arrive()
+        await garage.wait(300)
+        garage.define(limit_w=OWN_W, scheduler="fair")
+        await garage.wait(400)
+        assert odd.drawn_w == pytest.approx(OWN_W, rel=0.02)
+
+    play(tmp_path, story, points=1)
+
+
 @pytest.mark.parametrize(("quirk", "state"), [("", "CHARGING"), ("ignores-profiles", "DISOBEYING")])
 def test_watt_hours_that_are_labelled_as_kwh_are_understood(tmp_path: Path, quirk: str, state: str) -> None:
     async def story(garage: Garage) -> None:
