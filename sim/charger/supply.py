@@ -40,7 +40,8 @@ class Supply:
             return
         if transaction.charge.full_ms is None and not vehicle.wanted_w():
             transaction.charge.full_ms = now_ms
-        times = [next_change_ms(profiles, limited, now_ms)]
+        # A lost profile doesn't change the offer, but decides from when the station disobeys.
+        times = [next_change_ms([*profiles, *self._memory.accepted_profiles], limited, now_ms)]
         is_early = Quirk.EARLY_CURRENT in self._quirks and now_ms < limited.start_ms + _EARLY_CURRENT_MS
         if is_early:
             times.append(limited.start_ms + _EARLY_CURRENT_MS)

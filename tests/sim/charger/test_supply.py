@@ -16,9 +16,10 @@ from tests.sim.charger.central import START_MS, play
 BOTH = pytest.mark.parametrize("dialect", [Dialect16, Dialect201])
 
 
-async def set_default(central, limit, unit="A", level=0, number=1, start_ms=START_MS - 60_000):
-    """Send a default profile for connector 1, and return the station's status."""
-    schedule = {"chargingRateUnit": unit, "chargingSchedulePeriod": [{"startPeriod": 0, "limit": limit}]}
+async def set_default(central, limit, unit="A", level=0, number=1, start_ms=START_MS - 60_000, later=()):
+    """Send a default profile for connector 1, and return the station's status. ``later`` has further starts and limits."""
+    periods = [{"startPeriod": start_s, "limit": amount} for start_s, amount in ((0, limit), *later)]
+    schedule = {"chargingRateUnit": unit, "chargingSchedulePeriod": periods}
     if start_ms is not None:
         schedule["startSchedule"] = to_text(start_ms)
     content = {"stackLevel": level, "chargingProfilePurpose": "TxDefaultProfile", "chargingProfileKind": "Absolute"}
@@ -146,6 +147,17 @@ def test_what_flows_through_a_pause_and_a_lost_connection(quirks, expected):
         assert history(car) == expected
 
     play(story, Model(quirks=quirks))
+
+
+def test_a_station_disobeys_from_the_time_at_which_its_lost_profile_falls():
+    async def story(station, central):
+        await set_default(central, 16, later=[(600, 6)])
+        car = await begin(station)
+        station.lose_network()
+        await power_w(station, 900)
+        assert history(car) == [(11_000, Conduct.OBEYS), FULL]
+
+    play(story, Model(quirks=(Quirk.LOSES_PROFILES,)))
 
 
 @pytest.mark.parametrize(("keeps_memory", "expected"), [(True, KEPT), (False, FULL)])
