@@ -100,6 +100,12 @@ class AuditInput:
         """Return the events of the reservation or session with an id; none if the point's journal doesn't know the id."""
         return self.logs[point_id].about.get(subject, []) if point_id in self.logs and subject else []
 
+    def has_final_cost(self, stop: Operation) -> bool:
+        """Whether a stop was acknowledged with the final cost. A station's later reading or state changes the cost."""
+        events = self.events_about(stop.point, stop.told["id"])
+        reports = (event for event in events if event.type in ("session.settled", "session.state"))
+        return all(event.witness <= (stop.witness or (0, 0)) for event in reports)
+
     def objection_to_version(self, point_id: str, witness: Witness) -> str | None:
         """Return why a point never had a version on disk, or None if the point had that version."""
         if point_id not in self.logs:

@@ -137,10 +137,10 @@ class _Kept:
                     "event-lost", operation, f"the journal has no event for the {told['energy_wh']} Wh of {row.id}"
                 )
             return
-        log = self._audit_input.logs.get(row.point_id)
-        settled = None if log is None else log.settled.get(row.id)
-        if settled is None or (operation.witness or (0, 0)) >= settled.witness:
+        if self._audit_input.has_final_cost(operation):
             self._compare("stop-differs", operation, row, "energy_wh", "cost_minor", "ended_ms")
+        log = self._audit_input.log_of(operation)
+        settled = None if log is None else log.settled.get(row.id)
         if settled is None or settled.data["energy_wh"] != told["energy_wh"]:
             was_held = any(event.data.get("stopped_ms") for event in self._about[row.id])
             end = {"stopped_ms" if was_held else "end_ms": told["ended_ms"]}

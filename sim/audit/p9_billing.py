@@ -170,14 +170,9 @@ def _is_reported(audit_input: AuditInput, event: Event) -> bool:
 def _check_sum(audit_input: AuditInput, findings: Findings) -> None:
     """Check that the acknowledged costs add up to the costs in the tables.
 
-    Costs that a later reading completed are left out.
+    Costs that a station's later report has changed are left out.
     """
-    settled = {name: event for log in audit_input.logs.values() for name, event in log.settled.items()}
-    told = {
-        found.told["id"]: found
-        for found in audit_input.acknowledged("stop")
-        if found.told["id"] not in settled or (found.witness or (0, 0)) >= settled[found.told["id"]].witness
-    }
+    told = {stop.told["id"]: stop for stop in audit_input.acknowledged("stop") if audit_input.has_final_cost(stop)}
     if not told:
         return
     findings.checked += 1

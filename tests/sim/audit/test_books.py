@@ -8,8 +8,10 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from sim.audit import Verdict
 from sim.audit.p9_billing import cost_minor
 from tests.sim.audit.mutation import expect
+from tests.sim.audit.run_folder import POINT
 from tests.sim.audit.scripted_run import Script, scripted_run
 
 Mutation = Callable[[Script], None]
@@ -128,6 +130,20 @@ def test_a_wrong_cost_or_energy_is_found(tmp_path: Path, mutation: Mutation, che
     script = scripted_run().copy()
     mutation(script)
     expect(script.run, tmp_path, "P9", check)
+
+
+def test_a_stop_may_be_acknowledged_with_a_cost_that_a_later_state_changes(tmp_path: Path):
+    """A no-show fee is waived if the station turns out to have been offline."""
+    script = scripted_run().copy()
+    told_another_sum(script)
+    expect(script.run.copy(), tmp_path / "unexplained", "P2", "stop-differs")
+    session = script.session("charge")
+    at_ms = script.run.row(POINT, session["point_id"])["updated_ms"]
+    state = {"session_id": session["id"], "state": "cleared", "cost_minor": session["cost_minor"]}
+    session["epoch"], session["seq"] = script.run.add_event(session["point_id"], "session.state", at_ms, **state)
+    script.run.events("session.state", session_id=session["id"])[-1]["data"]["at_ms"] = at_ms
+    promises = script.run.audit_in(tmp_path / "explained").promises
+    assert (promises["P2"].verdict, promises["P9"].verdict) == (Verdict.PASS, Verdict.PASS)
 
 
 @given(energy_wh=st.integers(0, 10**7), price=st.integers(0, 10**8))
