@@ -42,6 +42,8 @@ from sim.worlds.virtual.strategies import optimistic, row_lock
 from sim.worlds.virtual.unserialised import Unserialised
 from sim.worlds.virtual.view_setbacks import OnSetback
 
+_CALM_WARM_UP_S = 45.0
+"""The last part of the warm-up, in which no node is killed. A node that is killed at each start would never get ready."""
 _POLL_S = 0.1
 _CRASH_AT_ANSWER_FACTOR = 5
 """Factor on the probability of a crash right after an answer that is sent during a commit.
@@ -292,10 +294,15 @@ class VirtualWorld:
             counted.update(party_fault=self.parties.counts["fault"])
         return {**dict(sorted(counted.items())), "starts": starts, "buggified": self.injected_faults.counts.total()}
 
+    @property
+    def _may_crash(self) -> bool:
+        """Whether crashes are aimed at commits now. The scenario begins at time 0, and needs all nodes to be ready."""
+        return self._crash_share > 0 and not -_CALM_WARM_UP_S < self.loop.time() < 0
+
     def _on_commit(self, host: Host, takes_s: float) -> None:
         """Kill a node, with some probability, during or right after a commit, before the node can answer."""
         self._shared.moments.report(host, "commit")
-        if self._crash_share and self._commit_rng.random() < self._crash_share:
+        if self._may_crash and self._commit_rng.random() < self._crash_share:
             self.counts["crash_at_commit"] += 1
             delay_s = self._commit_rng.uniform(0, 1.2) * takes_s
             self.loop.call_later(delay_s, self._crash, host, context=self.network.context)
@@ -304,7 +311,7 @@ class VirtualWorld:
         """Kill a node, with some probability, that has just sent an answer during a commit."""
         host = self.machines.all[machine]
         share = self._crash_share * _CRASH_AT_ANSWER_FACTOR
-        if share and not host.is_retired and host.disk.is_writing and self._answer_rng.random() < share:
+        if self._may_crash and not host.is_retired and host.disk.is_writing and self._answer_rng.random() < share:
             self.counts["crash_at_answer"] += 1
             self.loop.call_soon(self._crash, host, context=self.network.context)
 

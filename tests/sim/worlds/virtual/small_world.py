@@ -2,6 +2,7 @@
 
 from collections.abc import Callable, Coroutine
 from pathlib import Path
+from random import Random
 from typing import Any
 
 from simpy import Environment
@@ -18,9 +19,9 @@ SMOKE = Path("scenarios/smoke.yaml")
 class SmallWorld:
     """A virtual world, with the gauges and the repeated requests that it has reported."""
 
-    def __init__(self, folder: Path, *settings: str) -> None:
+    def __init__(self, folder: Path, *settings: str, shuffle: Random | None = None, start_s: float = 0) -> None:
         loaded = load_scenario(SMOKE.absolute(), list(settings))
-        self.loop = VirtualLoop(Environment())  # type: ignore[abstract]
+        self.loop = VirtualLoop(Environment(start_s), shuffle=shuffle)  # type: ignore[abstract]
         self.told: list[tuple[str, list[dict[str, Any]]]] = []
         """Gauges of each node's process when it ended."""
         self.copies: list[str] = []

@@ -3,6 +3,7 @@
 import asyncio
 from collections.abc import Callable, Coroutine
 from pathlib import Path
+from random import Random
 from typing import Any
 
 import pytest
@@ -142,6 +143,36 @@ async def test_after_a_long_pause_a_node_reconnects_to_the_broker(small: SmallWo
     assert host._bus.connects == 1, "still paused by the other fault"
     await mends[1]()
     await until(lambda: host._bus is not None and host._bus.connects == 2)
+
+
+def test_messages_that_wait_for_a_paused_node_keep_their_order(tmp_path: Path) -> None:
+    """A socket keeps the order, however the loop shuffles its callbacks."""
+
+    async def body(small: SmallWorld) -> None:
+        host, _ = first(small)
+        read: list[int] = []
+        host.pause()
+        for number in range(20):
+            host.call_in_process(read.append, number)
+        await asyncio.sleep(1)
+        assert read == []
+        host.resume()
+        host.call_in_process(read.append, 20)
+        await asyncio.sleep(1)
+        assert read == list(range(21))
+
+    SmallWorld(tmp_path, shuffle=Random(1)).play(body)
+
+
+def test_crashes_at_commits_leave_the_nodes_time_to_get_ready_before_the_scenario(tmp_path: Path) -> None:
+    """Each start commits, so the nodes would be killed at every start."""
+
+    async def body(small: SmallWorld) -> None:
+        assert small.loop.time() < 0
+        assert small.world.counts["crash_at_commit"] > 0
+
+    settings = "virtual.crash_at_commit_share=1", "virtual.fsync_ms=100"
+    SmallWorld(tmp_path, *settings, start_s=-60).play(body)
 
 
 @played
