@@ -93,3 +93,10 @@ class Reservation:
 
     ``MADE_BY_OPERATOR`` if an operator has made the reservation, and nobody has changed it since.
     """
+    is_for_now: Annotated[bool | None, Layout(is_public=False, since=25)] = None
+    """True if the driver asked for a duration from now on, and named no time."""
+
+    @property
+    def is_dated_by_node(self) -> bool:
+        """Whether the window has its times from the node's clock, and hasn't been moved to a later time."""
+        return bool(self.is_for_now) and self.start_ms <= self.created_ms

@@ -100,7 +100,8 @@ def reserve_now(point: Point, command: ReserveNow, now_ms: int) -> ReservationRe
     if taken is not None and taken.start_ms >= now_ms + terms.min_window_s * 1000:
         end_ms = taken.start_ms
     wish = Reserve(command.driver_id, now_ms, end_ms, command.departure_ms, command.wanted_wh, command.by_operator)
-    return reserve(point, wish, now_ms)
+    reserved = reserve(point, wish, now_ms)
+    return reserved if isinstance(reserved, Refusal) else replace(reserved, is_for_now=True)
 
 
 def reserve_open_ended(point: Point, driver_id: str, now_ms: int) -> ReservationReserved | Refusal:

@@ -71,7 +71,7 @@ def _is_early(audit_input: AuditInput, log: PointLog, event: Event) -> bool:
     clocks = audit_input.clocks
     data = event.data
     began = log.about[data.get("session_id") or data["reservation_id"]][0]
-    is_dated_by_node = began.type == "session.started" or began.data["start_ms"] <= began.at_ms
+    is_dated_by_node = began.type == "session.started" or began.data.get("is_for_now")
     error_ms = max(0, began.at_ms - clocks.true_ms(began)) if is_dated_by_node else 0
     due_ms: int = data.get("released_ms") or data["end_ms"]
     small_steps_ms = 1000 * audit_input.history.metadata.believed_error_s(event.node)

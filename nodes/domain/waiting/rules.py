@@ -138,6 +138,8 @@ def _reserve(
         return reserved
     if isinstance(reserved, ReservationReserved) and wish.site_id is not None:
         reserved = replace(reserved, is_any_point=True, asked_connector=wish.connector)
+    if isinstance(reserved, ReservationReserved) and wish.end_ms is None:
+        reserved = replace(reserved, is_for_now=True)
     if isinstance(wish, WaitingEntry) and wish.replaces is not None:
         return reserved  # the driver had this time before, so no limit applies
     for held in held_at_site(point, driver_id):

@@ -1,4 +1,4 @@
-"""Points use their node's time.
+"""Points use their node's time, and a reservation says whether that time has dated its window.
 
 A running charge at a lagging point gets the node's times here. The node's next start records the other points' leaps.
 """
@@ -6,7 +6,7 @@ A running charge at a lagging point gets the node's times here. The node's next 
 import json
 
 from alembic.operations import Operations
-from sqlalchemy import Column, RowMapping, text
+from sqlalchemy import Boolean, Column, RowMapping, text
 
 from nodes.store.migrations._types import JSON_TEXT
 
@@ -31,6 +31,7 @@ _MOVE_POINT = "update charging_point set updated_ms = updated_ms + :behind_ms wh
 
 def upgrade(op: Operations) -> None:
     """Move the lags into the clock's mark, and drop their table."""
+    op.add_column("reservation", Column("is_for_now", Boolean))
     op.add_column("clock_mark", Column("point_lags", JSON_TEXT))
     lags = json.dumps(list(map(list, op.get_bind().execute(text(_LAGS)))))
     op.execute(text("update clock_mark set point_lags = nullif(:lags, '[]')").bindparams(lags=lags))

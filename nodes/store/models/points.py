@@ -92,6 +92,7 @@ class ReservationRow(Row, table=True):
     asked_connector: str | None = None
     replaces: str | None = None
     operator_seq: int | None = None
+    is_for_now: bool | None = None
 
 
 _AT_STATION = column("station_id").is_not(None)

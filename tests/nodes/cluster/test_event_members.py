@@ -21,6 +21,7 @@ HIDDEN = {
     "entry_id",
     "is_any_point",
     "asked_connector",
+    "is_for_now",
     "replaces",
     "to_site_id",
     "to_point_id",

@@ -249,6 +249,7 @@ AS_SCHEMA_15 = """
     alter table partner_bill drop cdr_location, drop updated_ms;
     alter table charging_point drop site_id, drop site_name, drop site_time_zone, drop is_restricted;
     alter table reservation drop entry_id, drop is_any_point, drop asked_connector, drop replaces, drop operator_seq;
+    alter table reservation drop is_for_now;
     alter table site drop max_parallel_reservations, drop max_days_per_week;
     alter table driver_group drop points;
     update node set schema_version = 15;"""

@@ -283,6 +283,31 @@ def test_a_held_reservation_whose_window_has_begun_can_be_started_or_cancelled_f
     play(tmp_path, story)
 
 
+@pytest.mark.parametrize(("returns_at_start", "wrong_s"), [(False, 0), (True, 0), (False, 1_800)])
+@pytest.mark.parametrize("is_named", [False, True])
+@pytest.mark.parametrize("may_wait", [False, True])
+def test_a_named_window_outlasts_a_wrong_clock_that_took_it_for_the_present(
+    tmp_path, may_wait, is_named, returns_at_start, wrong_s
+):
+    async def story(place):
+        await by_the_minute(place)
+        start_ms = place.clock.now_ms() + 2 * HOUR_MS
+        await leap_and_wait(place, 2 * HOUR_MS + 30_000)
+        window = {"start_ms": start_ms, "end_ms": start_ms + HOUR_MS} if is_named else {"duration_s": 3_600}
+        plain = Reserve if is_named else ReserveNow
+        wish = ReserveAny("ana", point_id=PLAIN, wait=True, **window) if may_wait else plain("ana", **window)
+        reservation = await place.ask(wish, PLAIN)
+        await asyncio.sleep(wrong_s)
+        if returns_at_start:
+            await restart_with_leap(place, -2 * HOUR_MS - 30_000)
+        else:
+            place.clock.jump(-2 * HOUR_MS - 30_000)
+        await asyncio.sleep(90)
+        assert await status_of(place, reservation["id"], PLAIN) == ("RESERVED" if is_named else "CANCELED")
+
+    play(tmp_path, story)
+
+
 @pytest.mark.parametrize("step_ms", [10_000, 4 * MINUTE_MS, 9 * HOUR_MS])
 def test_a_step_forward_costs_nothing_even_if_it_is_confirmed(tmp_path, step_ms):
     async def story(place):

@@ -45,13 +45,15 @@ def checks(run: RunFolder, folder: Path) -> set[str]:
     return {violation.check for name in ("P1", "P8") for violation in promises[name].violations}
 
 
-def test_a_booking_that_a_wrong_clock_has_dated_passes_beside_a_held_one(tmp_path: Path):
+@pytest.mark.parametrize(("is_for_now", "found"), [(True, set()), (None, {"ended-early"})])
+def test_only_a_booking_that_a_wrong_clock_has_dated_may_end_by_that_clock(tmp_path: Path, is_for_now, found):
     run = with_leap(YEAR)
     for_now = run.add_reservation(C, at(YEAR + 107), at(YEAR + 107), at(YEAR + 137))
+    run.events("reservation.reserved", reservation_id=for_now["id"])[0]["data"]["is_for_now"] = is_for_now
     run.date_last_event("server2", at(107))
     release(run, for_now["id"], YEAR + 117)
     run.date_last_event("server2", at(117))
-    assert checks(run, tmp_path) == set()
+    assert checks(run, tmp_path) == found
 
 
 @pytest.mark.parametrize(("true_minute", "found"), [(107, {"ended-early"}), (120, set())])
