@@ -1,5 +1,6 @@
 """All stations of a node: the connections, and the components that receive the stations' events."""
 
+import asyncio
 import secrets
 from collections.abc import Callable, Iterable, Sequence
 from contextlib import suppress
@@ -206,11 +207,13 @@ class StationGateway(StationCalls):
         self.history.close()
         super().close()
 
-    async def _report_silence(self, actor: StationActor) -> None:
-        """Stop the idle fees of a disconnected station.
+    async def _report_silence(self, actor: StationActor, backlog: asyncio.Task[None] | None = None) -> None:
+        """Stop the idle fees of a disconnected station, once ``backlog`` has handled the station's last messages.
 
         If the points are busy, the station's next message stops the fees.
         """
+        if backlog is not None:
+            await asyncio.wait([backlog])
         async with actor.turn:
             if actor.connection is None and not actor.is_deleted:
                 with suppress(TryLater):
@@ -290,9 +293,9 @@ class StationGateway(StationCalls):
             self._on_link(actor.record)
             if actor.record.registration is Registration.ACCEPTED:
                 self._states.on_disconnected(station_id)
-            # A message that is still being handled may yet begin a charge, or show a parked car.
-            if actor.turn.locked() or any(actor.states.sessions()) or any(actor.states.at_bays()):
-                self.later(0, partial(self._report_silence, actor))
+            # A message that is still to be handled may yet begin a charge, or show a parked car.
+            if connection.backlog is not None or any(actor.states.sessions()) or any(actor.states.at_bays()):
+                self.later(0, partial(self._report_silence, actor, connection.backlog))
         if not self._is_closed and actor.connection is None:  # afterwards nothing is written
             self.registry.note(replace(actor.record, last_seen_ms=self._clock.now_ms()))
 

@@ -351,14 +351,19 @@ def test_the_time_in_which_the_node_is_down_is_not_idle_at_a_site_with_a_clock_t
     play(tmp_path, story)
 
 
-def test_a_car_that_is_shown_as_the_connection_ends_pays_no_idle_fee_for_the_silence(tmp_path: Path) -> None:
+@pytest.mark.parametrize("has_begun", [False, True])
+def test_a_car_that_is_shown_as_the_connection_ends_pays_no_idle_fee_for_the_silence(
+    tmp_path: Path, has_begun: bool
+) -> None:
+    """When the connection ends, the status waits in the queue, or the node has begun to handle the status."""
+
     async def story(place: VirtualSite) -> None:
         await assign_tariff(place.node)
         box, session_id = await charging(place, Version.V1_6)
         await box.end(5_000)
         showing = asyncio.create_task(box.shows("Finishing"))
-        turn = place.node.stations.actor("CP1").turn
-        while not turn.locked():
+        actor = place.node.stations.actor("CP1")
+        while not (actor.turn.locked() if has_begun else actor.connection.backlog):
             await asyncio.sleep(0)
         box.disconnect()
         await asyncio.sleep(3_600)
