@@ -48,7 +48,7 @@ from nodes.domain.stations.meter import continues
 from nodes.domain.stations.station import UnassignedCause, canonical_tag
 from nodes.domain.stations.transaction_rules import NOT_RESERVED, transaction_of
 from nodes.ocpp.messages import Phase, TransactionReport, number_for
-from nodes.ports import Store
+from nodes.ports import Clock, Store
 from nodes.requests.request import BookingKind, ReadBookings
 from nodes.stations import queries
 from nodes.stations.authorization import Authorization
@@ -84,12 +84,15 @@ class Match:
 class Matcher:
     """Matches the reports of one station to charges."""
 
-    def __init__(self, connectors: Connectors, cards: Authorization, node_actor: NodeActor, store: Store) -> None:
+    def __init__(
+        self, connectors: Connectors, cards: Authorization, node_actor: NodeActor, store: Store, clock: Clock
+    ) -> None:
         self._id = connectors.id
         self._connectors = connectors
         self._cards = cards
         self._node_actor = node_actor
         self._store = store
+        self._clock = clock
         self._sample_ids: dict[str, tuple[str, str]] = {}
         """The last sampled session, and the transaction id in the sample, by point."""
         self._knows_ids = False
@@ -295,7 +298,9 @@ class Matcher:
         session = None if point is None else self._running(point)
         if session is not None and session is not former:
             if report.transaction_id is not None:
-                is_in_time = all(at_ms >= session.started_ms - _CLOCK_MS for at_ms, _ in report.readings)
+                # No reading is dated after the node's time, which may have been set back to before the start.
+                began_ms = min(session.started_ms, self._clock.now_ms())
+                is_in_time = all(at_ms >= began_ms - _CLOCK_MS for at_ms, _ in report.readings)
                 if is_in_time and report.phase is Phase.UPDATED:
                     self._sample_ids[session.point_id] = session.id, report.transaction_id
                 if is_in_time:

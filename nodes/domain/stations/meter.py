@@ -61,7 +61,10 @@ def with_register(session: Session, at_ms: int, register_wh: int) -> Session:
         is_due = _deliverable_wh(session, at_ms - last_ms) > _STEP_WH and at_ms - last_ms > _CLOCK_MS
         return replace(session, metered_ms=at_ms) if is_due else session
     if at_ms < last_ms:
-        if register_wh < last_wh or session.meter_peak_wh:
+        # If the samples have counted from 0 since the start, that "reset" came before all of them.
+        counts_from_0 = session.meter_peak_wh == session.meter_start_wh and register_wh < (session.meter_start_wh or 0)
+        may_precede_reset = session.meter_peak_wh and not counts_from_0
+        if register_wh < last_wh or may_precede_reset:
             return session
         at_ms = last_ms
     step_wh = _step_limit_wh(session, at_ms - last_ms)

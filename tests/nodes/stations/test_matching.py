@@ -108,6 +108,16 @@ async def test_charges_with_an_id_that_the_station_makes_up_are_billed(garage, n
     assert garage.place.node.stations.registry.stations["CP1"].pending == ()
 
 
+@story
+async def test_a_sample_with_an_id_that_the_station_makes_up_counts_while_the_nodes_clock_is_set_back(garage):
+    await garage.start("ANA1", 1_000)
+    await garage.sample(4, 2_000)
+    value = {"timestamp": await garage.later(), "sampledValue": [{"value": "2100"}]}
+    garage.place.clock.jump(-50 * 60_000)
+    await garage.box.call("MeterValues", connectorId=1, transactionId=4, meterValue=[value])
+    assert (await garage.bills(), garage.unassigned()) == ([("ana", 1_100, "open")], [])
+
+
 @pytest.mark.parametrize("names", [(2**63 - 1, 2**63 - 1), (1, 2), (-1, -1)], ids=str)
 @pytest.mark.parametrize("starts_wh", [(20_000, 900_000), (20_000, 21_000), (0, 0)], ids=str)
 @story

@@ -32,6 +32,16 @@ def test_a_clock_that_is_set_forward_by_weeks_does_not_make_the_total_register_a
     assert session_of(point).energy_wh <= 9_000
 
 
+@pytest.mark.parametrize(
+    ("samples", "register_wh", "more_wh"),
+    [([100, 600], 700, 100), ([100, 600], 500, 0), ([100, 600], 76_000, 0), ([76_500, 100], 700, 0)],
+)
+def test_a_higher_sample_with_an_earlier_time_counts_if_the_samples_began_at_0(samples, register_wh, more_wh):
+    """A clock was set back. After any other reset, the sample may be from before the reset."""
+    session = session_of(charged(76_000, samples, None))
+    assert with_register(session, at(19), register_wh).energy_wh == session.energy_wh + more_wh
+
+
 def counting(from_wh, idle=0):
     return [from_wh + 1_000 * step for step in range(1, 10)] + [from_wh + 9_000] * idle
 
