@@ -61,7 +61,10 @@ def _check_site(
                     by_driver[row.driver_id].append(row)
     for driver_id, held in by_driver.items():
         findings.checked += 1
-        if (excess := _excess(site, held)) is not None:
+        # A node keeps overdue reservations while its clock is in doubt. Such a reservation limits no later booking.
+        booked_ms = max(row.created_ms for row in held)
+        counted = [row for row in held if row.end_ms > booked_ms or row.created_ms == booked_ms]
+        if (excess := _excess(site, counted)) is not None:
             message = f"{driver_id} holds {excess} at {site.id}, which is more than the site allows"
             findings.violated("over-site-limit", events[0].point_id, message, events=events, rows=held)
             return False

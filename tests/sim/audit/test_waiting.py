@@ -8,7 +8,9 @@ import pytest
 from nodes.documents import DocumentError
 from sim.audit import audit
 from sim.audit.audit_input import read_audit_input
+from sim.audit.p15_limits import _check_site
 from sim.audit.p15_waiting import _Replay
+from sim.audit.point_model import PointState
 from sim.audit.run_metadata import Fault
 from sim.audit.verdicts import Findings
 from sim.explore.task import Task
@@ -83,6 +85,27 @@ def test_only_a_fault_of_its_own_node_excuses_an_entry_that_fits_by_time(run, no
         for at_s in (200, 350, 480, 500)
     ]
     assert served == [True, not is_excused, not is_excused, True]
+
+
+@pytest.mark.parametrize(("booked_day", "is_within_limits"), [(0, False), (2, True)])
+def test_a_reservation_that_was_over_limits_no_later_booking(run, booked_day, is_within_limits):
+    """A node holds Tuesday's reservation while its clock, which shows Wednesday, is in doubt."""
+    database = read_audit_input(run).databases["server1"]
+    site = database.sites[0]._replace(max_days_per_week=1)
+    created = next(event for event in database.journal if event.data.get("spec", {}).get("site_id") == site.id)
+    state = PointState(created.point_id)
+    state.apply(created)
+    row = next(iter(database.reservations.values()))._replace(status="RESERVED")
+    for day, created_day in ((1, 0), (3, booked_day)):
+        start_ms = created.at_ms + day * 86_400_000
+        times = {
+            "start_ms": start_ms,
+            "end_ms": start_ms + 60_000,
+            "created_ms": created.at_ms + created_day * 86_400_000,
+        }
+        state.reservations[f"r{day}"] = row._replace(id=f"r{day}", **times)
+    findings = Findings("P15")
+    assert _check_site(site, [state], set(), [created], findings) == is_within_limits
 
 
 def test_a_cancellation_within_the_limits_is_found(run):
