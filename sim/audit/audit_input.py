@@ -16,6 +16,7 @@ from sim.audit.ocpi import OcpiEvidence, read_ocpi
 from sim.audit.point_model import PointLog, point_logs
 from sim.audit.requests import Callers, Request, requests_of, under_clients_keys
 from sim.audit.rows import Event, ReservationRow, SessionRow, TripRow, Witness
+from sim.audit.run_metadata import RunMetadata
 from sim.audit.sites import Site, read_sites
 from sim.audit.stations import Stations, read_stations
 from sim.audit.verdicts import Findings
@@ -79,6 +80,11 @@ class AuditInput:
         self._acknowledged = {}
         for operation in self.acknowledged("reserve", "start"):
             self._acknowledged.setdefault(operation.told["id"], operation)
+
+    @property
+    def metadata(self) -> RunMetadata:
+        """The run's settings, faults and final measurements."""
+        return self.history.metadata
 
     def log_of(self, operation: Operation) -> PointLog | None:
         """Return the log of the requested point; None if no journal has that point."""

@@ -10,7 +10,7 @@ _RETRY_MIN_S = 1
 def check_bounds(audit_input: AuditInput, findings: Findings) -> None:
     """Check promise P10."""
     _check_gauges(audit_input, findings)
-    if audit_input.history.metadata.has_retry_after:
+    if audit_input.metadata.has_retry_after:
         _check_retry_after(audit_input, findings)
     if not findings.checked:
         findings.notes.append("no node reported its gauges")
@@ -18,7 +18,7 @@ def check_bounds(audit_input: AuditInput, findings: Findings) -> None:
 
 def _check_gauges(audit_input: AuditInput, findings: Findings) -> None:
     """Check the highest value of every limited quantity."""
-    for gauge in audit_input.history.metadata.gauges:
+    for gauge in audit_input.metadata.gauges:
         findings.checked += 1
         if not gauge.value <= gauge.bound:
             message = (
@@ -30,7 +30,7 @@ def _check_gauges(audit_input: AuditInput, findings: Findings) -> None:
 def _check_retry_after(audit_input: AuditInput, findings: Findings) -> None:
     """Check that every 429 and 503 of a node has a ``Retry-After``. A proxy's own responses have no problem type."""
     for operation in (*audit_input.history.operations, *audit_input.history.views):
-        may_be_of_proxy = operation.error == "no-problem" and audit_input.history.metadata.may_have_proxy
+        may_be_of_proxy = operation.error == "no-problem" and audit_input.metadata.may_have_proxy
         if operation.status in _OVERLOADED and not may_be_of_proxy:
             findings.checked += 1
             told_s = operation.retry_after_s

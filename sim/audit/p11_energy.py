@@ -109,7 +109,7 @@ def _lacks_consent(audit_input: AuditInput, transaction: Transaction, row: Sessi
     span_s = audit_input.ocpi.whitelisted_span_s(row.id_tag)
     if span_s is None:
         return True
-    metadata = audit_input.history.metadata
+    metadata = audit_input.metadata
     from_s, until_s = span_s
     began_s = (transaction.start_ms - transaction.clock_skew_ms - (metadata.civil_start_ms or 0)) / 1000
     doubt_s = abs(transaction.clock_skew_ms) / 1000 + _REPORTED_AT_ONCE_S

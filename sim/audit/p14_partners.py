@@ -82,7 +82,7 @@ def check_partners(audit_input: AuditInput, findings: Findings) -> None:
 
 
 def _check_stops(audit_input: AuditInput, companies: Companies, findings: Findings) -> None:
-    restored = audit_input.history.metadata.nodes_with("restore")
+    restored = audit_input.metadata.nodes_with("restore")
     for node_id, how in companies.stops:
         is_old_copy = node_id in restored and how in ("forked", "fenced")
         if not is_old_copy:

@@ -37,7 +37,7 @@ def check_waiting(audit_input: AuditInput, findings: Findings) -> None:
         _check_bookings(database, findings)
         _check_unused(audit_input, database, findings)
         check_relocations(database, findings)
-        if audit_input.history.metadata.mode != "remote":  # a deployed node's limits may have been lowered
+        if audit_input.metadata.mode != "remote":  # a deployed node's limits may have been lowered
             check_site_limits(database, findings)
         if database.entries:
             _Replay(audit_input, database, findings).run()
@@ -95,7 +95,7 @@ class _Replay:
     """
 
     def __init__(self, audit_input: AuditInput, database: Database, findings: Findings) -> None:
-        metadata = audit_input.history.metadata
+        metadata = audit_input.metadata
         self._database = database
         self._findings = findings
         self._model = WaitingModel()

@@ -31,7 +31,7 @@ def check_consent(audit_input: AuditInput, connection: Connection, findings: Fin
         if row is None:
             message = f"the pass of session {session.id} isn't stored, so {connection} can't tell who has charged"
             findings.violated("pass-lost", session.point_id, message, rows=[session])
-        elif not _is_allowed(audit_input.history.metadata, connection, row):
+        elif not _is_allowed(audit_input.metadata, connection, row):
             message = f"{connection} hasn't allowed session {session.id} of {row.uid} ({row.auth_method})"
             findings.violated("no-consent", session.point_id, message, rows=[session])
         elif row.auth_method != "COMMAND" and _began_while_refused(audit_input, connection, session, row.uid):
@@ -63,7 +63,7 @@ def _was_blocked(connection: Connection, row: PassRow) -> bool:
 
 def _began_while_refused(audit_input: AuditInput, connection: Connection, session: SessionRow, uid: str) -> bool:
     """Whether a charge began during a refusal, both in truth and by the station's clock, which is all the node has."""
-    metadata = audit_input.history.metadata
+    metadata = audit_input.metadata
     began = audit_input.events_of(session)[0]
     began_ns = audit_input.clocks.written_ns(began)
     was_restored = connection.node in metadata.nodes_with("restore")

@@ -39,7 +39,7 @@ def check_ocpi(audit_input: AuditInput, findings: Findings) -> None:
         bills = {_cdr_id(bill): bill for bill in rows if connection.is_pass(bill.driver_id)}
         _check_contents(connection, bills, findings)
         check_consent(audit_input, connection, findings)
-        check_receivers(audit_input.history.metadata, connection, findings)
+        check_receivers(audit_input.metadata, connection, findings)
         _check_pages(connection, findings)
         if connection.of("statement"):  # the run has come to its end
             _check_delivery(connection, bills, findings)

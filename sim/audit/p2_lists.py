@@ -60,7 +60,7 @@ def _may_be_unregistered(audit_input: AuditInput, booking: Operation, owner: str
     acknowledged_ns = booking.end_ns or 0
     since_ns = read.time_ns - _RETRIED_NS
     has_seen_it = read.node == owner or (read.node == booking.node and booking.f != "trip")
-    faults = audit_input.history.metadata.faults_during(since_ns, read.time_ns)
+    faults = audit_input.metadata.faults_during(since_ns, read.time_ns)
     is_still_cut = acknowledged_ns > since_ns or bool(faults)
-    waited_ns = min(_WAITED_NS, audit_input.history.metadata.limits.home_wait_ms * 1_000_000)
+    waited_ns = min(_WAITED_NS, audit_input.metadata.limits.home_wait_ms * 1_000_000)
     return acknowledged_ns - booking.time_ns >= waited_ns and is_still_cut and not has_seen_it

@@ -21,7 +21,7 @@ def check_on_disk(audit_input: AuditInput, findings: Findings) -> None:
     for operation in audit_input.history.operations:
         if operation.on_disk is not None and (text := _objection(audit_input, operation.on_disk, findings)):
             findings.violated("not-on-disk", operation.point, f"the response {text}", operations=[operation])
-    for record in audit_input.history.metadata.undelivered:
+    for record in audit_input.metadata.undelivered:
         if text := _objection(audit_input, record, findings):
             message = f"a message that reached no client {text}"
             findings.violated("not-on-disk", record.subject, message, facts=[f"the history's line 'sent' has {record}"])

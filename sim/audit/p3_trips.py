@@ -80,7 +80,7 @@ def _is_exported_whole(audit_input: AuditInput, trip_id: str, stops: list[Reserv
         return False
     if trip is not None and not _is_context(audit_input, trip):
         return True
-    metadata = audit_input.history.metadata
+    metadata = audit_input.metadata
     ended_ms = metadata.civil_ms(metadata.end_ns)
     logs = [(row.id, audit_input.logs[row.point_id]) for row in stops if row.point_id in audit_input.logs]
     if len(logs) < len(stops):  # a trimmed journal doesn't tell when they changed

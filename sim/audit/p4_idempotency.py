@@ -150,7 +150,7 @@ def _check_missing(
     """
     if not database.answers:
         return
-    metadata = audit_input.history.metadata
+    metadata = audit_input.metadata
     times_ms = [kept.created_ms for kept in database.answers]
     oldest_ms = min(times_ms) + metadata.clock_error_ms(database.node.id)
     expired_ms = max(times_ms) - retention_ms(metadata, database.node.id, metadata.end_ns)
@@ -173,7 +173,7 @@ def _check_decision_is_kept(audit_input: AuditInput, request: Request, oldest_ms
     decision = request.decisions[0]
     if decision.witness is None:
         return
-    asked_ms = audit_input.history.metadata.civil_ms(request.attempts[0].time_ns)
+    asked_ms = audit_input.metadata.civil_ms(request.attempts[0].time_ns)
     if asked_ms is not None and asked_ms > oldest_ms + _CLOCKS_MS:
         findings.checked += 1
         message = f"the request with key {request.key} got {decision.error or 'ok'}, but no response is stored for it"
@@ -255,7 +255,7 @@ def _check_answers(audit_input: AuditInput, request: Request, findings: Findings
         decisions = [
             attempt
             for attempt in filter(is_decision, request.attempts)
-            if is_within_retention(audit_input.history.metadata, asked, attempt.end_ns or 0, node_ids)
+            if is_within_retention(audit_input.metadata, asked, attempt.end_ns or 0, node_ids)
         ]
     for decision in decisions[1:]:
         first = decisions[0]
@@ -338,7 +338,7 @@ def _check_keys(
 
 def _are_a_retention_apart(audit_input: AuditInput, rows: Sequence[ReservationRow | TripRow]) -> bool:
     """Whether each of a key's effects came after the response to the previous effect may have expired."""
-    metadata = audit_input.history.metadata
+    metadata = audit_input.metadata
     return all(
         later.created_ms - earlier.created_ms >= retention_ms(metadata, node_of(later.id), metadata.end_ns)
         for earlier, later in pairwise(sorted(rows, key=lambda row: row.created_ms))

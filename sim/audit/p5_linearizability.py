@@ -287,7 +287,7 @@ class _Replay:
 
     def _hold_against_the_clock(self, answer: Answer) -> None:
         operation = answer.operation
-        decided = decided_between(self._audit_input.history.metadata, answer.request, operation)
+        decided = decided_between(self._audit_input.metadata, answer.request, operation)
         if operation.error not in TIMED or decided is None:
             self.unchecked += 1
             return

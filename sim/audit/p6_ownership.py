@@ -27,7 +27,7 @@ def check_ownership(audit_input: AuditInput, findings: Findings) -> None:
             findings.checked += 1
             _check_acknowledged(audit_input, operation, findings)
     _check_views(audit_input, findings)
-    for time_ns, node, what in audit_input.history.metadata.superseded_acts:
+    for time_ns, node, what in audit_input.metadata.superseded_acts:
         message = f"at {time_ns / 1e9:.3f} s the old process of {node} {what}, although a standby had taken over"
         findings.violated("superseded-acted", None, message)
 
@@ -98,7 +98,7 @@ def _check_views(audit_input: AuditInput, findings: Findings) -> None:
 
     Versions that forged gossip or the old process of a moved node may explain are exempt.
     """
-    metadata = audit_input.history.metadata
+    metadata = audit_input.metadata
     forged_from = metadata.first_line("gossip_forge")
     moved = {fault.node: fault.line for fault in reversed(metadata.faults) if fault.kind == "move"}  # the first of each
     unchecked = past = 0

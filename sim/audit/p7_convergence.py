@@ -30,7 +30,7 @@ def check_convergence(audit_input: AuditInput, findings: Findings) -> None:
     check_searches(audit_input, findings)
     _check_setbacks(audit_input, findings)
     views = audit_input.history.views
-    metadata = audit_input.history.metadata
+    metadata = audit_input.metadata
     if not views:
         findings.notes.append("no view was read in this run")
         return
@@ -47,7 +47,7 @@ def check_convergence(audit_input: AuditInput, findings: Findings) -> None:
 
 def _check_setbacks(audit_input: AuditInput, findings: Findings) -> None:
     """Report the views that a virtual run has seen go back. After forged gossip or a restore, only reads are judged."""
-    metadata = audit_input.history.metadata
+    metadata = audit_input.metadata
     misled_from = metadata.first_line(*MISLEADING_FAULTS)
     for seen in metadata.observations["setback"]:
         if seen.line < misled_from and audit_input.companies is None:  # another company's node may lie
@@ -79,7 +79,7 @@ def _check_in_time(audit_input: AuditInput, last: list[Operation], findings: Fin
     """Check that every view agreed with its owner within two rounds of anti-entropy after the last fault and
     request.
     """
-    metadata = audit_input.history.metadata
+    metadata = audit_input.metadata
     findings.checked += metadata.agreed_views
     for late in metadata.late_views:
         when = "never agreed" if late.after_ms is None else f"agreed after {late.after_ms} ms"
@@ -107,7 +107,7 @@ def _objection(audit_input: AuditInput, log: PointLog | None, view: Operation) -
 
 def _owners_time_ms(audit_input: AuditInput, view: Operation) -> float | None:
     """Return the time on the owner's clock when a view was read, estimated from the next read of the point."""
-    metadata = audit_input.history.metadata
+    metadata = audit_input.metadata
     for read in audit_input.history.operations:
         is_later_read = read.time_ns >= view.time_ns and read.f == "read" and read.point == view.point
         if is_later_read and type(read.told.get("as_of_ms")) is int:
@@ -120,7 +120,7 @@ def _owners_time_ms(audit_input: AuditInput, view: Operation) -> float | None:
 
 def _lag_max_ms(audit_input: AuditInput) -> float:
     """Return the civil time for which a view may lack a change without faults: 5 s with the nodes' default limits."""
-    metadata = audit_input.history.metadata
+    metadata = audit_input.metadata
     pause_ms = max(metadata.limits.point_gossip_ms, metadata.limits.digest_ms)
     return (pause_ms + _DELIVERY_MS) * metadata.scale
 
@@ -161,7 +161,7 @@ def _check_order(audit_input: AuditInput, ages: ViewAges, findings: Findings) ->
 
 def _process_ends(audit_input: AuditInput) -> dict[str, list[int]]:
     """Return the lines at which each node's processes end, by faults, observed restarts and final gauges."""
-    metadata = audit_input.history.metadata
+    metadata = audit_input.metadata
     ending = ("crash", "move", "takeover")
     crashes = [(fault.node, fault.line) for fault in metadata.faults if fault.kind in ending and fault.node]
     # An observed restart may have happened at any line of its period.
@@ -183,7 +183,7 @@ class _ForgedGossip:
         self.count = 0
         """Number of views that forged gossip may explain."""
         self._audit_input = audit_input
-        self._first_line = audit_input.history.metadata.first_line("gossip_forge")
+        self._first_line = audit_input.metadata.first_line("gossip_forge")
         self._begun_ms: dict[tuple[str, int], int] = {}
         """When an owner first wrote something in an epoch."""
         if self._first_line < inf:
@@ -204,7 +204,7 @@ class _ForgedGossip:
         """Whether the owner had written the view's version well before the view was read."""
         owner = owner_of(view)
         log = self._audit_input.log_of(view)
-        told_ms = self._audit_input.history.metadata.civil_ms(view.time_ns)
+        told_ms = self._audit_input.metadata.civil_ms(view.time_ns)
         epoch, seq = _version(view)
         if log is None or told_ms is None or log.state_exists((epoch, seq)) is not None:
             return False

@@ -29,7 +29,7 @@ def ping_round_s(nodes: int, limits: NodeLimits) -> float:
 def check_membership(audit_input: AuditInput, findings: Findings) -> None:
     """Check what nodes list about each other."""
     _check_in_the_end(audit_input, findings)
-    metadata = audit_input.history.metadata
+    metadata = audit_input.metadata
     for node_id in audit_input.databases if metadata.has_one_fault_at_most() else ():
         for from_ns, until_ns in metadata.periods(node_id, "crash"):
             _check_crash_is_noticed(audit_input, node_id, from_ns, until_ns, findings)
@@ -38,7 +38,7 @@ def check_membership(audit_input: AuditInput, findings: Findings) -> None:
 
 def _check_epochs(audit_input: AuditInput, findings: Findings) -> None:
     """Check that every process of a node had a separate epoch."""
-    metadata = audit_input.history.metadata
+    metadata = audit_input.metadata
     restored = metadata.nodes_with("restore")  # with the database the epoch goes back
     for node_id, starts in metadata.processes().items():
         database = audit_input.databases.get(node_id)
@@ -52,7 +52,7 @@ def _check_epochs(audit_input: AuditInput, findings: Findings) -> None:
 
 def _check_in_the_end(audit_input: AuditInput, findings: Findings) -> None:
     """Check that every live node lists every other live node as alive, at the current epoch."""
-    metadata = audit_input.history.metadata
+    metadata = audit_input.metadata
     told = metadata.members
     if not told:
         return
@@ -78,7 +78,7 @@ def _check_crash_is_noticed(
     audit_input: AuditInput, node_id: str, from_ns: float, until_ns: float, findings: Findings
 ) -> None:
     """Check that a crashed node's points are stale after two rounds of pings, and the node dead after the longest suspicion."""
-    metadata = audit_input.history.metadata
+    metadata = audit_input.metadata
     limits = metadata.limits
     nodes = len(audit_input.databases)
     stale_s = 2 * ping_round_s(nodes, limits)

@@ -34,7 +34,7 @@ class ViewAges:
 
     def __init__(self, audit_input: AuditInput) -> None:
         self._audit_input = audit_input
-        self._metadata = audit_input.history.metadata
+        self._metadata = audit_input.metadata
         limits = self._metadata.limits
         longest_pause_s = max(limits.anti_entropy_ms, limits.anti_entropy_retry_ms_max) / 1000
         self._repair_s = max(_REPAIR_S_MIN, 2 * longest_pause_s)

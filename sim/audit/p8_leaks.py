@@ -111,7 +111,7 @@ _TRIES_MIN = 5
 
 def check_progress(audit_input: AuditInput, findings: Findings) -> None:
     """Check that repeated requests get a final response after the last fault."""
-    metadata = audit_input.history.metadata
+    metadata = audit_input.metadata
     if metadata.heal_ns is None or not metadata.ended:
         return
     since_ns = metadata.heal_ns + _RECOVERY_NS
@@ -167,7 +167,7 @@ def check_leaks(audit_input: AuditInput, findings: Findings) -> None:
     check_progress(audit_input, findings)
     check_driver_limits(audit_input, findings)
     _check_timers(audit_input, findings)
-    metadata = audit_input.history.metadata
+    metadata = audit_input.metadata
     healed_ms = None if metadata.heal_ns is None else metadata.civil_ms(metadata.heal_ns)
     ended_ms = metadata.civil_ms(metadata.end_ns)
     if healed_ms is None or ended_ms is None:
@@ -187,7 +187,7 @@ def check_leaks(audit_input: AuditInput, findings: Findings) -> None:
 
 def _check_timers(audit_input: AuditInput, findings: Findings) -> None:
     """Check, in a virtual run, that a node without faults makes time-driven changes when they are due."""
-    metadata = audit_input.history.metadata
+    metadata = audit_input.metadata
     downtimes = Downtimes(audit_input.history)
     clocks = audit_input.clocks
     for node_id in (

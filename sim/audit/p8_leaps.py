@@ -26,7 +26,7 @@ _NOTICED_NS = {"pause": 31e9, "store_lock": 90e9}
 
 def check_leaps(audit_input: AuditInput, findings: Findings) -> None:
     """Check every booking that time has ended."""
-    metadata = audit_input.history.metadata
+    metadata = audit_input.metadata
     if not metadata.has_true_times:
         return
     for log in audit_input.logs.values():
@@ -46,7 +46,7 @@ def check_leaps(audit_input: AuditInput, findings: Findings) -> None:
 
 def may_follow_gap(audit_input: AuditInput, held: ReservationRow) -> bool:
     """Whether a node may rightly waive the fee of an ended reservation, because it could not serve since the start."""
-    metadata = audit_input.history.metadata
+    metadata = audit_input.metadata
     events = audit_input.events_of(held)
     end = events[-1]
     if end.epoch != events[0].epoch or audit_input.clocks.may_hold(end) or metadata.mode == "remote":
@@ -74,7 +74,7 @@ def _is_early(audit_input: AuditInput, log: PointLog, event: Event) -> bool:
     is_dated_by_node = began.type == "session.started" or began.data.get("is_for_now")
     error_ms = max(0, began.at_ms - clocks.true_ms(began)) if is_dated_by_node else 0
     due_ms: int = data.get("released_ms") or data["end_ms"]
-    small_steps_ms = 1000 * audit_input.history.metadata.believed_error_s(event.node)
+    small_steps_ms = 1000 * audit_input.metadata.believed_error_s(event.node)
     return clocks.true_ms(event) < due_ms - error_ms - small_steps_ms - _UNSURE_NS / 1e6
 
 
@@ -91,7 +91,7 @@ def _is_unprotected(audit_input: AuditInput, log: PointLog, event: Event) -> boo
         if takes_time and may_collide and change.data.get("reservation_id") != held.id:
             return True
     now_ns = audit_input.clocks.written_ns(event)
-    for leap in audit_input.history.metadata.leaps(event.node):
+    for leap in audit_input.metadata.leaps(event.node):
         has_started = event.epoch > 1 and _start_ns(audit_input, event) > leap.time_ns - _HOLD_NS
         believed_ns = 0 if leap.is_from_boot else _HOLD_NS if has_started else _DAY_NS
         if leap.jump_s > 0 and now_ns >= leap.time_ns + believed_ns - _UNSURE_NS:
@@ -106,7 +106,7 @@ def _start_ns(audit_input: AuditInput, event: Event) -> float:
 
 def _follows_outage(audit_input: AuditInput, event: Event, start_ms: int) -> bool:
     """Whether the node couldn't serve at some time between a window's start and the event that ends the window."""
-    metadata = audit_input.history.metadata
+    metadata = audit_input.metadata
     until_ns = audit_input.clocks.written_ns(event)
     unsure_ns = _UNSURE_NS + 1e9 * metadata.believed_error_s(event.node)
     from_ns = until_ns - (event.at_ms - start_ms) * 1e6 + unsure_ns

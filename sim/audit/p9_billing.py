@@ -161,7 +161,7 @@ def _is_reported(audit_input: AuditInput, event: Event) -> bool:
     didn't start.
     """
     name = event.data["session_id"]
-    if audit_input.history.metadata.mode == "remote" or not audit_input.askers(name):
+    if audit_input.metadata.mode == "remote" or not audit_input.askers(name):
         return True
     requests = [*audit_input.callers.about("meter", name), *audit_input.callers.about("stop", name)]
     return any(request.attempts[0].asked.get("energy_wh") == reading_wh(event) for request in requests)

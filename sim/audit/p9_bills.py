@@ -84,7 +84,7 @@ def check_bills(audit_input: AuditInput, findings: Findings) -> None:
     truths = {row.id: transaction for transaction, rows in sessions_by_transaction(audit_input).items() for row in rows}
     for database in audit_input.databases.values():
         _Node(audit_input, database, truths, findings).check(log)
-    if audit_input.history.metadata.mode == "remote":
+    if audit_input.metadata.mode == "remote":
         findings.notes.append("not checked: whether bills have changed, and whether other clients' sessions have one")
 
 
@@ -186,7 +186,7 @@ class _Node:
 
     def _untrue_times(self, bill: BillRow, periods: list[Slice], events: list[Event]) -> Problems:
         """Compare a bill's times with the true charge's. With true times, the recomputed price is the true price."""
-        metadata = self._audit_input.history.metadata
+        metadata = self._audit_input.metadata
         clocks = self._audit_input.clocks
         node_id = self._database.node.id
         truth = self._truths.get(bill.session_id or "")
@@ -223,7 +223,7 @@ class _Node:
     def _lasted_s(self, start: Event) -> int | None:
         """Return how long a virtual run's charge without a station has lasted at most, by the history's clock."""
         audit_input = self._audit_input
-        metadata = audit_input.history.metadata
+        metadata = audit_input.metadata
         session = audit_input.sessions.get(start.data["session_id"])
         if session is None or session.station_id is not None or metadata.mode != "virtual":
             return None
@@ -340,7 +340,7 @@ class _Node:
         self._findings.violated(check, row.point_id, message, operations=self._audit_input.askers(row.id), rows=[row])
 
     def _check_wait(self, session: SessionRow) -> None:
-        metadata = self._audit_input.history.metadata
+        metadata = self._audit_input.metadata
         due = self._books.due.get(session.id)
         now_ms = metadata.clocks_ms.get(self._database.node.id)
         if due is None or now_ms is None or metadata.heal_ns is None:

@@ -18,7 +18,7 @@ def check_tariffs(audit_input: AuditInput, published: list[Json], findings: Find
     for database in audit_input.databases.values():
         books = database.books
         logs = audit_input.logs_of(database)
-        error_ms = audit_input.history.metadata.clock_error_ms(database.node.id)
+        error_ms = audit_input.metadata.clock_error_ms(database.node.id)
         for log in logs if books.tariffs else ():
             for event, message in _wrong_bookings(books, log, findings, error_ms):
                 asked = audit_input.askers(event.data["reservation_id"]) if "reservation_id" in event.data else ()

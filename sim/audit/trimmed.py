@@ -56,7 +56,7 @@ def check_archives(audit_input: AuditInput, findings: Findings) -> None:
 
     For deployed nodes, the archive folder holds only the files that somebody has copied there.
     """
-    is_remote = audit_input.history.metadata.mode == "remote"
+    is_remote = audit_input.metadata.mode == "remote"
     for name, database in audit_input.databases.items():
         for text in database.archive.repeated:
             findings.violated("archived-twice", None, f"{name}: {text}")
