@@ -239,7 +239,12 @@ class Proxy:
         is_paid_charge = bill.session_id is not None and bill.incl_minor > 0
         if not (lies and is_paid_charge and rng.random() < _BILLS_SHARE):
             return [true]
-        shown = rng.choice(lies)(true, rng)
+        lie = rng.choice(lies)
+        shown = lie(true, rng)
+        last = shown[-1].bill
+        has_true_total = (last.incl_minor, last.currency) == (bill.incl_minor, bill.currency)
+        if lie in (_inflates, _reprices) and has_true_total:  # the tariff's minimum or maximum leaves the liar no gain
+            return [true]
         self.untrue_bills |= {told.id: told for told, _ in shown if told != bill}
         return shown
 

@@ -3,6 +3,7 @@
 from dataclasses import replace
 from typing import Any
 
+import orjson
 import pytest
 
 from nodes.domain.billing.bill import Bill, BillKind, BillPeriod, Place
@@ -73,6 +74,21 @@ def test_a_lie_hits_some_bills_and_is_the_same_in_any_reply(lie: str) -> None:
     together = shown(proxy_of(lies=[lie]), *bills)
     assert together == [entry for entries in singly for entry in entries][: len(together)]
     assert together[-1].bill.number == together[-1].sequence, "a page ends with a true entry's place"
+
+
+@pytest.mark.parametrize("lie", ["inflates", "reprices"])
+def test_a_false_bill_has_another_total_even_under_a_minimum_price(lie: str) -> None:
+    """The audit tells a false bill by its total, and would blame the home that disputes the bill."""
+    elements = [{"price_components": [{"type": "ENERGY", "price": 0.5, "step_size": 1}]}]
+    tariff = {"currency": "EUR", "tax_included": "N/A", "elements": elements, "min_price": {"before_taxes": 9_000}}
+    proxy = proxy_of(lies=[lie])
+    for number in range(1, 30):
+        true = reply_with(replace(bill(number), tariff_id="b1.public.v1", incl_minor=900_000))
+        body = orjson.dumps(true.json() | {"tariffs": {"b1.public.v1": tariff}})
+        proxy.reply("b1", "a", SYNC, Answer(200, body))
+    totals = {(told.incl_minor, told.currency) for told in proxy.untrue_bills.values()}
+    assert totals
+    assert (900_000, "EUR") not in totals
 
 
 def test_the_credit_of_a_changed_bill_cancels_it_as_it_was_shown() -> None:
