@@ -9,10 +9,10 @@ from sim.audit.audit_input import AuditInput
 from sim.audit.history import Operation
 from sim.audit.verdicts import Findings
 
-_WAITED_NS = 400_000_000
+_WAITED_NS = 200_000_000
 """Minimum time for which an owner delays its response if neither of a driver's directory nodes is reachable.
 
-A shorter ``home_wait_ms`` takes its place.
+The owner waits for half of a request's timeout, of which explorations leave half a second. A shorter ``home_wait_ms`` takes its place.
 """
 _RETRIED_NS = 25_000_000_000
 """Longest time that an owner needs to notify a reachable directory node.

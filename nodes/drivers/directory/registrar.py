@@ -31,8 +31,11 @@ from nodes.util.hooks import ExtensionPoint
 
 REVOCATION = -1
 """Special value in place of a mark, which tells the directory node to drop this owner's handover."""
-_RETRY_S = (0.25, 10.0)
-"""The first and the longest wait for a confirmation, before the other directory node is told."""
+_RETRY_S = (0.1, 10.0)
+"""The first and the longest wait for a confirmation, before the other directory node is told.
+
+A booking waits for half of its timeout at most, so the first wait must be well below a quarter of a second.
+"""
 
 
 def _stored_marks(connection: Connection) -> set[int]:

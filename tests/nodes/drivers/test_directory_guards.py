@@ -5,6 +5,7 @@ from contextlib import nullcontext
 from types import SimpleNamespace
 
 import pytest
+from simpy import Environment
 
 from nodes.cluster.gossip.view import NodeView
 from nodes.cluster.roaming import NoRoaming
@@ -18,6 +19,7 @@ from nodes.requests.principal import Caller, Principal, Role
 from nodes.requests.request import AskDirectory, ReadPoint, Request
 from nodes.responses.answer import Answer
 from nodes.util.hooks import ExtensionPoint
+from sim.engine.loop import VirtualLoop
 from tests.nodes.manual_clock import ManualClock, run_ready_tasks
 
 ME = "me"
@@ -165,6 +167,20 @@ async def test_a_driver_is_registered_once_and_one_confirmation_is_enough(rig):
     assert await rig.book(object(), BOOKING) == ["register"]
     assert rig.registrar.pending == {}
     assert await rig.book(BOOKING) == []
+
+
+def test_both_directory_nodes_are_tried_within_the_wait_of_an_impatient_booking():
+    """A booking with a timeout of half a second waits for a quarter of a second."""
+
+    async def story():
+        rig = Rig()
+        rig.replies = dict.fromkeys((ME, A, B), asyncio.Future())
+        rig.registrar.on_records([BOOKING])
+        await asyncio.sleep(0.2)
+        assert {node_id for _, node_id in rig.sent} == set(rig.ring.directory_nodes(ANA))
+        await rig.directory.calls.stop()
+
+    VirtualLoop(Environment()).run_until_complete(story())
 
 
 async def test_an_owner_whose_network_has_become_small_still_tells_its_directory_nodes(rig):
