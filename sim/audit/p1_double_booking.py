@@ -12,7 +12,7 @@ from math import inf
 from typing import TypeVar
 
 from sim.audit.audit_input import AuditInput
-from sim.audit.history import Operation
+from sim.audit.history import Operation, owner_of
 from sim.audit.point_model import PointLog
 from sim.audit.requests import Request
 from sim.audit.rows import ReservationRow, SessionRow, Witness
@@ -192,12 +192,14 @@ def _releasable_index(audit_input: AuditInput, operation: Operation) -> float:
     """Return the line of the first request to cancel or move the reservation, or to start (and later end) a session.
 
     At charging stations drivers do that without a request. A site's relocation or limit needs no request either; the journal's replay checks
-    its cause.
+    its cause. After a leap, an overdue reservation gives way to other drivers, and P8 checks that end by the true time.
     """
     name = operation.told["id"]
     row = audit_input.reservations.get(name)
-    is_by_site = row is not None and row.reason in ("relocated", "over-limit")
-    if is_by_site or any(session.station_id is not None for session in audit_input.sessions_of[name]):
+    reason = row and row.reason
+    has_given_way = reason == "point-unavailable" and audit_input.metadata.leaps(owner_of(operation))
+    is_by_site = reason in ("relocated", "over-limit")
+    if is_by_site or has_given_way or any(session.station_id is not None for session in audit_input.sessions_of[name]):
         return 0
     driver_id = operation.told["driver_id"]
     assert operation.point is not None

@@ -56,6 +56,15 @@ def test_only_a_booking_that_a_wrong_clock_has_dated_may_end_by_that_clock(tmp_p
     assert checks(run, tmp_path) == found
 
 
+@pytest.mark.parametrize("has_leapt", [False, True])
+def test_only_after_a_leap_may_an_acknowledged_window_end_without_a_request(tmp_path: Path, has_leapt: bool):
+    run = with_leap(20) if has_leapt else virtual_run(130)
+    held = run.row("reservation", scripted_run().ids["elsewhere"])
+    release(run, held["id"], 127)
+    run.acknowledge(run.add_reservation(C, at(108), held["start_ms"], held["end_ms"]))
+    assert ("overlap-acknowledged" in checks(run, tmp_path)) == (not has_leapt)
+
+
 @pytest.mark.parametrize(("true_minute", "found"), [(107, {"ended-early"}), (120, set())])
 def test_a_wrong_clock_must_not_end_a_booking_before_its_true_time(tmp_path: Path, true_minute: int, found: set[str]):
     run = with_leap(YEAR)
