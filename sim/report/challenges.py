@@ -37,7 +37,7 @@ def with_challenges(
     report: Report, recording: Recording, databases: Sequence[NodeDatabase], scenario: Scenario
 ) -> dict[str, Promise]:
     """Return the report's promises, with the challenge added to each promise that was checked."""
-    challenges = _challenges(report, recording, databases, scenario.network.strategy)
+    challenges = _challenges(report, recording, databases, scenario)
     given = scenario.model_dump(exclude_unset=True, warnings=False)
     for name, challenge in challenges.items():
         challenges[name] = replace(challenge, is_key_set=_is_set(given, challenge.key))
@@ -56,7 +56,7 @@ def _is_set(given: Any, key: str) -> bool:
 
 
 def _challenges(
-    report: Report, recording: Recording, databases: Sequence[NodeDatabase], strategy: str
+    report: Report, recording: Recording, databases: Sequence[NodeDatabase], scenario: Scenario
 ) -> dict[str, Challenge]:
     operations = recording.operations
     has_peers = len(report.nodes) > 1
@@ -78,9 +78,11 @@ def _challenges(
         "P5": races,
         "P6": Challenge("forwarded request", _forwarded(operations) if has_peers else 0, "network.nodes"),
         "P7": _disturbances(report) if has_peers else Challenge("second node", 0, "network.nodes"),
-        "P8": Challenge("absent driver", report.drivers.outcomes.get("no_show", 0), "fleet.classes.0.no_show_share"),
+        "P8": _absent_drivers(report, databases, scenario),
         "P9": Challenge("session", sessions, "fleet.vehicles"),
-        "P10": Challenge("overload", _overloads(operations, strategy), "virtual.limits.requests_max=1"),
+        "P10": Challenge(
+            "overload", _overloads(operations, scenario.network.strategy), "virtual.limits.requests_max=1"
+        ),
         "P11": Challenge("lost connection", lost_connections, "faults"),
         "P12": Challenge("inspected message", report.promises["P12"].checked, "fleet.vehicles"),
         "P13": Challenge("limited site", tight_sites, "network.power"),
@@ -115,6 +117,16 @@ def _hits_a_change(kill: Fault, operations: Operations) -> bool:
         if functions[operations.function[row]] != "read" and kill.node in (None, writer):
             return True
     return False
+
+
+def _absent_drivers(report: Report, databases: Sequence[NodeDatabase], scenario: Scenario) -> Challenge:
+    """Return the challenge of P8: the reservations that a node had to release because their drivers didn't come."""
+    released = sum(window.is_no_show for database in databases for window in database.windows)
+    if not released and report.drivers.outcomes.get("no_show"):
+        return Challenge("released no-show", 0, "time.duration_s")
+    built_in = (number for number, kind in enumerate(scenario.fleet.classes) if kind.behaviour is None)
+    key = next((f"fleet.classes.{number}.no_show_share" for number in built_in), "fleet.classes.0.behaviour")
+    return Challenge("absent driver", released, key if scenario.has_vehicles else "fleet.vehicles")
 
 
 def _disturbances(report: Report) -> Challenge:

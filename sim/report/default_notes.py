@@ -58,10 +58,10 @@ def default_notes(files: RunFiles) -> list[Note]:
     vehicle_outcomes = files.recording.vehicle_outcomes
     scenario = files.scenario
     limited = dict(vehicle_outcomes.limited_by)
+    with_behaviour = {kind.name for kind in scenario.fleet.classes if kind.behaviour}
+    built_in = [outcomes for outcomes in vehicle_outcomes.by_class() if outcomes.name not in with_behaviour]
     for key, outcome in _OUTCOMES.items():
-        limited[key] = Counter(
-            {class_fates.name: class_fates.fates.get(outcome, 0) for class_fates in vehicle_outcomes.by_class()}
-        )
+        limited[key] = Counter({outcomes.name: outcomes.fates.get(outcome, 0) for outcomes in built_in})
     totals = Counter({key: by_class.total() for key, by_class in limited.items()})
     if files.recording.end is None or files.recording.end.is_early:
         del totals["drain_s"]  # something else has closed the run, and the verdict says what

@@ -9,6 +9,8 @@ import pytest
 import simpy
 
 import recarga
+from sim.report.challenges import challenge_words
+from sim.report.files import read_report
 from tests.sim.own_code.drawn_programs import Program
 
 _PROGRAMS = int(os.environ.get("SIMPY_PROGRAMS", "60"))
@@ -115,3 +117,17 @@ def test_only_invalid_requests_are_named(in_s, for_s, errors):
         yield car.reserve(car.points[0], in_s=in_s, for_s=for_s)
 
     assert sum("free point too: window-" in note.text for note in play(behaviour, 4).notes) == errors
+
+
+@pytest.mark.parametrize(
+    ("in_s", "challenge"),
+    [(9_000, "no released no-show with this value of time.duration_s"), (0, "1 absent driver")],
+)
+def test_an_absent_driver_tests_p8_only_if_the_run_lasts_until_the_release(in_s, challenge):
+    def behaviour(car):
+        yield car.reserve(car.points[0], in_s=in_s, for_s=1_200)
+        yield car.wait(1_500)
+
+    run = play(behaviour, mode="virtual")
+    assert challenge_words(read_report(run.folder).promises["P8"], "virtual") == challenge
+    assert "fleet.classes[].no_show_share" not in [note.key for note in run.notes]
