@@ -419,21 +419,25 @@ def failed_words(limit: LimitVerdict) -> str:
     """Return a limit that failed, with the reason."""
     if limit.verdict == NO_DATA:
         return f"{limit.limit} has no data"
-    has_measured_bound = "*" in limit.limit
+    has_measured_bound = "*" in limit.limit and parse_limit(limit.limit).mismatch is None
     bound = f", and the bound was {limit_value(limit, limit.bound)}" if has_measured_bound else ""
     return f"{limit.limit} does not hold: {why_failed(limit)}{bound}"
 
 
 def limit_value(limit: LimitVerdict, value: float | None) -> str:
     """Format a side or the margin of a limit, in per cent if the limit is written in per cent and both sides are
-    shares. A limit that is written with a unit of time or power shows the figure's unit.
+    shares. A limit that is written with a unit of time or power shows the figure's unit. A limit that compares unlike
+    things shows no values.
     """
     if value is None and limit.note == NEVER:
         return "never"
+    comparison = parse_limit(limit.limit)
+    if comparison.mismatch is not None:
+        return figure(None)
     sides = (limit.figure, limit.bound)
     if value is not None and "%" in limit.limit and all(side is not None and abs(side) <= 1 for side in sides):
         return percent(value, 4)
-    bound = parse_limit(limit.limit).right
+    bound = comparison.right
     if value is not None and isinstance(bound, Number) and bound.unit not in ("", "%"):
         return f"{figure(value)} {bound.unit}"
     return figure(value)
