@@ -40,6 +40,8 @@ class TariffCatalog:
         self._sites = sites
         self._of_sites = {site.id: _shown_by_points(site) for site in sites.all()}
         sites.watch(self._on_site)
+        self._clock.on_changed.add(self._follow_leap)
+        self._follow_leap(self._clock.leapt_ms)
 
     @property
     def party(self) -> str | None:
@@ -261,6 +263,20 @@ class TariffCatalog:
         """Return the next version's number, and its time, which doesn't go back with the clock."""
         now_ms = self._clock.counted_ms()  # a version that a wrong clock has dated ahead would not apply until then
         return (1, now_ms) if last is None else (last.version + 1, max(now_ms, last.created_ms))
+
+    def _follow_leap(self, leap_ms: int) -> None:
+        """Bring back the groups' changes that a leap back leaves in the future.
+
+        A station's charge gets the groups of its beginning, so such a change wouldn't apply until its wrong date.
+        """
+        if leap_ms >= 0:
+            return
+        now_ms = self._clock.now_ms()
+        for group in list(self.catalog.groups.values()):
+            if group.created_ms > now_ms:
+                moved = replace(group, created_ms=now_ms)
+                self.catalog.add_group(moved)
+                self._node_actor.journal.register(moved)
 
     def _id(self, name: str, number: int) -> str:
         return f"{self._node_actor.config.node_id}.{name}.v{number}"
