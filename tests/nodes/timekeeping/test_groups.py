@@ -38,3 +38,15 @@ def test_a_driver_who_joins_a_group_under_a_wrong_clock_gets_its_tariff_at_a_sta
         assert session["tariff_id"] == "server1.cheap.v1"
 
     play(tmp_path, story)
+
+
+def test_a_start_with_a_slow_clock_keeps_the_date_of_a_change(tmp_path):
+    async def story(place):
+        created_ms = place.node.tariffs.put_group("staff", ["ana"]).created_ms
+        await asyncio.sleep(90)
+        await place.node.stop()
+        place.clock.jump(-2 * HOUR_MS)
+        await place.start()
+        assert place.node.tariffs.catalog.groups["staff"].created_ms == created_ms
+
+    play(tmp_path, story)
