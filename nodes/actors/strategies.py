@@ -7,7 +7,7 @@ commands that reserve a window use a strategy. The mailbox serialises all other 
 from collections.abc import Callable
 from typing import Protocol
 
-from nodes.actors.mailbox import Envelope
+from nodes.actors.envelopes import Envelope
 from nodes.actors.point_actor import PointActor
 from nodes.config import Limits, Strategy
 from nodes.domain.commands import PrepareStop, Reserve, ReserveAny, ReserveNow

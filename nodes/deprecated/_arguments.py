@@ -1,9 +1,9 @@
 """Released arguments that were renamed, or have another position."""
 
 ARGUMENTS: dict[str, dict[str, dict[str, str]]] = {
-    "nodes.actors.mailbox": {
-        "InjectedBackpressure.__init__ Mailbox.__init__ PointLock.__init__": {"gate": "backpressure"}
-    },
+    "nodes.actors.injected_backpressure": {"InjectedBackpressure.__init__": {"gate": "backpressure"}},
+    "nodes.actors.mailbox": {"Mailbox.__init__": {"gate": "backpressure"}},
+    "nodes.actors.point_lock": {"PointLock.__init__": {"gate": "backpressure"}},
     "nodes.actors.point_actor": {
         "PointActor.__init__": {"office": "context"},
         "ActorContext.__init__": {"gate": "backpressure", "answers": "idempotency_cache", "alarms": "timers"},
@@ -129,7 +129,7 @@ REQUEST_ARGUMENTS: dict[str, dict[str, dict[str, str]]] = {
     "nodes.actors.idempotency_cache": {
         "CacheEntry.__init__ IdempotencyCache.is_valid IdempotencyCache.remember": {"kept": "cached"}
     },
-    "nodes.actors.mailbox": {"Envelope.__init__": {"past": "ended", "looked": "read_ended", "seen": "assumed"}},
+    "nodes.actors.envelopes": {"Envelope.__init__": {"past": "ended", "looked": "read_ended", "seen": "assumed"}},
     "nodes.responses.record_json": {"record_json spec_json terms_json": {"spec": "record", "terms": "record"}},
 }
 """The same for functions that every request calls, and whose module or name has changed. They are only wrapped when a program

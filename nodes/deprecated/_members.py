@@ -5,7 +5,7 @@ MEMBERS: dict[str, dict[str, dict[str, str]]] = {
         "IdempotencyCache": {"may_have_left": "may_be_evicted"},
         "CacheEntry": {"kept": "cached"},
     },
-    "nodes.actors.mailbox": {"Envelope": {"past": "ended", "looked": "read_ended", "seen": "assumed"}},
+    "nodes.actors.envelopes": {"Envelope": {"past": "ended", "looked": "read_ended", "seen": "assumed"}},
     "nodes.actors.node_actor": {
         "NodeActor": {"one_more": "count_request", "answers": "idempotency_cache", "alarms": "timers"}
     },

@@ -3,9 +3,9 @@
 _MOVED: dict[str, str] = {
     "nodes.actors.answers": "nodes.actors.outcome",
     "nodes.actors.idempotency_cache": "nodes.actors.answer_book",
-    "nodes.actors.mailbox": "nodes.actors.deadlines nodes.actors.envelope nodes.actors.hesitant_gate",
+    "nodes.actors.envelopes": "nodes.actors.envelope",
+    "nodes.actors.injected_backpressure": "nodes.actors.hesitant_gate",
     "nodes.actors.node_actor": "nodes.actors.server",
-    "nodes.actors.point_actor": "nodes.actors.point_lock",
     "nodes.actors.timers": "nodes.actors.alarms",
     "nodes.api.middleware.auth": "nodes.api.gate",
     "nodes.api.middleware.body_limit": "nodes.api.body_limit",

@@ -8,7 +8,14 @@ NAMES: dict[str, dict[str, str]] = {
     "nodes.actors.answer_book": {"AnswerBook": "IdempotencyCache", "Entry": "CacheEntry"},
     "nodes.actors.envelope": {"LookAgain": "RetryLookup"},
     "nodes.actors.hesitant_gate": {"HesitantGate": "InjectedBackpressure"},
-    "nodes.actors.mailbox": {"Gate": "Backpressure"},
+    "nodes.actors.mailbox": {
+        "Gate": "Backpressure",
+        "Deadlines": "nodes.actors.deadlines:",
+        "Envelope": "nodes.actors.envelopes:",
+        "InjectedBackpressure": "nodes.actors.injected_backpressure:",
+        "PointLock": "nodes.actors.point_lock:",
+        "RetryLookup": "nodes.actors.envelopes:",
+    },
     "nodes.actors.outcome": {
         "done": "success_answer",
         "key_reused": "key_reused_answer",

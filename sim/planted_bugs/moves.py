@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 from sim.planted_bugs.planting import planted_bug
 
 if TYPE_CHECKING:
-    from nodes.actors.mailbox import Envelope
+    from nodes.actors.envelopes import Envelope
     from nodes.actors.point_actor import PointActor
     from nodes.domain.point import Point
     from nodes.domain.refusals import TooLateToMove

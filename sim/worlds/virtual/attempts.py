@@ -18,7 +18,7 @@ from random import Random
 from types import TracebackType
 from typing import Any
 
-from nodes.actors.mailbox import Envelope
+from nodes.actors.envelopes import Envelope
 from nodes.actors.point_actor import PointActor
 from nodes.config import Limits
 from nodes.domain.commands import PrepareStop, Reserve, ReserveAny, ReserveNow, Tick

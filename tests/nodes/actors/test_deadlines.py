@@ -6,7 +6,8 @@ from random import Random
 import pytest
 from simpy import Environment
 
-from nodes.actors.mailbox import Deadlines, Envelope
+from nodes.actors.deadlines import Deadlines
+from nodes.actors.envelopes import Envelope
 from nodes.errors import DeadlineExceeded
 from nodes.requests.request import ReadPoint, Request
 from sim.engine.loop import VirtualLoop

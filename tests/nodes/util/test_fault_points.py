@@ -8,7 +8,8 @@ from pathlib import Path
 import pytest
 
 import nodes
-from nodes.actors.mailbox import InjectedBackpressure, Mailbox
+from nodes.actors.injected_backpressure import InjectedBackpressure
+from nodes.actors.mailbox import Mailbox
 from nodes.actors.node_actor import NodeActor
 from nodes.actors.timers import PointTimers
 from nodes.config import Limits, NodeConfig
