@@ -38,7 +38,6 @@ from tests.nodes.store.older_databases import (
 )
 
 NOW = 1_798_770_000_000
-"""Shortly after the newest dump was written. A node that starts a day away from its stored time doubts its clock."""
 
 
 @pytest.fixture(scope="module", params=["sqlite", "postgresql"])
@@ -63,9 +62,9 @@ def new(shared_place: Place) -> dict[str, list[Any]]:
     return definitions(shared_place)
 
 
-async def start(place: Place) -> None:
+async def start(place: Place, now_ms: int = NOW) -> None:
     store = SqlStore(place, "server1", answer_retention_s=86_400)
-    store.open(NOW, LOADERS)
+    store.open(now_ms, LOADERS)
     await store.close()
 
 
@@ -74,14 +73,15 @@ async def start(place: Place) -> None:
 async def test_a_migrated_database_equals_a_new_one_and_keeps_its_rows(place, new, version: int, subject: str) -> None:
     write_older(place, version, subject)
     before = all_rows(place)
+    (node,) = before["node"]
+    now_ms = node["started_ms"] + 3_600_000  # a node that starts a day away from its stored time doubts its clock
     try:
-        await start(place)
+        await start(place, now_ms)
     finally:  # a missing column also fails the start, but says less
         if advice := missing_migration(place, new):
             pytest.fail(advice, pytrace=False)
-    (node,) = before["node"]
     assert node["schema_version"] == version
-    node |= {"schema_version": SCHEMA_VERSION, "epoch": node["epoch"] + 1, "started_ms": NOW}
+    node |= {"schema_version": SCHEMA_VERSION, "epoch": node["epoch"] + 1, "started_ms": now_ms}
     if version < 25:
         assert not before.pop("point_lag", None)
         for mark in before.get("clock_mark", ()):  # an hourly mark moves to the last change
