@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any, get_args
 
 import orjson
 
+from nodes.actors.admission import Admission
 from nodes.actors.node_actor import NodeActor
 from nodes.actors.strategies import MakeTransactions
 from nodes.cluster.event_stream import EventStream
@@ -25,6 +26,7 @@ from nodes.cluster.membership.points_summary import PointsSummary
 from nodes.cluster.outside_parties import NoOutsideParties, OutsideParties
 from nodes.cluster.peers.circuit_breaker import CircuitBreakerPeers
 from nodes.cluster.peers.fencing import FencingState
+from nodes.cluster.peers.queued_peers import QueuedPeers
 from nodes.cluster.rivals import KeyLimits, Rivals
 from nodes.cluster.roaming import NoRoaming, Roaming
 from nodes.config import NodeConfig
@@ -154,6 +156,7 @@ class Core:
             buggify=faults,
             transactions=transactions,
         )
+        self.admission = Admission(config, queue_clock or clock, self.actor.has_backlog)
         self.fair_queue = FairQueue(queue_clock or clock, lambda: self.actor.in_flight > 0)
         self.started_ms = clock.now_ms()
         self._build_cluster(peers if lease is None else LeasedPeers(peers, lease), key_limits, faults)
@@ -230,7 +233,7 @@ class Core:
             rollback_detector=self.rollback_detector,
             membership=self.membership,
             fencing=self.fencing,
-            peers=self.peers,
+            peers=QueuedPeers(self.peers, clock, limits),
             buggify=faults,
             roaming=self.roaming,
         )

@@ -10,6 +10,7 @@ from prometheus_client import generate_latest
 from prometheus_client.core import CounterMetricFamily, GaugeMetricFamily, HistogramMetricFamily, Metric
 from prometheus_client.registry import Collector
 
+from nodes.actors.admission import Admission
 from nodes.actors.node_actor import NodeActor
 from nodes.cluster.event_stream import EventStream
 from nodes.cluster.gossip.anti_entropy import AntiEntropy
@@ -39,6 +40,7 @@ class _Components(Protocol):
     """The components of a node that are read at each scrape."""
 
     actor: NodeActor
+    admission: Admission
     anti_entropy: AntiEntropy
     clock: TrustedClock
     event_stream: EventStream
@@ -176,10 +178,13 @@ class _State(Collector):
         for (name, text), seconds in zip(CPU_METRICS.items(), cpu_times(), strict=True):
             yield counter(name, text, seconds)
         yield gauge("recarga_requests_in_flight", "Requests in flight", node_actor.in_flight)
+        yield gauge("recarga_requests_waiting", "Requests that wait for their admission", node.admission.waiting)
+        yield counter("recarga_requests_shed", "Requests refused before their admission", node.admission.refused)
+        by_point = node_actor.in_flight_by_point() + node.admission.waiting_by_point()
         yield gauge(
             "recarga_point_requests_in_flight_max",
-            "Requests in flight at the point that has the most",
-            node_actor.in_flight_at_busiest_point,
+            "Requests waiting or in flight at the point that has the most",
+            max(by_point.values(), default=0),
         )
         yield gauge("recarga_journal_pending_records", "Events and cached responses not yet on disk", journal.depth)
         yield gauge(

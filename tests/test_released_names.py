@@ -271,10 +271,14 @@ def test_an_unknown_name_of_an_old_module_is_an_import_error():
         from nodes.actors.server import Missing  # noqa: F401
 
 
+KEPT_NAMES = {"nodes.actors.mailbox:Deadlines"}
+"""Internal names that keep working at their former place."""
+
+
 def test_the_tables_name_only_what_was_released():
     names = {f"{module}:{name}" for module, name, _ in RELEASED}
     assert MODULES.keys() <= RELEASED_MODULES
-    assert {f"{module}:{name}" for module, renamed in NAMES.items() for name in renamed} <= names
+    assert {f"{module}:{name}" for module, renamed in NAMES.items() for name in renamed} <= names | KEPT_NAMES
     assert {each.removesuffix("()") for each in REMOVED} <= names
     assert all(find_released(module, name) for module, renamed in NAMES.items() for name in renamed)
 

@@ -40,7 +40,7 @@ _FIXED = {
         "request_timeout_ms": "A request that names no timeout times out after {}.",
         "request_timeout_ms_max": "A request may ask for a timeout of up to {}.",
         "mailbox_capacity": "Up to {} requests may wait for one charging point. Further ones get 429.",
-        "requests_max": "A node handles up to {} requests at once for all its points. Further ones get 503.",
+        "requests_max": "Up to {} requests may wait for all points of a node. Further ones get 503.",
         "answer_retention_s": "A node keeps the response to a request with an idempotency key for {}.",
         "page_size": "A page of a list has {} items, unless the request names a `limit`.",
         "page_size_max": "A page of a list has at most {} items.",

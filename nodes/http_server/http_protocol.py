@@ -9,11 +9,14 @@ from functools import partial
 from typing import Any
 
 import httptools
-from uvicorn.protocols.http.httptools_impl import HttpToolsProtocol
+from uvicorn.protocols.http.httptools_impl import HttpToolsProtocol, RequestResponseCycle
 
+from nodes.actors.admission import Admission
 from nodes.auth.rate_limits import address_name
 from nodes.config import Limits
 from nodes.http_server.forwarded import caller_of, is_trusted
+from nodes.http_server.waiting_request import WaitingRequest
+from nodes.util.hooks import ExtensionPoint
 
 _STATIONS = "stations"
 """The name under which accepted stations are counted, instead of by address."""
@@ -147,7 +150,7 @@ _PIECE_BYTES = 8_192
 _TOO_LARGE = _refusal("431 Request Header Fields Too Large")
 _TOO_LONG = _refusal("414 URI Too Long")
 _TOO_SLOW = _refusal("408 Request Timeout")
-_TOO_MANY = _refusal("503 Service Unavailable")
+_TOO_MANY = _refusal("503 Service Unavailable\r\nRetry-After: 1")
 _NO_TUNNELS = _refusal("400 Bad Request")
 
 
@@ -161,6 +164,8 @@ class LimitedHttpProtocol(HttpToolsProtocol):
     """
 
     limits = Limits()
+    admission: ExtensionPoint[Admission | None] = ExtensionPoint(None)
+    """The admission control of the server's node. Requests begin at once while the server has no node."""
     connection_counter: ConnectionCounter
     address: str | None = None
     """The name under which this connection is counted; None: not counted yet."""
@@ -169,7 +174,6 @@ class LimitedHttpProtocol(HttpToolsProtocol):
     """The peer's address, if the peer is a trusted proxy."""
     _framing_bytes = 0
     """Bytes of the present request outside the body: head, chunk sizes and trailers."""
-    _trailers = 0
     _awaited_s: float | None = None
     """Since when the rest of a head or body is awaited; None if nothing is awaited."""
     _idle_s: float | None = None
@@ -180,11 +184,20 @@ class LimitedHttpProtocol(HttpToolsProtocol):
     """Whether the present request's head has to be parsed again, without the ``Upgrade`` header."""
     _unread: tuple[int, float] | None = None
     """The number of unsent bytes, and since when the client has read nothing."""
+    _held_back: WaitingRequest | None = None
+    """A request that must wait, and is enqueued when the received part of its body has been parsed."""
 
     @classmethod
-    def with_limits(cls, limits: Limits) -> type["LimitedHttpProtocol"]:
-        """Return a protocol class for a single server, with the server's limits and connection counter."""
-        return type("BoundedHttp", (cls,), {"limits": limits, "connection_counter": ConnectionCounter(limits)})
+    def with_limits(
+        cls, limits: Limits, admission: ExtensionPoint[Admission | None] | None = None
+    ) -> type["LimitedHttpProtocol"]:
+        """Return a protocol class for a single server, with the server's limits, admission and connection counter."""
+        members = {
+            "limits": limits,
+            "admission": admission or cls.admission,
+            "connection_counter": ConnectionCounter(limits),
+        }
+        return type("BoundedHttp", (cls,), members)
 
     def connection_made(self, transport: asyncio.Transport) -> None:  # type: ignore[override] # as in uvicorn: a narrower type than BaseProtocol's
         """Wrap the transport to join writes, and count the connection.
@@ -223,8 +236,23 @@ class LimitedHttpProtocol(HttpToolsProtocol):
                 return
             if self._in_head or self._in_body:
                 self._framing_bytes += len(piece)
-                if self._framing_bytes > self.limits.head_bytes_max:
+                if self._framing_bytes > self.limits.head_bytes_max or len(self.headers) > self.limits.headers_max:
                     self._close(_TOO_LARGE)
+        if self._held_back is not None:
+            self._enqueue(self._held_back)
+
+    def _start_asgi_task(self, cycle: RequestResponseCycle, app: Any) -> None:
+        """Pass a request to the application if the node admits the request now, and otherwise hold the request back."""
+        admission = self.admission.current
+        if admission is None or admission.try_begin():
+            HttpToolsProtocol._start_asgi_task(self, cycle, app)  # noqa: SLF001 - the base class
+        else:
+            self._held_back = WaitingRequest(cycle, partial(super()._start_asgi_task, cycle, app))
+
+    def _enqueue(self, request: WaitingRequest) -> None:
+        assert self.admission.current is not None
+        self._held_back = None
+        request.enqueue(self.admission.current, self.limits)
 
     def _parse(self, data: bytes) -> bool:
         """Pass bytes to the parser. Returns False if the connection is closed, or isn't HTTP any more.
@@ -286,32 +314,18 @@ class LimitedHttpProtocol(HttpToolsProtocol):
             self.transport.close()
 
     def on_message_begin(self) -> None:
-        """Begin a request: reset the counts of bytes and trailers, and start the timeout."""
+        """Begin a request: reset the count of bytes, and start the timeout."""
         self._framing_bytes = 0
-        self._trailers = 0
         self._in_head = True
         self._awaited_s = self.loop.time()
         HttpToolsProtocol.on_message_begin(self)
-
-    def on_header(self, name: bytes, value: bytes) -> None:
-        """Collect a header, and close the connection if there are too many headers or trailers.
-
-        Trailers, which follow the body, are dropped: authentication has already read the headers, so a trailer must not
-        change the headers.
-        """
-        if self._in_head:
-            HttpToolsProtocol.on_header(self, name, value)
-            if len(self.headers) > self.limits.headers_max:
-                self._close(_TOO_LARGE)
-            return
-        self._trailers += 1
-        if self._trailers > self.limits.headers_max:
-            self._close(_TOO_LARGE)
 
     def on_headers_complete(self) -> None:
         """Start handling a request, unless the request exceeds a limit or asks for an unsupported upgrade."""
         if len(self.pipeline) >= self.limits.pipelined_max:
             self._close(b"")
+        elif len(self.headers) > self.limits.headers_max:
+            self._close(_TOO_LARGE)
         elif len(self.url.partition(b"?")[2]) > self.limits.query_bytes_max:
             self._close(_TOO_LONG)
         elif self.parser.should_upgrade() and not self._should_upgrade():
@@ -326,6 +340,9 @@ class LimitedHttpProtocol(HttpToolsProtocol):
         self._in_body = True
         if not self.transport.is_closing():
             HttpToolsProtocol.on_headers_complete(self)
+        if not self.parser.should_upgrade():
+            # Trailers go to a list that nobody reads. They must not change the headers that authentication has read.
+            self.headers = []
 
     def _count_for_caller(self, caller: str) -> None:
         """Attribute the request, and the proxy's connection until the next request, to the address ``caller``."""
@@ -344,6 +361,8 @@ class LimitedHttpProtocol(HttpToolsProtocol):
 
     def on_message_complete(self) -> None:
         """End the request's timeout, and tell the application that the body is complete."""
+        if len(self.headers) > self.limits.headers_max:  # the trailers
+            self._close(_TOO_LARGE)
         self._awaited_s = None
         self._in_body = False
         if not self.transport.is_closing() and not self._declines_upgrade:
@@ -357,6 +376,8 @@ class LimitedHttpProtocol(HttpToolsProtocol):
         self._send_held()  # the head alone, after HEAD; and the next response is joined again
         if self.pipeline or self.flow.read_paused:
             super().on_response_complete()
+            if self._held_back is not None:
+                self._enqueue(self._held_back)
         else:
             self._idle_s = self.loop.time()
 

@@ -15,13 +15,16 @@ import uvicorn
 from starlette.types import ASGIApp, Message, Receive, Scope, Send
 from uvicorn.config import create_ssl_context
 
+from nodes.actors.admission import Admission
 from nodes.config import Limits
 from nodes.errors import ConfigError
 from nodes.http_server.http_protocol import LimitedHttpProtocol, close_idle_connections
+from nodes.http_server.listener import Listener
 from nodes.http_server.tls_listener import TlsListener, mutual_tls_context
 from nodes.http_server.unchunked import Unchunked
 from nodes.http_server.websocket_protocol import MESSAGE_BYTES_MAX, LimitedWebSocket
 from nodes.util.files import versions_of
+from nodes.util.hooks import ExtensionPoint
 from nodes.util.process import Hangups
 from nodes.util.tasks import end
 
@@ -78,8 +81,13 @@ def uvicorn_config(
     tls: tuple[Path, Path] | None = None,
     *,
     has_websockets: bool = False,
+    admission: ExtensionPoint[Admission | None] | None = None,
 ) -> uvicorn.Config:
-    """Return uvicorn's configuration. ``has_websockets`` says that the application also serves WebSockets."""
+    """Return uvicorn's configuration.
+
+    ``has_websockets`` says that the application also serves WebSockets. ``admission`` gets the admission control of the
+    server's node, which a standby builds long after it has begun to listen.
+    """
     cert, key = tls or (None, None)
     return uvicorn.Config(
         Unchunked(app if tls is None else InsistsOnTls(app)),
@@ -87,7 +95,7 @@ def uvicorn_config(
         host=host,
         port=port,
         loop="none",
-        http=LimitedHttpProtocol.with_limits(limits),
+        http=LimitedHttpProtocol.with_limits(limits, admission),
         headers=list(SECURITY_HEADERS),
         proxy_headers=False,  # it would trust 127.0.0.1; see ``nodes.http_server.forwarded``
         ws=LimitedWebSocket if has_websockets else "none",
@@ -145,13 +153,12 @@ class HttpServer(uvicorn.Server):
         would count only after the handshake, and allows the handshake a minute.
         """
         config = self.config
-        loop = asyncio.get_running_loop()
         http = cast("type[LimitedHttpProtocol]", config.http_protocol_class)
         make = partial(http, config=config, server_state=self.server_state, app_state={})
         servers: list[Any] = []
         for sock in sockets or ():
             if (context := self._contexts.get(sock, config.ssl)) is None:
-                servers.append(await loop.create_server(make, sock=sock, backlog=config.backlog))
+                servers.append(Listener(sock, make, config.backlog))
             else:
                 self._listeners[sock] = TlsListener(sock, context, make, config.backlog)
                 servers.append(self._listeners[sock])

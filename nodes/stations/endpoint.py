@@ -12,6 +12,7 @@ from urllib.parse import quote, unquote_to_bytes
 
 from starlette.types import ASGIApp, Receive, Scope, Send
 
+from nodes.actors.admission import Admission
 from nodes.api.costs import BODY_BYTE_MS
 from nodes.auth.rate_limits import RateLimit, RateLimiter, address_name
 from nodes.domain.stations.history import EventKind
@@ -67,9 +68,11 @@ class StationEndpoint:
         clock: Clock,
         refused: Callable[[str], None],
         fair_queue: FairQueue | None = None,
+        admission: Admission | None = None,
     ) -> None:
         """``refused`` is called with the reason of each rejection. Without the node's ``fair_queue``, stations have their own."""
         self._fair_queue = fair_queue or FairQueue(clock, lambda: False)
+        self._admission = admission
         self._app = app
         self._gateway = gateway
         self._refused = refused
@@ -212,6 +215,8 @@ class StationEndpoint:
         """
         cost_ms = len(data) * BODY_BYTE_MS
         if actor.is_trusted and cost_ms < CHEAP_MS:
+            if self._admission is not None:
+                await self._admission.admit_station()
             connection.receive(data)
             return
         flow = Flow(CallerClass.STATION, actor.id) if actor.is_trusted else ANONYMOUS

@@ -1,10 +1,19 @@
-"""P10: every queue and cache stays within its limit, and rejected requests get a ``Retry-After``."""
+"""P10: every queue and cache stays within its limit, rejected requests get a ``Retry-After``, and busy nodes keep deciding."""
+
+from collections import Counter, defaultdict
 
 from sim.audit.audit_input import AuditInput
+from sim.audit.history import Operation
 from sim.audit.verdicts import Findings
 
 _OVERLOADED = (429, 503)
 _RETRY_MIN_S = 1
+_OVERLOAD_ERRORS = ("point-busy", "node-busy", "deadline-passed", "deadline-exceeded", "owner-timeout", "timeout")
+_AROUND_S = range(-2, 2)
+"""The seconds around an overloaded second in which the nodes must have been at work."""
+_WORK_MIN_S = 0.5
+"""Seconds' worth of one node's decisions that must be answered in those four seconds."""
+_SECOND_NS = 10**9
 
 
 def check_bounds(audit_input: AuditInput, findings: Findings) -> None:
@@ -12,6 +21,8 @@ def check_bounds(audit_input: AuditInput, findings: Findings) -> None:
     _check_gauges(audit_input, findings)
     if audit_input.metadata.has_retry_after:
         _check_retry_after(audit_input, findings)
+    if audit_input.metadata.assured_per_s is not None:
+        _check_progress(audit_input, findings, round(_WORK_MIN_S * audit_input.metadata.assured_per_s))
     if not findings.checked:
         findings.notes.append("no node reported its gauges")
 
@@ -40,3 +51,31 @@ def _check_retry_after(audit_input: AuditInput, findings: Findings) -> None:
                 )
                 message = f"the response {operation.status} {operation.error} has {found}"
                 findings.violated("retry-after", operation.point, message, operations=[operation])
+
+
+def _check_progress(audit_input: AuditInput, findings: Findings, expected: int) -> None:
+    """Check that nodes which fail ``expected`` reservations in a second for overload also decide that many requests."""
+    decided: Counter[int] = Counter()
+    failed: defaultdict[int, list[Operation]] = defaultdict(list)
+    for operation in (*audit_input.history.operations, *audit_input.history.views):
+        if operation.end_ns is None:
+            continue
+        second = operation.end_ns // _SECOND_NS
+        if operation.error in _OVERLOAD_ERRORS and operation.f == "reserve":
+            failed[second].append(operation)
+        elif operation.status is not None and operation.status < min(_OVERLOADED):
+            decided[second] += 1
+    for second, failures in sorted(failed.items()):
+        from_ns = failures[0].time_ns + _AROUND_S.start * _SECOND_NS
+        until_ns = (second + _AROUND_S.stop) * _SECOND_NS
+        if len(failures) < expected or audit_input.metadata.faults_during(from_ns, until_ns):
+            continue
+        findings.checked += 1
+        found = sum(decided[second + offset] for offset in _AROUND_S)
+        if found < expected:
+            message = (
+                f"{len(failures):,} reservations failed for overload in second {second}, and the nodes decided only "
+                f"{found:,} requests in the {len(_AROUND_S)} s around that second; their CPU allows far over {expected:,}"
+            )
+            findings.violated("collapse", failures[0].point, message, operations=failures[:1])
+            return

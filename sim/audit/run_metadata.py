@@ -176,6 +176,8 @@ class RunMetadata:
     """The true time of each event of a node whose clock was changed, by the text ``node epoch ver``."""
     confirmed_ns: int | None = None
     """When the operator had confirmed all clocks, after the last fault."""
+    assured_per_s: float | None = None
+    """Reservations a second that one node's simulated CPU can handle; None if the run assures no rate."""
 
     def civil_ms(self, time_ns: int) -> int | None:
         """Return the scenario's time at a time of the history, if known."""
@@ -330,6 +332,7 @@ class RunMetadata:
             raise ValueError(f"scale {self.scale} is not a positive number")
         limits = _mapping(value, "limits", Real)
         self.limits = NodeLimits(**{name: limits[name] for name in NodeLimits._fields if name in limits})
+        self.assured_per_s = _member(value, "assured_per_s", Real | None)
         self.has_retry_after = self.mode == "virtual" or value.get("has_retry_after") is True
         self.may_have_proxy = self.mode == "remote" or value.get("has_proxy", self.mode != "virtual") is True
 

@@ -163,14 +163,14 @@ def _check(seeds: str | None, planted: str | None) -> None:
     """Raise ``BadOption`` for an invalid range of seeds, or an unknown planted bug."""
     from sim.errors import BadSeeds
     from sim.explore.task import parse_seeds
-    from sim.planted_bugs import SLO, UnknownBug, find
+    from sim.planted_bugs import UnknownBug, find
 
     try:
         if seeds is not None:
             parse_seeds(seeds)
-        if planted not in (None, _ALL) and find(planted).promise == SLO:
+        if planted not in (None, _ALL) and find(planted).needs_load:
             raise BadOption(
-                f"--planted {planted}: this bug only fails a limit of a scenario; use recarga run --planted"
+                f"--planted {planted}: only a scenario's heavy load shows this bug; use recarga run --planted"
             )
     except BadSeeds as error:
         raise BadOption(str(error)) from error

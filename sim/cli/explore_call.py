@@ -27,7 +27,7 @@ from sim.explore.task import parse_seeds
 from sim.explore.workers import Interpreter, NewWorkers, Workers
 from sim.fleet.fleet import Fleet
 from sim.history import Json
-from sim.planted_bugs import CATALOGUE, SLO, find
+from sim.planted_bugs import CATALOGUE, find
 from sim.report.wording import count
 from sim.runs.run_folder import RunFolder
 from sim.scenario.load import LoadedScenario, load_scenario
@@ -166,7 +166,7 @@ class Exploring:
         bugs = [bug for bug in (CATALOGUE if has_line else bugs) if ("line" in bug.scenario) == has_line]
         has_parties = bool(network.parties)
         bugs = [bug for bug in (CATALOGUE if has_parties else bugs) if ("party" in bug.scenario) == has_parties]
-        bugs = [bug for bug in bugs if bug.promise != SLO]
+        bugs = [bug for bug in bugs if not bug.needs_load]
         found: dict[str, BugResult] = {}
         with ExplorationDisplay(json=self.json) as display, closing(search.run(bugs)) as results:
             display.phase("bug", len(bugs))

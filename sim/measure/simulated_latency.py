@@ -1,6 +1,6 @@
-"""Determines whether the load can slow requests in a virtual run.
+"""Determines whether the load can slow requests in a virtual run, and how many requests its nodes can surely decide.
 
-If not, a latency limit that holds there was not tested.
+If the load can't slow requests, a latency limit that holds in the run was not tested.
 """
 
 from statistics import fmean
@@ -30,6 +30,9 @@ The other fault points cost a turn of the loop or a read, or refuse a request.
 _SLOWER = 2.0
 """Factor by which a duration's mean has to exceed the default's mean to count as slower, whatever the distribution."""
 _DRAWS = 1_000
+_REFUSING_LIMITS = ("mailbox_capacity", "mailbox_burst", "requests_max", "request_timeout_ms_max")
+"""Node limits that may turn a burst away although the node has the time for the burst."""
+_TURNS_PER_TIMEOUT_MIN = 10
 
 
 def has_fixed_latency(scenario: Scenario, *, has_cpu: bool | None = None) -> bool:
@@ -47,6 +50,27 @@ def has_fixed_latency(scenario: Scenario, *, has_cpu: bool | None = None) -> boo
     plans_trips = any(vehicle_class.trip_share > 0 for vehicle_class in scenario.fleet.classes)
     harmless = _HARMLESS_FAULTS - _CRASHES if plans_trips else _HARMLESS_FAULTS
     return kinds <= harmless and scenario.network.strategy in _STRATEGIES_WITHOUT_WAITS and not _slows_requests(virtual)
+
+
+def assured_rate_per_s(scenario: Scenario) -> float | None:
+    """Return how many forwarded reservations a second one node's CPU can handle, by which the audit notices a collapse.
+
+    Returns None if the scenario has no CPU profile, or something other than the CPU may rightly keep nodes from deciding.
+    """
+    virtual = scenario.virtual
+    profile = virtual.cpu_profile()
+    limits = virtual.node_limits()
+    has_low_limits = any(getattr(limits, name) < getattr(Limits(), name) for name in _REFUSING_LIMITS)
+    has_hidden_faults = virtual.buggify or virtual.crash_at_commit_share or virtual.archive_fault_share
+    has_other_work = scenario.network.strategy != "mailbox" or scenario.network.stations.per_node
+    if profile is None or has_low_limits or has_hidden_faults or has_other_work or _slows_requests(virtual):
+        return None
+    cost_us = profile.loop_us.reserve + profile.loop_us.forward + profile.loop_us.record + profile.writer_us.record
+    if virtual.cores is not None:
+        cost_us *= max(1, len(scenario.network.node_ids) / virtual.cores)
+    turn_ms = Limits().mailbox_burst * cost_us / 1000
+    is_impatient = scenario.client.timeout_ms < max(1_000, _TURNS_PER_TIMEOUT_MIN * turn_ms)
+    return None if is_impatient or not cost_us else 1e6 / cost_us
 
 
 def _slows_requests(virtual: Virtual) -> bool:

@@ -65,7 +65,7 @@ class PlantedBug:
     changes: tuple[Change, ...]
     scenario: tuple[str, ...] = ()
     """The features a run needs to trigger the bug: kinds of faults, settings of ``virtual``, node limits, a
-    ``line`` or a ``party``.
+    ``line``, a ``party`` or a ``flood``.
     """
     needs_trips: bool = False
     """Whether only vehicles that make trips trigger the bug."""
@@ -87,6 +87,11 @@ class PlantedBug:
     """The ``faults_per_hour`` of the outside parties that have none in the scenario, for a bug that needs a rare fault."""
     faults: tuple[Json, ...] = field(default=(), hash=False)
     """The ``faults`` of a scenario that has none, for a bug that needs a fault that few seeds draw."""
+
+    @property
+    def needs_load(self) -> bool:
+        """Whether only ``recarga run`` with a heavy load finds the bug, and no exploration."""
+        return self.promise == SLO or "flood" in self.scenario
 
     def provoked_in(self, data: Json) -> Json:
         """Return the scenario with the bug's stations. The bug's other settings apply where the scenario has none."""

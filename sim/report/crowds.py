@@ -62,8 +62,8 @@ def _about_overload(files: RunFiles) -> Iterator[Note]:
         yield Note.assumption("network.strategy", text)
     if at_nodes:
         text = (
-            f"{count(at_nodes, 'request')} got 503 from a busy node. A node works on {limits.requests_max:,} at once "
-            f"({prefix}requests_max), and forwards {limits.peer_requests_max:,} to each peer (peer_requests_max)."
+            f"{count(at_nodes, 'request')} got 503 from a busy node. A node refuses the requests that can't begin before "
+            f"their deadline (client.timeout_ms), and holds {limits.requests_max:,} at most ({prefix}requests_max)."
         )
         yield Note.assumption("requests_max", text)
 

@@ -134,6 +134,7 @@ FURTHER_TESTS = {
     "nodes/store/journal.py": ["nodes/actors", "nodes/api/test_locked_database.py"],
     "nodes/store/postgres/election.py": _LEASE_TESTS,
     "nodes/trips/replies.py": ["nodes/partners"],
+    "nodes/util/deadline_queue.py": ["nodes/actors/test_admission.py", "nodes/cluster/peers/test_queued_peers.py"],
     "nodes/util/trusted_clock.py": ["nodes/timekeeping"],
     "sim/audit/balance.py": ["sim/measure/test_balance.py", "sim/measure/test_site_battery.py"],
     "sim/site_power/battery_reserve.py": ["sim/measure/test_balance.py", "sim/measure/test_site_battery.py"],

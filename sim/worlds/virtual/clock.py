@@ -108,6 +108,7 @@ class BusyLoopClock(VirtualClock):
     """A clock for durations, whose timers fire only when the simulated event loop is free, as real timers do.
 
     A node's fair queue needs such timers, because it measures with a timer how long a piece of work has held the loop.
+    Admission needs them to wait for the loop's next turn.
     """
 
     def __init__(self, loop: VirtualLoop, rng: Random, cpu: Cpu) -> None:
@@ -117,7 +118,8 @@ class BusyLoopClock(VirtualClock):
     def call_later_s(self, delay_s: float, callback: Callable[[], None]) -> Timer:
         """Call back in the loop's first turn after ``delay_s`` seconds. A timer that is due can't be cancelled."""
         call_in_process = partial(self._loop.call_soon, callback, context=copy_context())
-        return self._loop.call_later(delay_s, self._cpu.run, 0.0, call_in_process)
+        run = self._cpu.run if delay_s else self._cpu.run_in_next_turn
+        return self._loop.call_later(delay_s, run, 0.0, call_in_process)
 
 
 class _CivilTimer:

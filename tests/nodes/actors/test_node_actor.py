@@ -4,6 +4,7 @@ import asyncio
 import gc
 from collections.abc import AsyncIterator, Awaitable
 from dataclasses import dataclass, field, replace
+from weakref import WeakSet
 
 import orjson
 import pytest
@@ -461,3 +462,45 @@ async def test_requests_that_wait_for_the_disk_count_for_their_point(bench: Benc
     bench.store.release()
     await asyncio.gather(*tasks)
     assert bench.actor.in_flight_at_busiest_point == 0
+
+
+async def test_a_stalled_disk_is_a_backlog_even_after_the_requests_have_expired():
+    bench = start(ManualClock(), limits=Limits(segment_records=1))
+    await bench.ask(CreatePoint(SPEC))
+    bench.store.hold = True
+    asked = [bench.reserve(60, key=str(number)) for number in range(300)]
+    assert not bench.actor.has_backlog()
+    await run_ready_tasks()
+    await bench.clock.advance(10)
+    await asyncio.gather(*asked, return_exceptions=True)
+    assert (bench.actor.in_flight, bench.actor.has_backlog()) == (0, True)
+    bench.actor.journal.is_locked = True
+    assert not bench.actor.has_backlog(), "callers learn of a lock at once"
+    bench.actor.journal.is_locked = False
+    bench.store.hold = False
+    bench.store.release()
+    await run_ready_tasks()
+    assert not bench.actor.has_backlog()
+
+
+async def test_refused_requests_are_no_backlog():
+    bench = start(ManualClock(), limits=Limits(mailbox_capacity=1))
+    await bench.ask(CreatePoint(SPEC))
+    await asyncio.gather(*(bench.reserve(60) for _ in range(300)), return_exceptions=True)
+    assert not bench.actor.has_backlog()
+
+
+async def test_expired_replies_do_not_pile_up_while_the_disk_stalls(bench):
+    bench.store.hold = True
+    asked = bench.reserve(60)
+    await run_ready_tasks()
+    journal = bench.actor.journal
+    held = WeakSet()
+    for _ in range(10_000):
+        reply = asyncio.Future()
+        journal.reply_when_durable(journal.head, reply, Answer(200, b""))
+        reply.cancel()
+        held.add(reply)
+    assert len(held) < 5_000
+    bench.store.release()
+    assert (await asked).status == 201

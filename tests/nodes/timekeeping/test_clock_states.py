@@ -175,6 +175,8 @@ async def test_over_thirty_seconds_without_a_reading_are_a_gap(frozen_s, paused_
     watch.jump(1000 * paused_s)
     assert (watch.clock.amnesty.until_ms == watch.machine.now_ms()) == is_gap
     assert watch.clock.has_just_woken() == is_gap
+    await watch.run(3_000)
+    assert (watch.clock.has_just_woken(), watch.clock.has_just_woken(waited_s=3)) == (False, is_gap)
 
 
 async def test_times_may_be_wrong_from_the_first_leap_on():

@@ -1,0 +1,80 @@
+"""Accepts many connections in a turn of the event loop.
+
+uvloop's own server accepts one connection in each turn. A busy node has about a hundred turns a second, so new callers,
+pings and health checks would wait in the kernel's backlog until they time out.
+"""
+
+import asyncio
+import logging
+import socket
+from collections.abc import Callable
+from typing import Any
+
+from nodes.http_server.http_protocol import LimitedHttpProtocol
+
+_ACCEPTS_PER_TURN = 64
+"""Twice the requests that a turn begins, so that requests wait where their deadlines are known."""
+_ACCEPT_RETRY_S = 1.0
+"""Pause after ``accept`` has failed for lack of resources, as in asyncio."""
+
+_log = logging.getLogger(__name__)
+
+
+class Listener:
+    """Accepts the connections of a socket, and starts the HTTP protocol on each."""
+
+    def __init__(self, listener: socket.socket, make_http: Callable[[], LimitedHttpProtocol], backlog: int) -> None:
+        """Begin to accept. The caller keeps the socket."""
+        self._listener = listener
+        self._descriptor = listener.fileno()
+        self._make_http = make_http
+        self._loop = asyncio.get_running_loop()
+        self._tasks: set[asyncio.Task[None]] = set()
+        self._is_closed = False
+        listener.listen(backlog)
+        listener.setblocking(False)
+        self._resume()
+
+    def close(self) -> None:
+        """Stop accepting, and abort the connections that are being set up."""
+        if not self._is_closed:
+            self._is_closed = True
+            self._loop.remove_reader(self._descriptor)
+        for task in self._tasks:
+            self._loop.call_soon(task.cancel)  # after the task's first step, in which a transport takes the socket
+
+    async def wait_closed(self) -> None:
+        """Wait until no connection is being set up."""
+        while self._tasks:
+            await asyncio.wait(self._tasks)
+
+    def _resume(self) -> None:
+        if not self._is_closed:
+            self._loop.add_reader(self._descriptor, self._accept)
+
+    def _accept(self) -> None:
+        for _ in range(_ACCEPTS_PER_TURN):
+            try:
+                connection, peer = self._listener.accept()
+            except (BlockingIOError, ConnectionAbortedError):
+                return
+            except OSError as error:
+                _log.error("cannot accept connections: %s", error)
+                self._loop.remove_reader(self._descriptor)
+                self._loop.call_later(_ACCEPT_RETRY_S, self._resume)
+                return
+            task = self._loop.create_task(self._set_up(connection, peer))
+            self._tasks.add(task)
+            task.add_done_callback(self._tasks.discard)
+
+    async def _set_up(self, connection: socket.socket, peer: tuple[Any, ...]) -> None:
+        try:
+            connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+            await self._connect(connection, peer)
+        except OSError as error:
+            _log.debug("the connection of %s could not be set up: %s", peer[0], error)
+            connection.close()
+
+    async def _connect(self, connection: socket.socket, _peer: tuple[Any, ...], /) -> None:
+        """Start the HTTP protocol, which counts the connection. Raises ``OSError``."""
+        await self._loop.connect_accepted_socket(self._make_http, connection)

@@ -1,0 +1,79 @@
+"""Admission control at a simulated node, in the place that the HTTP server has at a real node."""
+
+from nodes.actors.admission import Source
+from nodes.domain.frozen import replaced
+from nodes.errors import RequestError
+from nodes.node import Node
+from nodes.requests.request import Ping, Request, is_query
+from nodes.responses.answer import Answer
+from nodes.responses.problems import error_answer
+from nodes.util.deadline_queue import AwaitedTurn, left_ms
+from sim.client.target import PointSearch
+from sim.worlds.virtual.cpu import Cpu
+from sim.worlds.virtual.node_adapter import NodeAdapter
+
+
+class AdmittingAdapter:
+    """Passes a request on when the node's own ``Admission`` lets the request begin, and charges the CPU time then.
+
+    Implements ``NodeAdapter``.
+    """
+
+    def __init__(self, adapter: NodeAdapter, node: Node, cpu: Cpu | None) -> None:
+        self._adapter = adapter
+        self._admission = node.admission
+        self._cpu = cpu
+
+    async def ask(self, request: Request, timeout_ms: int, forwarded_by: str | None) -> Answer:
+        """Execute a request with the time that its wait has left, or answer with the node's refusal."""
+        waited_s = 0.0
+        if not self._admission.try_begin():
+            try:
+                waited_s = await self._enqueue(request, timeout_ms, forwarded_by).waited_s
+            except RequestError as error:
+                return self._refusal(error)
+            timeout_ms = left_ms(timeout_ms, waited_s)
+        if waited_s != request.waited_s:  # a forwarded request still has its wait at the other node
+            request = replaced(request, waited_s=waited_s)
+        if self._cpu is not None:
+            self._cpu.begin(request.action)
+        return await self._adapter.ask(request, timeout_ms, forwarded_by)
+
+    async def search_points(self, search: PointSearch) -> Answer:
+        """Search for points, or answer with the node's refusal."""
+        return await self._admit_read(search) or await self._adapter.search_points(search)
+
+    async def read_view(self, point_id: str) -> Answer:
+        """Return the node's view of a point, or the node's refusal."""
+        return await self._admit_read(None) or await self._adapter.read_view(point_id)
+
+    async def nodes(self) -> Answer:
+        """Return the node's membership list at once, because only the laboratory asks for the list."""
+        return await self._adapter.nodes()
+
+    def _enqueue(self, request: Request, timeout_ms: int, forwarded_by: str | None) -> AwaitedTurn:
+        source = Source.CLIENT if forwarded_by is None else Source.PEER
+        if isinstance(request.action, Ping):
+            source = Source.PROBE
+        point_id = request.point_id if "." in request.point_id else None
+        turn = AwaitedTurn()
+        self._admission.enqueue(turn, source, point_id, timeout_ms, is_change=not is_query(request.action))
+        return turn
+
+    async def _admit_read(self, search: PointSearch | None) -> Answer | None:
+        """Wait until a read may begin. Returns the node's refusal if the read may not."""
+        if not self._admission.try_begin():
+            turn = AwaitedTurn()
+            self._admission.enqueue(turn, Source.CLIENT, None, None, is_change=False)
+            try:
+                await turn.waited_s
+            except RequestError as error:
+                return self._refusal(error)
+        if self._cpu is not None:
+            self._cpu.begin(search)
+        return None
+
+    def _refusal(self, error: RequestError) -> Answer:
+        if self._cpu is not None:
+            self._cpu.refuse()
+        return error_answer(error)

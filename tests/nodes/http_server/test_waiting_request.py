@@ -1,0 +1,109 @@
+"""Requests that wait for their admission, on real sockets."""
+
+import asyncio
+import socket
+from types import SimpleNamespace
+
+import orjson
+import pytest
+from fastapi import Request
+
+from nodes.actors.admission import Admission
+from nodes.api.request_handler import read_headers
+from nodes.config import Limits, NodeConfig
+from nodes.http_server.uvicorn_server import HttpServer, listen, uvicorn_config
+from nodes.util.clocks import LiveClock
+from nodes.util.hooks import ExtensionPoint
+from tests.support.waiting import until
+
+BODY = b'{"driver_id": "ana", "point_id": "a.p1"}'
+
+
+def post(*headers):
+    return b"\r\n".join([b"POST /v1/reservations HTTP/1.1", b"content-length: %d" % len(BODY), *headers, b"", BODY])
+
+
+@pytest.fixture
+async def site():
+    """A server whose points have a backlog, and at which one request may wait for a point."""
+    site = SimpleNamespace(has_backlog=True, served=[])
+    limits = Limits(mailbox_capacity=1)
+    site.admission = Admission(NodeConfig("a", limits=limits), LiveClock(), lambda: site.has_backlog)
+    writers = []
+
+    async def app(scope, receive, send):
+        site.served.append((read_headers(Request(scope)), (await receive())["body"]))
+        await send({"type": "http.response.start", "status": 204, "headers": []})
+        await send({"type": "http.response.body"})
+
+    async def send(data):
+        reader, writer = await asyncio.open_connection(*site.address)
+        writers.append(writer)
+        writer.write(data)
+        return reader, writer
+
+    site.send = send
+    with listen("127.0.0.1", 0) as listener:
+        site.address = listener.getsockname()
+        site.server = HttpServer(uvicorn_config(app, "127.0.0.1", 0, limits, admission=ExtensionPoint(site.admission)))
+        serving = asyncio.create_task(site.server.serve([listener]))
+        await site.server.listening.wait()
+        yield site
+        for writer in writers:
+            writer.close()
+        site.server.stop()
+        await serving
+
+
+async def head_of(reader):
+    async with asyncio.timeout(30):
+        return await reader.readuntil(b"\r\n\r\n")
+
+
+async def test_the_wait_counts_towards_the_deadline_and_a_ping_does_not_wait(site):
+    reader, _ = await site.send(post(b"Recarga-Timeout-Ms: 50000"))
+    await until(lambda: site.admission.waiting_by_point() == {"a.p1": 1})
+    ping, _ = await site.send(b"POST /v1/ping HTTP/1.1\r\n\r\n")
+    assert b" 204 " in await head_of(ping)
+    site.has_backlog = False
+    assert b" 204 " in await head_of(reader)
+    headers, body = site.served[1]
+    assert headers.waited_s > 0
+    assert (headers.timeout_ms, body) == (50_000 - int(1000 * headers.waited_s), BODY)
+
+
+async def test_a_refusal_is_a_problem_and_the_connection_goes_on(site):
+    reader, _ = await site.send(post(b"Recarga-Timeout-Ms: 1", b"Recarga-Forwarded-By: b") + b"GET / HTTP/1.1\r\n\r\n")
+    status, *lines = (await head_of(reader)).decode().strip().split("\r\n")
+    headers = dict(line.split(": ") for line in lines)
+    problem = orjson.loads(await reader.readexactly(int(headers["content-length"])))
+    assert (status.split()[1], headers["retry-after"], headers["x-frame-options"]) == ("503", "1", "DENY")
+    assert (problem["type"], problem["outcome"]) == ("urn:recarga:problem:node-busy", "none")
+    assert (await head_of(reader)).startswith(b"HTTP/1.1 204")
+    assert len(site.served) == 1
+
+
+async def test_a_refusal_of_head_has_no_body_and_closes_the_connection_if_asked_to(site):
+    await site.send(post(b"Recarga-Timeout-Ms: 50000"))
+    await until(lambda: site.admission.waiting)
+    reader, _ = await site.send(b"HEAD /v1/reservations/a.p1.r1-2 HTTP/1.1\r\nConnection: close\r\n\r\n")
+    head = await head_of(reader)
+    assert (head.split()[1], b"connection: close" in head, await reader.read()) == (b"429", True, b"")
+
+
+async def test_the_request_of_a_client_that_has_gone_is_dropped(site):
+    _, writer = await site.send(post(b"Recarga-Timeout-Ms: 50000"))
+    await until(lambda: site.admission.waiting)
+    writer.close()
+    await until(lambda: not site.admission.waiting)
+    assert (site.served, site.admission.refused) == ([], 0)
+
+
+async def test_a_few_turns_accept_many_connections(site):
+    clients = [socket.create_connection(site.address) for _ in range(100)]
+    for _ in range(10):
+        await asyncio.sleep(0)
+    accepted = len(site.server.server_state.connections)
+    for client in clients:
+        client.close()
+    assert accepted == 100
