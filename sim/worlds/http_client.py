@@ -161,15 +161,25 @@ class PreparedRequest:
     give_back: "Callable[[_Connection], None]"
     connection: "_Connection | None" = None
     opening: asyncio.Task[None] | None = None
+    written_ns: int | None = None
+    """Monotonic time of the write, or None if the request has not left."""
 
-    def send(self) -> asyncio.Future[Response] | None:
-        """Write the request now, and return the future of its response. Returns None if no connection is open."""
+    def write(self) -> None:
+        """Write the request if its connection is open. ``expect_response`` must follow in the same turn of the loop."""
         connection = self.connection
-        if connection is None or not connection.is_reusable:
+        if connection is not None and connection.is_reusable:
+            self.written_ns = time.monotonic_ns()
+            connection.transport.write(self.message)
+
+    def expect_response(self) -> asyncio.Future[Response] | None:
+        """Return the future of the response, or None if the request has not left. The timeout counts from the write."""
+        connection = self.connection
+        if connection is None or self.written_ns is None:
             if self.opening is not None:
                 self.opening.cancel()
             return None
-        response = connection.send(self.message, self.timeout_s)
+        waited_s = (time.monotonic_ns() - self.written_ns) / 1e9
+        response = connection.expect_response(self.timeout_s - waited_s)
         response.add_done_callback(lambda _: self.give_back(connection))
         return response
 
@@ -185,7 +195,7 @@ def _tls_context() -> ssl.SSLContext:
 class _Connection(asyncio.Protocol):
     """A connection with one request at a time. httptools calls the methods ``on_…``."""
 
-    _transport: asyncio.Transport
+    transport: asyncio.Transport
     _timer: asyncio.TimerHandle
 
     def __init__(self, header_names: Mapping[bytes, str], open_connections: set["_Connection"]) -> None:
@@ -208,7 +218,11 @@ class _Connection(asyncio.Protocol):
         """Send a request; return the future of its response."""
         if not self.is_reusable or timeout_s <= 0:
             raise NotSentError("the new connection was closed, or came too late")
-        self._transport.write(message)
+        self.transport.write(message)
+        return self.expect_response(timeout_s)
+
+    def expect_response(self, timeout_s: float) -> "asyncio.Future[Response]":
+        """Start the timeout of the request that has just been written; return the future of its response."""
         self.is_reusable = False
         self._received = self._status = 0
         self._response = self._loop.create_future()
@@ -218,13 +232,13 @@ class _Connection(asyncio.Protocol):
     def abort(self, reason: str = "disconnected") -> None:
         """Close the connection. A request under way gets ``NoAnswerError``."""
         self.is_reusable = False
-        self._transport.abort()
+        self.transport.abort()
         if (response := self._take_future()) is not None:
             response.set_exception(NoAnswerError(reason))
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
-        self._transport = cast("asyncio.Transport", transport)
-        self._transport.set_write_buffer_limits(0)  # or uvloop would keep a request until the end of the loop's turn
+        self.transport = cast("asyncio.Transport", transport)
+        self.transport.set_write_buffer_limits(0)  # or uvloop would keep a request until the end of the loop's turn
         self._open_connections.add(self)
 
     def data_received(self, data: bytes) -> None:

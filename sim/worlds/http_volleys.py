@@ -53,18 +53,22 @@ class HttpVolleys(Volleys):
 
     @infrequent_gc(thresholds=(0,))  # a collection can take longer than all the writes
     def _fire(self, calls: list[Call]) -> list[Event]:
-        client = self._client
-        written = []
-        for call in calls:  # recording a request takes longer than writing it, so all are written first
-            sent_ns = client.bridge.elapsed_ns()
-            written.append((call, sent_ns, self._prepared.pop(call.request.key).send()))
-        events = {
-            call.request.key: client.record_sent(call, sent_ns, self._target.answer_to(call.request, response))
-            for call, sent_ns, response in written
-            if response is not None
-        }
+        requests = [self._prepared.pop(call.request.key) for call in calls]
+        elapsed_ns = self._client.bridge.elapsed_ns
+        times_ns = []
+        for request in requests:  # futures, timers and history lines take longer than the writes, so they come later
+            times_ns.append(elapsed_ns())
+            request.write()
+        events = list(map(self._record, calls, requests, times_ns))
         # A driver without a connection, as when the node is down, asks like any vehicle.
-        return [events.get(call.request.key) or client.send_as_event(*call) for call in calls]
+        return [event or self._client.send_as_event(*call) for call, event in zip(calls, events, strict=True)]
+
+    def _record(self, call: Call, request: PreparedRequest, sent_ns: int) -> Event | None:
+        """Record a call as sent, and return the event of its outcome. Returns None if the request has not left."""
+        response = request.expect_response()
+        if response is None:
+            return None
+        return self._client.record_sent(call, sent_ns, self._target.answer_to(call.request, response))
 
 
 def provide_connections(loaded: LoadedScenario) -> int:

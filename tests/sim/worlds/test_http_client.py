@@ -95,6 +95,28 @@ async def test_without_a_whole_response_the_outcome_is_unknown(behave: Behaviour
         assert await get(client) == (200, {}, b"{}")
 
 
+async def test_a_prepared_request_is_written_only_if_its_connection_is_open() -> None:
+    async with talking(says(WHOLE), limit=1) as (client, owner):
+        connected = client.prepare("GET", "/", {}, b"", 30)
+        surplus = client.prepare("GET", "/", {}, b"", 30)
+        await client.wait_for_connections()
+        connected.write()
+        surplus.write()
+        assert surplus.expect_response() is None
+        assert await connected.expect_response() == (200, {}, b"{}")
+    assert len(owner.seen) == 1
+
+
+async def test_the_timeout_of_a_prepared_request_counts_from_the_write() -> None:
+    async with talking(hang) as (client, _):
+        prepared = client.prepare("GET", "/", {}, b"", 3_600)
+        await client.wait_for_connections()
+        prepared.write()
+        prepared.written_ns -= 3_600 * 10**9
+        with pytest.raises(NoAnswerError, match="timeout"):
+            await asyncio.wait_for(prepared.expect_response(), 30)
+
+
 async def test_after_a_timeout_the_connection_is_not_used_again() -> None:
     """Its late response would be taken for that of the next request."""
     async with talking(says(WHOLE), limit=1) as (client, owner):
