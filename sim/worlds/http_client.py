@@ -97,6 +97,8 @@ class HttpClient:
     async def _open_for(self, prepared: "PreparedRequest") -> None:
         with suppress(OSError):
             prepared.connection = await self._connect()
+        # The task's callback comes a turn later, and until then the connection would count twice towards the limit.
+        self._opening.discard(prepared.opening)
 
     def _give_back(self, connection: "_Connection") -> None:
         if connection.is_reusable:
@@ -149,6 +151,8 @@ class HttpClient:
         new = partial(_Connection, self._header_names, self._open)
         context = _tls_context() if url.scheme == "https" else None
         _, connection = await asyncio.get_running_loop().create_connection(new, url.raw_host, url.port, ssl=context)
+        if connection.is_reusable:  # the server may have closed the connection already
+            self._open.add(connection)
         return connection
 
 
@@ -239,7 +243,6 @@ class _Connection(asyncio.Protocol):
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         self.transport = cast("asyncio.Transport", transport)
         self.transport.set_write_buffer_limits(0)  # or uvloop would keep a request until the end of the loop's turn
-        self._open_connections.add(self)
 
     def data_received(self, data: bytes) -> None:
         self._received += len(data)

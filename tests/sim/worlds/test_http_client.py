@@ -107,6 +107,16 @@ async def test_a_prepared_request_is_written_only_if_its_connection_is_open() ->
     assert len(owner.seen) == 1
 
 
+async def test_requests_that_are_prepared_while_others_connect_get_all_allowed_connections() -> None:
+    async with talking(says(WHOLE), limit=20) as (client, _):
+        requests = []
+        for _ in range(25):
+            requests.append(client.prepare("GET", "/", {}, b"", 30))
+            await asyncio.sleep(0)
+        await client.wait_for_connections()
+        assert [request.connection is not None for request in requests] == [True] * 20 + [False] * 5
+
+
 async def test_the_timeout_of_a_prepared_request_counts_from_the_write() -> None:
     async with talking(hang) as (client, _):
         prepared = client.prepare("GET", "/", {}, b"", 3_600)
