@@ -21,6 +21,7 @@ from sim.processes.variables import ignored_variables, variable_warnings
 
 BENCHMARKS = {
     "node": "a node compared with an empty POST, with itself under load on one point, and with row locks (4 min)",
+    "overload": "decisions per second at 0.5 to 3 times a node's capacity, beside three other servers (20 min)",
     "size": "memory and start time of a node with up to 10,000 points and 200,000 reservations (1 min)",
     "history": "start, memory and latency with a year of 100 chargers, beside an empty node; with retention (5 min)",
     "charges": "lists and totals of 1.5 million charges by each filter, and reservations meanwhile (3 min)",
@@ -69,6 +70,8 @@ def main(argv: Sequence[str] | None = None) -> None:
         cases=arguments.cases,
         sessions=arguments.sessions,
         limits_kw=arguments.limits,
+        load_s=arguments.load_seconds,
+        chart=arguments.chart,
     )
     console = Console(stderr=arguments.json, width=None if sys.stdout.isatty() else 140)
     for warning in variable_warnings():
@@ -134,12 +137,15 @@ def _parse(argv: Sequence[str] | None) -> argparse.Namespace:
     parser.add_argument("--without-nodes", action="store_true", help="scale, simulators: leave out the runs with nodes")
     option("--nodes", _numbers, defaults.nodes, "gossip, network: nodes")
     option("--limits", _numbers, defaults.limits_kw, "profiles: the site's limits, in kW")
+    option("--load-seconds", _from(float, 1), defaults.load_s, "overload: seconds of each load")
+    parser.add_argument("--chart", help="overload, with the case baselines: an SVG file for the servers' curves")
     parser.add_argument("--sessions", help="profiles: a file of recorded sessions (default: the scenario schedulers)")
     parser.add_argument(
         "--cases",
         type=lambda text: tuple(text.split(",")),
         default=defaults.cases,
         help="node: loop, for only the CPU time of the event loop; "
+        "overload: some of node,baselines,retries,keys,standby,refusal; "
         "prediction: some of mailbox,row_lock,optimistic,many_points,trips,stations; "
         "release: some of start,start_with_broker,run,day; "
         "fairness: some of none,stations,lists,company,quotes; "

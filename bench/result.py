@@ -27,6 +27,8 @@ class Options:
     cases: Sequence[str] = ()  # of prediction or growth; none: all
     sessions: str | None = None  # a file of recorded sessions
     limits_kw: Sequence[int] = (20, 30)
+    load_s: float = 30.0  # of each load of overload
+    chart: str | None = None  # the file for the chart of overload
 
 
 @dataclass(frozen=True, slots=True)

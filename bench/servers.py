@@ -13,6 +13,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import IO
 
+from bench.machine import peak_memory_mb
 from sim.processes.variables import harmless_environment
 
 READY_S = 30.0  # importing FastAPI and SQLAlchemy takes two seconds on a busy core
@@ -32,11 +33,18 @@ class Server:
 
     def cpu_s(self) -> float:
         """CPU seconds used so far, user and system, with those of its child processes."""
+        return sum(map(process_cpu_s, self._pids()))
+
+    def peak_memory_mb(self) -> float:
+        """Sum of the peak memory of the server and of its child processes."""
+        return sum(map(peak_memory_mb, self._pids()))
+
+    def _pids(self) -> list[int]:
         pid = self.process.pid
         with contextlib.suppress(OSError):
             children = Path(f"/proc/{pid}/task/{pid}/children").read_text().split()
-            return process_cpu_s(pid) + sum(map(process_cpu_s, map(int, children)))
-        return process_cpu_s(pid)
+            return [pid, *map(int, children)]
+        return [pid]
 
     def loop_cpu_s(self) -> float:
         """CPU seconds of the main thread alone, which runs the event loop. Linux counts them in nanoseconds."""
