@@ -88,7 +88,7 @@ def test_uvicorns_http_protocol_has_the_methods_that_are_overridden() -> None:
         "data_received": ["data"],
         "send_400_response": ["msg"],
         "on_message_begin": [],
-        "_start_asgi_task": ["cycle", "app"],
+        "on_header": ["name", "value"],
         "on_headers_complete": [],
         "on_body": ["body"],
         "on_message_complete": [],
@@ -124,8 +124,6 @@ async def test_uvicorns_http_protocol_has_the_attributes_that_are_read() -> None
     assert protocol.flow.read_paused is False, f"{UVICORN}: flow.read_paused no longer says whether reading is paused"
     protocol.data_received(b"GET / HTTP/1.1\r\nhost: a\r\n\r\n")
     cycle = protocol.cycle
-    missing = {"scope", "body", "transport", "default_headers", "keep_alive", "on_response"} - vars(cycle).keys()
-    assert not missing, f"{UVICORN}: RequestResponseCycle has no {missing}, which WaitingRequest reads"
     why = f"{UVICORN}: cycle.response_started and response_complete no longer say how far a response is"
     assert (cycle.response_started, cycle.response_complete) == (False, False), why
     await asyncio.gather(*server_state.tasks)

@@ -6,17 +6,14 @@
 import asyncio
 from collections import Counter
 from functools import partial
-from typing import Any
+from typing import Any, Self
 
 import httptools
-from uvicorn.protocols.http.httptools_impl import HttpToolsProtocol, RequestResponseCycle
+from uvicorn.protocols.http.httptools_impl import HttpToolsProtocol
 
-from nodes.actors.admission import Admission
 from nodes.auth.rate_limits import address_name
 from nodes.config import Limits
 from nodes.http_server.forwarded import caller_of, is_trusted
-from nodes.http_server.waiting_request import WaitingRequest
-from nodes.util.hooks import ExtensionPoint
 
 _STATIONS = "stations"
 """The name under which accepted stations are counted, instead of by address."""
@@ -164,8 +161,6 @@ class LimitedHttpProtocol(HttpToolsProtocol):
     """
 
     limits = Limits()
-    admission: ExtensionPoint[Admission | None] = ExtensionPoint(None)
-    """The admission control of the server's node. Requests begin at once while the server has no node."""
     connection_counter: ConnectionCounter
     address: str | None = None
     """The name under which this connection is counted; None: not counted yet."""
@@ -184,20 +179,11 @@ class LimitedHttpProtocol(HttpToolsProtocol):
     """Whether the present request's head has to be parsed again, without the ``Upgrade`` header."""
     _unread: tuple[int, float] | None = None
     """The number of unsent bytes, and since when the client has read nothing."""
-    _held_back: WaitingRequest | None = None
-    """A request that must wait, and is enqueued when the received part of its body has been parsed."""
 
     @classmethod
-    def with_limits(
-        cls, limits: Limits, admission: ExtensionPoint[Admission | None] | None = None
-    ) -> type["LimitedHttpProtocol"]:
-        """Return a protocol class for a single server, with the server's limits, admission and connection counter."""
-        members = {
-            "limits": limits,
-            "admission": admission or cls.admission,
-            "connection_counter": ConnectionCounter(limits),
-        }
-        return type("BoundedHttp", (cls,), members)
+    def with_limits(cls, limits: Limits) -> type[Self]:
+        """Return a protocol class for a single server, with the server's limits and connection counter."""
+        return type("BoundedHttp", (cls,), {"limits": limits, "connection_counter": ConnectionCounter(limits)})
 
     def connection_made(self, transport: asyncio.Transport) -> None:  # type: ignore[override] # as in uvicorn: a narrower type than BaseProtocol's
         """Wrap the transport to join writes, and count the connection.
@@ -238,21 +224,6 @@ class LimitedHttpProtocol(HttpToolsProtocol):
                 self._framing_bytes += len(piece)
                 if self._framing_bytes > self.limits.head_bytes_max or len(self.headers) > self.limits.headers_max:
                     self._close(_TOO_LARGE)
-        if self._held_back is not None:
-            self._enqueue(self._held_back)
-
-    def _start_asgi_task(self, cycle: RequestResponseCycle, app: Any) -> None:
-        """Pass a request to the application if the node admits the request now, and otherwise hold the request back."""
-        admission = self.admission.current
-        if admission is None or admission.try_begin():
-            HttpToolsProtocol._start_asgi_task(self, cycle, app)  # noqa: SLF001 - the base class
-        else:
-            self._held_back = WaitingRequest(cycle, partial(super()._start_asgi_task, cycle, app))
-
-    def _enqueue(self, request: WaitingRequest) -> None:
-        assert self.admission.current is not None
-        self._held_back = None
-        request.enqueue(self.admission.current, self.limits)
 
     def _parse(self, data: bytes) -> bool:
         """Pass bytes to the parser. Returns False if the connection is closed, or isn't HTTP any more.
@@ -375,11 +346,13 @@ class LimitedHttpProtocol(HttpToolsProtocol):
         """
         self._send_held()  # the head alone, after HEAD; and the next response is joined again
         if self.pipeline or self.flow.read_paused:
-            super().on_response_complete()
-            if self._held_back is not None:
-                self._enqueue(self._held_back)
+            self._continue_pipeline()
         else:
             self._idle_s = self.loop.time()
+
+    def _continue_pipeline(self) -> None:
+        """Resume reading, and start the next pipelined request, if any."""
+        super().on_response_complete()
 
     def check_timeouts(self, now_s: float) -> None:
         """Close the connection if the client sends or reads too slowly, or has no more requests.

@@ -18,6 +18,7 @@ from uvicorn.config import create_ssl_context
 from nodes.actors.admission import Admission
 from nodes.config import Limits
 from nodes.errors import ConfigError
+from nodes.http_server.admitting_protocol import AdmittingHttpProtocol
 from nodes.http_server.http_protocol import LimitedHttpProtocol, close_idle_connections
 from nodes.http_server.listener import Listener
 from nodes.http_server.tls_listener import TlsListener, mutual_tls_context
@@ -89,13 +90,16 @@ def uvicorn_config(
     server's node, which a standby builds long after it has begun to listen.
     """
     cert, key = tls or (None, None)
+    protocol = AdmittingHttpProtocol.with_limits(limits)
+    if admission is not None:
+        protocol.admission = admission
     return uvicorn.Config(
         Unchunked(app if tls is None else InsistsOnTls(app)),
         interface="asgi3",
         host=host,
         port=port,
         loop="none",
-        http=LimitedHttpProtocol.with_limits(limits, admission),
+        http=protocol,
         headers=list(SECURITY_HEADERS),
         proxy_headers=False,  # it would trust 127.0.0.1; see ``nodes.http_server.forwarded``
         ws=LimitedWebSocket if has_websockets else "none",

@@ -1,16 +1,19 @@
-"""An HTTP request that waits for its admission, before any middleware has seen the request."""
+"""An HTTP request that waits for its admission as the bytes that have arrived.
+
+Parsing a request into uvicorn's objects, and keeping these objects, would double the cost of a refusal.
+"""
 
 import re
-from collections.abc import Callable
 from functools import lru_cache
 
-from uvicorn.protocols.http.httptools_impl import STATUS_LINE, RequestResponseCycle
+import httptools
+from uvicorn.protocols.http.httptools_impl import STATUS_LINE
 
 from nodes.actors.admission import Admission, Source
 from nodes.config import Limits
 from nodes.errors import RequestError
 from nodes.responses.problems import error_answer
-from nodes.util.deadline_queue import left_ms
+from nodes.util.deadline_queue import Waiter
 
 WAIT_KEY = "recarga.wait"
 """Key in the scope of a request that has waited. The value is the seconds waited, and the milliseconds left."""
@@ -20,68 +23,67 @@ TIMEOUT_MS_MIN = 1_000
 Shorter timeouts are raised to this value, because a busy machine needs some time. Forwarded requests keep the client's
 remaining time, which may be less.
 """
-_PROBES = ("/v1/ping", "/healthz", "/readyz", "/availablez", "/metrics")
+_PROBES = (b"/v1/ping", b"/healthz", b"/readyz", b"/availablez", b"/metrics")
+_TIMEOUT = re.compile(rb"\nrecarga-timeout-ms:[ \t]*([0-9]{1,9})[ \t]*(?:\r|$)")
 _POINT_IN_PATH = re.compile(rb"/v1/(?:points|reservations|sessions)/([a-z0-9-]{1,32}\.[a-z0-9-]{1,64})")
 _POINT_IN_BODY = re.compile(rb'"point_id"\s*:\s*"([a-z0-9.-]{1,97})"')
-_SEARCHED_BYTES_MAX = 512
+_SEARCHED_BYTES_MAX = 16_384
 
 
-class WaitingRequest:
-    """A request that uvicorn has parsed, and that has no task yet. Implements ``Waiter``."""
+def enqueue(waiter: Waiter, data: bytes, admission: Admission, limits: Limits) -> int:
+    """Put the request that begins with ``data`` into its lane, and return the request's timeout in milliseconds.
 
-    __slots__ = ("_cycle", "_start", "_timeout_ms")
-
-    def __init__(self, cycle: RequestResponseCycle, start: Callable[[], None]) -> None:
-        """Hold a request back. ``start`` passes the request to the application."""
-        self._cycle = cycle
-        self._start = start
-        self._timeout_ms = 0
-
-    def enqueue(self, admission: Admission, limits: Limits) -> None:
-        """Put the request into its lane. Source and point are read without validation, and decide only the order."""
-        scope = self._cycle.scope
-        headers = dict(scope["headers"])
-        is_forwarded = b"recarga-forwarded-by" in headers
-        asked_ms = timeout_from(headers.get(b"recarga-timeout-ms", b"").decode("latin-1"))
-        if asked_ms is not None and not is_forwarded:
-            asked_ms = max(TIMEOUT_MS_MIN, asked_ms)
-        self._timeout_ms = limits.wait_ms(asked_ms)
-        if scope["path"].endswith(_PROBES):
-            admission.enqueue(self, Source.PROBE, None, self._timeout_ms, is_change=False)
-            return
+    Source and point are read without validation, because they decide only the order.
+    """
+    head, _, body = data[:_SEARCHED_BYTES_MAX].lower().partition(b"\r\n\r\n")
+    method_and_path = head.partition(b" http/")[0]
+    is_forwarded = b"\nrecarga-forwarded-by:" in head
+    asked = _TIMEOUT.search(head)
+    shortest_ms = 0 if is_forwarded else TIMEOUT_MS_MIN
+    timeout_ms = limits.wait_ms(None if asked is None else max(shortest_ms, int(asked[1])))
+    if method_and_path.endswith(_PROBES):
+        admission.enqueue(waiter, Source.PROBE, None, timeout_ms, is_change=False)
+    elif b"/ocpp/" in method_and_path:
+        admission.enqueue_without_deadline(waiter, Source.STATION)
+    else:
         source = Source.PEER if is_forwarded else Source.CLIENT
-        admission.enqueue(self, source, self._point_id(), self._timeout_ms, is_change=scope["method"] != "GET")
-
-    def is_gone(self) -> bool:
-        """Whether the connection has ended."""
-        return self._cycle.transport.is_closing()
-
-    def begin(self, waited_s: float) -> None:
-        """Pass the request to the application, with the time that it has left."""
-        self._cycle.scope[WAIT_KEY] = waited_s, left_ms(self._timeout_ms, waited_s)  # type: ignore[literal-required] # ASGI allows further keys
-        self._start()
-
-    def refuse(self, error: RequestError) -> None:
-        """Send a prepared response, which needs no task, and let the connection go on with its next request."""
-        cycle = self._cycle
-        kind: type = type(error)
-        head, body = _encoded(kind, str(error), tuple(cycle.default_headers), keeps_alive=cycle.keep_alive)
-        cycle.transport.write(head if cycle.scope["method"] == "HEAD" else head + body)
-        cycle.response_started = True
-        cycle.response_complete = True
-        if not cycle.keep_alive:
-            cycle.transport.close()
-        cycle.on_response()
-
-    def _point_id(self) -> str | None:
-        in_body = _POINT_IN_BODY.search(self._cycle.body, 0, _SEARCHED_BYTES_MAX)
-        found = in_body or _POINT_IN_PATH.search(self._cycle.scope["raw_path"], 0, _SEARCHED_BYTES_MAX)
-        return None if found is None else found[1].decode()
+        named = _POINT_IN_BODY.search(body) or _POINT_IN_PATH.search(method_and_path)
+        point_id = None if named is None else named[1].decode()
+        admission.enqueue(waiter, source, point_id, timeout_ms, is_change=not head.startswith(b"get "))
+    return timeout_ms
 
 
-def timeout_from(text: str) -> int | None:
-    """Return the milliseconds in the header ``Recarga-Timeout-Ms``, or None if the text is no such number."""
-    return int(text) if text.isascii() and text.isdecimal() and len(text) <= 9 else None
+def refusal_of(data: bytes, error: RequestError, default_headers: list[tuple[bytes, bytes]]) -> tuple[bytes, bool]:
+    """Return the response that refuses the request in ``data``, and whether the connection can take further requests."""
+    keeps_alive = _Framing().is_one_persistent_request(data)
+    kind: type = type(error)
+    head, body = _encoded(kind, str(error), tuple(default_headers), keeps_alive=keeps_alive)
+    return head if data.startswith(b"HEAD ") else head + body, keeps_alive
+
+
+class _Framing:
+    """Finds the end of a request with uvicorn's parser, but without collecting anything."""
+
+    _parser: httptools.HttpRequestParser
+    _requests = 0
+    _keeps_alive = False
+
+    def is_one_persistent_request(self, data: bytes) -> bool:
+        """Whether the bytes are exactly one valid request, after which the connection stays open."""
+        self._parser = httptools.HttpRequestParser(self)
+        try:
+            self._parser.feed_data(data)
+        except (httptools.HttpParserError, httptools.HttpParserUpgrade):
+            return False
+        finally:
+            del self._parser  # a reference cycle
+        return self._requests == 1 and self._keeps_alive
+
+    def on_message_begin(self) -> None:
+        self._requests += 1
+
+    def on_message_complete(self) -> None:
+        self._keeps_alive = self._parser.should_keep_alive() and self._parser.get_http_version() == "1.1"
 
 
 @lru_cache(maxsize=8)

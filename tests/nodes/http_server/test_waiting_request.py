@@ -2,6 +2,8 @@
 
 import asyncio
 import socket
+from itertools import pairwise
+from random import Random
 from types import SimpleNamespace
 
 import orjson
@@ -17,6 +19,8 @@ from nodes.util.hooks import ExtensionPoint
 from tests.support.waiting import until
 
 BODY = b'{"driver_id": "ana", "point_id": "a.p1"}'
+GET = b"GET / HTTP/1.1\r\n\r\n"
+EXPIRING = (b"Recarga-Timeout-Ms: 1", b"Recarga-Forwarded-By: b")
 
 
 def post(*headers):
@@ -73,12 +77,13 @@ async def test_the_wait_counts_towards_the_deadline_and_a_ping_does_not_wait(sit
 
 
 async def test_a_refusal_is_a_problem_and_the_connection_goes_on(site):
-    reader, _ = await site.send(post(b"Recarga-Timeout-Ms: 1", b"Recarga-Forwarded-By: b") + b"GET / HTTP/1.1\r\n\r\n")
+    reader, writer = await site.send(post(*EXPIRING))
     status, *lines = (await head_of(reader)).decode().strip().split("\r\n")
     headers = dict(line.split(": ") for line in lines)
     problem = orjson.loads(await reader.readexactly(int(headers["content-length"])))
     assert (status.split()[1], headers["retry-after"], headers["x-frame-options"]) == ("503", "1", "DENY")
     assert (problem["type"], problem["outcome"]) == ("urn:recarga:problem:node-busy", "none")
+    writer.write(GET)
     assert (await head_of(reader)).startswith(b"HTTP/1.1 204")
     assert len(site.served) == 1
 
@@ -107,3 +112,30 @@ async def test_a_few_turns_accept_many_connections(site):
     for client in clients:
         client.close()
     assert accepted == 100
+
+
+@pytest.mark.parametrize(
+    "data",
+    [post(*EXPIRING)[:-1], post(*EXPIRING) + GET, post(*EXPIRING) + b"GE", post(*EXPIRING, b"content-length: 1")],
+    ids=["part", "two", "one and a part", "invalid"],
+)
+async def test_a_refusal_closes_the_connection_unless_the_bytes_are_exactly_one_request(site, data):
+    """Otherwise the rest of a body could be taken for a request."""
+    reader, _ = await site.send(data)
+    assert b"connection: close" in await head_of(reader)
+    assert orjson.loads(await reader.read())["status"] == 503
+    assert site.served == []
+
+
+@pytest.mark.parametrize("seed", range(5))
+async def test_pipelined_requests_that_wait_are_served_in_order_however_their_bytes_arrive(site, seed):
+    rng = Random(seed)
+    data = b"".join(b"GET / HTTP/1.1\r\nIdempotency-Key: %d\r\n\r\n" % number for number in range(10))
+    cuts = [0, *sorted(rng.sample(range(len(data)), 12)), len(data)]
+    reader, writer = await site.send(b"")
+    for begin, end in pairwise(cuts):
+        writer.write(data[begin:end])
+        for _ in range(rng.randrange(6)):
+            await asyncio.sleep(0)
+    assert [(await head_of(reader)).split()[1] for _ in range(10)] == [b"204"] * 10
+    assert [int(headers.key) for headers, _ in site.served] == list(range(10))

@@ -1,0 +1,97 @@
+"""The HTTP protocol of a node, which passes a request to uvicorn only when the node admits the request."""
+
+import logging
+from typing import Any
+
+from nodes.actors.admission import Admission, Source
+from nodes.errors import RequestError
+from nodes.http_server.http_protocol import LimitedHttpProtocol
+from nodes.http_server.waiting_request import WAIT_KEY, enqueue, refusal_of
+from nodes.util.deadline_queue import left_ms
+from nodes.util.hooks import ExtensionPoint
+
+_log = logging.getLogger(__name__)
+
+
+class AdmittingHttpProtocol(LimitedHttpProtocol):
+    """Holds a connection's bytes back while its next request waits for admission. Implements ``Waiter``.
+
+    A pipelined request, and the rest of a head that came in pieces, wait without a deadline, because uvicorn has
+    begun to parse them.
+    """
+
+    admission: ExtensionPoint[Admission | None] = ExtensionPoint(None)
+    """The admission control of the server's node. Requests begin at once while the server has no node."""
+
+    _unparsed: bytes | None = None
+    """The bytes that have arrived since the connection began to wait; None while the connection doesn't wait."""
+    _timeout_ms: int | None = None
+    """The timeout of the waiting request, if the request has a deadline."""
+
+    def data_received(self, data: bytes) -> None:
+        """Parse bytes that belong to an admitted request, and hold other bytes back."""
+        if self._unparsed is not None:
+            self._unparsed += data
+            if len(self._unparsed) > self.limits.head_bytes_max:
+                self.flow.pause_reading()
+            return
+        admission = self.admission.current
+        cycle: Any = self.cycle  # uvicorn has none before the first request
+        is_serving = cycle is not None and not cycle.response_complete
+        if is_serving or admission is None or admission.try_begin():
+            LimitedHttpProtocol.data_received(self, data)
+        elif self._in_head or self._in_body:
+            self._wait_without_deadline(admission, data)
+        else:
+            self._unset_keepalive_if_required()
+            self._unparsed = data
+            self._timeout_ms = enqueue(self, data, admission, self.limits)
+
+    def _continue_pipeline(self) -> None:
+        admission = self.admission.current
+        if not self.pipeline or admission is None or admission.try_begin():
+            super()._continue_pipeline()
+        else:
+            self._wait_without_deadline(admission, b"")
+
+    def _wait_without_deadline(self, admission: Admission, data: bytes) -> None:
+        self._unparsed = data
+        self._timeout_ms = None
+        admission.enqueue_without_deadline(self, Source.CLIENT)
+
+    def check_timeouts(self, now_s: float) -> None:
+        """Close the connection of a slow client, unless the client is waiting for the node."""
+        if self._unparsed is None:
+            LimitedHttpProtocol.check_timeouts(self, now_s)
+
+    def is_gone(self) -> bool:
+        """Whether the connection has ended."""
+        return self.transport.is_closing()
+
+    def begin(self, waited_s: float) -> None:
+        """Let uvicorn parse and start the waiting request, and tell the application how much time is left."""
+        data = self._end_wait()
+        if self.pipeline:
+            super()._continue_pipeline()
+        try:
+            LimitedHttpProtocol.data_received(self, data)
+        except Exception:  # noqa: BLE001 - as in the event loop's own call, an error ends only this connection
+            _log.exception("a request could not be read")
+            self.transport.abort()
+        if self._timeout_ms is not None and self.scope is not None and not self.pipeline:
+            self.scope[WAIT_KEY] = waited_s, left_ms(self._timeout_ms, waited_s)  # type: ignore[literal-required] # ASGI allows further keys
+
+    def refuse(self, error: RequestError) -> None:
+        """Send a prepared response, which needs neither a task nor any of uvicorn's objects."""
+        response, keeps_alive = refusal_of(self._end_wait(), error, self.server_state.default_headers)
+        self.transport.write(response)
+        self._awaited_s = None
+        self.on_response_complete()
+        if not keeps_alive:
+            self.transport.close()
+
+    def _end_wait(self) -> bytes:
+        data = self._unparsed or b""
+        self._unparsed = None
+        self.flow.resume_reading()
+        return data
