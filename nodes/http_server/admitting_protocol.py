@@ -23,10 +23,14 @@ class AdmittingHttpProtocol(LimitedHttpProtocol):
     admission: ExtensionPoint[Admission | None] = ExtensionPoint(None)
     """The admission control of the server's node. Requests begin at once while the server has no node."""
 
-    _unparsed: bytes | None = None
-    """The bytes that have arrived since the connection began to wait; None while the connection doesn't wait."""
-    _timeout_ms: int | None = None
-    """The timeout of the waiting request, if the request has a deadline."""
+    __slots__ = ("_timeout_ms", "_unparsed")
+
+    def __init__(self, *arguments: Any, **options: Any) -> None:
+        super().__init__(*arguments, **options)
+        self._unparsed: bytes | None = None
+        """The bytes that have arrived since the connection began to wait; None while the connection doesn't wait."""
+        self._timeout_ms: int | None = None
+        """The timeout of the waiting request, if the request has a deadline."""
 
     def data_received(self, data: bytes) -> None:
         """Parse bytes that belong to an admitted request, and hold other bytes back."""
@@ -78,8 +82,9 @@ class AdmittingHttpProtocol(LimitedHttpProtocol):
         except Exception:  # noqa: BLE001 - as in the event loop's own call, an error ends only this connection
             _log.exception("a request could not be read")
             self.transport.abort()
-        if self._timeout_ms is not None and self.scope is not None and not self.pipeline:
-            self.scope[WAIT_KEY] = waited_s, left_ms(self._timeout_ms, waited_s)  # type: ignore[literal-required] # ASGI allows further keys
+        scope: Any = self.scope  # uvicorn has none before the first request
+        if self._timeout_ms is not None and scope is not None and not self.pipeline:
+            scope[WAIT_KEY] = waited_s, left_ms(self._timeout_ms, waited_s)
 
     def refuse(self, error: RequestError) -> None:
         """Send a prepared response, which needs neither a task nor any of uvicorn's objects."""

@@ -162,23 +162,40 @@ class LimitedHttpProtocol(HttpToolsProtocol):
 
     limits = Limits()
     connection_counter: ConnectionCounter
-    address: str | None = None
-    """The name under which this connection is counted; None: not counted yet."""
 
-    _proxy: str | None = None
-    """The peer's address, if the peer is a trusted proxy."""
-    _framing_bytes = 0
-    """Bytes of the present request outside the body: head, chunk sizes and trailers."""
-    _awaited_s: float | None = None
-    """Since when the rest of a head or body is awaited; None if nothing is awaited."""
-    _idle_s: float | None = None
-    """When the last response was complete, if nothing has arrived since."""
-    _in_head = False
-    _in_body = False
-    _declines_upgrade = False
-    """Whether the present request's head has to be parsed again, without the ``Upgrade`` header."""
-    _unread: tuple[int, float] | None = None
-    """The number of unsent bytes, and since when the client has read nothing."""
+    # Python reads attributes more slowly from an object that has over 29 outside of slots, and uvicorn's own are 29.
+    __slots__ = (
+        "_awaited_s",
+        "_declines_upgrade",
+        "_framing_bytes",
+        "_idle_s",
+        "_in_body",
+        "_in_head",
+        "_proxy",
+        "_send_held",
+        "_unread",
+        "address",
+    )
+
+    def __init__(self, *arguments: Any, **options: Any) -> None:
+        super().__init__(*arguments, **options)
+        self.address: str | None = None
+        """The name under which this connection is counted; None: not counted yet."""
+
+        self._proxy: str | None = None
+        """The peer's address, if the peer is a trusted proxy."""
+        self._framing_bytes = 0
+        """Bytes of the present request outside the body: head, chunk sizes and trailers."""
+        self._awaited_s: float | None = None
+        """Since when the rest of a head or body is awaited; None if nothing is awaited."""
+        self._idle_s: float | None = None
+        """When the last response was complete, if nothing has arrived since."""
+        self._in_head = False
+        self._in_body = False
+        self._declines_upgrade = False
+        """Whether the present request's head has to be parsed again, without the ``Upgrade`` header."""
+        self._unread: tuple[int, float] | None = None
+        """The number of unsent bytes, and since when the client has read nothing."""
 
     @classmethod
     def with_limits(cls, limits: Limits) -> type[Self]:

@@ -1,6 +1,6 @@
 """Accepts many connections in a turn of the event loop.
 
-uvloop's own server accepts one connection in each turn. A busy node has about a hundred turns a second, so new callers,
+uvloop's own server accepts one connection in each turn. A busy node has about fifty turns a second, so new callers,
 pings and health checks would wait in the kernel's backlog until they time out.
 """
 
@@ -13,7 +13,7 @@ from typing import Any
 from nodes.http_server.http_protocol import LimitedHttpProtocol
 
 _ACCEPTS_PER_TURN = 64
-"""Twice the requests that a turn begins, so that requests wait where their deadlines are known."""
+"""As many as the requests that a turn begins. A new connection costs about as much as a request."""
 _ACCEPT_RETRY_S = 1.0
 """Pause after ``accept`` has failed for lack of resources, as in asyncio."""
 

@@ -32,7 +32,7 @@ _SLOWER = 2.0
 _DRAWS = 1_000
 _REFUSING_LIMITS = ("mailbox_capacity", "mailbox_burst", "requests_max", "request_timeout_ms_max")
 """Node limits that may turn a burst away although the node has the time for the burst."""
-_TURNS_PER_TIMEOUT_MIN = 10
+_TURNS_PER_TIMEOUT_MIN = 5
 
 
 def has_fixed_latency(scenario: Scenario, *, has_cpu: bool | None = None) -> bool:

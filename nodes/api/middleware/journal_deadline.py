@@ -33,7 +33,8 @@ class _Exchange:
     scope: Scope
     receive: Receive
     send: Send
-    handling: asyncio.Task[Any] | None
+    reading: asyncio.Task[Any] | None
+    """The handler's task, if the request is a read."""
     began_s: float
     watch: asyncio.Task[None] | None = None
     is_answered: bool = False
@@ -66,7 +67,8 @@ class JournalDeadline:
         """Serve a request."""
         if scope["type"] != "http":
             return await self.app(scope, receive, send)
-        exchange = _Exchange(scope, receive, send, asyncio.current_task(self._loop), self._loop.time())
+        reading = asyncio.current_task() if scope["method"] == "GET" else None
+        exchange = _Exchange(scope, receive, send, reading, self._loop.time())
         self._unchecked[exchange] = None
         if not self._has_timer:
             self._set_timer(exchange.began_s)
@@ -101,8 +103,8 @@ class JournalDeadline:
             return
         exchange.is_refused = True
         await respond(_STALLED)(exchange.scope, exchange.receive, exchange.send)
-        if exchange.handling and exchange.scope["method"] == "GET":
-            exchange.handling.cancel()
+        if exchange.reading is not None:
+            exchange.reading.cancel()
 
     async def _until_stalled(self, exchange: _Exchange) -> None:
         """Wait until the response begins, the journal is locked, or a commit lasts between two checks after the deadline.

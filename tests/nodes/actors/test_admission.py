@@ -152,3 +152,14 @@ def test_a_limit_counts_the_waiting_requests_and_its_refusals_do_not_fill_a_turn
     loop.run(1)
     assert ends(callers) == ["begun"] * (BURST + 10) + [error] * (190 - BURST)
     assert ends(elsewhere) == ["begun"] * 20
+
+
+def test_long_turns_lower_the_share_to_a_quarter_and_short_turns_restore_it():
+    loop = Loop()
+    waiting = loop.ask(100)[BURST:]
+    begun = []
+    for longer_s in (0.2, 0.2, 0.2, 0.06, 0, 0, 0):
+        loop.now_s += longer_s
+        loop.run()
+        begun.append(len(ends(waiting)) - sum(begun))
+    assert begun == [4, 2, 2, 2, 4, 8, 8]

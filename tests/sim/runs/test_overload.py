@@ -97,15 +97,6 @@ def test_nodes_keep_deciding_under_any_load_and_recover(tmp_path, seed):
     from_s = TIMEOUT_S + 1
     rate = sum(each.is_decided and from_s <= each.answered_s < LOAD_S for each in requests) / (LOAD_S - from_s)
     bound = min(load, (1 - load * REFUSAL_SHARE) / (1 - REFUSAL_SHARE))
-    print(
-        "DBG",
-        network,
-        len(points),
-        round(load, 2),
-        round(rate / capacity, 2),
-        round(bound, 2),
-        Counter(e.status for e in requests),
-    )
     assert rate >= 0.8 * bound * capacity
     late = [each for each in requests if each.due_s >= afterwards["at_s"]]
     assert [each.is_decided and each.answered_s - each.due_s < 0.1 for each in late] == [True] * 10
