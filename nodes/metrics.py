@@ -179,7 +179,7 @@ class _State(Collector):
             yield counter(name, text, seconds)
         yield gauge("recarga_requests_in_flight", "Requests in flight", node_actor.in_flight)
         yield gauge("recarga_requests_waiting", "Requests that wait for their admission", node.admission.waiting)
-        yield counter("recarga_requests_shed", "Requests refused before their admission", node.admission.refused)
+        yield counter("recarga_requests_shed_total", "Requests refused before their admission", node.admission.refused)
         by_point = node_actor.in_flight_by_point() + node.admission.waiting_by_point()
         yield gauge(
             "recarga_point_requests_in_flight_max",

@@ -6,7 +6,7 @@ from typing import Any
 from nodes.actors.admission import Admission, Source
 from nodes.errors import RequestError
 from nodes.http_server.http_protocol import LimitedHttpProtocol
-from nodes.http_server.waiting_request import WAIT_KEY, enqueue, refusal_of
+from nodes.http_server.waiting_request import WAIT_KEY, enqueue, lacks_body, refusal_of
 from nodes.util.deadline_queue import left_ms
 from nodes.util.hooks import ExtensionPoint
 
@@ -23,7 +23,7 @@ class AdmittingHttpProtocol(LimitedHttpProtocol):
     admission: ExtensionPoint[Admission | None] = ExtensionPoint(None)
     """The admission control of the server's node. Requests begin at once while the server has no node."""
 
-    __slots__ = ("_timeout_ms", "_unparsed")
+    __slots__ = ("_awaits_body", "_timeout_ms", "_unparsed")
 
     def __init__(self, *arguments: Any, **options: Any) -> None:
         super().__init__(*arguments, **options)
@@ -31,6 +31,8 @@ class AdmittingHttpProtocol(LimitedHttpProtocol):
         """The bytes that have arrived since the connection began to wait; None while the connection doesn't wait."""
         self._timeout_ms: int | None = None
         """The timeout of the waiting request, if the request has a deadline."""
+        self._awaits_body = False
+        """Whether the waiting request is enqueued only with its next bytes, or at the next check of timeouts."""
 
     def data_received(self, data: bytes) -> None:
         """Parse bytes that belong to an admitted request, and hold other bytes back."""
@@ -38,6 +40,8 @@ class AdmittingHttpProtocol(LimitedHttpProtocol):
             self._unparsed += data
             if len(self._unparsed) > self.limits.head_bytes_max:
                 self.flow.pause_reading()
+            if self._awaits_body:
+                self._enqueue(self._unparsed)
             return
         admission = self.admission.current
         cycle: Any = self.cycle  # uvicorn has none before the first request
@@ -49,7 +53,14 @@ class AdmittingHttpProtocol(LimitedHttpProtocol):
         else:
             self._unset_keepalive_if_required()
             self._unparsed = data
-            self._timeout_ms = enqueue(self, data, admission, self.limits)
+            self._awaits_body = lacks_body(data)
+            if not self._awaits_body:
+                self._enqueue(data)
+
+    def _enqueue(self, data: bytes) -> None:
+        assert self.admission.current is not None
+        self._awaits_body = False
+        self._timeout_ms = enqueue(self, data, self.admission.current, self.limits)
 
     def _continue_pipeline(self) -> None:
         admission = self.admission.current
@@ -67,6 +78,8 @@ class AdmittingHttpProtocol(LimitedHttpProtocol):
         """Close the connection of a slow client, unless the client is waiting for the node."""
         if self._unparsed is None:
             LimitedHttpProtocol.check_timeouts(self, now_s)
+        elif self._awaits_body:
+            self._enqueue(self._unparsed)
 
     def is_gone(self) -> bool:
         """Whether the connection has ended."""

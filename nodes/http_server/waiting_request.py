@@ -25,6 +25,7 @@ remaining time, which may be less.
 """
 _PROBES = (b"/v1/ping", b"/healthz", b"/readyz", b"/availablez", b"/metrics")
 _TIMEOUT = re.compile(rb"\nrecarga-timeout-ms:[ \t]*([0-9]{1,9})[ \t]*(?:\r|$)")
+_HAS_BODY = re.compile(rb"\ncontent-length:[ \t]*[1-9]")
 _POINT_IN_PATH = re.compile(rb"/v1/(?:points|reservations|sessions)/([a-z0-9-]{1,32}\.[a-z0-9-]{1,64})")
 _POINT_IN_BODY = re.compile(rb'"point_id"\s*:\s*"([a-z0-9.-]{1,97})"')
 _SEARCHED_BYTES_MAX = 16_384
@@ -42,7 +43,7 @@ def enqueue(waiter: Waiter, data: bytes, admission: Admission, limits: Limits) -
     shortest_ms = 0 if is_forwarded else TIMEOUT_MS_MIN
     timeout_ms = limits.wait_ms(None if asked is None else max(shortest_ms, int(asked[1])))
     if method_and_path.endswith(_PROBES):
-        admission.enqueue(waiter, Source.PROBE, None, timeout_ms, is_change=False)
+        admission.enqueue_without_deadline(waiter, Source.PROBE)
     elif b"/ocpp/" in method_and_path:
         admission.enqueue_without_deadline(waiter, Source.STATION)
     else:
@@ -51,6 +52,14 @@ def enqueue(waiter: Waiter, data: bytes, admission: Admission, limits: Limits) -
         point_id = None if named is None else named[1].decode()
         admission.enqueue(waiter, source, point_id, timeout_ms, is_change=not head.startswith(b"get "))
     return timeout_ms
+
+
+def lacks_body(data: bytes) -> bool:
+    """Whether the bytes are only the head of a request whose body follows at once, and may name the point."""
+    if not data.endswith(b"\r\n\r\n"):
+        return False
+    head = data.lower()
+    return _HAS_BODY.search(head) is not None and b"\nexpect:" not in head
 
 
 def refusal_of(data: bytes, error: RequestError, default_headers: list[tuple[bytes, bytes]]) -> tuple[bytes, bool]:

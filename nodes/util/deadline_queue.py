@@ -22,8 +22,12 @@ Nearly every request waits as long as it may in such a queue, so too little time
 """
 EARLIER_WAIT_SHARE = 0.4
 """The same share for a request that may have to wait at another node too."""
+_WAIT_SHARE_MIN = 0.25
+"""Share of its timeout that a request may wait however slow the execution seems, so that some requests always begin."""
+_FIRST_ROUND = 4
+"""Number of rounds that a point's first request waits, which gives a crowd that many turns for each turn of a lone driver."""
 _SWEEP_S_MIN = 0.05
-_SWEEP_S_PER_WAITER = 0.000_05
+_SWEEP_S_PER_WAITER = 0.000_1
 """Pause between two sweeps for each waiter, so that sweeps take a few percent of the time however long the queue is."""
 
 
@@ -66,7 +70,8 @@ class _Place:
     waiter: Waiter
     point_id: str | None
     arrived_s: float
-    latest_begin_s: float
+    timeout_s: float
+    wait_s_max: float
 
 
 class DeadlineQueue:
@@ -87,6 +92,8 @@ class DeadlineQueue:
         """
         self.by_point: dict[str, int] = {}
         """The number of waiters of each point that has any."""
+        self.execution_s = 0.0
+        """The time that a request is expected to need after its wait, if the queue's owner knows that time."""
         self._clock = clock
         self._shed = shed
         self._standing_share = standing_share
@@ -94,7 +101,7 @@ class DeadlineQueue:
         """The waiters by round and arrival. A round has at most one waiter of each point."""
         self._arrivals = count()
         self._round = 0
-        self._last_rounds: dict[str, int] = {}
+        self._last_rounds: dict[str | None, int] = {}
         self._is_sweep_scheduled = False
         self._forget_rate(0.0)
 
@@ -108,11 +115,12 @@ class DeadlineQueue:
             self._forget_rate(now_s)
         is_standing = self._rate_per_s < inf
         wait_s = timeout_s * (self._standing_share if is_standing else _BURST_WAIT_SHARE)
-        own_round = self._round + 1
+        own_round = self._next_round(point_id)
         if point_id is not None:
-            own_round = max(own_round, self._last_rounds.get(point_id, 0) + 1)
             self._count(point_id, own_round)
-        heapq.heappush(self._heap, (own_round, next(self._arrivals), _Place(waiter, point_id, now_s, now_s + wait_s)))
+        heapq.heappush(
+            self._heap, (own_round, next(self._arrivals), _Place(waiter, point_id, now_s, timeout_s, wait_s))
+        )
         if not self._is_sweep_scheduled:
             self._schedule_sweep()
 
@@ -133,10 +141,15 @@ class DeadlineQueue:
         """Return whether a request is still worth beginning at ``begin_s``. Sheds a request that would be too late."""
         if place.waiter.is_gone():
             return False
-        if begin_s > place.latest_begin_s:
+        wait_s = begin_s - place.arrived_s
+        leaves_too_little = wait_s > place.timeout_s - self.execution_s and wait_s > _WAIT_SHARE_MIN * place.timeout_s
+        if wait_s > place.wait_s_max or leaves_too_little:
             self._shed(place.waiter)
             return False
         return True
+
+    def _next_round(self, point_id: str | None) -> int:
+        return max(self._round + _FIRST_ROUND, self._last_rounds.get(point_id, 0) + 1)
 
     def _count(self, point_id: str, own_round: int) -> None:
         self.by_point[point_id] = self.by_point.get(point_id, 0) + 1
@@ -158,15 +171,17 @@ class DeadlineQueue:
         now_s = self._clock.monotonic_s()
         self._measure_rate(now_s)
         in_order = sorted(self._heap)
-        kept = self._heap = []  # a sorted list is a heap
+        kept = self._heap = []
         self.by_point.clear()
         self._last_rounds.clear()
-        for entry in in_order:
-            own_round, _, place = entry
+        for former_round, arrival, place in in_order:
             if self._keep_or_shed(place, now_s + len(kept) / self._rate_per_s):
-                kept.append(entry)
+                # A point moves up into the rounds of its removed waiters, or newcomers would overtake it for ever.
+                own_round = min(former_round, self._next_round(place.point_id))
+                kept.append((own_round, arrival, place))
                 if place.point_id is not None:
                     self._count(place.point_id, own_round)
+        heapq.heapify(kept)
         if kept:
             self._schedule_sweep()
 

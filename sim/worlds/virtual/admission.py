@@ -23,15 +23,18 @@ class AdmittingAdapter:
         self._adapter = adapter
         self._admission = node.admission
         self._cpu = cpu
+        self._clock = node.clock
 
     async def ask(self, request: Request, timeout_ms: int, forwarded_by: str | None) -> Answer:
         """Execute a request with the time that its wait has left, or answer with the node's refusal."""
         waited_s = 0.0
         if not self._admission.try_begin():
+            deadline_s = self._clock.monotonic_s() + timeout_ms / 1000
             try:
                 waited_s = await self._enqueue(request, timeout_ms, forwarded_by).waited_s
             except RequestError as error:
-                return self._refusal(error)
+                has_client_gone = self._clock.monotonic_s() > deadline_s
+                return error_answer(error) if has_client_gone else self._refusal(error)
             timeout_ms = left_ms(timeout_ms, waited_s)
         if waited_s != request.waited_s:  # a forwarded request still has its wait at the other node
             request = replaced(request, waited_s=waited_s)
@@ -52,11 +55,12 @@ class AdmittingAdapter:
         return await self._adapter.nodes()
 
     def _enqueue(self, request: Request, timeout_ms: int, forwarded_by: str | None) -> AwaitedTurn:
-        source = Source.CLIENT if forwarded_by is None else Source.PEER
-        if isinstance(request.action, Ping):
-            source = Source.PROBE
-        point_id = request.point_id if "." in request.point_id else None
         turn = AwaitedTurn()
+        if isinstance(request.action, Ping):
+            self._admission.enqueue_without_deadline(turn, Source.PROBE)
+            return turn
+        source = Source.CLIENT if forwarded_by is None else Source.PEER
+        point_id = request.point_id if "." in request.point_id else None
         self._admission.enqueue(turn, source, point_id, timeout_ms, is_change=not is_query(request.action))
         return turn
 

@@ -92,7 +92,7 @@ def test_a_standing_queue_refuses_early_what_would_be_late_and_a_later_burst_is_
     loop.ask(4_000, timeout_ms=60_000)
     loop.run(2.5)
     late, in_time = loop.ask(1, timeout_ms=3_000) + loop.ask(1, timeout_ms=4_000)
-    loop.run(0.2)
+    loop.run(0.3)
     assert late.ends == [NodeBusy]
     loop.run(3)
     assert (in_time.ends, loop.admission.refused) == (["begun"], 1)
@@ -163,3 +163,35 @@ def test_long_turns_lower_the_share_to_a_quarter_and_short_turns_restore_it():
         loop.run()
         begun.append(len(ends(waiting)) - sum(begun))
     assert begun == [4, 2, 2, 2, 4, 8, 8]
+
+
+def test_a_new_request_does_not_overtake_the_requests_that_a_backlog_has_held_up():
+    loop = Loop()
+    loop.has_backlog = True
+    loop.ask(1)
+    loop.has_backlog = False
+    assert ends(loop.ask(1)) == []
+
+
+@pytest.mark.parametrize(("timeout_ms", "last_begin_s"), [(2_050, 1.4), (500, 0.1)])
+def test_a_request_begins_only_if_six_turns_are_left_or_it_has_hardly_waited(timeout_ms, last_begin_s):
+    loop = Loop()
+    callers = loop.ask(200, timeout_ms=timeout_ms)
+    for _ in range(30):
+        loop.now_s += 0.09
+        loop.run()
+    assert max(each.ended_s for each in callers if each.ends == ["begun"]) == pytest.approx(last_begin_s)
+
+
+def test_a_crowd_whose_first_drivers_have_gone_is_not_starved_by_lone_drivers():
+    loop = Loop()
+    crowd = loop.ask(1_010)
+    for caller in crowd[:1_000]:
+        caller.has_left = True
+    loop.has_backlog = True
+    loop.run(0.1)
+    loop.has_backlog = False
+    for _ in range(10):
+        loop.ask(BURST, None, is_change=True)
+        loop.run()
+    assert ends(crowd[1_000:]) == ["begun"] * 10

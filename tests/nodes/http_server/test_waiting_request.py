@@ -139,3 +139,27 @@ async def test_pipelined_requests_that_wait_are_served_in_order_however_their_by
             await asyncio.sleep(0)
     assert [(await head_of(reader)).split()[1] for _ in range(10)] == [b"204"] * 10
     assert [int(headers.key) for headers, _ in site.served] == list(range(10))
+
+
+async def test_a_later_request_whose_body_follows_its_head_waits_for_its_point(site):
+    reader, _ = await site.send(GET)
+    await head_of(reader)
+    (connection,) = site.server.server_state.connections
+    connection.data_received(post(b"Recarga-Timeout-Ms: 50000").removesuffix(BODY))
+    connection.data_received(BODY[:-1])
+    assert site.admission.waiting_by_point() == {"a.p1": 1}
+    site.has_backlog = False
+    connection.data_received(BODY[-1:])
+    await head_of(reader)
+    assert site.served[-1][1] == BODY
+
+
+async def test_a_head_without_its_body_is_refused_in_the_end_and_an_idle_connection_is_closed(site):
+    readers = [(await site.send(GET))[0] for _ in range(2)]
+    await asyncio.gather(*map(head_of, readers))
+    waiting, idle = site.server.server_state.connections
+    waiting.data_received(post(*EXPIRING).removesuffix(BODY))
+    for connection in (waiting, idle):
+        connection.check_timeouts(asyncio.get_running_loop().time() + 1_000)
+    assert idle.is_gone()
+    assert sorted([(await reader.read())[:12] for reader in readers]) == [b"", b"HTTP/1.1 503"]

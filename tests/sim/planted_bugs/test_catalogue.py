@@ -61,7 +61,7 @@ def test_the_settings_of_a_bug_are_valid_and_give_way_to_the_scenarios_own(bug: 
 
 
 def test_what_a_bug_needs_of_a_run_exists() -> None:
-    """``PlantedBug.scenario`` names kinds of faults, settings of ``virtual:``, limits, a line and a party."""
+    """``PlantedBug.scenario`` names kinds of faults, settings of ``virtual:``, limits, a line, a party and a flood."""
     kinds = {member.model_fields["kind"].annotation.__args__[0] for member in get_args(get_args(Fault)[0])}
-    known = kinds | Virtual.model_fields.keys() | {field.name for field in fields(Limits)} | {"line", "party"}
+    known = kinds | Virtual.model_fields.keys() | {field.name for field in fields(Limits)} | {"line", "party", "flood"}
     assert {hint for bug in CATALOGUE for hint in bug.scenario} <= known
