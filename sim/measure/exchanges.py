@@ -72,6 +72,11 @@ class Exchange:
         return self.queue_ns + self.decide_ns + self.write_ns + waited_ns
 
     @property
+    def decided_ns(self) -> int:
+        """Inferred time at which the node began to decide."""
+        return self.arrived_ns + self.queue_ns
+
+    @property
     def left_ns(self) -> int:
         """Inferred time at which the response left the deciding node."""
         return self.arrived_ns + self.stay_ns
@@ -194,8 +199,8 @@ def _next(file: BinaryIO, offset: int, member: str) -> int:
 def align(exchanges: Sequence[Exchange], strategy: str) -> list[Exchange]:
     """Adjust the inferred arrivals to agree with the known order of decisions, and return the requests in this order.
 
-    Arrivals move only as far as the recorded times allow. A point decides in the order of its versions. With a row
-    lock, reservations hold the lock one after the other, and a request refused as busy arrives while the lock is held.
+    A point decides in the order of its versions. Beyond that, arrivals move only as far as the recorded times allow. With
+    a row lock, reservations hold the lock one after the other, and a request refused as busy arrives while the lock is held.
     Under a strategy that reads, the second of two requests that got the same window has read before the first was
     committed.
     """
@@ -205,9 +210,7 @@ def align(exchanges: Sequence[Exchange], strategy: str) -> list[Exchange]:
             exchange for exchange in exchanges if exchange.point == point and exchange.version and exchange.has_timing
         ]
         # A version is made by one request, and then seen by those that change nothing.
-        versioned.sort(
-            key=lambda exchange: (exchange.version, not _is_change(exchange), exchange.arrived_ns + exchange.queue_ns)
-        )
+        versioned.sort(key=lambda exchange: (exchange.version, not _is_change(exchange), exchange.decided_ns))
         gaps_ns = [_gap_ns(before, after, has_lock) for before, after in pairwise(versioned)]
         latest_ns = [exchange.latest_arrival_ns for exchange in versioned]
         for at in reversed(range(len(gaps_ns))):
@@ -221,12 +224,19 @@ def align(exchanges: Sequence[Exchange], strategy: str) -> list[Exchange]:
             for before, after in pairwise(exchange for exchange in versioned if exchange.is_accepted):
                 if before.overlaps(after) and after.sent_ns < before.done_ns:
                     _overlap(before, after)
+        _keep_order(versioned)
     for exchange in exchanges:
         if has_lock and exchange.error == BUSY and (holder := lock_holder(exchange, exchanges)) is not None:
             margin_ns = holder.stay_ns // 10
             locked_ns = max(holder.arrived_ns + margin_ns, min(exchange.arrived_ns, holder.left_ns - margin_ns))
             exchange.arrived_ns = max(exchange.sent_ns, min(locked_ns, exchange.done_ns))
-    return sorted(exchanges, key=lambda exchange: exchange.arrived_ns + exchange.queue_ns)
+    return sorted(exchanges, key=lambda exchange: exchange.decided_ns)
+
+
+def _keep_order(versioned: Sequence[Exchange]) -> None:
+    """Put each decision strictly after the decision before it. Versions are facts, whereas times are rounded and inferred."""
+    for before, after in pairwise(versioned):
+        after.arrived_ns += max(0, before.decided_ns + 1 - after.decided_ns)
 
 
 def lock_holder(refused: Exchange, exchanges: Sequence[Exchange]) -> Exchange | None:

@@ -1,15 +1,17 @@
 """Admission control at a simulated node, in the place that the HTTP server has at a real node."""
 
+from collections.abc import Awaitable, Callable
+
 from nodes.actors.admission import Source
 from nodes.domain.frozen import replaced
 from nodes.errors import RequestError
 from nodes.node import Node
 from nodes.requests.request import Ping, Request, is_query
-from nodes.responses.answer import Answer
+from nodes.responses.answer import Answer, Timing
 from nodes.responses.problems import error_answer
 from nodes.util.deadline_queue import AwaitedTurn, left_ms
 from sim.client.target import PointSearch
-from sim.worlds.virtual.cpu import Cpu
+from sim.worlds.virtual.cpu import Cpu, Work
 from sim.worlds.virtual.node_adapter import NodeAdapter
 
 
@@ -38,17 +40,16 @@ class AdmittingAdapter:
             timeout_ms = left_ms(timeout_ms, waited_s)
         if waited_s != request.waited_s:  # a forwarded request still has its wait at the other node
             request = replaced(request, waited_s=waited_s)
-        if self._cpu is not None:
-            self._cpu.begin(request.action)
-        return await self._adapter.ask(request, timeout_ms, forwarded_by)
+        work = None if self._cpu is None else self._cpu.begin(request.action)
+        return _with_cpu_time(await self._adapter.ask(request, timeout_ms, forwarded_by), waited_s, work)
 
     async def search_points(self, search: PointSearch) -> Answer:
         """Search for points, or answer with the node's refusal."""
-        return await self._admit_read(search) or await self._adapter.search_points(search)
+        return await self._read(search, lambda: self._adapter.search_points(search))
 
     async def read_view(self, point_id: str) -> Answer:
         """Return the node's view of a point, or the node's refusal."""
-        return await self._admit_read(None) or await self._adapter.read_view(point_id)
+        return await self._read(None, lambda: self._adapter.read_view(point_id))
 
     async def nodes(self) -> Answer:
         """Return the node's membership list at once, because only the laboratory asks for the list."""
@@ -64,20 +65,32 @@ class AdmittingAdapter:
         self._admission.enqueue(turn, source, point_id, timeout_ms, is_change=not is_query(request.action))
         return turn
 
-    async def _admit_read(self, search: PointSearch | None) -> Answer | None:
-        """Wait until a read may begin. Returns the node's refusal if the read may not."""
+    async def _read(self, search: PointSearch | None, read: Callable[[], Awaitable[Answer]]) -> Answer:
+        waited_s = 0.0
         if not self._admission.try_begin():
             turn = AwaitedTurn()
             self._admission.enqueue(turn, Source.CLIENT, None, None, is_change=False)
             try:
-                await turn.waited_s
+                waited_s = await turn.waited_s
             except RequestError as error:
                 return self._refusal(error)
-        if self._cpu is not None:
-            self._cpu.begin(search)
-        return None
+        work = None if self._cpu is None else self._cpu.begin(search)
+        return _with_cpu_time(await read(), waited_s, work)
 
     def _refusal(self, error: RequestError) -> Answer:
         if self._cpu is not None:
             self._cpu.refuse()
         return error_answer(error)
+
+
+def _with_cpu_time(answer: Answer, waited_s: float, work: Work | None) -> Answer:
+    """Add the CPU's times to the ``Server-Timing`` of a request that this node has decided alone.
+
+    Node code takes no virtual time. So the node itself sees no wait within a turn, and takes the whole turn for writing.
+    """
+    timing = answer.timing
+    if work is None or timing is None or timing.forward_s:
+        return answer
+    queue_s = max(timing.queue_s, waited_s + work.ahead_s)
+    decide_s = max(timing.decide_s, work.cost_s)
+    return replaced(answer, timing=Timing(queue_s, decide_s, max(0.0, sum(timing) - queue_s - decide_s)))
