@@ -179,13 +179,14 @@ def test_a_tab_notices_that_another_tab_has_changed_the_user(protected: Protecte
         press_and_confirm(second.locator(".who"))
         sign_in(second, protected.token(name))
         second.wait_for_selector(f".who >> text={name}")
-        first.evaluate("delete document.hidden")
 
+    first.get_by_role("switch", name="Farol in service").click()
     change_user("rita")
-    press_and_confirm(first.get_by_role("switch", name="Farol in service"))
+    # In one step, because a poll of the visible tab would also get a 403, and close the dialog.
+    first.locator("dialog .primary").evaluate("button => { delete document.hidden; button.click(); }")
     first.wait_for_selector(".who >> text=rita")
     change_user("sara")
-    first.evaluate("dispatchEvent(new Event('focus'))")  # headless pages are never looked away from
+    first.evaluate("delete document.hidden; dispatchEvent(new Event('focus'))")  # headless pages never lose the focus
     first.wait_for_selector(".who >> text=sara")
 
 
