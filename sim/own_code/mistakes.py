@@ -2,7 +2,6 @@
 
 import random
 import signal
-import sys
 import threading
 import time
 import traceback
@@ -25,8 +24,7 @@ _BLOCKED_CPU_S_MAX = 0.5
 _LOOPS = "has computed for {:.0f} s without a pause, probably in an endless loop"
 _NESTED_FINALLY_MAX = 10
 _DEBUGGERS = ("bdb", "pydevd")
-_SHARED_RANDOM = getattr(random.random, "__self__", None)
-"""The generator behind the functions of the module ``random``, which no seed of a scenario controls."""
+_DRAWS = "the module random would give each run other numbers; in the step near this line, use car.rng or attempt.rng"
 
 
 class Forbidden(BaseException):
@@ -88,9 +86,12 @@ def blamed(address: str) -> Iterator[None]:
 
 
 @contextmanager
-def guarded() -> Iterator[None]:
-    """Context manager for one step of a user's code within a run. Raises ``Forbidden`` in that code."""
-    is_profiled = sys.getprofile() is not None  # Python has room for only one such function
+def guarded(steps: object = None) -> Iterator[None]:
+    """Context manager for one step of a user's generator or coroutine ``steps``. Raises ``Forbidden``.
+
+    The guards act before and after the step, so the user's code runs at full speed.
+    """
+    shared_random = random.getstate()
     began_cpu_s = time.thread_time()
 
     def why_endless() -> str:
@@ -98,12 +99,10 @@ def guarded() -> Iterator[None]:
 
     with _limited_cpu(_STEP_CPU_S_MAX), _limited(signal.ITIMER_REAL, signal.SIGALRM, _STEP_S_MAX, why_endless):
         try:
-            if not is_profiled:
-                sys.setprofile(_refuse_forbidden_calls)
             yield
         finally:
-            if not is_profiled:
-                sys.setprofile(None)
+            if random.getstate() != shared_random:
+                raise Forbidden(_DRAWS + place_of(steps))
 
 
 def close_quietly(steps: Generator[Any, Any, Any] | Coroutine[Any, Any, Any]) -> None:
@@ -134,17 +133,6 @@ def blaming_own_code(scenario: dict[str, Any]) -> Iterator[None]:
                 raise OwnCodeError(f"no process handles an event's failure: {describe_error(cause)}") from error
             cause = cause.__cause__
         raise
-
-
-def _refuse_forbidden_calls(frame: FrameType, event: str, function: Any) -> None:
-    if frame.f_code.co_name == "run_in_executor":
-        raise Forbidden("virtual time has no threads for asyncio.to_thread or an executor; call the function directly")
-    if event != "c_call":
-        return
-    if getattr(function, "__self__", None) is _SHARED_RANDOM:
-        raise Forbidden("the module random would give each run other numbers; use car.rng or attempt.rng")
-    if function.__name__ == "sleep" and function.__module__ == "time":
-        raise Forbidden("time.sleep would stop the whole run; use yield car.wait(…) or await asyncio.sleep(…)")
 
 
 def _limited_cpu(seconds: float) -> AbstractContextManager[None]:

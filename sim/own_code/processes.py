@@ -58,7 +58,7 @@ class OwnProcess(Process):
 
     def _resume(self, event: Event) -> None:
         self.group.count_step(self._generator)
-        with blamed(self.group.address), guarded():
+        with blamed(self.group.address), guarded(self._generator):
             try:
                 super()._resume(event)
             except RuntimeError:  # SimPy's own error; the generator's errors become the process's value

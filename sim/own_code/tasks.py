@@ -35,7 +35,7 @@ class OwnTasks:
         while True:
             self._loop.task_factory = self._create_task
             try:
-                with guarded():
+                with guarded(running):
                     awaited = resume(value)
             except StopIteration as end:
                 return end.value

@@ -141,7 +141,11 @@ def test_a_patient_poller_and_a_late_reader_are_no_mistakes(tmp_path):
 @pytest.mark.parametrize("workers", [(), ("--workers", "2")])
 @pytest.mark.nightly_for("workers0")
 def test_a_mistake_on_real_processes_is_the_users_too(tmp_path, workers):
-    write(tmp_path, "import time\ndef mine(car):\n    yield car.wait(1)\n    time.sleep(60)\n", BEHAVIOUR)
+    write(
+        tmp_path,
+        "import random\ndef mine(car):\n    yield car.wait(1)\n    yield car.wait(random.random())\n",
+        BEHAVIOUR,
+    )
     with command(tmp_path, "run", "mine.yaml", "--mode", "local", "--out", "run", *workers) as running:
         said = running.end()
     assert said.code == 1, said.out + said.err

@@ -94,10 +94,8 @@ MISTAKES = {
         "lets no time pass",
         6,
     ),
-    "thread": ("await asyncio.to_thread(print)", "no threads", 5),
-    "thread in a task": ("await asyncio.gather(asyncio.to_thread(print))", "no threads", 5),
     "real sleep": ("time.sleep(0.001)", "sleep", 5),
-    "unseeded chance": ("random.random()", "attempt.rng", 5),
+    "unseeded chance": ("random.random()", "attempt.rng", 4),
 }
 
 
