@@ -251,6 +251,11 @@ class Report(BaseModel):
     """The results of each entry of ``fleet.crowds``, and of the random crowds."""
 
     @property
+    def has_waits(self) -> bool:
+        """Whether the run says anything about waits in mailboxes. Without CPU time, only locks and disks cause any."""
+        return not self.run.is_virtual or self.run.cpu is not None or any(queue.max_ms for queue in self.queues.nodes)
+
+    @property
     def has_only_crowds(self) -> bool:
         """Whether crowds were the whole load, so that there is nothing to say about charging."""
         return bool(self.crowds) and not self.run.vehicles and self.stations is None
