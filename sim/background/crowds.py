@@ -117,11 +117,12 @@ class Crowds:
     def _schedule_listed(self, entry: int, crowd: Crowd) -> _Process:
         city = self._client.city
         rng = self._client.randomness.stream(f"crowds.{entry}")
+        named = None if crowd.point is None else city.point_named(crowd.point)
         for due_s in crowd.times_s(self._until_s):
             yield self._volleys.time_to_prepare(due_s, crowd.drivers)
             if self._client.closing.triggered:
                 return
-            point = city.favourite(rng) if crowd.point is None else city.by_id[crowd.point]
+            point = named or city.favourite(rng)
             self._start(self._play_listed(entry, crowd, due_s, point))
 
     def _schedule_random(self) -> _Process:

@@ -1,5 +1,6 @@
 """The city: locations, owners and popularity of all charging points."""
 
+import re
 from collections.abc import Hashable, Iterator, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
@@ -108,6 +109,13 @@ class City:
         }
         self.weights = {point.id: (rank + 1) ** -self.zipf_s for rank, point in enumerate(self.points)}
         self._cumulative = list(accumulate(self.weights.values()))
+
+    def point_named(self, name: str) -> CityPoint | None:
+        """Return the point with this id, whose number may have any leading zeros. None unless exactly one point fits."""
+        if name in self.by_id:
+            return self.by_id[name]
+        fitting = [point for point in self.points if _without_zeros(point.id) == _without_zeros(name)]
+        return fitting[0] if len(fitting) == 1 else None
 
     @property
     def station_points(self) -> list[CityPoint]:
@@ -274,3 +282,7 @@ def _without_none(data: Json) -> Json:
         for key, value in data.items()
         if value is not None
     }
+
+
+def _without_zeros(point: str) -> str:
+    return re.sub(r"(?<!\d)0+(?=\d+$)", "", point)

@@ -80,13 +80,14 @@ def check_crowds(scenario: Scenario, city: City, locate: Locate) -> None:
 def _problems(scenario: Scenario, city: City, locate: Locate) -> Iterator[Problem]:
     for number, crowd in enumerate(scenario.fleet.crowds):
         path = ("fleet", "crowds", number)
+        named = None if crowd.point is None else city.point_named(crowd.point)
         if not city.points:
             yield locate(path, "the network has no point for crowds; set network.points_per_node")
-        elif crowd.point is not None and crowd.point not in city.by_id:
+        elif crowd.point is not None and named is None:
             hint = suggestion(crowd.point, list(city.by_id)) or f"; the ids look like {min(city.by_id)}"
             yield locate((*path, "point"), f"there is no point {crowd.point!r}{hint}")
         else:
-            points = city.points if crowd.point is None else [city.by_id[crowd.point]]
+            points = city.points if named is None else [named]
             at_once = crowd.count_within(crowd.within_s, scenario.time.duration_s)
             reasons = (_why_not_carried(point, crowd, at_once) for point in points)
             if reason := next(filter(None, reasons), None):

@@ -109,8 +109,10 @@ class Car:
 
             reservation = yield car.reserve(car.points[0], in_s=60, for_s=600)
         """
-        if str(point) not in self._driver.client.city.by_id:
+        named = self._driver.client.city.point_named(str(point))
+        if named is None:
             raise ValueError(f"expected the id of a point, found {point!r:.80}{suggestion(str(point), self.points)}")
+        point = named.id
         window = self._window(in_s, for_s)
         start_s = self.env.now + in_s
         plan = self._driver.plan

@@ -14,7 +14,7 @@ from nodes.api_documents.json_schema import DescribedJsonSchema
 from nodes.domain.fields import members
 from nodes.domain.point import TERMS_RANGES, Terms
 from sim.scenario.distribution import Distribution
-from sim.scenario.durations import DURATION_PATTERN, unit_of_key
+from sim.scenario.durations import DURATION_PATTERN, RATE_KEY, RATE_PATTERN, unit_of_key
 from sim.scenario.random_faults import RandomFaults
 from sim.scenario.schema import Scenario, TermsModel, Time
 
@@ -65,25 +65,27 @@ def scenario_json_schema() -> dict[str, Any]:
     for model in (schema, *models.values()):
         for name, key in properties_of(model).items():
             if unit_of_key(name):
-                _accept_durations(key)
+                _accept_units(key)
+            elif RATE_KEY.fullmatch(name):
+                _accept_units(key, RATE_PATTERN)
     models[_TIME_DISTRIBUTION] = deepcopy(models[Distribution.__name__])
     for parameter in properties_of(models[_TIME_DISTRIBUTION]).values():
-        _accept_durations(parameter)
-    _accept_durations(models[_TIME_DISTRIBUTION]["anyOf"][0])
+        _accept_units(parameter)
+    _accept_units(models[_TIME_DISTRIBUTION]["anyOf"][0])
     return schema
 
 
-def _accept_durations(value: dict[str, Any]) -> None:
-    """Let the schema of a value accept a duration wherever the schema accepts a number."""
+def _accept_units(value: dict[str, Any], pattern: str = DURATION_PATTERN) -> None:
+    """Let the schema of a value accept text of a pattern wherever the schema accepts a number."""
     for part in (*value.get("anyOf", ()), *value.get("prefixItems", ())):
-        _accept_durations(part)
+        _accept_units(part, pattern)
     if value.get("$ref") == f"#/$defs/{Distribution.__name__}":
         value["$ref"] = f"#/$defs/{_TIME_DISTRIBUTION}"
     kind = value.get("type", [])
     kinds = [kind] if isinstance(kind, str) else kind
     if "number" in kinds or "integer" in kinds:
         value["type"] = [*kinds, "string"]
-        value["pattern"] = DURATION_PATTERN
+        value["pattern"] = pattern
 
 
 def properties_of(model: dict[str, Any]) -> dict[str, Any]:

@@ -23,6 +23,8 @@ _SYNONYMS = {
     "fleet.ramp": "stages rampup rampuserspersec inject injection shape executor",
     "fleet.crowds": "crowd races contention spike burst atonceusers concurrency",
     "fleet.crowds[].drivers": "size",
+    "fleet.crowds[].at_s": "after from",
+    "fleet.arrivals[].from_s": "after",
     "fleet.classes": "scenarios tasks userclasses",
     "fleet.classes[].think_s": "waittime thinktime sleep pause pace",
     "fleet.classes[].share": "weight",
@@ -30,7 +32,7 @@ _SYNONYMS = {
     "fleet.ramp[].rate_per_s": "target rate users vus",
     "faults": "chaos failures crash crashes kill",
     "faults[].kind": "type fault action",
-    "faults[].at_s": "time when start starttime",
+    "faults[].at_s": "time when start starttime after from",
     "faults[].for_s": "duration during length",
     "faults[].node": "server target",
     "client.timeout_ms": "timeout",
@@ -39,9 +41,20 @@ _SYNONYMS = {
 }
 """The words that people try for each key, in lower case, without underscores and without a unit."""
 
+_UNKNOWN_KIND = re.compile(r"expected one of .*, found '([\w -]+)'.*")
+_FAULT_SYNONYMS = {
+    "crash": "kill sigkill stop restart reboot down outage shutdown terminate",
+    "pause": "freeze hang suspend sigstop",
+    "partition": "split netsplit disconnect isolate",
+    "delay": "latency lag slow",
+    "loss": "drop packetloss",
+}
+
 
 def with_hint(problem: Problem) -> Problem:
-    """Return the problem with the best hint if the problem is an unknown key, and otherwise unchanged."""
+    """Return the problem with the best hint if the problem is an unknown key or fault, and otherwise unchanged."""
+    if re.fullmatch(r"faults\[\d+\]\.kind", problem.path) and (kind := _UNKNOWN_KIND.fullmatch(problem.message)):
+        return _with_fault_hint(problem, kind[1])
     match = _UNKNOWN_KEY.fullmatch(problem.message)
     if match is None:
         return problem
@@ -59,6 +72,13 @@ def with_hint(problem: Problem) -> Problem:
     if similar_key is not None and not section:
         known = ", ".join(path for path in all_paths() if "." not in path)
         return replace(problem, message=f"{complaint}; known keys: {known}")
+    return problem
+
+
+def _with_fault_hint(problem: Problem, word: str) -> Problem:
+    for kind, words in _FAULT_SYNONYMS.items():
+        if _plain_word(word) in words.split():
+            return replace(problem, message=f"there is no fault {word!r}; did you mean {kind!r}?")
     return problem
 
 

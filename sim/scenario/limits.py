@@ -52,6 +52,8 @@ from sim.scenario.site_limits import OF_GROUPS, OF_POWER
 _OF_DISTRIBUTION = r"mean|min|max|p100|p\d\d?(?:_\d+)?"
 _SECONDS = r"(\d+(?:\.\d+)?)\s*(s|min|m|h)"
 _WINDOW = re.compile(rf"(?:\sfrom\s+{_SECONDS})?(?:\s+until\s+{_SECONDS})?$")
+_WINDOW_WORDS = {"after": "from", "since": "from", "before": "until", "till": "until"}
+"""The words of a window, by the words that people try for them."""
 _RELATIONS = get_args(Relation)
 _OTHER_NAMES = {"avg": "mean", "med": "p50", "median": "p50"}
 """The names that other load testing tools have for functions."""
@@ -100,6 +102,8 @@ class _Parser:
         right = self._sum()
         if self._next in ("from", "until"):
             raise self._wrong("expected a window with units, such as from 60 s until 5m")
+        if self._next in _WINDOW_WORDS:
+            raise self._wrong(f"write {_WINDOW_WORDS[self._next]} instead of {self._next}, as in from 60 s until 5m")
         if self._next:
             raise self._error("expected the end of the limit")
         if self._window_s is not None and self._window_s[0] >= self._window_s[1]:

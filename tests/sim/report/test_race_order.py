@@ -59,3 +59,11 @@ def test_the_last_driver_of_a_crowd_waits_for_the_decisions_of_all_others(tmp_pa
     assert reserve.decide.mean_ms == pytest.approx(decision_ms, rel=0.01)
     assert reserve.queue.max_ms == pytest.approx(drivers * decision_ms, rel=0.2)
     assert report.queues.nodes[0].deepest >= drivers - 64
+
+
+def test_without_cpu_time_the_wait_is_not_tested(tmp_path):
+    sections = {"network": {"points_per_node": 12}, "virtual": {"cpu": "none", "fsync_ms": 50}}
+    report = play(tmp_path, {"drivers": 50, "point": "server1.p1"}, slo=["max(queue_ms) < 1ms"], **sections)
+    assert not report.slo[0].tested
+    assert not report.has_waits
+    assert [queue.node for queue in report.queues.nodes if queue.requests >= 50] == ["server1"]

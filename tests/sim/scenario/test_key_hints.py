@@ -1,9 +1,12 @@
 """Hints for the keys that users of other load generators try."""
 
+from pathlib import Path
+
 import pytest
 
 from sim.scenario import key_hints
 from sim.scenario.keys import all_paths
+from sim.scenario.load import load_scenario
 from tests.sim.scenario.scenario_files import refusal_of
 
 
@@ -25,6 +28,8 @@ from tests.sim.scenario.scenario_files import refusal_of
         ("faults: [{kind: broker_crash, at_s: 1, duration: 9}]", "did you mean faults[].for_s?"),
         ("host: http://localhost", "did you mean the option --target URL?"),
         ("race: {adapter: a.py, server: []}", "did you mean 'servers'?"),
+        ("faults: [{kind: kill, at_s: 1}]", "did you mean 'crash'?"),
+        ("slo: [p99 < 5ms after 10s]", "write from instead of after"),
         ("descriptor: a", "did you mean 'description'?"),
         ("direction: a", "known keys: name, description, "),
     ],
@@ -35,3 +40,14 @@ def test_an_unknown_key_gets_the_key_that_was_meant(tmp_path, text, hint):
 
 def test_every_hint_names_a_key_that_exists():
     assert [path for path in key_hints._SYNONYMS if path not in all_paths()] == ["the option --target URL"]
+
+
+@pytest.mark.parametrize(("written", "per_h"), [("20/s", 72_000), ("1.5 / min", 90), ("12/d", 0.5), ("7/h", 7)])
+def test_a_rate_may_have_a_unit(written, per_h):
+    assert load_scenario(Path("stampede"), [f"fleet.rate_per_h={written}"]).scenario.fleet.rate_per_h == per_h
+
+
+def test_the_default_class_can_be_set(tmp_path):
+    (tmp_path / "a.yaml").write_text("name: a\ntime: {duration_s: 60}\n")
+    [only] = load_scenario(tmp_path / "a.yaml", ["fleet.classes.0.no_show_share=0.3"]).scenario.fleet.classes
+    assert only.no_show_share == 0.3
