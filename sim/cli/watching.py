@@ -32,13 +32,13 @@ def watching(folder: "RunFolder", mode: Mode, *, json: bool) -> Iterator["Specta
 
 def _read_verdict(folder: "RunFolder") -> tuple[str, str] | None:
     """Return a finished run's verdict and its reasons, as in the terminal; None if the run has written no report."""
-    from sim.report.answers import reasons
+    from sim.report.answers import headline
     from sim.report.files import read_report
 
     if not folder.report_json.exists():
         return None
     report = read_report(folder.path)
-    return report.verdict, " ".join(reason.words for reason in reasons(report))
+    return report.verdict, headline(report)
 
 
 def _announce(url: str, *, json: bool) -> None:

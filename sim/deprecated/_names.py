@@ -103,6 +103,7 @@ NAMES: dict[str, dict[str, str]] = {
         "contended_points": "sim.deprecated.captions:",
         "strips_words": "sim.deprecated.captions:",
     },
+    "sim.report.verdict": dict.fromkeys(("judge", "explain", "explain_model"), "sim.deprecated.verdicts:"),
     "sim.scenario.distribution": {"LARGEST": "VALUE_MAX"},
     "sim.scenario.faults": {"Breaking": "BaseFault"},
     "sim.scenario.limits": _LIMIT_TERMS,

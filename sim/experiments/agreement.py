@@ -9,10 +9,12 @@ from sim.statistics.estimate import Estimate
 AGREES = "agrees"
 DIFFERS = "differs"
 DEPENDS = "depends"
+ZERO = "zero"
 WORDS = {
     AGREES: "should agree, and does",
     DIFFERS: "should agree, but DIFFERS",
     DEPENDS: "depends on the machine or on time.scale",
+    ZERO: "is 0 on both sides",
 }
 MACHINE_DEPENDENT = OF_NODES | {"granted_per_h", "refused_share"}
 """The measures of requests, which follow latencies, retries and the time that a node needs to recover.
@@ -34,6 +36,8 @@ def agreement_of(measure: Measure, before: float, difference: Estimate, vehicles
     """Judge a figure of two worlds. The figure differs if neither chance nor the tolerance explains the difference."""
     if measure.name in MACHINE_DEPENDENT:
         return DEPENDS
+    if before == difference.value == 0:
+        return ZERO
     mean = abs(before + difference.value / 2)
     chance = difference.half_width
     if chance is None and vehicles:

@@ -8,7 +8,7 @@ from pathlib import Path
 from markupsafe import Markup
 
 from sim.errors import ExperimentError
-from sim.experiments.agreement import DIFFERS, WORDS
+from sim.experiments.agreement import AGREES, DIFFERS, WORDS
 from sim.experiments.comparison import BETTER, SAME, UNCLEAR, WORSE, Change, Comparison, is_sweep
 from sim.experiments.figures import format_difference, format_value
 from sim.experiments.measuring import REVENUE, SHARE
@@ -146,7 +146,7 @@ def _verdict(found: Comparison) -> tuple[str, str]:
     if found.spans_worlds and not found.newly_broken:
         if found.proves_nothing:
             return "INVALID", "invalid"
-        return ("DIFFERENT", "fail") if found.disagreements else ("AGREE", "pass")
+        return _agreement(found)
     if found.has_regressed:
         return "WORSE", "fail"
     if found.proves_nothing:
@@ -157,10 +157,21 @@ def _verdict(found: Comparison) -> tuple[str, str]:
     return ("UNCLEAR" if UNCLEAR in results else "CHANGED" if results else "SAME"), "pass"
 
 
+def _agreement(found: Comparison) -> tuple[str, str]:
+    """Return the word for the agreement of a simulated and a real side, and its CSS class."""
+    if found.disagreements:
+        return "DIFFERENT", "fail"
+    return ("AGREE", "pass") if _has_agreeing_figure(found) else ("UNCLEAR", "invalid")
+
+
+def _has_agreeing_figure(found: Comparison) -> bool:
+    return any(change.agreement == AGREES for change in found.changes)
+
+
 def _reasons(found: Comparison) -> list[Reason]:
     reasons = [Reason("fail", f"{name} fails, and did not before: {why}") for name, why in found.newly_broken.items()]
     if found.spans_worlds:
-        reasons.append(Reason("fail" if found.disagreements else "pass", sentence(agreement_words(found))))
+        reasons.append(Reason(_agreement(found)[1], sentence(agreement_words(found))))
     for words, mark in ((WORSE, "fail"), (BETTER, "pass"), ("higher", "no-data"), ("lower", "no-data")):
         titles = list(dict.fromkeys(change.measure.title for change in found.changes if result_words(change) == words))
         if titles:
@@ -180,6 +191,8 @@ def agreement_words(found: Comparison) -> str:
     """Return a sentence that says whether a simulated and a real side agree."""
     modes = f"the modes {found.modes[0]} (before) and {found.modes[1]} (after)"
     titles = list(dict.fromkeys(change.measure.title for change in found.disagreements))
+    if not titles and not _has_agreeing_figure(found):
+        return f"{modes} can't be compared: each figure is 0, or depends on the machine"
     return f"{modes} differ beyond chance in: {listed(titles)}" if titles else f"{modes} agree where they should"
 
 

@@ -110,12 +110,15 @@ def _ranking(path: str, cells: Sequence[CellRow], words: str) -> str:
     """Return the schedulers with which the most and the fewest drivers are satisfied. ``words`` follow the first share."""
     by_share: dict[str, list[str]] = {}
     measured = [cell for cell in cells if "satisfied_share" in cell.estimates]
-    for cell in sorted(measured, key=lambda cell: -cell.estimates["satisfied_share"].value):
+    measured.sort(key=lambda cell: -cell.estimates["satisfied_share"].value)
+    for cell in measured:
         by_share.setdefault(share(cell.estimates["satisfied_share"].value, 1), []).append(cell.settings[path])
     if not by_share:
         return ""
     (most, best), *others = by_share.items()
     which = f"{listed(best)}, down to {others[-1][0]} with {listed(others[-1][1])}" if others else "each scheduler"
+    if others and not measured[0].exceeds(measured[len(best)], "satisfied_share"):
+        which += f"; the lead over {listed(others[0][1])} may be chance"
     # A scheduler may satisfy many by giving nothing to a few.
     empty = {cell.settings[path]: cell.estimates.get("vehicles_without_energy") for cell in cells}
     spare_all = [name for name, estimate in empty.items() if estimate is not None and estimate.value == 0]

@@ -15,15 +15,16 @@ from sim.experiments.quick_run import play_quickly
 from sim.experiments.replication import Result, Task
 from sim.history import select_history
 from sim.measure.recording import SharedReading
-from sim.measure.run_metadata import generator_health
-from sim.report.build import report_of
+from sim.measure.run_metadata import MODEL, generator_health
+from sim.report.build import is_unplayed, report_of
 from sim.report.check_runner import run_checks
+from sim.report.findings import Facts, Finding, decide
 from sim.report.html import render
 from sim.report.mode_notes import ignored_in_run
 from sim.report.notes import notes_of
 from sim.report.replay import build_replay
 from sim.report.run_files import read_run_files
-from sim.report.verdict import explain_model, judge
+from sim.report.verdict import model_summary
 from sim.runs.event_loop import run_loop
 from sim.runs.model_run import ModelRun
 from sim.runs.run_folder import RunFolder
@@ -62,13 +63,15 @@ def _played_quickly(task: Task, loaded: LoadedScenario, started_s: float) -> Res
     limits = limits_of(files)
     generator = generator_health(recording.end, recording.begin.vehicles)
     service = recording.vehicle_outcomes.service()
+    judgement = decide(Facts(MODEL, {}, generator, limits, is_unplayed=is_unplayed(files)))
     return _result(
         task,
         loaded,
         found,
         started_s,
-        verdict=judge({}, generator, limits, has_nodes=False),
-        explanation=explain_model(generator, service, limits, None, ignored_in_run(files)),
+        judgement.findings,
+        verdict=judgement.verdict,
+        explanation=judgement.explanation(model_summary(service, ignored_in_run(files))),
         trace_hash=None,
         margins=margins_of(limits, files, records, found.from_s, run.outcomes),
         notes=notes_of(files),
@@ -94,7 +97,8 @@ def _played(task: Task, loaded: LoadedScenario, folder: RunFolder, started_s: fl
             raise ExperimentError(str(error)) from None
         nothing = Measured(0.0, settled=True, figures={})
         words = f"{type(error).__name__}: {error}"
-        return _result(task, loaded, nothing, started_s, verdict=MISTAKE, explanation=words, trace_hash=None)
+        findings = [Finding("error_in_nodes", words)]
+        return _result(task, loaded, nothing, started_s, findings, verdict=MISTAKE, explanation=words, trace_hash=None)
     history = SharedReading()
     promises = audit(folder.path, history.take).to_json()
     if loaded.scenario.checks:
@@ -111,10 +115,14 @@ def _played(task: Task, loaded: LoadedScenario, folder: RunFolder, started_s: fl
         found.figures[DOUBLE_BOOKINGS] = report.promises["P1"].double_bookings
     margins = margins_of(report.slo, files, records, found.from_s, select_history(folder.history, ("fate",)))
     verdict: dict[str, Any] = {"verdict": report.verdict, "explanation": report.explanation, "trace_hash": trace_hash}
-    return _result(task, loaded, found, started_s, **verdict, margins=margins, notes=report.notes, report=page)
+    return _result(
+        task, loaded, found, started_s, report.findings, **verdict, margins=margins, notes=report.notes, report=page
+    )
 
 
-def _result(task: Task, loaded: LoadedScenario, found: Measured, started_s: float, **members: Any) -> Result:
+def _result(
+    task: Task, loaded: LoadedScenario, found: Measured, started_s: float, findings: list[Finding], **members: Any
+) -> Result:
     return Result(
         key=task.key,
         seed=task.seed,
@@ -128,5 +136,6 @@ def _result(task: Task, loaded: LoadedScenario, found: Measured, started_s: floa
         settled=found.settled,
         cpu_s=time.process_time() - started_s,
         has_report=bool(members.get("report")),
+        worst_finding=findings[0].kind if findings else None,
         **members,
     )

@@ -14,7 +14,6 @@ from sim.experiments.model import AxisRow, CellRow, Interval, Payback
 from sim.measure.economics import years_to_pay_back
 from sim.report.economics import NOT_GIVEN, amount, years
 from sim.report.wording import NOTHING, count, listed, share
-from sim.statistics.estimate import paired_difference
 
 
 def payback_of(estimates: Mapping[str, Interval]) -> Payback | None:
@@ -88,21 +87,12 @@ def _ranked(cells: Sequence[CellRow]) -> list[CellRow]:
     return sorted(cells, key=merit, reverse=True)
 
 
-def _lead(best: CellRow, other: CellRow, weights: Mapping[int, float]) -> str:
-    """Return a sentence on whether the best cell's lead is more than chance, by the runs of the same seeds."""
-    first, second = (
-        {
-            run.seed: margin * weights[cell.number]
-            for run in cell.runs
-            if (margin := run.figures.get(MARGIN)) is not None
-        }
-        for cell in (best, other)
-    )
-    seeds = [seed for seed in first if seed in second]
-    difference = paired_difference([second[seed] for seed in seeds], [first[seed] for seed in seeds])
-    if difference is not None and difference.low > 0:
-        return "The difference is more than chance."
-    return f"With {count(len(seeds), 'replication')} the two can't be told apart."
+def _richest(cells: Sequence[CellRow]) -> CellRow | None:
+    """Return the cell with the highest margin after interest; None if its lead over the runner-up may be chance."""
+    first, *others = sorted(cells, key=_after_interest, reverse=True)
+    interest = _interest(first.estimates)
+    is_clear = all(first.exceeds(cell, MARGIN, by=interest - _interest(cell.estimates)) for cell in others[:1])
+    return first if is_clear else None
 
 
 def _result(cell: CellRow) -> str:
@@ -126,6 +116,12 @@ def payback_answer(axes: Sequence[AxisRow], cells: Sequence[CellRow]) -> str:
         return f"It {'pays back in' if pays_back else 'never pays back, with' if never else 'has'} {_result(best)}."
     is_by_payback = pays_back and all(cell.payback and cell.estimates[INVESTMENT].value for cell in ranked)
     first = "Shortest payback" if is_by_payback else "Highest margin"
+    weights = _weights(ranked)
+    is_clear = all(
+        best.exceeds(cell, MARGIN, factor=weights[cell.number] / weights[best.number]) for cell in others[:1]
+    )
+    if not is_clear:
+        first = f"With {count(len(best.runs), 'replication')} the two leading settings can't be told apart. The result"
     found = [f"{first} with {titled(axes, best.settings)}: {_result(best)}."]
     if any(".power.solar" in axis.path for axis in axes):
         found.append("That is of the chargers alone: it counts neither the roof's price nor what the building saves.")
@@ -137,14 +133,12 @@ def payback_answer(axes: Sequence[AxisRow], cells: Sequence[CellRow]) -> str:
         found.append("None of them pays back.")
     if others:
         second = others[0]
-        found += [
-            f"Next, with {titled(axes, second.settings)}: {_result(second)}.",
-            _lead(best, second, _weights(ranked)),
-        ]
-    richest = max(ranked, key=_after_interest)
+        found.append(f"Next, with {titled(axes, second.settings)}: {_result(second)}.")
+        found += ["The difference is more than chance."] if is_clear else []
+    richest = _richest(ranked)
     if richest is best and others and _interest(best.estimates):
         found.append("The first also has the highest margin after interest.")
-    elif richest is not best:
+    elif richest is not None and richest is not best:
         result = "" if richest is others[0] else f": {_result(richest)}"
         what = "the margin less the first year's interest" if _interest(richest.estimates) else "the margin"
         found.append(f"Of these, {what} is highest with {titled(axes, richest.settings)}{result}.")

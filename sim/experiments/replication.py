@@ -22,7 +22,7 @@ from sim.scenario.own_code import code_files
 from sim.scenario.schema import Scenario
 from sim.statistics.samples import Histogram
 
-RESULT_SCHEMA = 9
+RESULT_SCHEMA = 10
 """Version of the results, and part of the cache key.
 
 Raise the version when a measure changes its meaning or a sweep needs more of a result: old results are then computed
@@ -127,6 +127,8 @@ class Result:
     """Notes on limits and defaults that changed the figures."""
     present: Sequence[float] = ()
     """``vehicles_present`` of a pilot run; empty for other runs."""
+    worst_finding: str | None = None
+    """The kind of the run's worst finding (``sim.report.findings``); None if the run passed."""
 
     @property
     def failed(self) -> bool:

@@ -38,8 +38,13 @@ def saving_answer(axes: Sequence[AxisRow], cells: Sequence[CellRow]) -> str:
     currency = allowed[0].currency or ""
     among = "Of the settings that keep the limits, the site" if len(allowed) < len(cells) else "The site"
     difference = amount(_bill_minor(dearest) - _bill_minor(best), currency)
+    lead = f"{among} saves most with"
+    if len(best.runs) == 1:
+        lead = f"One replication can't rule out chance. {lead}"
+    elif not allowed[1].exceeds(best, _BILL):
+        lead = f"The bill with {titled(axes, allowed[1].settings)} can't be told apart from the bill with"
     found = [
-        f"{among} saves most with {titled(axes, best.settings)}:",
+        f"{lead} {titled(axes, best.settings)}:",
         f"the bill of a year is {amount(_bill_minor(best), currency)}, {difference} less than with {titled(axes, dearest.settings)}.",
         "No investment is counted.",
     ]

@@ -39,14 +39,23 @@ def strategy_answer(axes: Sequence[AxisRow], cells: Sequence[CellRow]) -> str:
 
 
 def _leaders(rivals: Sequence[CellRow]) -> str:
-    """Return a clause that names the strategies with about the highest goodput, and the quickest of them."""
-    highest = max(cell.estimates[GOODPUT].value for cell in rivals)
-    leaders = [cell for cell in rivals if cell.estimates[GOODPUT].value >= _SAME_GOODPUT_SHARE * highest]
+    """Return a clause that names the strategies with about the highest goodput, and the quickest of them.
+
+    ``rivals`` are sorted by goodput, the highest first. A lead counts only if the intervals are apart.
+    """
+    highest = rivals[0].estimates[GOODPUT]
+    leaders = []
+    for cell in rivals:
+        goodput = cell.estimates[GOODPUT]
+        if goodput.value >= _SAME_GOODPUT_SHARE * highest.value or not goodput.is_below(highest):
+            leaders.append(cell)
     leaders.sort(key=lambda cell: cell.estimates[P99].value)
     names = [cell.settings[STRATEGY] for cell in leaders]
-    clause = f"{listed(names)} had the highest goodput"
-    has_quickest = len(leaders) > 1 and leaders[0].estimates[P99].value < leaders[1].estimates[P99].value
-    return f"{clause}, and {names[0]} reached it with the lowest p99" if has_quickest else clause
+    quickest, *others = (cell.estimates[P99] for cell in leaders)
+    if not others:
+        return f"{names[0]} had the highest goodput"
+    clause = f"{listed(names)} can't be told apart by goodput"
+    return f"{clause}, and {names[0]} had the lowest p99" if all(map(quickest.is_below, others)) else clause
 
 
 def _figures(cell: CellRow) -> str:

@@ -3,7 +3,8 @@
 ===============  =================================================================================
 ``model``        the report's model, and the schema version of ``report.json``
 ``build``        from a run folder to the model
-``verdict``      PASS, FAIL or INVALID with its reason; texts of the promises and violations
+``findings``     decides on PASS, FAIL or INVALID
+``verdict``      texts of the promises, violations and limits
 ``files``        writes ``report.json``, ``report.html`` and the tables; reads ``report.json``
 ``html``         renders the page from the templates in ``assets/``
 ``charts``       all charts of the page as SVG, and the time series for its script

@@ -3,23 +3,23 @@ for the verdict.
 """
 
 from collections import Counter
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from datetime import datetime
 from math import inf
 
 from sim.measure.columns import Tally
 from sim.measure.drivers import UNFINISHED, Slot
-from sim.measure.faults import Fault
 from sim.measure.latency import ALL
 from sim.measure.points import most_contended
-from sim.measure.run_metadata import FAIL, INVALID, MODEL, NO_DATA, PASS, VIRTUAL
+from sim.measure.run_metadata import FAIL, MODEL, NO_DATA, PASS, VIRTUAL
 from sim.measure.vehicle_outcomes import GAVE_UP, GOT_ONE
 from sim.report.challenges import untested_sentence
 from sim.report.crowds import OVERLOAD_KEYS
+from sim.report.findings import LIMITS_NAMED_MAX, VERDICTS
 from sim.report.model import Report
-from sim.report.stations import NOBODY_ACCEPTED, NOT_CHECKED
-from sim.report.verdict import NOTHING_DECIDED, PROMISES, Promise, failed_words, kept_sentence, why_failed
+from sim.report.stations import NOT_CHECKED
+from sim.report.verdict import PROMISES, Promise, kept_sentence, why_failed
 from sim.report.wording import (
     count,
     duration,
@@ -28,7 +28,6 @@ from sim.report.wording import (
     milliseconds,
     moment,
     request_name,
-    sentence,
     share,
     wait_words,
     whole,
@@ -63,7 +62,6 @@ MISSED = "MISSED"
 """Verdict of a limit that doesn't hold but isn't strict, and so doesn't fail the run."""
 _DAYS_MAX = 14
 _FULL_MIN_S = 60
-_FAILED_SHOWN = 3
 
 
 def is_about_servers(report: Report) -> bool:
@@ -241,16 +239,19 @@ def server_figures(report: Report) -> list[Figure]:
         kind = request_name(report.main_booking) if report.main_booking in report.latency_ms else "all kinds"
         simulated = ", simulated" if report.run.is_virtual else ""
         found.append(Figure(f"{milliseconds(pair.from_intended.p99)} ms", name, f"{kind}{simulated}"))
-    if planned := [fault for fault in report.faults if not fault.is_observed]:
-        found.append(_recovery(planned))
+    if recovery := longest_recovery(report):
+        found.append(recovery)
     elif report.run.duration_s and not report.run.is_virtual:
         per_s = total.offered / report.run.duration_s
         found.append(Figure(numeral(per_s, 3), "requests per second", f"mean over {duration(report.run.duration_s)}"))
     return found
 
 
-def _recovery(faults: Sequence[Fault]) -> Figure:
-    """Return the longest recovery, with the preceding fault."""
+def longest_recovery(report: Report) -> Figure | None:
+    """Return the longest recovery, with the preceding fault; None if the run caused no fault."""
+    faults = [fault for fault in report.faults if not fault.is_observed]
+    if not faults:
+        return None
     slowest = max(faults, key=lambda fault: inf if fault.recovery_s is None else fault.recovery_s)
     if slowest.mending is None or slowest.recovery_s is None:
         return Figure("not measured" if slowest.mended else "never", "longest recovery", f"after the {slowest.words}")
@@ -297,32 +298,30 @@ class Reason:
     verdict: str
     words: str
     is_partial: bool = False
-    """Whether the reason only counts further failures, so that the page has to list the failures elsewhere."""
+    """Whether some failures are only counted, so that the page has to list the failures elsewhere."""
 
 
 def reasons(report: Report) -> list[Reason]:
-    """Return the reasons for the verdict, failures first."""
-    found = [*_about_generator(report), *_about_promises(report), *_about_limits(report)]
-    found += (Reason(check.verdict, check.words) for check in report.checks)
-    order = (FAIL, INVALID, MISSED, PASS, NO_DATA)
-    return sorted(found, key=lambda reason: order.index(reason.verdict))
-
-
-def _about_generator(report: Report) -> Iterator[Reason]:
+    """Return the reasons for the verdict: the findings, the worst first, and then what held or wasn't tested."""
+    is_partial = sum(finding.kind == "failed_limit" for finding in report.findings) > LIMITS_NAMED_MAX
+    found = [Reason(VERDICTS[finding.kind], finding.words, is_partial) for finding in report.findings]
+    if report.verdict != PASS and not found:  # the file is of an older version
+        return [Reason(report.verdict, report.explanation)]
     if report.run.aborted_by is not None:
-        yield Reason(FAIL, f"The limit {report.run.aborted_by} ended the run early.")
-    yield from (Reason(INVALID, problem) for problem in report.balance_problems)
-    if report.generator.is_interrupted and report.verdict == FAIL:
-        yield Reason(INVALID, "The run was interrupted, so the figures cover only the part that was played.")
-    elif report.generator.verdict == INVALID:
-        yield Reason(INVALID, sentence(f"the run proves nothing: {listed(report.generator.reasons)}"))
+        found.append(Reason(NO_DATA, f"The limit {report.run.aborted_by} ended the run early."))
+    others = [*_about_promises(report), *_about_limits(report)]
+    others += (Reason(PASS, check.words) for check in report.checks if check.verdict == PASS)
+    return found + sorted(others, key=lambda reason: (PASS, MISSED, NO_DATA).index(reason.verdict))
+
+
+def headline(report: Report) -> str:
+    """Return the reasons on one line. A missed limit that isn't strict has no part in the verdict, and is left out."""
+    return " ".join(reason.words for reason in reasons(report) if reason.verdict != MISSED)
 
 
 def _about_promises(report: Report) -> Iterator[Reason]:
     if report.run.mode == "ocpp":
         yield Reason(NO_DATA, NOT_CHECKED)
-        if report.stations is None or not report.stations.accepted:
-            yield Reason(INVALID, sentence(NOBODY_ACCEPTED))
         if not report.slo and not report.checks:
             yield Reason(NO_DATA, "The scenario has no limits, so nothing could fail.")
         return
@@ -333,12 +332,8 @@ def _about_promises(report: Report) -> Iterator[Reason]:
         if report.run.ignored:
             yield Reason(NO_DATA, f"These parts of the scenario had no effect: {listed(report.run.ignored)}.")
         return
-    for name, promise in report.promises.items():
-        if promise.verdict == FAIL:
-            yield Reason(FAIL, f"{name} “{PROMISES[name].title}” was broken: {promise.damage}.")
-    if report.explanation == NOTHING_DECIDED:
-        yield Reason(INVALID, NOTHING_DECIDED)
-        return
+    if any(finding.kind in ("no_station", "no_decision", "no_arrival") for finding in report.findings):
+        return  # without load, it means nothing that a promise was kept
     kept = _kept_promises(report)
     untested = untested_sentence(report)
     if kept:
@@ -347,8 +342,6 @@ def _about_promises(report: Report) -> Iterator[Reason]:
         yield Reason(PASS, f"{promises}." if report.verdict == FAIL else f"{promises}: {examples}.")
     if untested:
         yield Reason(NO_DATA, untested)
-    if not kept and not untested and not broken_promises(report):
-        yield Reason(INVALID, "No promise could be checked.")
 
 
 def _kept_promises(report: Report) -> list[str]:
@@ -375,18 +368,9 @@ def _kept_words(name: str, promise: Promise) -> str:
 
 
 def _about_limits(report: Report) -> Iterator[Reason]:
-    failed = [
-        limit for limit in report.slo if limit.fails_the_run and (report.run.mode != MODEL or limit.verdict == FAIL)
-    ]
-    for limit in failed[:_FAILED_SHOWN]:
-        yield Reason(FAIL, f"The limit {failed_words(limit)}.")
-    if len(failed) > _FAILED_SHOWN:
-        yield Reason(FAIL, f"{len(failed) - _FAILED_SHOWN} more limits failed.", is_partial=True)
     for limit in report.slo:
         if limit.verdict == FAIL and not limit.strict:
-            yield Reason(
-                MISSED, f"{limit.limit} does not hold: {why_failed(limit)}. It is not strict, and fails no run."
-            )
+            yield Reason(MISSED, f"The limit {limit.limit}, which is not strict, was missed: {why_failed(limit)}.")
     held = sum(limit.verdict == PASS and limit.tested for limit in report.slo)
     if held:
         what = f"The limit {report.slo[0].limit}" if len(report.slo) == 1 else count(held, "limit")

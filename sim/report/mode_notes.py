@@ -90,7 +90,7 @@ def _about_slow_restarts(files: RunFiles) -> Iterator[Note]:
         suggested = max(1, int(scale_max / 2))  # restarts vary
         text = (
             f"The {name} lasted {duration(for_s + restart_s * scale)} by the drivers' clock instead of {duration(for_s)}, "
-            f"because the recovery took {duration(restart_s)} of real time at time.scale {numeral(scale)}. "
+            f"because the restart took {duration(restart_s)} of real time at time.scale {numeral(scale)}. "
             f"Use --set time.scale={suggested}, or a longer for_s."
         )
         yield Note(key="time.scale", text=text)

@@ -30,6 +30,7 @@ from sim.measure.timeline import Heatmap, LatencyOverTime, Timeline
 from sim.measure.vehicle_outcomes import ClassOutcomes, HourlyService, Service
 from sim.report.control import Control
 from sim.report.diagram import Diagram
+from sim.report.findings import Finding
 from sim.report.own_checks import CheckResult
 from sim.report.verdict import Promise
 from sim.report.wording import clock
@@ -249,6 +250,8 @@ class Report(BaseModel):
     """
     crowds: list[CrowdFigures] = []
     """The results of each entry of ``fleet.crowds``, and of the random crowds."""
+    findings: list[Finding] = []
+    """The reasons why the run did not pass, the worst first; empty in files of older versions."""
 
     @property
     def has_waits(self) -> bool:

@@ -1,4 +1,4 @@
-"""The stored results of a user's own checks, and their part in the verdict. Nothing here runs a check."""
+"""The stored results of a user's own checks. Nothing here runs a check."""
 
 from collections.abc import Iterator, Sequence
 from pathlib import Path
@@ -61,12 +61,6 @@ def checks_of(folder: RunFolder) -> list[CheckResult]:
     """Return the results of a run's checks. A history without a scenario beside it has only the stored results."""
     addresses = load_scenario(folder.scenario).scenario.checks if folder.scenario.exists() else []
     return read_checks(folder.checks, addresses)
-
-
-def verdict_with(verdict: str, results: Sequence[CheckResult]) -> str:
-    """Return the worst of a run's verdict and of its checks' verdicts."""
-    verdicts = {verdict, *(result.verdict for result in results)}
-    return next((worst for worst in (FAIL, INVALID) if worst in verdicts), verdict)
 
 
 def violation_lines(results: Sequence[CheckResult], most: int) -> Iterator[str]:

@@ -1,14 +1,10 @@
-"""The report's parts about charging stations: sentences, notes, the verdict on another central system, and the
-chart.
-"""
+"""The report's parts about charging stations: sentences, notes and the chart."""
 
 from collections.abc import Iterator, Sequence
 
 from markupsafe import Markup
 
-from sim.measure.limits import LimitVerdict
 from sim.measure.ocpp import OcppAction, OcppStorm, StationLoad
-from sim.measure.run_metadata import FAIL, INVALID, PASS, GeneratorHealth
 from sim.report.figures.canvas import (
     NARROW,
     WIDE,
@@ -25,10 +21,8 @@ from sim.report.figures.canvas import (
     time_step_s,
 )
 from sim.report.model import Note
-from sim.report.verdict import failed_words
 from sim.wording import count, duration, energy, listed, milliseconds, numeral, sentence, share
 
-NOBODY_ACCEPTED = "the central system accepted no station"
 NOT_CHECKED = "Another central system's bills aren't visible, so no promise was checked."
 _REASONS_NAMED = 3
 _LEFT = 52.0
@@ -79,19 +73,6 @@ def sentences(load: StationLoad) -> list[str]:
     """Return the summary of the stations' figures, in sentences."""
     storms = map(storm_words, load.storms[:_REASONS_NAMED])
     return [sentence(words) for words in (connections_words(load), calls_words(load), *storms, energy_words(load))]
-
-
-def judge_central_system(
-    load: StationLoad | None, generator: GeneratorHealth, limits: Sequence[LimitVerdict]
-) -> tuple[str, str]:
-    """Return the verdict and its reason. Only limits can fail; a run in which no station was accepted was no load test."""
-    reasons = [*generator.reasons, *([] if load is not None and load.accepted else [NOBODY_ACCEPTED])]
-    failed = [sentence(f"the limit {failed_words(limit)}") for limit in limits if limit.fails_the_run]
-    held = f"{sum(limit.verdict == PASS for limit in limits)} of {count(len(limits), 'limit')} held."
-    words = failed or [held if limits else "The scenario has no limits, so nothing could fail."]
-    if reasons and not failed:
-        words = [sentence(f"the run proves nothing: {listed(reasons)}")]
-    return FAIL if failed else INVALID if reasons else PASS, " ".join([*words, NOT_CHECKED])
 
 
 def station_notes(load: StationLoad | None) -> Iterator[Note]:

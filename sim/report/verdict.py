@@ -1,4 +1,4 @@
-"""The verdict of a run with its reason, the promises, and descriptions of violations."""
+"""The texts around a verdict: the promises, their violations, the limits, and the summary of a run."""
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
@@ -9,7 +9,7 @@ from pydantic import BaseModel, ConfigDict
 
 from sim.measure.columns import Tally
 from sim.measure.limits import NEVER, LimitVerdict
-from sim.measure.run_metadata import FAIL, INVALID, NO_DATA, PASS, GeneratorHealth
+from sim.measure.run_metadata import FAIL, NO_DATA, PASS
 from sim.measure.vehicle_outcomes import Service
 from sim.report.wording import count, figure, listed, sentence, share, wait_words
 from sim.scenario.limit_terms import Number
@@ -258,94 +258,36 @@ def _promise(found: Any) -> Promise:
     )
 
 
-NOTHING_DECIDED = "The run proves nothing: no request got a decision during time.duration_s. Were the nodes down?"
-_NO_TRIPS = Tally()
-_LIMITS_NAMED = 3
-
-
-def judge(
-    promises: Mapping[str, Promise],
-    generator: GeneratorHealth,
-    limits: Sequence[LimitVerdict] = (),
-    *,
-    has_nodes: bool = True,
-) -> str:
-    """Return ``FAIL`` if a promise is broken, or a strict limit fails or has no data; else ``INVALID`` if the run
-    proves nothing; else ``PASS``.
-
-    A run without nodes isn't about promises, and limits on latencies can't have data there.
-    """
-    if not has_nodes:
-        return FAIL if _failed_limits(limits) else generator.verdict
-    verdicts = {promise.verdict for promise in promises.values()}
-    if FAIL in verdicts or any(limit.fails_the_run for limit in limits):
-        return FAIL
-    if generator.verdict == INVALID or PASS not in verdicts:
-        return INVALID
-    return PASS
-
-
-def _failed_limits(limits: Sequence[LimitVerdict]) -> list[LimitVerdict]:
-    """Return the strict limits that failed, leaving out limits without data."""
-    return [limit for limit in limits if limit.strict and limit.verdict == FAIL]
-
-
-def explain_model(
-    generator: GeneratorHealth,
-    service: Service,
-    limits: Sequence[LimitVerdict],
-    aborted_by: str | None,
-    ignored: Sequence[str] = (),
-) -> str:
-    """Return the explanation of a run without nodes: the result, and the limits of such a run.
-
-    ``ignored`` lists the parts of the scenario without effect.
-    """
-    failed = _failed_limits(limits)
+def model_summary(service: Service, ignored: Sequence[str]) -> str:
+    """Return the result of a run without nodes. ``ignored`` lists the parts of the scenario without effect."""
     sentences = served_sentences(service)
-    sentences += [_failed(failed)] if failed else []
-    sentences += [f"The run was ended early by the limit {aborted_by}."] if aborted_by is not None else []
-    sentences += [sentence(listed(generator.reasons))] if generator.reasons else []
     sentences.append("There were no nodes, so there are no latencies, and no promise was checked.")
     sentences += [f"These parts of the scenario had no effect: {listed(ignored)}."] if ignored else []
     return " ".join(sentences)
 
 
-def explain(
+def nodes_summary(
     promises: Mapping[str, Promise],
-    generator: GeneratorHealth,
     reserve: Tally,
     points: int,
-    trips: Tally = _NO_TRIPS,
-    limits: Sequence[LimitVerdict] = (),
-    aborted_by: str | None = None,
-    service: Service | None = None,
+    trips: Tally,
+    limits: Sequence[LimitVerdict],
+    service: Service | None,
 ) -> str:
-    """Return the reason for the verdict in a few sentences. ``reserve`` and ``trips`` are the requests' counts.
-    ``service`` is named if nobody reserved.
+    """Return the promises that were kept, and the number of limits that held. ``reserve`` and ``trips`` are the
+    requests' counts. ``service`` is named if nobody reserved.
     """
-    broken = {name: promise for name, promise in promises.items() if promise.verdict == FAIL}
-    failed = [limit for limit in limits if limit.fails_the_run]
-    sentences = [_broken(broken)] if broken else []
-    sentences += [_failed(failed)] if failed else []
-    sentences += [f"The run was ended early by the limit {aborted_by}."] if aborted_by is not None else []
-    if broken:
-        return " ".join(sentences)
-    if generator.verdict == INVALID:
-        return " ".join([*sentences, sentence(f"the run proves nothing: {listed(generator.reasons)}")])
     kept = [name for name, promise in promises.items() if promise.verdict == PASS]
-    if not kept:
-        return " ".join([*sentences, "The run proves nothing: no promise was checked."])
+    sentences = []
     if service is not None and service.vehicles and not reserve.offered and not trips.offered:
         sentences += served_sentences(service)
-    sentences.append(_not_twice(promises["P1"], reserve, trips, points))
-    sentences += filter(None, [kept_sentence(kept)])
-    if limits and not failed:
-        held = sum(limit.verdict == PASS and limit.tested for limit in limits)
-        sentences += [f"{failed_words(limit)}, but it is not strict." for limit in limits if limit.verdict == FAIL]
-        sentences.append(f"{held} of {count(len(limits), 'limit')} held." if held < len(limits) else _all_held(held))
-        sentences += _untested(limits)
-    return " ".join(sentences)
+    sentences += [
+        _not_twice(kept, reserve, trips, points),
+        kept_sentence(kept),
+        held_sentence(limits),
+        *_untested(limits),
+    ]
+    return " ".join(filter(None, sentences))
 
 
 def kept_sentence(names: Sequence[str]) -> str:
@@ -395,16 +337,12 @@ def served_sentences(service: Service) -> list[str]:
     return [sentence(words) for words in (served_words(service), energy_words(service)) if words]
 
 
-def _all_held(held: int) -> str:
-    return "The limit held." if held == 1 else f"All {held} limits held."
-
-
-def _failed(failed: Sequence[LimitVerdict]) -> str:
-    """Return the failed limits with their figures."""
-    parts = [f"{limit.limit} ({why_failed(limit)})" for limit in failed[:_LIMITS_NAMED]]
-    more = len(failed) - len(parts)
-    what = "A limit did not hold" if len(failed) == 1 else f"{len(failed)} limits did not hold"
-    return f"{what}: {listed([*parts, f'{more} more' if more else ''])}."
+def held_sentence(limits: Sequence[LimitVerdict]) -> str:
+    """Return how many of the limits were tested and held; empty without limits."""
+    held = sum(limit.verdict == PASS and limit.tested for limit in limits)
+    if held < len(limits):
+        return f"{held} of {count(len(limits), 'limit')} held."
+    return {0: "", 1: "The limit held."}.get(held, f"All {held} limits held.")
 
 
 def why_failed(limit: LimitVerdict) -> str:
@@ -443,13 +381,7 @@ def limit_value(limit: LimitVerdict, value: float | None) -> str:
     return figure(value)
 
 
-def _broken(broken: Mapping[str, Promise]) -> str:
-    parts = [f"{name} “{PROMISES[name].title}” ({promise.damage})" for name, promise in broken.items()]
-    what = "A promise was broken" if len(parts) == 1 else f"{len(parts)} promises were broken"
-    return f"{what}: {listed(parts)}."
-
-
-def _not_twice(promise: Promise, reserve: Tally, trips: Tally, points: int) -> str:
+def _not_twice(kept: Sequence[str], reserve: Tally, trips: Tally, points: int) -> str:
     if not reserve.accepted and not trips.accepted:
         offered = reserve.offered + trips.offered
         asked = {0: "none asked to", 1: "the only request was not accepted"}.get(
@@ -459,6 +391,6 @@ def _not_twice(promise: Promise, reserve: Tally, trips: Tally, points: int) -> s
     acknowledged = count(reserve.accepted, "acknowledged reservation")
     if trips.accepted:
         acknowledged = listed([acknowledged if reserve.accepted else "", count(trips.accepted, "acknowledged trip")])
-    if promise.verdict != PASS:
+    if "P1" not in kept:
         return f"{acknowledged} on {count(points, 'point')}; whether they overlap was not checked."
     return f"No charger was booked twice: {acknowledged} on {count(points, 'point')}, 0 overlaps."

@@ -94,6 +94,7 @@ PROTECTED = {
         "sim/outside/report.py",
         "sim/outside/supply.py",
         "sim/outside/windows.py",
+        "sim/report/findings.py",
     ],
 }
 """The source that the command takes without a path, by what it protects."""

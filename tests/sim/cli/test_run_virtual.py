@@ -13,6 +13,7 @@ from nodes.node import Node
 from sim.explore.replay import read_recorded
 from sim.measure.recording import read_recording
 from sim.report.files import read_report
+from sim.wording import duration
 from tests.sim.cli.commands import QUICK, command, recarga
 from tests.support.waiting import wait_until
 
@@ -158,7 +159,8 @@ def test_real_nodes_name_the_clock_and_an_outage_that_it_stretches(
     time_section = f"time={{duration_s: 2, drain_s: 0, scale: {scale}}}"
     said = recarga("run", quick, "--mode", "local", "--out", "run", "--set", faults, "--set", time_section)
     assert "real time (time.scale)." in said.out
-    assert "of real time) until recovery." in said.out
+    (fault,) = read_report(Path("run")).faults
+    assert f"then {duration(fault.recovery_s)} to recover." in said.out
     assert ("by the drivers' clock instead of" in said.out) == is_stretched
 
 

@@ -229,7 +229,7 @@ def test_two_runs_of_different_scenarios_are_said_to_differ(tmp_path: Path) -> N
     found = recarga("compare", tmp_path / "one", tmp_path / "other", "--tolerance", "10", "--fail-on-regression")
     assert found.code == 99
     assert "they differ at network.points_per_node" in " ".join(found.out.split())
-    assert "fails, and did not before: A limit did not hold" in " ".join(found.out.split())
+    assert "fails, and did not before: The limit offered < 1 does not hold" in " ".join(found.out.split())
     assert recarga("compare", tmp_path / "other", tmp_path / "other", "--fail-on-regression").code == 0
 
 

@@ -3,6 +3,7 @@
 from collections.abc import Callable
 from concurrent.futures import Future
 from concurrent.futures.process import BrokenProcessPool
+from dataclasses import replace
 from datetime import UTC, datetime
 from pathlib import Path
 
@@ -46,7 +47,8 @@ def result_of(
         "waiting_p90_s": waiting.percentile(0.9),
     }
     histograms = {"waiting_s": waiting, "reserve_ms": Histogram()}
-    return Result(task.key, task.seed, verdict, "as made", "hash", "hash", figures, histograms, 0.0, True, 2.0)
+    result = Result(task.key, task.seed, verdict, "as made", "hash", "hash", figures, histograms, 0.0, True, 2.0)
+    return replace(result, worst_finding={"FAIL": "failed_limit", "INVALID": "failed_generator"}.get(verdict))
 
 
 class MadeEngine:

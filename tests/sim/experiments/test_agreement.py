@@ -22,7 +22,7 @@ from tests.sim.cli.commands import QUICK, command, recarga
         ("energy_kwh_per_h", 100, 120, 40, "agrees"),
         ("energy_kwh_per_h", 100, 120, 1_000, "differs"),
         ("energy_kwh_per_h", 100, 120, 0, "differs"),
-        ("energy_kwh_per_h", 0, 0, 40, "agrees"),
+        ("energy_kwh_per_h", 0, 0, 40, "zero"),
         ("waiting_mean_s", 0, 3, 1_000, "agrees"),
         ("waiting_mean_s", 0, 30, 1_000, "differs"),
         ("longest_queue", 1, 2, 1_000, "agrees"),

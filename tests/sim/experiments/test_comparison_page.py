@@ -1,6 +1,7 @@
 """The page of ``recarga compare``."""
 
 import re
+from dataclasses import replace
 from pathlib import Path
 
 from sim.experiments.comparison import BETTER, SAME, UNCLEAR, WORSE, Change, Comparison
@@ -78,3 +79,12 @@ def test_a_value_that_was_0_has_no_relative_difference(tmp_path: Path) -> None:
     page = read_page((tmp_path / "new" / "page.html").read_text())
     assert "+30.0 points" in page.text
     assert page.all("svg") == []
+
+
+def test_figures_that_are_all_zero_are_no_agreement() -> None:
+    zero = replace(_change("waiting_mean_s", 0, 0, SAME), agreement="zero")
+    agreeing = replace(_change("served_share", 0.8, 0.8, SAME), agreement="agrees")
+    for changes, word in (([zero], "UNCLEAR"), ([zero, agreeing], "AGREE")):
+        page = read_page(render(_comparison(*changes, modes=("virtual", "local")), SIDES, 0.05))
+        assert page.all("aside")[0].text.split()[0] == word
+        assert ("agree where they should" in page.text) == (word == "AGREE")

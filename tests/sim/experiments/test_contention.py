@@ -50,7 +50,7 @@ def test_the_answer_compares_the_safe_strategies_in_the_busiest_setting(tmp_path
 @pytest.mark.parametrize(
     ("outcomes", "start"),
     [
-        ({"mailbox": (0, 9), "optimistic": (0, 9)}, "No strategy booked a point twice; mailbox and optimistic had"),
+        ({"mailbox": (0, 9), "optimistic": (0, 9)}, "No strategy booked a point twice; mailbox and optimistic can't"),
         (
             USUAL | {"mailbox": (1, 90)},
             "Only “mailbox” and “none” booked a point twice; of the other strategies, row_lock",
@@ -67,7 +67,15 @@ def test_p99_decides_between_strategies_whose_goodput_is_nearly_the_same(tmp_pat
     optimistic = report.cells[2]
     optimistic.estimates["reserve_p99_ms"] = Interval(250, 240, 260, 10, 2)
     answer = strategy_answer(report.axes, report.cells)
-    assert "mailbox and optimistic had the highest goodput, and mailbox reached it with the lowest p99." in answer
+    assert "mailbox and optimistic can't be told apart by goodput, and mailbox had the lowest p99." in answer
+
+
+def test_no_strategy_wins_within_the_noise(tmp_path: Path) -> None:
+    report = swept(tmp_path, {"optimistic": (0, 50), "mailbox": (0, 90)})
+    optimistic = report.cells[2]
+    optimistic.estimates["goodput_per_h"] = Interval(1_000, 100, 1_900, 900, 2)
+    optimistic.estimates["reserve_p99_ms"] = Interval(30, 10, 50, 20, 2)
+    assert "mailbox and optimistic can't be told apart by goodput." in strategy_answer(report.axes, report.cells)
 
 
 def test_only_a_failure_of_none_is_called_expected(tmp_path: Path) -> None:

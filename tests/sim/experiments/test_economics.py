@@ -261,11 +261,16 @@ def test_the_best_keeps_the_limits_and_is_told_from_the_next_by_paired_runs() ->
     assert "among the 2 of 3 settings" in answer
     assert "Next, with 3 chargers: 5.3 years" in answer
     assert "The difference is more than chance" in answer
-    assert "the margin is highest with 3 chargers" in answer
+    assert "the margin is highest" not in answer, "a lead of 80, 180 and 280 may be chance"
+    assert "the margin is highest with 3 chargers" in payback_answer(
+        AXES, [cells[1], cell_of(3, 2_000, [280, 380, 480])]
+    )
     assert "Better, but missing served_share >= 90 %, is 1 charger: 1.0 years" in answer
     assert "Better" not in payback_answer(AXES, cells[1:]) + payback_answer(AXES, [too_few])
     cells[2] = cell_of(3, 2_000, [580, 380, 180])
-    assert "With 3 replications the two can't be told apart" in payback_answer(AXES, cells)
+    within_noise = payback_answer(AXES, cells)
+    assert within_noise.startswith("With 3 replications the two leading settings can't be told apart")
+    assert "Shortest" not in within_noise
 
 
 def test_of_settings_that_never_pay_back_the_least_loss_is_named() -> None:

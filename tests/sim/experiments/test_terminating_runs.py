@@ -75,7 +75,7 @@ def test_a_depot_is_told_that_its_number_of_vans_is_drawn(tmp_path: Path) -> Non
     site |= {"vehicles_per_day": 8, "arrivals": {"17:00-18:00": 1}}
     report = swept(tmp_path, scenario)
     assert any(text.startswith("vehicles_per_day is a mean") for text in report.assumptions)
-    assert "the first (chargers 2, seed 1)" in report.explanation
+    assert "the worst (chargers 2, seed 1)" in report.explanation
     assert ": 100 % of the drivers leave" in report.answer
 
 

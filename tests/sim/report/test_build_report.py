@@ -34,13 +34,13 @@ def test_a_run_passes_in_plain_words(tmp_path: Path) -> None:
 def test_one_broken_promise_fails_the_run(tmp_path: Path) -> None:
     report = _report(one_second(), tmp_path, KEPT | {"P9": BROKEN["P2"]})
     assert report.verdict == "FAIL"
-    assert report.explanation == "A promise was broken: P9 “The books balance” (1 violation)."
+    assert report.explanation == "P9 “The books balance” was broken: 1 violation."
 
 
 def test_several_broken_promises_are_all_named(tmp_path: Path) -> None:
     report = _report(one_second(), tmp_path, BROKEN)
     assert report.verdict == "FAIL"
-    assert report.explanation.startswith("3 promises were broken: P1 “No double booking” (137 violations), P2")
+    assert report.explanation.startswith("P1 “No double booking” was broken: 137 violations. P2")
 
 
 def test_broken_promises_come_before_the_share_of_answers(tmp_path: Path) -> None:

@@ -5,6 +5,7 @@ from dataclasses import replace
 import pytest
 
 from sim.report.charts import first_charts
+from sim.report.findings import Facts, decide
 from sim.report.html import render
 from tests.sim.report.conftest import Reported
 from tests.sim.report.page import read_page, visible_text
@@ -55,6 +56,8 @@ def test_every_failed_limit_is_named_without_a_click(reported: Reported) -> None
     failed = replace(report.slo[0], verdict="FAIL", strict=True, tested=True)
     for number in (3, 5):
         limits = [replace(failed, limit=f"offered < {bound}") for bound in range(number)]
-        text = " ".join(visible_text(read_page(render(report.model_copy(update={"slo": limits})))).split())
+        findings = decide(Facts(report.run.mode, report.promises, report.generator, limits)).findings
+        page = read_page(render(report.model_copy(update={"slo": limits, "findings": findings})))
+        text = " ".join(visible_text(page).split())
         assert all(limit.limit in text for limit in limits)
         assert ("Limits of the scenario" in text) == (number > 3)

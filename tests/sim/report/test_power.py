@@ -228,12 +228,12 @@ def test_a_sweep_names_the_smallest_connection_in_kilowatts() -> None:
 def test_a_sweep_over_schedulers_names_the_best_and_the_worst() -> None:
     found = answer(["scheduler"], {("first_come",): 0.8, ("fair",): 1, ("equal_share",): 0.9, ("cheapest",): 1})
     assert found.startswith("100 % of the drivers leave with the energy they wanted on average with fair and cheapest")
-    assert ", down to 80.0 % with first_come. " in found
+    assert ", down to 80.0 % with first_come; the lead over equal_share may be chance. " in found
     assert found.endswith(" with fair and cheapest.")
     assert "; only with fair everybody gets some. " in answer(["scheduler"], {("first_come",): 0.5, ("fair",): 0.4})
     both = {("fair", False): 0.9, ("fair", True): 1, ("first_come", False): 0.8, ("first_come", True): 0.8}
     assert answer(["scheduler", "knows_departures"], both).endswith(
-        "With known departures: 100 % with fair, down to 80.0 % with first_come."
+        "With known departures: 100 % with fair, down to 80.0 % with first_come; the lead over first_come may be chance."
     )
 
 
