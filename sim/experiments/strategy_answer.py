@@ -41,13 +41,13 @@ def strategy_answer(axes: Sequence[AxisRow], cells: Sequence[CellRow]) -> str:
 def _leaders(rivals: Sequence[CellRow]) -> str:
     """Return a clause that names the strategies with about the highest goodput, and the quickest of them.
 
-    ``rivals`` are sorted by goodput, the highest first. A lead counts only if the intervals are apart.
+    ``rivals`` are sorted by goodput, the highest first. A lead counts only beyond chance.
     """
-    highest = rivals[0].estimates[GOODPUT]
+    first = rivals[0]
     leaders = []
     for cell in rivals:
-        goodput = cell.estimates[GOODPUT]
-        if goodput.value >= _SAME_GOODPUT_SHARE * highest.value or not goodput.is_below(highest):
+        is_close = cell.estimates[GOODPUT].value >= _SAME_GOODPUT_SHARE * first.estimates[GOODPUT].value
+        if is_close or not first.exceeds(cell, GOODPUT):
             leaders.append(cell)
     leaders.sort(key=lambda cell: cell.estimates[P99].value)
     names = [cell.settings[STRATEGY] for cell in leaders]

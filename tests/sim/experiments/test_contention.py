@@ -73,7 +73,8 @@ def test_p99_decides_between_strategies_whose_goodput_is_nearly_the_same(tmp_pat
 def test_no_strategy_wins_within_the_noise(tmp_path: Path) -> None:
     report = swept(tmp_path, {"optimistic": (0, 50), "mailbox": (0, 90)})
     optimistic = report.cells[2]
-    optimistic.estimates["goodput_per_h"] = Interval(1_000, 100, 1_900, 900, 2)
+    for run, goodput in zip(optimistic.runs, (100, 1_900), strict=True):
+        run.figures["goodput_per_h"] = goodput
     optimistic.estimates["reserve_p99_ms"] = Interval(30, 10, 50, 20, 2)
     assert "mailbox and optimistic can't be told apart by goodput." in strategy_answer(report.axes, report.cells)
 

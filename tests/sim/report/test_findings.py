@@ -25,7 +25,7 @@ FAILED = replace(HELD, verdict="FAIL", figure=6, margin=-1)
 WITHOUT_DATA = replace(HELD, verdict="NO DATA", figure=None, margin=None, note="nobody asked")
 SOUND = Facts("virtual", {"P1": KEPT}, ON_TIME, [HELD], [CheckResult(name="mine", violation_count=0)])
 DEFECTS = {
-    "broken_promise": ("FAIL", {"promises": {"P1": KEPT, "P2": BROKEN}}),
+    "broken_promise": ("FAIL", {"promises": {"P1": UNCHECKED, "P2": BROKEN}}),
     "failed_limit": ("FAIL", {"limits": [HELD, FAILED]}),
     "failed_check": ("FAIL", {"checks": [CheckResult(name="mine", violation_count=1)]}),
     "wrong_balance": ("INVALID", {"balance_problems": ["The balance doesn't add up."]}),
