@@ -13,6 +13,7 @@ from sim.measure.columns import Operations, Outcome
 from sim.measure.limits import Measured, judge_limit
 from sim.measure.recording import Recording
 from sim.measure.run_metadata import FAIL, PASS
+from sim.measure.throughput import RequestTimes
 from sim.report.verdict import failed_words
 from sim.runs.run_folder import RunFolder
 from sim.scenario.limit_terms import Figure
@@ -27,7 +28,6 @@ A growing queue breaks every latency limit in the end, but not within a short st
 """
 _BACKLOG_NOISE = 20
 """Normal variation of the number of requests in flight between two moments of a light load."""
-_DECIDED = (Outcome.ACCEPTED, Outcome.REFUSED)
 
 
 @dataclass(slots=True)
@@ -68,7 +68,7 @@ def measure_step(
         folder=folder.path.name,
         vehicles_per_s=rate,
         offered_per_s=round(len(rows) / step_s, 1),
-        goodput_per_s=round(sum(operations.outcome[row] in _DECIDED for row in ended) / step_s, 1),
+        goodput_per_s=round(RequestTimes(operations, "goodput").rate(WARM_UP_S, WARM_UP_S + step_s), 1),
         refused_share=outcomes[Outcome.REFUSED] / max(1, len(rows)),
         error_share=(outcomes[Outcome.UNAVAILABLE] + outcomes[Outcome.UNKNOWN]) / max(1, len(rows)),
         p50_ms=measured.value(Figure("latency_ms", function="p50")),

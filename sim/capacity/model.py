@@ -54,6 +54,7 @@ class Step:
     """Name of the step's run folder, within the search's folder."""
     vehicles_per_s: float
     offered_per_s: float
+    """Requests per second that were due, including requests that an overload kept waiting for a connection."""
     goodput_per_s: float
     """Decisions per second that arrived in the measured time: accepted, or refused by the point's owner."""
     refused_share: float

@@ -8,7 +8,7 @@ from dataclasses import replace
 
 from sim.experiments.measuring import INTEREST, INVESTMENT, MARGIN, Records, measured_span
 from sim.history import Json
-from sim.measure.economics import annuity, sites_economics
+from sim.measure.economics import annuity, arrivals_end_s, sites_economics
 from sim.measure.intervals import Interval
 from sim.measure.limits import LimitVerdict, Measured, judge_limit
 from sim.measure.points import demand_by_point, point_figures, use_by_point
@@ -86,7 +86,8 @@ def _measured(files: RunFiles, span: Interval, from_s: float, outcomes: Iterable
     power = sites_power(files.scenario, files.power, from_s) if is_of_sites else []
     is_of_money = any(figure.name in OF_ECONOMICS for figure in figures)
     economics = sites_economics(files.scenario, recording, files.databases, files.power, from_s) if is_of_money else []
-    measured = Measured(recording, points, power=power, economics=economics, load_s=files.scenario.time.duration_s)
+    load_s = arrivals_end_s(files.scenario, recording)
+    measured = Measured(recording, points, power=power, economics=economics, load_s=load_s)
     if not from_s:
         return measured
     vehicle_outcomes = VehicleOutcomes()

@@ -198,10 +198,7 @@ def _key_figure(report: SweepReport, measure: Measure) -> str:
     """Return the range of a measure over all settings."""
     cells = [cell for cell in report.cells if measure.name in cell.estimates]
     cells.sort(key=lambda cell: cell.estimates[measure.name].value)
-    ends = (
-        format_value(measure.in_currency(cell.currency), cell.estimates[measure.name].value)
-        for cell in (cells[0], cells[-1])
-    )
+    ends = (format_value(cell.shown(measure), cell.estimates[measure.name].value) for cell in (cells[0], cells[-1]))
     return f"{measure.title}: {' to '.join(dict.fromkeys(ends))}"
 
 
@@ -249,7 +246,7 @@ def _panels(report: SweepReport, series: Sequence[Series], names: Sequence[str])
     for name in names:
         if MEASURES[name].is_money and len(currencies) != 1:  # an axis has one unit
             continue
-        measure = MEASURES[name].in_currency(next(iter(currencies), None))
+        measure = MEASURES[name].in_currency(next(iter(currencies), None)).for_load(report.cells[0].load_s)
         if any(name in cell.estimates for one in series for cell in one.cells) and not _is_nothing(series, name):
             axis = report.axes[0]
             label = f"{measure.title} over {axis.title or axis.path}, with 95 % confidence intervals; the section All settings has the figures"
@@ -281,7 +278,7 @@ def _difference(cell: CellRow, measure: Measure) -> tuple[str, bool]:
     if found is None:
         return wording.NOTHING, False
     clear = found.low is not None and found.high is not None and (found.low > 0 or found.high < 0)
-    return format_difference(measure.in_currency(cell.currency), found), clear
+    return format_difference(cell.shown(measure), found), clear
 
 
 JSON_FILE = "sweep.json"

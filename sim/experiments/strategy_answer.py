@@ -59,6 +59,6 @@ def _leaders(rivals: Sequence[CellRow]) -> str:
 
 
 def _figures(cell: CellRow) -> str:
-    """Return a strategy with its goodput and p99: ``mailbox 9,800 per h, 18 ms``."""
-    values = (format_value(MEASURES[name], cell.estimates[name].value) for name in (GOODPUT, P99))
+    """Return a strategy with its goodput and p99: ``mailbox 167 per s, 18 ms``."""
+    values = (format_value(cell.shown(MEASURES[name]), cell.estimates[name].value) for name in (GOODPUT, P99))
     return f"{cell.settings[STRATEGY]} {', '.join(values)}"

@@ -6,6 +6,7 @@
 ``run_metadata``       the run's ``begin`` and ``end`` lines, gauges, and whether the load generator was late
 ``databases``          points, reservations, sessions and journals from the nodes' databases
 ``operation_table``    requests by kind, outcome and error
+``throughput``         requests sent, decided and failed per second: rates and peaks
 ``timeline``           requests to reserve over time, and the latency heatmap
 ``recovery``           how long errors and stale lists outlast a fault
 ``latency``            percentiles, from the intended and from the send time

@@ -18,6 +18,7 @@ from sim.measure.columns import Outcome
 from sim.measure.limits import Measured, judge_limit
 from sim.measure.recording import Recording
 from sim.measure.run_metadata import FAIL, PASS, RunBegin
+from sim.measure.throughput import RequestTimes
 from sim.outside.checks import Check
 from sim.outside.record import Call, Kind, Race, Reading, letter
 from sim.outside.report import RaceReport, build_report, left_behind, write_report
@@ -146,7 +147,9 @@ class _Player:
         step_s = self._plan.step_s
         due = [(due_s, call) for due_s, call in calls if 0 <= due_s - from_s < step_s]
         ended = [call for _, call in calls if 0 <= call.done_s - from_s < step_s]
-        measured = Measured(_recording(due))
+        began_s = from_s - WARM_UP_S
+        measured = Measured(_recording(due, began_s))
+        decisions = RequestTimes(_recording(calls, began_s).operations, "goodput")
         verdicts = [judge_limit(limit, measured) for limit in limits_of(self._scenario)]
         failed = [failed_words(verdict) for verdict in verdicts if verdict.verdict == FAIL]
         if is_falling_behind(len(due) - len(ended), len(due)):
@@ -163,7 +166,7 @@ class _Player:
             folder=folder.name,
             vehicles_per_s=rate,
             offered_per_s=round(len(due) / step_s, 1),
-            goodput_per_s=round(sum(call.outcome is not Outcome.UNKNOWN for call in ended) / step_s, 1),
+            goodput_per_s=round(decisions.rate(WARM_UP_S, WARM_UP_S + step_s), 1),
             refused_share=outcomes[Outcome.REFUSED] / offered,
             error_share=outcomes[Outcome.UNKNOWN] / offered,
             p50_ms=measured.value(Figure("latency_ms", function="p50")),
@@ -192,13 +195,14 @@ def _kind(call: Call) -> str:
     return "operate" if call.function == "create" else call.function
 
 
-def _recording(calls: list[tuple[float, Call]]) -> Recording:
-    """Return calls in the form over which limits are judged."""
+def _recording(calls: list[tuple[float, Call]], began_s: float) -> Recording:
+    """Return calls in the form over which limits are judged, with times since ``began_s``."""
     recording = Recording(RunBegin("", 0, "remote", "", "", 0, 0, scale=1, vehicles=0, points=0))
     operations = recording.operations
     for due_s, call in calls:
-        row = operations.send(_kind(call), call.target, "", int(due_s * 1e9), int(call.sent_s * 1e9))
-        operations.done_ns[row] = int(call.done_s * 1e9)
+        due_ns, sent_ns, done_ns = (int((at_s - began_s) * 1e9) for at_s in (due_s, call.sent_s, call.done_s))
+        row = operations.send(_kind(call), call.target, "", due_ns, sent_ns)
+        operations.done_ns[row] = done_ns
         operations.outcome[row] = call.outcome
         operations.error[row] = operations.errors["" if call.last.status else "timeout"]
     return recording

@@ -13,6 +13,7 @@ from sim.measure.drivers import UNFINISHED, Slot
 from sim.measure.latency import ALL
 from sim.measure.points import most_contended
 from sim.measure.run_metadata import FAIL, MODEL, NO_DATA, PASS, VIRTUAL
+from sim.measure.throughput import rate_unit
 from sim.measure.vehicle_outcomes import GAVE_UP, GOT_ONE
 from sim.report.challenges import untested_sentence
 from sim.report.crowds import OVERLOAD_KEYS
@@ -170,10 +171,12 @@ def _full(report: Report, place: str) -> str:
 
 
 def _period(report: Report, from_ms: int, until_ms: int) -> str:
-    """Format a period as ``from 17:00 to 18:00``.
+    """Format a period as ``from 17:00 to 18:00`` or ``from 5 min to 10 min``.
 
     The day is added if the run had several days, and both days if the period ends on another day.
     """
+    if not report.run.has_times_of_day:
+        return f"from {report.run.clock(from_ms)} to {report.run.clock(until_ms)}"
     begin = moment(from_ms, report.run.zone)
     end = moment(until_ms, report.run.zone)
     day = f"on {_day(begin)} " if report.run.civil_start.date() != report.run.civil_end.date() else ""
@@ -225,7 +228,7 @@ class Figure:
 
 
 def server_figures(report: Report) -> list[Figure]:
-    """Return the figures about the servers: broken promises, requests answered, latency, recovery."""
+    """Return the figures about the servers: broken promises, requests answered, latency, recovery, goodput."""
     total = all_requests(report)
     decided = total.accepted + total.refused
     found = [Figure(share(decided, total.offered), "of the requests decided", f"{decided:,} of {total.offered:,}")]
@@ -241,9 +244,10 @@ def server_figures(report: Report) -> list[Figure]:
         found.append(Figure(f"{milliseconds(pair.from_intended.p99)} ms", name, f"{kind}{simulated}"))
     if recovery := longest_recovery(report):
         found.append(recovery)
-    elif report.run.duration_s and not report.run.is_virtual:
-        per_s = total.offered / report.run.duration_s
-        found.append(Figure(numeral(per_s, 3), "requests per second", f"mean over {duration(report.run.duration_s)}"))
+    if report.throughput is not None and is_about_servers(report):
+        unit = rate_unit(report.load_s)
+        decided_rate = numeral(report.throughput.decided.per_s * unit.seconds, 3)
+        found.append(Figure(decided_rate, f"decisions per {unit.name}", "mean of the load"))
     return found
 
 

@@ -10,10 +10,21 @@ from sim.measure.latency import ALL
 from sim.measure.latency_breakdown import WaySpread
 from sim.measure.points import PointFigures
 from sim.measure.race_count import Races
+from sim.measure.throughput import Throughput, rate_unit
 from sim.report.answers import DayRow
-from sim.report.figures.demand import rate_of
 from sim.report.model import Report
-from sim.report.wording import count, decimal, duration, energy, milliseconds, money, request_name, share, staleness
+from sim.report.wording import (
+    count,
+    decimal,
+    duration,
+    energy,
+    figure,
+    milliseconds,
+    money,
+    request_name,
+    share,
+    staleness,
+)
 
 WAY_PARTS = ("late", "queue", "decide", "write", "forward", "network")
 """The parts of a request's latency: members of ``WaySpread``, and their names on the page."""
@@ -28,15 +39,28 @@ def _title(name: str, *figures: str) -> str:
 def demand_caption(report: Report) -> str:
     """Title the requests over time."""
     asked = report.bookings
-    series = report.timeline
     name = "Booking requests over time"
     if not asked.offered:
         return _title(name)
-    peak = max(series.offered)
-    unit = rate_of(series)
-    clock = report.run.clock(series.civil_start_ms + series.offered.index(peak) * series.civil_bucket_ms)
-    rate = decimal(peak * unit.factor).removesuffix(".0")
-    return _title(name, f"peak {rate} per {unit.per} at {clock}", f"{share(asked.accepted, asked.offered)} accepted")
+    peak = report.timeline.peak
+    figures = [] if peak is None else [f"peak {peak.count:,} per second at {report.run.clock_at(peak.at_s)}"]
+    return _title(name, *figures, f"{share(asked.accepted, asked.offered)} accepted")
+
+
+def throughput_caption(throughput: Throughput) -> str:
+    """Title the requests per second, with the peak of each series."""
+    peaks = ", ".join(f"{rates.peak.count:,} {name}" for name, rates in throughput.series.items())
+    return _title("Requests per second", f"peak {peaks}")
+
+
+def throughput_words(throughput: Throughput, load_s: float) -> str:
+    """Return a sentence with the mean rate and the peak of the requests that were sent, decided and failed."""
+    unit = rate_unit(load_s)
+    parts = []
+    for name, rates in throughput.series.items():
+        peak = f" (peak {rates.peak.count:,}/s)" if rates.peak.count else ""
+        parts.append(f"{name} {figure(rates.per_s * unit.seconds)}/{unit.symbol}{peak}")
+    return f"Requests: {', '.join(parts)}."
 
 
 def reasons_caption(report: Report, kind: str = "reserve") -> str:

@@ -14,18 +14,20 @@ from sim.measure.latency import ALL
 from sim.report import captions, wording
 from sim.report.answers import is_about_servers
 from sim.report.captions import WAY_PARTS
-from sim.report.figures.canvas import NARROW, WIDE, joined
+from sim.report.figures.canvas import NARROW, WIDE, Size, joined
 from sim.report.figures.demand import demand_figure, rate_of, small_strips, strips_figure
 from sim.report.figures.distribution import heatmap_figure, lorenz_figure
 from sim.report.figures.drivers import not_charging, vehicles_figure, waiting_histogram
 from sim.report.figures.latency import latency_figure, limit_marks, nines_of, range_of
 from sim.report.figures.occupancy import occupancy_figure
-from sim.report.figures.over_time import staleness_figure, waiting_figure
+from sim.report.figures.over_time import staleness_figure, throughput_figure, waiting_figure
 from sim.report.figures.percentiles import percentiles_figure
 from sim.report.model import Report
 from sim.report.wording import moment
 from sim.scenario.limits import parse_limit
 
+_BESIDE_VERDICT = Size("wide", 652, wide=True)
+"""Size of a chart among the answers, which share the page's width with the verdict."""
 _DIGITS = 4
 _WAITING_MIN = 0.001
 """Mean queue length below which the chart is left out."""
@@ -92,7 +94,8 @@ def _data(report: Report) -> dict[str, Any]:
     starts_ms = (series.civil_start_ms + at * series.civil_bucket_ms for at in range(len(series.offered) + 1))
     offsets_s = [(moment(round(ms), report.run.zone).utcoffset() or timedelta()).total_seconds() for ms in starts_ms]
     return {
-        "civil_start_s": series.civil_start_ms / 1000 + offsets_s[0],
+        "civil_start_s": series.civil_start_ms / 1000 + offsets_s[0] if report.run.has_times_of_day else 0,
+        "has_times_of_day": report.run.has_times_of_day,
         "clock_shifts_s": [offset_s - offsets_s[0] for offset_s in offsets_s] if len(set(offsets_s)) > 1 else [],
         "scale": report.run.scale,
         "bucket_s": series.bucket_s,
@@ -112,6 +115,7 @@ def drawings(report: Report) -> Mapping[str, object]:
         "vehicles": _vehicles(report),
         "histogram": _histogram(report),
         "demand": _demand(report),
+        "throughput": _throughput(report),
         "strips": _strips(report),
         "curves": _curves(report),
         "curve_outcomes": {outcome for pairs in report.latency_ms.values() for outcome in pairs},
@@ -213,6 +217,14 @@ def _demand(report: Report) -> Markup:
     return joined(demand_figure(report, size, label) for size in (WIDE, NARROW))
 
 
+def _throughput(report: Report) -> Markup:
+    throughput = report.throughput
+    if throughput is None or not report.crowds:
+        return Markup("")
+    label = f"{captions.throughput_caption(throughput)}."
+    return joined(throughput_figure(report, throughput, size, label) for size in (_BESIDE_VERDICT, NARROW))
+
+
 def _strips(report: Report) -> Markup:
     strips = small_strips(report) if report.bookings.offered else []
     if not strips:
@@ -259,7 +271,7 @@ def first_charts(report: Report) -> list[str]:
         "waiting": report.drivers.waiting is not None and report.drivers.waiting.max_s > 0,
         "sites": 1 < len(report.drivers.sites) <= _SITES_MAX,
         "hours": len(report.service_by_hour) > 1,
-        "demand": report.bookings.offered > 0,
+        "demand": report.bookings.offered > 0 and not report.crowds,  # the crowds' table has its own chart of requests
         "percentiles": report.latency_over_time is not None,
         "ways": bool(report.ways),
     }

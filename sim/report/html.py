@@ -240,8 +240,7 @@ def _context(report: Report) -> Mapping[str, object]:
     return {
         "report": report,
         "run": report.run,
-        "clock": report.run.clock,
-        "at_clock": lambda at_s: report.run.clock(_civil_ms(report, at_s), seconds=True),
+        "at_clock": report.run.clock_at,
         "sections": _sections(report),
         "section_titles": _TITLES,
         "first_charts": first_charts(report),
@@ -391,10 +390,6 @@ def _assets(report: Report) -> Mapping[str, object]:
 
 def _way_bar(way: WaySpread) -> list[tuple[str, float]]:
     return [(f"way-{name}", getattr(way, name).mean_ms) for name in WAY_PARTS]
-
-
-def _civil_ms(report: Report, at_s: float) -> int:
-    return report.timeline.civil_start_ms + round(at_s * report.run.scale * 1000)
 
 
 def _limit_margin(limit: LimitVerdict) -> str:

@@ -26,6 +26,7 @@ from sim.measure.power import SitePower
 from sim.measure.race_count import Races
 from sim.measure.run_metadata import MODEL, VIRTUAL, Agreed, Gauge, GeneratorHealth, ProcessUse
 from sim.measure.staleness import RefusedByView, StalenessFigures
+from sim.measure.throughput import Throughput
 from sim.measure.timeline import Heatmap, LatencyOverTime, Timeline
 from sim.measure.vehicle_outcomes import ClassOutcomes, HourlyService, Service
 from sim.report.control import Control
@@ -33,7 +34,7 @@ from sim.report.diagram import Diagram
 from sim.report.findings import Finding
 from sim.report.own_checks import CheckResult
 from sim.report.verdict import Promise
-from sim.report.wording import clock
+from sim.report.wording import clock, duration
 
 SCHEMA_VERSION = 3
 """Version of the schema of ``report.json``.
@@ -105,6 +106,8 @@ class Run(BaseModel):
     """The scenario's time zone, or None if all times have the offset of ``civil_start``."""
     has_ramp: bool = False
     """Whether the rate of arrivals follows ``fleet.ramp``."""
+    has_times_of_day: bool = True
+    """Whether times are shown as times of day. If false, they are shown as the scenario's time since the start."""
 
     @property
     def zone(self) -> tzinfo:
@@ -117,6 +120,11 @@ class Run(BaseModel):
         return self.civil_start.astimezone(self.zone)
 
     @property
+    def axis_start(self) -> datetime | None:
+        """The time of day at which a chart's axis begins, or None if the axis shows the time since the start."""
+        return self.local_start if self.has_times_of_day else None
+
+    @property
     def has_nodes(self) -> bool:
         """Whether nodes answered the requests."""
         return self.mode not in (MODEL, OCPP)
@@ -127,8 +135,19 @@ class Run(BaseModel):
         return self.mode == VIRTUAL
 
     def clock(self, civil_ms: int, *, seconds: bool = False) -> str:
-        """Format a time of the scenario, with the date if the run lasted a day or more."""
+        """Format a time of the scenario: ``12 min``, or ``07:12`` with the date if the run lasted a day or more."""
+        if not self.has_times_of_day:
+            return duration(max(0, civil_ms / 1000 - self.civil_start.timestamp()))
         return clock(civil_ms, self.zone, seconds=seconds, date=(self.civil_end - self.civil_start).days > 0)
+
+    def clock_at(self, at_s: float) -> str:
+        """Format a time of the history as the scenario's time."""
+        return self.clock(round((self.civil_start.timestamp() + at_s * self.scale) * 1000), seconds=True)
+
+    def both_times(self, at_s: float) -> str:
+        """Format a time of the history as the scenario's time, followed by the history's time if that reads otherwise."""
+        civil = self.clock_at(at_s)
+        return civil if civil == duration(at_s) else f"{civil} ({duration(at_s)})"
 
 
 class Note(BaseModel):
@@ -252,6 +271,13 @@ class Report(BaseModel):
     """The results of each entry of ``fleet.crowds``, and of the random crowds."""
     findings: list[Finding] = []
     """The reasons why the run did not pass, the worst first; empty in files of older versions."""
+    throughput: Throughput | None = None
+    """Requests sent, decided and failed per second, or None if no node was asked or the file is of an older version."""
+
+    @property
+    def load_s(self) -> float:
+        """Length of the load in the history's time; of the whole run in files of older versions."""
+        return self.timeline.load_s or self.run.duration_s
 
     @property
     def has_waits(self) -> bool:

@@ -38,7 +38,8 @@ def build_replay(report: Report, run_dir: Path, recording: Recording | None = No
         recording = recording or read_recording(folder.history)
         node_ids = [node.id for node in report.nodes]
         databases = read_databases(folder.nodes, node_ids, unused_points=recording.begin.unused_points)
-        data = replay_of(folder, recording, databases, report.run.zone, violations)
+        zone = report.run.zone if report.run.has_times_of_day else None
+        data = replay_of(folder, recording, databases, zone, violations)
     except MeasureError as error:
         raise ReportError(str(error)) from error
     return Replay(script_json(data), Markup(script("replay")), Markup(style()))  # noqa: S704 - files of ours

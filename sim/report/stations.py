@@ -15,8 +15,8 @@ from sim.report.figures.canvas import (
     grid_line,
     joined,
     line,
-    number,
     round_ticks,
+    step_curve,
     text,
     time_step_s,
 )
@@ -157,7 +157,7 @@ def _chart(load: StationLoad, size: Size) -> Markup:
         parts += [text(name, 0, top - 12, "axis-name"), *(_band(storm, x, top, height) for storm in load.storms)]
         for tick in ticks:
             parts.append(grid_line(x, y, tick, numeral(tick)))
-        parts += [_curve(values, series.bucket_s, x, y, ink) for ink, values in curves]
+        parts += [step_curve(values, series.bucket_s, x, y, ink) for ink, values in curves]
     step_s = time_step_s(x.high, 8 if size.wide else 4)
     for at_s in (step_s * tick for tick in range(int(x.high / step_s) + 1)):
         anchor = "end" if x(at_s) > x.at_high - 24 else "middle"
@@ -171,14 +171,3 @@ def _band(storm: OcppStorm, x: Scale, top: float, height: float) -> Markup:
     right = x(x.high if storm.to_s is None else storm.to_s)
     title = element("title", sentence(storm_words(storm)))
     return element("rect", title, x=left, y=top, width=max(2.0, right - left), height=height, class_="fault")
-
-
-def _curve(values: Sequence[float | None], bucket_s: float, x: Scale, y: Scale, ink: str) -> Markup:
-    """Draw steps, with gaps where there is no value."""
-    steps = (
-        f"{'L' if at and values[at - 1] is not None else 'M'}{number(x(at * bucket_s))} {number(y(value))}"
-        f"H{number(x((at + 1) * bucket_s))}"
-        for at, value in enumerate(values)
-        if value is not None
-    )
-    return element("path", d="".join(steps), class_=f"curve ink-{ink}")

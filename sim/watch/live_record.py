@@ -58,7 +58,7 @@ class AcknowledgedUses:
 class LiveRecord:
     """Reads a history while the history is written, and builds its frames."""
 
-    def __init__(self, layout: Layout, no_show_ms: dict[str, int], frame_s: int, zone: tzinfo) -> None:
+    def __init__(self, layout: Layout, no_show_ms: dict[str, int], frame_s: int, zone: tzinfo | None) -> None:
         self.gossip = GossipCounts()
         self._layout = layout
         self._frame_s = frame_s

@@ -28,6 +28,7 @@ _FAULTS_MAX = 8
 """A frame lists at most so many contended points of a node, races, and faults."""
 _CLAIMS_MAX = 1_000
 """Number of answered requests after which the races of a point are listed although the point is never idle."""
+_DAY_MS = 86_400_000
 _PERCENTILES = (0.5, 0.95, 0.99)
 _NO_ANSWER = ("unreachable", "timeout", "disconnected")
 
@@ -44,9 +45,12 @@ class FrameRecorder:
         logs: Mapping[str, PointLog],
         gossip: GossipCounts,
         frame_s: int,
-        zone: tzinfo,
+        zone: tzinfo | None,
     ) -> None:
-        """``logs`` has the times of each point's events, with which views are compared."""
+        """``logs`` has the times of each point's events, with which views are compared.
+
+        Without ``zone``, the frames' clock starts at 00:00:00, and so shows the time since the start.
+        """
         self.until_s = 0
         """The end of the latest frame, in the history's time."""
         self._layout = layout
@@ -133,6 +137,8 @@ class FrameRecorder:
         return sum(operations.function[row] in bookings for row in ended if operations.outcome[row] == Outcome.ACCEPTED)
 
     def _local_s(self, civil_ms: int) -> float:
+        if self._zone is None:
+            return (civil_ms - self._recording.begin.civil_start_ms % _DAY_MS) / 1000
         return datetime.fromtimestamp(civil_ms / 1000, self._zone).replace(tzinfo=UTC).timestamp()
 
     def _advance_requests(self, until_ns: int) -> list[int]:

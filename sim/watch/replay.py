@@ -21,7 +21,7 @@ def replay_of(
     folder: RunFolder,
     recording: Recording,
     databases: Sequence[NodeDatabase],
-    zone: tzinfo,
+    zone: tzinfo | None,
     violations: Mapping[str, Sequence[Json]],
 ) -> dict[str, Any]:
     """Return a replay's data for the page. ``violations`` has the audit's violations, by the name of their promise."""

@@ -19,6 +19,7 @@ from fastapi.responses import FileResponse, HTMLResponse
 from fastapi.sse import EventSourceResponse, ServerSentEvent
 
 from sim.history import Json
+from sim.measure.timeline import has_times_of_day
 from sim.runs.run_folder import RunFolder
 from sim.runs.spectator import Order
 from sim.scenario.load import load_scenario
@@ -53,7 +54,8 @@ class WatchedRun:
         time = self.scenario.time
         self._frame_s = round_frame_s((time.duration_s + time.drain_s) / time.scale)
         self._layout = Layout(list(self._urls), network["locations"], {fault.on_node for fault in self.scenario.faults})
-        self._record = LiveRecord(self._layout, network["no_show_ms"], self._frame_s, time.zone)
+        zone = time.zone if has_times_of_day(self.scenario) else None
+        self._record = LiveRecord(self._layout, network["no_show_ms"], self._frame_s, zone)
         self._frames: list[str] = []
         self._has_last_frame = False
 

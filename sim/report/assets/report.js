@@ -142,14 +142,20 @@
     following = false;
   };
 
-  const clock = (seconds, withSeconds) =>
+  const elapsed = (seconds) => {
+    const parts = { h: Math.floor(seconds / 3600), min: Math.floor(seconds / 60) % 60, s: +(seconds % 60).toFixed(3) };
+    const words = Object.entries(parts).flatMap(([unit, number]) => (number ? [number, unit] : []));
+    return words.join(" ") || "0 s";
+  };
+  const timeOfDay = (seconds, withSeconds) =>
     dateOf(seconds)
       .toISOString()
       .slice(11, withSeconds ? 19 : 16);
+  const clock = data.has_times_of_day ? timeOfDay : elapsed;
   const day = (seconds) =>
     dateOf(seconds).toLocaleDateString("en", { weekday: "short", day: "numeric", timeZone: "UTC" });
   const axisWords = (_, splits, __, ___, step) =>
-    splits.map((split) => (split % 86400 ? clock(split, step < 60) : day(split)));
+    splits.map((split) => (split % 86400 || !data.has_times_of_day ? clock(split, step < 60) : day(split)));
   const stacked = (columns) =>
     columns.map((_, at) =>
       times.map((__, bucket) => columns.slice(0, at + 1).reduce((sum, column) => sum + column[bucket], 0)),
@@ -181,7 +187,7 @@
         y: { range: (_, __, max) => [0, (max || 1) * 1.05] },
       },
       axes: [
-        { ...axis, values: axisWords },
+        { ...axis, values: axisWords, space: 80 },
         { ...axis, size: 66, label: unit, labelSize: 18, labelFont: "12px system-ui, sans-serif" },
       ],
       series: [

@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from markupsafe import Markup
 
 from sim.measure.columns import Outcome
+from sim.measure.throughput import rate_unit
 from sim.measure.timeline import Timeline
 from sim.report.figures.canvas import (
     Scale,
@@ -26,8 +27,6 @@ from sim.report.model import Report
 from sim.report.wording import duration
 from sim.wording import numeral
 
-_UNITS = ((1.0, "second"), (60.0, "minute"), (3_600.0, "hour"))
-
 
 @dataclass(frozen=True, slots=True)
 class Rate:
@@ -35,16 +34,15 @@ class Rate:
 
     factor: float
     per: str
-    """Time unit of the rate: ``second``, ``minute``, ``hour``, or the bucket's width if shorter than a second."""
+    """Time unit of the rate: ``second``, ``hour``, or the bucket's width if shorter than a second."""
 
 
 def rate_of(series: Timeline) -> Rate:
-    """Return the rate of a timeline, in the shortest unit in which the peak is at least 1."""
+    """Return the rate of a timeline, in the unit that suits the load's length."""
     if series.bucket_s < 1:
         return Rate(1.0, duration(series.bucket_s))
-    peak = max(series.offered, default=0) / series.bucket_s
-    seconds, word = next((unit for unit in _UNITS if peak * unit[0] >= 1), _UNITS[-1] if peak else _UNITS[0])
-    return Rate(seconds / series.bucket_s, word)
+    unit = rate_unit(series.load_s or series.span_s)
+    return Rate(unit.seconds / series.bucket_s, unit.name)
 
 
 _TOP = 40.0
@@ -105,7 +103,7 @@ def _over_time(report: Report, size: Size, label: str, panels: Sequence[str], bo
         fault_bands(report.faults, x, _TOP, bottom),
         fault_flags(report.faults, x, _TOP - 5),
         *panels,
-        clock_axis(report.run.local_start, civil_x, bottom, scale=report.run.scale),
+        clock_axis(report.run.axis_start, civil_x, bottom, scale=report.run.scale),
         _columns_to_point_at(report, x, _TOP, bottom),
     ]
     return figure_svg(size, bottom + _FOOT, label, parts)
@@ -178,11 +176,10 @@ def _columns_to_point_at(report: Report, x: Scale, top: float, bottom: float) ->
     rate = rate_of(report.timeline)
     parts: list[str] = []
     for at, offered in enumerate(series.offered):
-        civil_ms = series.civil_start_ms + at * series.civil_bucket_ms
-        facts = [f"{_tick_words(round(offered * rate.factor, 1))} per {rate.per}"]
+        facts = [f"{numeral(offered * rate.factor, 3)} per {rate.per}"]
         facts += [f"{outcome.word} {series.counts(outcome)[at]:,}" for outcome in Outcome if series.counts(outcome)[at]]
         facts += [f"retried {series.retried[at]:,}"] if series.retried[at] else []
-        when = f"{report.run.clock(civil_ms, seconds=True)} ({duration(at * series.bucket_s)})"
+        when = report.run.both_times(at * series.bucket_s)
         title = element("title", f"{when}: {', '.join(facts)}")
         left = x(at * series.bucket_s)
         width = x((at + 1) * series.bucket_s) - left

@@ -20,7 +20,7 @@ from sim.report.figures.canvas import (
 )
 from sim.report.figures.over_time import clock_axis
 from sim.report.model import Report
-from sim.report.wording import count, duration, milliseconds, share
+from sim.report.wording import count, milliseconds, share
 from sim.wording import numeral
 
 SIZE = Size("panel", 340, wide=False)
@@ -81,7 +81,7 @@ def heatmap_figure(report: Report, shown: Heatmap, size: Size, label: str) -> Ma
         parts.append(line(place, _HEATMAP_TOP - 4, place, bottom, "fault-line"))
     parts += [_cells(report, shown, x, y), _floors(shown, x, y)]
     civil_x = Scale(0, span_s * report.run.scale, x.at_low, x.at_high)
-    parts.append(clock_axis(report.run.local_start, civil_x, bottom, scale=report.run.scale))
+    parts.append(clock_axis(report.run.axis_start, civil_x, bottom, scale=report.run.scale))
     return figure_svg(size, bottom + _HEATMAP_FOOT, label, parts)
 
 
@@ -97,8 +97,7 @@ def _cells(report: Report, shown: Heatmap, x: Scale, y: Scale) -> Markup:
         left = x(column * shown.column_s)
         top = y(row + 1)
         until = f" to {milliseconds(shown.floors_ms[row + 1])}" if row + 1 < len(shown.floors_ms) else " and more"
-        civil_ms = report.timeline.civil_start_ms + round(column * shown.column_s * report.run.scale * 1000)
-        when = f"{report.run.clock(civil_ms, seconds=True)} ({duration(column * shown.column_s)})"
+        when = report.run.both_times(column * shown.column_s)
         title = element(
             "title", f"{when}: {count(requests, 'request')}, {milliseconds(shown.floors_ms[row])}{until} ms"
         )

@@ -71,7 +71,7 @@ def vehicles_figure(report: Report, size: Size, label: str) -> Markup:
             _steps(idle, charging, x, y, width_s, "idle") if any(idle) else "",
             _steps(others, plugged, x, y, width_s, "reserved"),
             fault_flags(report.faults, history_x, _TOP - 5),
-            clock_axis(report.run.local_start, x, bottom),
+            clock_axis(report.run.axis_start, x, bottom),
             _tooltips(report, x, width_s, bottom),
         ],
     )

@@ -49,7 +49,7 @@ def occupancy_figure(report: Report, size: Size, label: str) -> Markup:
         parts += [drawn.row(row, by_id[row.point], percent=size.wide) for row in rows]
         parts.append(drawn.faults(report, node))
         top = drawn.bottom + _NODE_GAP
-    parts.append(clock_axis(report.run.local_start, x, top - _NODE_GAP + 4))
+    parts.append(clock_axis(report.run.axis_start, x, top - _NODE_GAP + 4))
     return figure_svg(size, top + _FOOT, label, parts)
 
 

@@ -1,4 +1,4 @@
-"""Charts of one quantity over time (mailbox queues, staleness of views), and the time axis of all charts."""
+"""Charts over time (throughput, mailbox queues, staleness of views), and the time axis of all charts."""
 
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
@@ -6,6 +6,7 @@ from datetime import datetime, timedelta
 
 from markupsafe import Markup
 
+from sim.measure.throughput import Throughput
 from sim.report.figures.canvas import (
     Scale,
     Size,
@@ -16,8 +17,8 @@ from sim.report.figures.canvas import (
     grid_line,
     joined,
     line,
-    number,
     round_ticks,
+    step_curve,
     text,
     time_step_s,
 )
@@ -35,16 +36,21 @@ _IN_SECONDS_S = 1_000
 
 @dataclass(frozen=True, slots=True)
 class Tick:
-    """A tick of the time axis, at a round time of day."""
+    """A tick of the time axis, at a round time."""
 
     since_start_s: float
     """Position of the tick, in seconds of the scenario's time since the start."""
     words: str
 
 
-def clock_ticks(start: datetime, span_s: float, wanted: int) -> list[Tick]:
-    """Return about as many round times of day as wanted, between ``start`` and ``span_s`` later."""
+def clock_ticks(start: datetime | None, span_s: float, wanted: int) -> list[Tick]:
+    """Return about as many round times of day as wanted, between ``start`` and ``span_s`` later.
+
+    Without ``start``, the ticks are round times since the beginning.
+    """
     step_s = time_step_s(span_s, wanted)
+    if start is None:
+        return [Tick(at * step_s, duration(at * step_s)) for at in range(int(span_s / step_s) + 1)]
     offset = start.utcoffset()
     assert offset is not None
     local_s = start.timestamp() + offset.total_seconds()
@@ -62,11 +68,13 @@ def clock_ticks(start: datetime, span_s: float, wanted: int) -> list[Tick]:
     return ticks
 
 
-def clock_axis(start: datetime, x: Scale, y: float, *, scale: float | None = None) -> Markup:
+def clock_axis(start: datetime | None, x: Scale, y: float, *, scale: float | None = None) -> Markup:
     """Draw the axis at ``y``; ``x`` maps the scenario's seconds since ``start``.
 
-    With ``scale``, the history's time in seconds is written below the times of day.
+    With ``scale``, the history's time in seconds is written below the scenario's time, unless both are the same.
     """
+    if start is None and scale == 1:
+        scale = None
     ticks = _fitting_ticks(start, x, scale)
     parts: list[str] = [line(x.at_low, y, x.at_high, y, "axis")]
     for tick in ticks:
@@ -80,7 +88,7 @@ def clock_axis(start: datetime, x: Scale, y: float, *, scale: float | None = Non
     return joined(parts)
 
 
-def _fitting_ticks(start: datetime, x: Scale, scale: float | None) -> list[Tick]:
+def _fitting_ticks(start: datetime | None, x: Scale, scale: float | None) -> list[Tick]:
     """Return as many ticks as have room for their labels."""
     ticks: list[Tick] = []
     for wanted in range(_TICKS_MAX, 1, -1):
@@ -116,14 +124,16 @@ def strip_figure(
     name: str,
     draw: Callable[[Scale, Scale], Sequence[str]],
     tick_format: str,
+    bucket_s: float | None = None,
 ) -> Markup:
     """Draw a low chart of ``values``, one per bucket. At least one value must be above 0.
 
-    ``draw`` gets two scales, for the history's seconds and for the values, and returns the marks.
+    ``draw`` gets two scales, for the history's seconds and for the values, and returns the marks. The buckets are the
+    timeline's, unless ``bucket_s`` is given.
     """
     bottom = _TOP + _HEIGHT
     run = report.run
-    span_s = len(values) * report.timeline.bucket_s
+    span_s = len(values) * (bucket_s or report.timeline.bucket_s)
     x = Scale(0, span_s, _LEFT, size.width - _RIGHT)
     ticks = round_ticks(max(values), 3)
     y = Scale(0, ticks[-1], bottom, _TOP)
@@ -135,8 +145,27 @@ def strip_figure(
         *draw(x, y),
     ]
     civil_x = Scale(0, span_s * run.scale, x.at_low, x.at_high)
-    parts.append(clock_axis(run.local_start, civil_x, bottom, scale=run.scale))
+    parts.append(clock_axis(run.axis_start, civil_x, bottom, scale=run.scale))
     return figure_svg(size, bottom + _FOOT, label, parts)
+
+
+def throughput_figure(report: Report, throughput: Throughput, size: Size, label: str) -> Markup:
+    """Draw the requests that were sent, decided and failed in the busiest second of each bucket."""
+    bucket_s = throughput.bucket_s
+    curves = {name: rates.peaks for name, rates in throughput.series.items()}
+    highest = [max(1, *counts) for counts in zip(*curves.values(), strict=True)]
+
+    def draw(x: Scale, y: Scale) -> list[str]:
+        marks: list[str] = [step_curve(peaks, bucket_s, x, y, name) for name, peaks in curves.items() if any(peaks)]
+        width = x(bucket_s) - x(0)
+        for at in range(len(highest)):
+            counts = ", ".join(f"{peaks[at]:,} {name}" for name, peaks in curves.items())
+            title = element("title", f"{report.run.both_times(at * bucket_s)}: {counts}")
+            left = x(at * bucket_s)
+            marks.append(element("rect", title, x=left, y=_TOP, width=width, height=_HEIGHT, class_="point-at"))
+        return marks
+
+    return strip_figure(report, size, label, highest, "per second", draw, ",g", bucket_s)
 
 
 def waiting_figure(report: Report, size: Size, label: str) -> Markup:
@@ -145,11 +174,7 @@ def waiting_figure(report: Report, size: Size, label: str) -> Markup:
     bucket_s = report.timeline.bucket_s
 
     def draw(x: Scale, y: Scale) -> list[str]:
-        steps = "".join(
-            f"{'L' if at else 'M'}{number(x(at * bucket_s))} {number(y(value))}H{number(x((at + 1) * bucket_s))}"
-            for at, value in enumerate(waiting)
-        )
-        return [element("path", d=steps, class_="curve ink-unavailable")]
+        return [step_curve(waiting, bucket_s, x, y, "unavailable")]
 
     return strip_figure(report, size, label, waiting, "waiting requests", draw, ",.3g")
 
@@ -166,8 +191,7 @@ def staleness_figure(report: Report, size: Size, label: str) -> Markup:
 
 def _dot(report: Report, x: Scale, y: Scale, at: int, value_ms: float) -> str:
     series = report.timeline
-    civil_ms = series.civil_start_ms + at * series.civil_bucket_ms
-    when = f"{report.run.clock(civil_ms, seconds=True)} ({duration(at * series.bucket_s)})"
+    when = report.run.both_times(at * series.bucket_s)
     title = element("title", f"{when}: staleness up to {milliseconds(value_ms)} ms")
     radius = 2.5 if value_ms else 1.5
     return element("circle", title, cx=x((at + 0.5) * series.bucket_s), cy=y(value_ms), r=radius, class_="fill-refused")

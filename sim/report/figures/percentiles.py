@@ -59,7 +59,7 @@ def percentiles_figure(report: Report, latency: LatencyOverTime, size: Size, lab
     )
     parts += (_column_to_point_at(report, column, latency.column_s, x) for column in columns)
     civil_x = Scale(0, span_s * report.run.scale, x.at_low, x.at_high)
-    parts.append(clock_axis(report.run.local_start, civil_x, _BOTTOM, scale=report.run.scale))
+    parts.append(clock_axis(report.run.axis_start, civil_x, _BOTTOM, scale=report.run.scale))
     return figure_svg(size, _BOTTOM + _FOOT, label, parts)
 
 
@@ -76,11 +76,10 @@ def _steps(latency: LatencyOverTime, percentile: str, x: Scale, y: Scale) -> Ite
 
 def _column_to_point_at(report: Report, column: LatencyColumn, column_s: float, x: Scale) -> Markup:
     """Return an invisible column with its figures as a tooltip."""
-    civil_ms = report.timeline.civil_start_ms + round(column.from_s * report.run.scale * 1000)
     figures = (
         f"p50 {milliseconds(column.p50_ms)}, p95 {milliseconds(column.p95_ms)}, p99 {milliseconds(column.p99_ms)} ms"
     )
-    title = element("title", f"{report.run.clock(civil_ms, seconds=True)}: {figures}; {count(column.count, 'request')}")
+    title = element("title", f"{report.run.clock_at(column.from_s)}: {figures}; {count(column.count, 'request')}")
     left = x(column.from_s)
     width = x(column.from_s + column_s) - left
     return element("rect", title, x=left, y=_TOP, width=width, height=_BOTTOM - _TOP, class_="point-at")

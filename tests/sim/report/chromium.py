@@ -23,6 +23,10 @@ _FLAGS = [
 
 
 _START_MS = 120_000  # on a machine that is busy
+DESKTOP_WIDTHS = (1280, 1920)
+_CLIPPED = """(tables) => tables
+    .filter((table) => table.offsetWidth > table.parentElement.clientWidth + 1)
+    .map((table) => table.innerText.slice(0, 80))"""
 
 
 @dataclass(frozen=True, slots=True)
@@ -53,7 +57,10 @@ class Visit:
 
 
 def visit(path: Path, *windows: Window) -> Iterator[Visit]:
-    """Open a page in several windows. Skips the test where there is no Chromium or no Playwright."""
+    """Open a page in several windows. Fails if a desktop's window clips a table.
+
+    Skips the test where there is no Chromium or no Playwright.
+    """
     with browser() as chromium:
         for window in windows:
             yield _look(chromium, path, window)
@@ -88,6 +95,16 @@ def open_sections(page: Any) -> None:
     page.locator("details.fold").evaluate_all("all => all.forEach((fold) => { fold.open = true; })")
 
 
+def clipped_tables(page: Any) -> list[tuple[int, str]]:
+    """Open all folded parts, and return the desktop width and the first words of each table that doesn't fit its place."""
+    page.locator("details").evaluate_all("all => all.forEach((part) => { part.open = true; })")
+    found = []
+    for width in DESKTOP_WIDTHS:
+        page.set_viewport_size({"width": width, "height": 900})
+        found += [(width, words) for words in page.locator("table").evaluate_all(_CLIPPED)]
+    return found
+
+
 def _how(window: Window) -> dict[str, Any]:
     size = {"width": window.width, "height": 900}
     return {"viewport": size, "color_scheme": window.scheme, "java_script_enabled": window.javascript}
@@ -111,5 +128,7 @@ def _look(chromium: Any, path: Path, window: Window) -> Visit:
         target.first.hover(force=True)  # whatever lies above it says something, too
         found.tip = page.inner_text(".tip")
     found.charts = page.locator(".live canvas >> visible=true").count()
+    if window.width >= DESKTOP_WIDTHS[0]:
+        assert clipped_tables(page) == []
     context.close()
     return found

@@ -1,8 +1,11 @@
 """``report.html`` in a browser: nothing is fetched, nothing fails, nothing stands out."""
 
+from pathlib import Path
+
 import pytest
 
-from tests.sim.report.chromium import Window, opened, visit
+from tests.sim.cli.commands import recarga
+from tests.sim.report.chromium import Window, clipped_tables, opened, visit
 from tests.sim.report.conftest import Reported
 from tests.sim.report.sample_runs import RUNS
 
@@ -23,6 +26,24 @@ def test_a_page_opens_without_errors_and_without_the_network(reported: Reported,
         assert all(
             heading in found.text for heading in ("Drivers", "Chargers", "Promises and limits", "Latency", "Glossary")
         )
+
+
+def test_a_load_test_shows_whole_tables_and_the_time_since_its_start(tmp_path: Path) -> None:
+    """Twelve nodes and a frozen crowd make the tables wide."""
+    (tmp_path / "wide.yaml").write_text(
+        "name: wide\n"
+        "time: {duration_s: 30}\n"
+        "network: {nodes: 12, points_per_node: 1}\n"
+        "fleet: {crowds: [{drivers: 30, every_s: 3, point: server1.p1}]}\n"
+        "faults: [{kind: pause, node: server1, at_s: 12, for_s: 3}]\n"
+    )
+    recarga("run", tmp_path / "wide.yaml", "--out", tmp_path / "out")
+    with opened(tmp_path / "out" / "report.html", Window(1280)) as page:
+        assert page.locator("#crowds .scroll + figure .fault >> visible=true").count() == 1
+        assert clipped_tables(page) == []
+        labels = page.evaluate("timeSeries[0].axes[0].values(null, [timeSeries[0].scales.x.min, 12, 720], 0, 0, 1)")
+        assert labels == ["0 s", "12 s", "12 min"]
+        assert page.inner_text(".watch-clock").startswith("00:0")
 
 
 def test_a_figure_says_its_values_when_pointed_at(reported: Reported) -> None:
