@@ -43,8 +43,8 @@ def test_the_answer_compares_the_safe_strategies_in_the_busiest_setting(tmp_path
     """``none`` has the highest goodput here, and must not win."""
     gist, figures = swept(tmp_path, USUAL).answer.split(". ")
     assert gist == "Only “none” booked a point twice; of the other strategies, mailbox had the highest goodput"
-    assert " 20: mailbox 1,800 per h, " in figures
-    assert "; row_lock 800 per h, " in figures
+    assert " 20: mailbox 0.5 per s, " in figures
+    assert "; row_lock 0.222 per s, " in figures
 
 
 @pytest.mark.parametrize(

@@ -27,7 +27,7 @@ def test_of_few_requests_there_is_no_99th_percentile(reported: Reported, ordinar
 
 def test_demand_has_its_peak_and_what_was_accepted(reported: Reported, ordinary: Report) -> None:
     assert captions.demand_caption(reported("one_second")[0]).startswith(
-        "Booking requests over time (peak 1 per 0.1 s at "
+        "Booking requests over time (peak 2 per second at "
     )
     accepted = f"{100 * ordinary.bookings.accepted / ordinary.bookings.offered:.1f} % accepted)"
     assert captions.demand_caption(ordinary).endswith(accepted)

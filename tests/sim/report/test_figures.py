@@ -100,8 +100,7 @@ def test_a_single_slow_request_is_seen_in_a_heatmap() -> None:
     assert shade(1, 1) == 1
 
 
-@pytest.mark.parametrize(("peak", "per"), [(60, "second"), (6, "minute"), (1, "minute"), (0, "second")])
-def test_rates_are_told_in_a_unit_in_which_the_peak_is_something(report: Report, peak: int, per: str) -> None:
-    """0.06 per second is nobody's way of saying 4 a minute."""
-    series = replace(report.timeline, bucket_s=60.0, offered=[0, peak])
-    assert rate_of(series).per == per
+@pytest.mark.parametrize(("load_s", "per", "rate"), [(600, "second", 2), (3_600, "second", 2), (7_200, "hour", 7_200)])
+def test_the_unit_of_a_rate_follows_the_length_of_the_load(report: Report, load_s: int, per: str, rate: int) -> None:
+    unit = rate_of(replace(report.timeline, bucket_s=60.0, load_s=load_s))
+    assert (120 * unit.factor, unit.per) == (pytest.approx(rate), per)
