@@ -99,7 +99,7 @@ def test_without_the_mailbox_the_replay_opens_at_a_double_booking_and_works_by_k
         assert "“No double booking” was broken at" in page.inner_text(".watch-notices")
         assert page.locator(".watch-violation").count() > 0
         assert page.evaluate("document.documentElement.scrollWidth") == 390
-        page.get_by_label("Jump to").select_option(label="07:12:00 server1 was killed.")
+        page.get_by_label("Jump to").select_option(label="00:12:00 server1 was killed.")
         assert "server1 is dead." in page.inner_text(".watch-now")
         page.get_by_label("Time", exact=True).press("ArrowLeft")
         assert "dead" not in page.inner_text(".watch-now")
