@@ -141,7 +141,7 @@ def _text(progress: "RunProgress", speed: float | None) -> str:
         return f"{recent.requests_per_s:,.0f} requests/s, {p99}, {count(recent.errors, 'error')}, {done}"
     hours, minutes = divmod(int(progress.civil_s) // 60, 60)
     parts = [
-        f"{hours}:{minutes:02d} h",
+        f"{hours}:{minutes:02d} h" if hours or minutes else f"{progress.civil_s:.0f} s",
         *([] if speed is None else [f"{speed:,.0f}x"]),
         *([f"{progress.departed:,}/{count(progress.vehicles, 'vehicle')} done"] if progress.vehicles else []),
         count(progress.requests, "request"),

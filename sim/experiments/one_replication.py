@@ -16,6 +16,7 @@ from sim.experiments.replication import Result, Task
 from sim.history import select_history
 from sim.measure.recording import SharedReading
 from sim.measure.run_metadata import MODEL, generator_health
+from sim.report.answers import explanation_words
 from sim.report.build import is_unplayed, report_of
 from sim.report.check_runner import run_checks
 from sim.report.findings import Facts, Finding, decide
@@ -114,7 +115,11 @@ def _played(task: Task, loaded: LoadedScenario, folder: RunFolder, started_s: fl
     if task.has_nodes:
         found.figures[DOUBLE_BOOKINGS] = report.promises["P1"].double_bookings
     margins = margins_of(report.slo, files, records, found.from_s, select_history(folder.history, ("fate",)))
-    verdict: dict[str, Any] = {"verdict": report.verdict, "explanation": report.explanation, "trace_hash": trace_hash}
+    verdict: dict[str, Any] = {
+        "verdict": report.verdict,
+        "explanation": explanation_words(report),
+        "trace_hash": trace_hash,
+    }
     return _result(
         task, loaded, found, started_s, report.findings, **verdict, margins=margins, notes=report.notes, report=page
     )

@@ -35,7 +35,9 @@ def strategy_answer(axes: Sequence[AxisRow], cells: Sequence[CellRow]) -> str:
     safety = f"Only {culprits} booked a point twice; of the other strategies," if unsafe else _ALL_SAFE
     where = f" with {titled(other_axes, busiest)}" if busiest else ""
     figures = "; ".join(map(_figures, rivals))
-    return f"{safety} {_leaders(rivals)}. Goodput and p99{where}: {figures}."
+    is_only_one_left = unsafe and len(rivals) == 1
+    outcome = f"Only {culprits} booked a point twice" if is_only_one_left else f"{safety} {_leaders(rivals)}"
+    return f"{outcome}. Goodput and p99{where}: {figures}."
 
 
 def _leaders(rivals: Sequence[CellRow]) -> str:

@@ -224,7 +224,7 @@ def align(exchanges: Sequence[Exchange], strategy: str) -> list[Exchange]:
             for before, after in pairwise(exchange for exchange in versioned if exchange.is_accepted):
                 if before.overlaps(after) and after.sent_ns < before.done_ns:
                     _overlap(before, after)
-        _keep_order(versioned)
+        _keep_order(versioned, is_fifo=strategy == "mailbox")
     for exchange in exchanges:
         if has_lock and exchange.error == BUSY and (holder := lock_holder(exchange, exchanges)) is not None:
             margin_ns = holder.stay_ns // 10
@@ -233,10 +233,15 @@ def align(exchanges: Sequence[Exchange], strategy: str) -> list[Exchange]:
     return sorted(exchanges, key=lambda exchange: exchange.decided_ns)
 
 
-def _keep_order(versioned: Sequence[Exchange]) -> None:
-    """Put each decision strictly after the decision before it. Versions are facts, whereas times are rounded and inferred."""
+def _keep_order(versioned: Sequence[Exchange], *, is_fifo: bool) -> None:
+    """Put each decision strictly after the decision before it, and with ``is_fifo`` each arrival too.
+
+    Versions are facts, whereas times are rounded and inferred.
+    """
     for before, after in pairwise(versioned):
         after.arrived_ns += max(0, before.decided_ns + 1 - after.decided_ns)
+        if is_fifo:
+            after.arrived_ns = max(after.arrived_ns, before.arrived_ns + 1)
 
 
 def lock_holder(refused: Exchange, exchanges: Sequence[Exchange]) -> Exchange | None:

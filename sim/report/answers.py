@@ -354,7 +354,7 @@ def _kept_promises(report: Report) -> list[str]:
 
 
 def explanation_words(report: Report) -> str:
-    """Return the verdict's explanation for the page.
+    """Return the verdict's explanation for the page and for sweeps.
 
     Unlike the explanation in ``report.json``, this text claims no untested promise as kept.
     """

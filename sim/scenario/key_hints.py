@@ -23,6 +23,7 @@ _SYNONYMS = {
     "fleet.ramp": "stages rampup rampuserspersec inject injection shape executor",
     "fleet.crowds": "crowd races contention spike burst atonceusers concurrency",
     "fleet.crowds[].drivers": "size",
+    "fleet.crowds[].every_s": "rate rps interval",
     "fleet.crowds[].at_s": "after from",
     "fleet.arrivals[].from_s": "after",
     "fleet.classes": "scenarios tasks userclasses",

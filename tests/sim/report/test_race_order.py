@@ -27,6 +27,9 @@ def check_order(texts):
 
     versions = [int(found[1]) for text in texts if (found := re.search(r"version 1-(\d+)", text))]
     assert versions == sorted(versions)
+    entered = [text[0] for text in texts if "enters the mailbox" in text]
+    decisions = re.findall(r"\b([A-E]) (?:gets the window|is refused)", "\n".join(texts))
+    assert [who for who in entered if who in decisions] == [who for who in decisions if who in entered]
     for at, text in enumerate(texts):
         if decided := re.search(r"\b([A-E]) (gets the window|is refused)", text):
             who = decided[1]
