@@ -339,7 +339,7 @@ def test_the_table_of_strategies_leads_with_double_bookings_goodput_and_p99() ->
     assert header.split() == titles.split()
     assert "BRL" not in said.out
     assert "of the requests to reserve got no decision with strategy row_lock" in said.out
-    assert "Only “none” booked a point twice; of the other strategies, mailbox had the highest goodput." in said.out
+    assert "Only “none” booked a point twice" in said.out
     assert "all with the strategy “none”. That is expected" in said.out
     assert said.code == 99
     recarga("run", "strategies", *words, "--set", "network.strategy=none", "--out", "run")

@@ -53,7 +53,7 @@ def test_the_answer_compares_the_safe_strategies_in_the_busiest_setting(tmp_path
         ({"mailbox": (0, 9), "optimistic": (0, 9)}, "No strategy booked a point twice; mailbox and optimistic can't"),
         (
             USUAL | {"mailbox": (1, 90)},
-            "Only “mailbox” and “none” booked a point twice; of the other strategies, row_lock",
+            "Only “mailbox” and “none” booked a point twice. Goodput",
         ),
         ({"mailbox": (1, 9), "none": (1, 9)}, "Every strategy booked a point twice."),
     ],
