@@ -199,3 +199,26 @@ def test_a_request_that_is_running_when_the_old_backup_is_detected_is_not_acknow
         assert is_forked(await ask(small, owner, owner, 1))
 
     played(tmp_path, body)
+
+
+@pytest.mark.parametrize("is_restored", [True, False])
+def test_a_single_lost_event_is_noticed_after_a_minute_and_a_crash_is_no_restore(tmp_path, is_restored):
+    async def body(small):
+        owner, other = hosts(small)
+        begin = small.world.fault_injector.begin
+        await asyncio.sleep(70)
+        mend = begin(small.fault(Restore, kind="restore", node=owner.id, old_s=OLD_S)) if is_restored else None
+        assert (await ask(small, owner, owner, 1)).status == 201
+        await asyncio.sleep(60)
+        mend = mend or begin(small.fault(Crash, kind="crash", node=owner.id))
+        mending = asyncio.ensure_future(mend())
+        await until(lambda: not owner.is_listening)
+        await until(lambda: owner.is_listening)
+        assert is_forked(await ask(small, owner, owner)) == is_restored
+        await mending
+        await asyncio.sleep(120)
+        questions = running(other).anti_entropy.questions
+        await asyncio.sleep(600)
+        assert running(other).anti_entropy.questions == questions, "a quiet node is left alone"
+
+    SmallWorld(tmp_path).play(body)
