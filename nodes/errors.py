@@ -195,12 +195,12 @@ class StoreForeign(StoreError):
 
 
 class StoreFurther(StoreError):
-    """The present database has more events (``ver``) than the copy that shall replace it (``copy_ver``)."""
+    """The present database has changes that a restore would lose. ``losses`` counts the changes by kind of record."""
 
-    def __init__(self, path: str, ver: int, copy_ver: int) -> None:
-        super().__init__(
-            path, f"it has events up to ver {ver}, the copy up to {copy_ver}; --discard-newer gives up the newer ones"
-        )
+    def __init__(self, path: str, ver: int, copy_ver: int, losses: dict[str, int] | None = None) -> None:
+        losses = losses or {"events": ver - copy_ver}
+        counts = ", ".join(f"{kind}: {count}" for kind, count in losses.items())
+        super().__init__(path, f"it has changes that the backup lacks ({counts}); --discard-newer gives them up")
         self.ver = ver
         self.copy_ver = copy_ver
 

@@ -255,6 +255,10 @@ _SENTENCES = {
     AlertKind.DATABASE_LOCKED: "Node {subject} refuses requests, because another program holds its database's write lock",
     AlertKind.BILLS_MISDATED: "A wrong clock has dated {details.fault}. Check the prices, and dismiss this alert",
     AlertKind.BROKER_FAILING: "Node {subject} cannot gossip: {details.fault}",
+    AlertKind.DATABASE_RESTORED: (
+        "Node {subject} was restored from a backup of {details.fault}. "
+        "Check the bookings, cards, blocks, tariffs and bills since then, and dismiss this alert"
+    ),
     AlertKind.RIVAL_CLAIM: "{subject} says that {details.fault}; stop this node if it runs twice, or on an old copy",
     AlertKind.BILL_DISPUTED: "Bills between this node and {subject} are refused or disputed, such as {details.bill_id}",
     AlertKind.CARD_CLAIMED_TWICE: "{subject} and another company claim the same card, which is refused",

@@ -48,9 +48,12 @@ def alerts_router(handler: RequestHandler, monitor: AlertMonitor) -> APIRouter:
             return await handler.answer_at(http, asked, own, ignores_lock=True)
         return await handler.answer(http, lambda: _of_network(node, monitor, caller_of(http)))
 
-    @api.delete("/alerts/{id}", "dismissAlert", "Dismiss an alert about a bill", OPERATORS, AlertList)
+    @api.delete("/alerts/{id}", "dismissAlert", "Dismiss an alert about a bill or a restore", OPERATORS, AlertList)
     async def dismiss_alert(http: HttpRequest, alert_id: _AlertPath) -> Response:
-        """Closes an open `doubtful_bill`, `stop_missing` or `bills_misdated` alert. Returns its node's open alerts."""
+        """Closes an open `doubtful_bill`, `stop_missing`, `bills_misdated` or `database_restored` alert.
+
+        Returns its node's open alerts.
+        """
 
         async def answer() -> Answer:
             monitor.dismiss(alert_id)

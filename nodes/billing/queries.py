@@ -33,6 +33,7 @@ from nodes.store.models import (
     JournalRow,
     OldChargeRow,
     PointRow,
+    RestoreRow,
     SessionRow,
 )
 from nodes.store.queries import all_records
@@ -89,9 +90,10 @@ class Subtotal(NamedTuple):
 
 
 def load(start: Start) -> Loaded:
-    """Return the last bill's number, and the sessions waiting for a bill."""
+    """Return the last bill's number, even if a restore has lost that bill, and the sessions waiting for a bill."""
     last = start.connection.scalar(select(func.max(BillRow.number)))
-    return Loaded(last or 0, all_records(start.connection, DueBill, DueBillRow))
+    last_before_restore = start.connection.scalar(select(func.max(RestoreRow.last_issued_bill)))
+    return Loaded(max(last or 0, last_before_restore or 0), all_records(start.connection, DueBill, DueBillRow))
 
 
 def list_bills(connection: Connection, query: BillQuery) -> list[tuple[Bill, str | None]]:

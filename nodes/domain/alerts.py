@@ -28,6 +28,8 @@ class AlertKind(StrEnum):
     """The machine's clock has leapt, or points are in the future after such a leap. `fault` gives the times."""
     BILLS_MISDATED = "bills_misdated"
     """Bills have the dates of a wrong clock. The subject is the first bill. `fault` names the bills."""
+    DATABASE_RESTORED = "database_restored"
+    """The node's database was restored from a backup. `fault` is the backup's time."""
     UNPRICED_ENERGY = "unpriced_energy"
     """Energy has no price. The subject is the version of a tariff."""
     BILLING_FAILED = "billing_failed"
@@ -65,7 +67,7 @@ class AlertKind(StrEnum):
     """Another program holds the write lock of the node's SQLite file."""
 
 
-DOUBTS = (AlertKind.DOUBTFUL_BILL, AlertKind.STOP_MISSING, AlertKind.BILLS_MISDATED)
+DOUBTS = (AlertKind.DOUBTFUL_BILL, AlertKind.STOP_MISSING, AlertKind.BILLS_MISDATED, AlertKind.DATABASE_RESTORED)
 """The kinds of alert that stay open until an operator has dealt with them."""
 
 

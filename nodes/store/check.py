@@ -54,7 +54,8 @@ _RULES = (
     (
         "bill",
         """select prior + 1, number - 1 from (select number, coalesce(lag(number) over (order by number), 0) as prior
-        from bill) b where number > prior + 1""",
+        from bill) b where number > prior + 1
+        and (prior, number - 1) not in (select last_kept_bill, last_issued_bill from restore)""",
         "the bills {} to {} are missing",
     ),
     (
@@ -156,9 +157,11 @@ def _check(connection: Connection, node_id: str | None, checked: Checked) -> Non
         for model in Row.__subclasses__():
             checked.findings += islice(_bad_rows(connection, model), _FINDINGS_MAX)
     removed_ver = connection.scalar(text("select max(removed_ver) from retention")) if "retention" in tables else 0
+    no_restores = "" if "restore" in tables else "with restore (last_kept_bill, last_issued_bill) as (select 0, 0)"
     for table, violations, words in _RULES:
         if table in tables:
-            found = connection.execute(text(f"{violations} limit {_FINDINGS_MAX}"), {"removed_ver": removed_ver or 0})
+            query = text(f"{no_restores} {violations} limit {_FINDINGS_MAX}")
+            found = connection.execute(query, {"removed_ver": removed_ver or 0})
             checked.findings += (words.format(*row) for row in found)
 
 

@@ -39,7 +39,7 @@ def restore(
         bool,
         typer.Option(
             "--discard-newer",
-            help="Replace the database even if it has more events than the backup. These events are lost.",
+            help="Replace the database even if it has changes that the backup lacks. These changes are lost.",
         ),
     ] = False,
     json: Json = False,

@@ -32,11 +32,11 @@ async def _dismiss(
         str,
         typer.Argument(
             metavar="SUBJECT",
-            help="Id of a session or a bill; or of a station, to close all such alerts of that station.",
+            help="Id of a session, a bill or a restored node; or of a station, to close all such alerts of that station.",
         ),
     ],
 ) -> None:
-    """Close alerts about doubtful bills, and leave the bills unchanged."""
+    """Close alerts about doubtful bills or a restore, and leave the bills unchanged."""
     from nodes.clients.alert_api import Alert
     from nodes.domain.alerts import DOUBTS
 

@@ -153,7 +153,9 @@ class Bill:
     """
 
     id: BillId = ""
-    number: Annotated[int, Value("sequence number among the node's bills and credits, without gaps", 17)] = 0
+    number: Annotated[
+        int, Value("sequence number among the node's bills and credits; only a restore leaves a gap", 17)
+    ] = 0
     kind: BillKind = BillKind.BILL
     cause: BillCause = BillCause.SESSION
     session_id: SessionId | None = None

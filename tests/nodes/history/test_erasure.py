@@ -69,6 +69,7 @@ partner_bill: id partner month bill_id contract_id point_id booking_id credits c
 partner_bill: cdr_location
 reading: session_id
 reservation: point_id status trip_id trip_points currency reason tariff_id time_zone entry_id asked_connector replaces
+restore: digest discarded_digest
 retention: id file
 clock_mark: id point_lags
 session: point_id reservation_id status currency reason station_id transaction_id stop_reason tariff_id time_zone curve states

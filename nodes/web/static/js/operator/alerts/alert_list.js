@@ -36,6 +36,7 @@ const URGENCY = [
   "no_standby",
   "archive_unwritable",
   "disk_filling",
+  "database_restored",
   "rival_claim",
   "clock_in_doubt",
   "database_locked",
@@ -69,7 +70,7 @@ function fillRow(row, alert) {
   row.dataset.alert = alert.id;
   row.dataset.node = alert.node;
   const [, dismissButton, clockButton] = row.children;
-  dismissButton.hidden = ![...DOUBTS, "bills_misdated"].includes(kind);
+  dismissButton.hidden = ![...DOUBTS, "bills_misdated", "database_restored"].includes(kind);
   clockButton.hidden = kind !== "clock_in_doubt";
   setProp(row.firstChild, "href", hrefOf(alert));
   setText(row.querySelector("strong"), tOrNull(key, values) ?? alert.text);
