@@ -36,6 +36,7 @@ class Window:
     width: int
     scheme: Literal["light", "dark"] = "light"
     javascript: bool = True
+    tables_may_scroll: bool = False
 
 
 @dataclass(slots=True)
@@ -128,7 +129,7 @@ def _look(chromium: Any, path: Path, window: Window) -> Visit:
         target.first.hover(force=True)  # whatever lies above it says something, too
         found.tip = page.inner_text(".tip")
     found.charts = page.locator(".live canvas >> visible=true").count()
-    if window.width >= DESKTOP_WIDTHS[0]:
-        assert clipped_tables(page) == []
+    if window.width >= DESKTOP_WIDTHS[0] and not window.tables_may_scroll:
+        assert not (clipped := clipped_tables(page)), clipped
     context.close()
     return found

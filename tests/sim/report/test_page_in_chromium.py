@@ -19,7 +19,8 @@ ZOOMS = "() => window.timeSeries.map((chart) => `${chart.scales.x.min} ${chart.s
 def test_a_page_opens_without_errors_and_without_the_network(reported: Reported, name: str) -> None:
     """At a desk and on a phone, with scripts and without."""
     path = reported(name)[1] / "report.html"
-    for found in visit(path, Window(1280), Window(380), Window(380, javascript=False)):
+    desktop = Window(1280, tables_may_scroll=name == "hostile_names")  # even its currency is a line of HTML
+    for found in visit(path, desktop, Window(380), Window(380, javascript=False)):
         assert found.console == []
         assert found.requests == []
         assert found.overflow_px == 0
