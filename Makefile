@@ -138,6 +138,7 @@ node_modules/.package-lock.json: package-lock.json
 	$(BIN)/ruff check .
 	$(BIN)/ruff format --check .
 	$(BIN)/python -m tests.assignments
+	$(BIN)/python -m tests.unsupervised_tasks
 	$(BIN)/mypy
 	$(BIN)/lint-imports --config pyproject.toml
 	$(BIN)/python -m tests.vulnerabilities

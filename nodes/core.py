@@ -95,8 +95,6 @@ class Core:
     Features and routes see a node as this class, so they can't reach a feature that they weren't given.
     """
 
-    _disconnecting: asyncio.Task[None] | None = None
-
     def __init__(
         self,
         config: NodeConfig,
@@ -126,7 +124,7 @@ class Core:
         self.lease = lease
         self.random_bytes = random_bytes
         self.failed: asyncio.Future[StoreError] = asyncio.get_running_loop().create_future()
-        """Future that completes, with the error, when the store has failed and the node must stop."""
+        """Future that completes, with the error, when the store or a vital task has failed and the node must stop."""
 
         self.events = events = NodeEvents()
         self.roaming: ExtensionPoint[Roaming] = ExtensionPoint(NoRoaming())
@@ -156,8 +154,13 @@ class Core:
             buggify=faults,
             transactions=transactions,
         )
-        self.admission = Admission(config, queue_clock or clock, self.actor.has_backlog)
-        self.fair_queue = FairQueue(queue_clock or clock, lambda: self.actor.in_flight > 0)
+        self.supervisor = self.actor.supervisor
+        """The root of the supervisors through which all background tasks start."""
+        if lease is not None:
+            self.supervisor.adopt(lease.supervisor)
+        queue_clock = self.supervisor.vital_timers("admission", queue_clock or clock)
+        self.admission = Admission(config, queue_clock, self.actor.has_backlog)
+        self.fair_queue = FairQueue(queue_clock, lambda: self.actor.in_flight > 0)
         self.started_ms = clock.now_ms()
         self._build_cluster(peers if lease is None else LeasedPeers(peers, lease), key_limits, faults)
         self._build_requests(faults)
@@ -201,11 +204,14 @@ class Core:
             on_replaced=lambda peer_id: self.peers.retry_now(peer_id),  # noqa: PLW0108 - self.peers is set below
             rivals=self.rivals,
             has_broker=self.bus is not None,
+            supervisor=self.supervisor.child(),
         )
         self.peers = CircuitBreakerPeers(self.membership.peers, clock, limits)
         self.membership.peers.on_answer.add(self.peers.answered)
         self.replication = ReplicationEndpoint(self.actor, self.store, self.view, self.publisher, clock, limits)
-        self.anti_entropy = AntiEntropy(node_id, clock, self.membership.peers, self.view, limits)
+        self.anti_entropy = AntiEntropy(
+            node_id, clock, self.membership.peers, self.view, limits, self.supervisor.child()
+        )
         self.rollback_detector = RollbackDetector(
             node_id,
             clock,
@@ -215,6 +221,7 @@ class Core:
             self.replication.position,
             events.forked,
             self.rivals,
+            self.supervisor.child(),
         )
 
     def _build_requests(self, faults: Buggify | None) -> None:
@@ -233,7 +240,7 @@ class Core:
             rollback_detector=self.rollback_detector,
             membership=self.membership,
             fencing=self.fencing,
-            peers=QueuedPeers(self.peers, clock, limits),
+            peers=QueuedPeers(self.peers, self.supervisor.vital_timers("forwarding", clock), limits),
             buggify=faults,
             roaming=self.roaming,
         )
@@ -244,7 +251,7 @@ class Core:
         route_core_requests(self.dispatcher, self.actor, self.replication, self.driver_bookings)
         self.dispatcher.guard(KINDS, Guests(self.rivals, self.roaming).check)
         self.event_stream = EventStream(readers_max=limits.streams_max, backlog=limits.stream_backlog)
-        self.watchers = Watchers(self.bus, config.cluster, self.view)
+        self.watchers = Watchers(self.bus, config.cluster, self.view, self.supervisor.child())
         self.bus_listener = NodeBusListener(
             self.actor, self.view, self.membership, self.publisher, self.point_index, self.event_stream, clock
         )
@@ -352,7 +359,7 @@ class Core:
         self.actor.timers.stop()
         self.membership.prober.stop_sending()
         if self.bus is not None:
-            self._disconnecting = asyncio.create_task(self.bus.stop())
+            self.supervisor.once("broker_disconnection", self.bus.stop)
 
     def _on_forked(self, reason: str) -> None:
         _log.critical(

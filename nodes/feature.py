@@ -23,7 +23,10 @@ class Feature:
     3. ``on_stop``, while requests in flight may still write.
     4. ``on_drained``, when no request is in flight, and the journal is on disk.
 
-    Steps 2 to 4 come without step 1 if the node's start fails, or the node is forked. ``nodes.util.tasks.end`` ends a task, if any.
+    Steps 2 to 4 come without step 1 if the node's start fails, or the node is forked.
+
+    A feature starts its background tasks through ``core.supervisor.child()``, and calls that supervisor's ``halt`` in
+    ``on_halt`` and ``stop`` in ``on_stop``. The node ends any task that is left after step 4.
 
     A node in virtual time mostly has no HTTP API. So ``routers`` and ``metrics`` import their modules only when called.
     """

@@ -204,6 +204,10 @@ class _State(Collector):
         yield self._broker_refusals()
         yield counter("recarga_journal_commits", "Group commits, with one fsync each", journal.commits)
         yield counter("recarga_journal_records", "Events and cached responses written to disk", journal.records)
+        failed = CounterMetricFamily("recarga_task_failures", "Failures of background tasks", labels=["task"])
+        for name, failures in sorted(node_actor.supervisor.failures.items()):
+            failed.add_metric([name], failures.total)
+        yield failed
         for source in node.metric_sources:
             yield from source()
         gossip = CounterMetricFamily("recarga_gossip_heard", "Gossip messages received", labels=["outcome"])

@@ -145,8 +145,16 @@ class Conditions:
         yield from self._of_disks(known, now_ms)
         yield from self._of_standbys(known, now_ms)
         yield from self._of_billing(known, now_ms)
+        yield from self.of_tasks(now_ms)
         for source in self._sources:
             yield from source(now_ms)
+
+    def of_tasks(self, now_ms: int) -> Iterator[Condition]:
+        """Yield a problem for each background task that keeps failing."""
+        for name, failures in self._node_actor.supervisor.failures.items():
+            if failures.are_persistent:
+                subject = f"{self._node_actor.config.node_id}/{name}"
+                yield Condition(AlertKind.TASK_FAILING, subject, now_ms, AlertDetails())
 
     def of_bill(self, bill: Bill) -> Condition | None:
         """Return a condition if a gap in a bill's tariff left energy without a price.
@@ -259,6 +267,7 @@ _SENTENCES = {
         "Node {subject} was restored from a backup of {details.fault}. "
         "Check the bookings, cards, blocks, tariffs and bills since then, and dismiss this alert"
     ),
+    AlertKind.TASK_FAILING: "The background task {subject} keeps failing; the node's log has the error",
     AlertKind.RIVAL_CLAIM: "{subject} says that {details.fault}; stop this node if it runs twice, or on an old copy",
     AlertKind.BILL_DISPUTED: "Bills between this node and {subject} are refused or disputed, such as {details.bill_id}",
     AlertKind.CARD_CLAIMED_TWICE: "{subject} and another company claim the same card, which is refused",

@@ -4,8 +4,8 @@ import asyncio
 import logging
 from collections import Counter
 from collections.abc import Callable, Sequence
-from contextlib import suppress
 from dataclasses import dataclass, field, replace
+from functools import partial
 
 import orjson
 
@@ -13,7 +13,7 @@ from nodes.actors.node_actor import NodeActor
 from nodes.alerts import queries
 from nodes.domain.alerts import WebhookMessage
 from nodes.domain.json_object import Json
-from nodes.errors import NodeBusy, StoreError
+from nodes.errors import NodeBusy
 from nodes.ocpp.times import time_text
 from nodes.ports import Clock, Outcome, Receiver
 from nodes.util.backoff import backoff
@@ -50,7 +50,7 @@ class Webhooks:
         self._clock = TrustedClock.of(clock)
         self._recovered = node_actor.recovered(queries.load).messages
         self._number = max((message.number for message in self._recovered), default=0)
-        self._tasks: list[asyncio.Task[None]] = []
+        self._supervisor = node_actor.supervisor.child()
         self._is_testing = False
 
     def start(self, receivers: Sequence[Receiver]) -> None:
@@ -65,12 +65,12 @@ class Webhooks:
         self._recovered.clear()
         if self.dropped:
             _log.warning("%d webhooks are dropped: their address is no longer configured", self.dropped)
-        self._tasks = [asyncio.create_task(self._send(receiver)) for receiver in self.receivers.values()]
+        for outbox in self.receivers.values():
+            self._supervisor.restarting("webhooks", partial(self._send, outbox))
 
     def stop(self) -> None:
         """Stop sending. A message under way is sent again by the next process."""
-        for task in self._tasks:
-            task.cancel()
+        self._supervisor.halt()
 
     def queue(self, key: str, event: str, alerts: Sequence[Json]) -> None:
         """Add messages with these alerts for a receiver."""
@@ -135,26 +135,25 @@ class Webhooks:
     async def _send(self, outbox: _Outbox) -> None:
         failures = 0
         name = outbox.receiver.name
-        with suppress(StoreError):  # the node says why, and stops
-            while True:
-                outbox.wake.clear()
-                failed = await self._send_waiting(outbox)
-                if failed is None:
-                    failures = 0
-                    await outbox.wake.wait()
-                    continue
-                if failed.status == _GONE:
-                    _log.error("webhook to %s: HTTP 410; it gets no more until the node's next start", name)
-                    return
-                pause_s = backoff(*self._limits.webhook_retry_s, failures)
-                failures += 1
-                _log.warning("webhook to %s has failed, and will be repeated: %s", name, failed.error)
-                timer = self._clock.call_later_s(pause_s, outbox.wake.set)
-                try:
-                    await self._clock.sleep_s(min(failed.retry_after_s, _RETRY_AFTER_S_MAX))
-                    await outbox.wake.wait()
-                finally:
-                    timer.cancel()
+        while True:
+            outbox.wake.clear()
+            failed = await self._send_waiting(outbox)
+            if failed is None:
+                failures = 0
+                await outbox.wake.wait()
+                continue
+            if failed.status == _GONE:
+                _log.error("webhook to %s: HTTP 410; it gets no more until the node's next start", name)
+                return
+            pause_s = backoff(*self._limits.webhook_retry_s, failures)
+            failures += 1
+            _log.warning("webhook to %s has failed, and will be repeated: %s", name, failed.error)
+            timer = self._clock.call_later_s(pause_s, outbox.wake.set)
+            try:
+                await self._clock.sleep_s(min(failed.retry_after_s, _RETRY_AFTER_S_MAX))
+                await outbox.wake.wait()
+            finally:
+                timer.cancel()
 
     async def _send_waiting(self, outbox: _Outbox) -> Outcome | None:
         """Send the waiting messages in order, up to the first failure that blocks later messages.

@@ -5,9 +5,9 @@ agree on the placement, and nothing is retained at the broker, which would hand 
 retained messages.
 """
 
-import asyncio
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
+from functools import partial
 
 from nodes.actors.node_actor import NodeActor
 from nodes.cluster.gossip.messages import split_by_size
@@ -19,7 +19,6 @@ from nodes.errors import BusError, StoreError
 from nodes.ports import Clock, JournalEvent, Timer
 from nodes.responses.record_json import availability_json
 from nodes.util.long_work import paced
-from nodes.util.tasks import end
 
 _NO_CELL = 0
 """Placeholder for the cell of a point without a location. No area covers this cell."""
@@ -55,8 +54,7 @@ class Feeds:
         self._unrepeated: dict[str, None] = {}
         """Holders that have got changes since the hashes were last repeated."""
         self._repeating: Timer | None = None
-        self._sending: asyncio.Task[None] | None = None
-        self._is_stopped = False
+        self._supervisor = node_actor.supervisor.child()
 
     def subscribe(self, holder: str, area: Area) -> PointsHash | None:
         """Feed a holder an area from now on, and return the present hash of the area's points.
@@ -109,16 +107,14 @@ class Feeds:
 
     async def stop(self) -> None:
         """Stop sending feeds."""
-        self._is_stopped = True
         if self._repeating is not None:
             self._repeating.cancel()
-        await end(self._sending)
+        await self._supervisor.stop()
 
     def _note(self, point_ids: Iterable[str]) -> None:
         self._changed.update(dict.fromkeys(point_ids))
-        is_sending = self._sending is not None and not self._sending.done()
-        if self._publisher is not None and not self._is_stopped and not is_sending:
-            self._sending = asyncio.create_task(self._run(self._publisher))
+        if self._publisher is not None:
+            self._supervisor.restarting("feeds", partial(self._run, self._publisher), key="feeds")
 
     def _sort_changes(self) -> None:
         """Enter each changed point into the feeds that cover the point's present or former location."""

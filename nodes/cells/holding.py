@@ -50,7 +50,7 @@ class Holding:
         self._node_id = node_actor.config.node_id
         self._limits = node_actor.config.limits
         self._view = view
-        self._clock = clock
+        self._clock = node_actor.supervisor.restarting_timers("placement", clock)
         self._since_s: float | None = None
         """Since when the placement is in force; None: none was decided yet."""
         self._gathering: Timer | None = None

@@ -6,7 +6,6 @@ standby takes over only after a silence of ``takeover_silence_s``, which is long
 about the same speed, not the same time.
 """
 
-import asyncio
 import logging
 from collections.abc import Callable, Sequence
 from math import inf
@@ -17,7 +16,7 @@ from nodes.errors import BusError, Draining, StoreError, StoreFailed
 from nodes.ports import Bus, BusListener, Clock, Message, Peers
 from nodes.requests.request import Request
 from nodes.responses.answer import Answer
-from nodes.util.tasks import end
+from nodes.util.supervisor import Supervisor
 
 _log = logging.getLogger(__name__)
 
@@ -56,7 +55,9 @@ class Lease:
         self._until_s = -inf
         self._on_lost: Callable[[StoreError], None] | None = None
         """The callback for a lost lease; None before ``start`` and after ``revoke``."""
-        self._task: asyncio.Task[None] | None = None
+        self.supervisor = Supervisor()
+        """The supervisor of the renewals, which begin before the node is built. The node adopts this supervisor."""
+        self.supervisor.on_fatal.add(self._lose)
 
     @property
     def is_valid(self) -> bool:
@@ -75,20 +76,19 @@ class Lease:
         """
         self._on_lost = on_lost
         await self._renew()
-        self._task = asyncio.create_task(self._keep())
+        self.supervisor.vital("lease", self._keep)
 
     def revoke(self) -> None:
         """Invalidate the lease for good. The lock stays taken."""
         self._until_s = -inf
         self._on_lost = None
-        if self._task is not None:
-            self._task.cancel()
+        self.supervisor.halt()
 
     async def release(self) -> None:
         """Invalidate the lease, and let a standby take over."""
         self.is_released = True
         self.revoke()
-        await end(self._task)
+        await self.supervisor.stop()
         await self.lock.release()
 
     async def _keep(self) -> None:
@@ -109,7 +109,7 @@ class Lease:
             timer.cancel()
         if self._on_lost is None:
             return
-        if self._task is not None and not self.is_valid:
+        if self.supervisor.tasks and not self.is_valid:
             _log.warning("this process did not serve for a while: it was stalled, or its database confirmed no commit")
         self._until_s = sent_s + self._limits.lease_s
 

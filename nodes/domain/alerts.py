@@ -61,6 +61,8 @@ class AlertKind(StrEnum):
 
     The subject is the party. `fault` says why.
     """
+    TASK_FAILING = "task_failing"
+    """A background task keeps failing. The subject is `NODE/TASK`."""
     BROKER_FAILING = "broker_failing"
     """The MQTT broker refuses something, or has been unreachable for minutes. `fault` names the cause and the remedy."""
     DATABASE_LOCKED = "database_locked"

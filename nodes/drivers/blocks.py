@@ -32,7 +32,6 @@ from nodes.ports import Clock
 from nodes.requests.principal import Principal, Role
 from nodes.requests.request import Ask, CallApi, PlanTrip, Request, ReserveWeekly
 from nodes.util.hooks import Hook, Observers
-from nodes.util.tasks import end
 
 NOTICES_PATH = "/v1/driver-notices"
 _NOTICES_MAX = 50_000
@@ -101,7 +100,7 @@ class Blocks:
         """The latest notice for each subject."""
         self._delivered: dict[str, tuple[int, set[str]]] = {}
         """The block notices that each node has accepted, with that node's epoch: a restart begins a new set."""
-        self._spreading: asyncio.Task[None] | None = None
+        self._supervisor = node_actor.supervisor.child()
         self._is_due = False
         self._is_running = False
         last_change_ms = max((point.updated_ms for point in node_actor.points()), default=0)
@@ -235,15 +234,16 @@ class Blocks:
     def wake(self, _changed: NodeView | None = None) -> None:
         """Start passing notices on, because there is a new notice or a node's state has changed."""
         self._is_due = True
-        if self._is_running and self.notices and (self._spreading is None or self._spreading.done()):
-            self._spreading = asyncio.create_task(self._spread())
+        if self._is_running and self.notices:
+            self._supervisor.restarting("driver_notices", self._spread, key="spread")
 
     async def stop(self) -> None:
         """Stop passing notices on."""
         self._is_running = False
-        await end(self._spreading)
+        await self._supervisor.stop()
 
     async def _spread(self) -> None:
+        self._is_due = True  # also after a restart
         while self._is_due:
             self._is_due = False
             if not await self._pass_on():

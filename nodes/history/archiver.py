@@ -19,6 +19,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from dataclasses import replace
 from datetime import UTC, datetime
+from functools import partial
 from pathlib import Path
 
 from nodes.config import NodeConfig
@@ -30,7 +31,6 @@ from nodes.ports import Clock, Store
 from nodes.store.journal import Journal
 from nodes.store.schema_version import SCHEMA_VERSION
 from nodes.util.backoff import backoff
-from nodes.util.tasks import end
 from nodes.util.trusted_clock import TrustedClock
 
 _log = logging.getLogger(__name__)
@@ -57,7 +57,7 @@ class Archiver:
         self._period_ms = min(_DAY_MS, self._keep_ms)  # shorter only in the laboratory
         self._journal = journal
         self._store = store
-        self._task: asyncio.Task[None] | None = None
+        self._supervisor = journal.supervisor.child()
         self._is_started = self._is_loaded = False
         self._pauses = 0
 
@@ -69,18 +69,18 @@ class Archiver:
     def halt(self) -> None:
         """Cancel the background task, so that nothing more is changed."""
         self._is_started = False
-        self._interrupt()
+        self._supervisor.cancel("work")
 
     async def stop(self) -> None:
         """Halt, and wait for the task."""
         self.halt()
-        await end(self._task)
+        await self._supervisor.stop()
 
     @contextmanager
     def paused(self) -> Iterator[None]:
         """Pause archiving within the context, for code that changes old rows. An unfinished file is abandoned."""
         self._pauses += 1
-        self._interrupt()
+        self._supervisor.cancel("work")
         try:
             yield
         finally:
@@ -89,11 +89,7 @@ class Archiver:
 
     def _resume(self) -> None:
         if self._is_started and not self._pauses and self._keep_ms and self.folder is not None:
-            self._task = asyncio.create_task(self._work(self.folder))
-
-    def _interrupt(self) -> None:
-        if self._task is not None:
-            self._task.cancel()
+            self._supervisor.restarting("archive", partial(self._work, self.folder), key="work")
 
     async def _work(self, folder: ArchiveFolder) -> None:
         failed_reads = 0
@@ -115,7 +111,7 @@ class Archiver:
                     await folder.run(folder.prepare)  # frees the draft's space
             except Exception as error:  # noqa: BLE001 - such as an unreadable row: the node serves on, with an alert
                 self.failure = f"{type(error).__name__}, see the log"
-                _log.exception("old history cannot be archived")
+                self._supervisor.report("archive", error)
             await self._wait()
 
     async def _round(self, folder: ArchiveFolder) -> None:

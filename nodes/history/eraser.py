@@ -8,8 +8,6 @@ Every step can be repeated, so after a crash an erasure begins again:
 4. The store removes the old copies of the driver's rows from its files.
 """
 
-import asyncio
-import logging
 from collections.abc import Awaitable, Callable
 from contextlib import AbstractContextManager, ExitStack, nullcontext
 from dataclasses import replace
@@ -34,7 +32,6 @@ from nodes.tariffs.catalog import TariffCatalog
 from nodes.trips.service import Trips
 from nodes.util.backoff import backoff
 from nodes.util.hooks import Observers
-from nodes.util.tasks import end
 
 RewriteTexts = Callable[[Callable[[str], str]], Awaitable[None]]
 """Function that applies a change to all of a feature's free texts."""
@@ -47,8 +44,6 @@ The first pause lets requests in flight end. It also lets the second of the noti
 in whole seconds.
 """
 _WAITS = {ReservationStatus.PENDING: "trip", ReservationStatus.RESERVED: "reservation"}
-
-_log = logging.getLogger(__name__)
 
 
 class Eraser:
@@ -94,7 +89,7 @@ class Eraser:
         self._waits: dict[str, list[str]] = {}
         self._wiped: set[str] = set()
         """Ids of the erasures whose old rows are wiped from the files, and that may still wait for stations."""
-        self._task: asyncio.Task[None] | None = None
+        self._supervisor = node_actor.supervisor.child()
         self._is_running = False
         self._rounds = 0
         for erasure in self._erasures.values():
@@ -115,9 +110,8 @@ class Eraser:
         self._hold()
         if self._is_running and self._blocks.erasing - erasing_before:  # the stations' start reviews the cards itself
             self._stations.withdrawals.review()
-        is_idle = self._task is None or self._task.done()
-        if self._is_running and is_idle and self._unfinished():
-            self._task = asyncio.create_task(self._run())
+        if self._is_running and self._unfinished():
+            self._supervisor.restarting("erasure", self._run, key="run")
 
     def start(self) -> None:
         """Go on with the unfinished erasures."""
@@ -127,13 +121,12 @@ class Eraser:
     def halt(self) -> None:
         """Cancel the background task, so that nothing more is changed."""
         self._is_running = False
-        if self._task is not None:
-            self._task.cancel()
+        self._supervisor.halt()
 
     async def stop(self) -> None:
         """Cancel the background task, and wait until the task has ended."""
         self.halt()
-        await end(self._task)
+        await self._supervisor.stop()
 
     def progress(self, notice: DriverNotice) -> tuple[int | None, list[str], list[str]]:
         """Return the progress of a notice's erasure: the time of completion, the reasons for waiting, and the
@@ -166,8 +159,8 @@ class Eraser:
                     pass  # as after a crash, the next round goes on with what is left
                 except StoreError as error:
                     return self._journal.fail(error)
-                except Exception:  # noqa: BLE001 - one erasure must not hold up the others
-                    _log.exception("an erasure has failed, and is tried again")
+                except Exception as error:  # noqa: BLE001 - one erasure must not hold up the others
+                    self._supervisor.report("erasure", error)
                     self._waits[erasure.id] = ["error"]
         return None
 

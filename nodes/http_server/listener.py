@@ -63,6 +63,7 @@ class Listener:
                 self._loop.remove_reader(self._descriptor)
                 self._loop.call_later(_ACCEPT_RETRY_S, self._resume)
                 return
+            # unsupervised: a connection that fails to be set up harms no other, and asyncio logs the error
             task = self._loop.create_task(self._set_up(connection, peer))
             self._tasks.add(task)
             task.add_done_callback(self._tasks.discard)

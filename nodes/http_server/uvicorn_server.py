@@ -27,6 +27,7 @@ from nodes.http_server.websocket_protocol import MESSAGE_BYTES_MAX, LimitedWebSo
 from nodes.util.files import versions_of
 from nodes.util.hooks import ExtensionPoint
 from nodes.util.process import Hangups
+from nodes.util.supervisor import Supervisor
 from nodes.util.tasks import end
 
 SECURITY_HEADERS = [
@@ -125,6 +126,7 @@ class HttpServer(uvicorn.Server):
         config: uvicorn.Config,
         contexts: Mapping[socket.socket, ssl.SSLContext] | None = None,
         authorities: Path | None = None,
+        supervisor: Supervisor | None = None,
     ) -> None:
         """Create the server.
 
@@ -133,6 +135,7 @@ class HttpServer(uvicorn.Server):
         """
         super().__init__(config)
         self._contexts = contexts or {}
+        self._supervisor = supervisor or Supervisor()
         self.listening = asyncio.Event()
         self._stop_requested = asyncio.Event()
         self._authorities = authorities
@@ -172,14 +175,15 @@ class HttpServer(uvicorn.Server):
 
     async def main_loop(self) -> None:
         """Run uvicorn's main loop until the server is to stop, and check the timeouts of connections meanwhile."""
-        checking = asyncio.create_task(close_idle_connections(self.server_state.connections))
+        self._supervisor.restarting("idle_connections", partial(close_idle_connections, self.server_state.connections))
+        # unsupervised: this function awaits the result
         ticking = asyncio.create_task(super().main_loop())
         ticking.add_done_callback(lambda _: self.stop())
         try:
             await self._stop_requested.wait()
         finally:
             await end(ticking)
-            await end(checking)
+            await self._supervisor.stop()
         if not ticking.cancelled():
             ticking.result()  # raises its error
 

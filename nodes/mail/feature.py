@@ -1,6 +1,5 @@
 """How mail plugs into a node."""
 
-import asyncio
 from collections.abc import Iterable
 from functools import partial
 from typing import TYPE_CHECKING, Any
@@ -16,7 +15,6 @@ from nodes.mail.sender import MailSender
 from nodes.ports import Mailer
 from nodes.sites.registry import SiteRegistry
 from nodes.sites.service import PowerControl
-from nodes.util.tasks import end
 
 if TYPE_CHECKING:
     from fastapi import APIRouter
@@ -43,7 +41,7 @@ class MailFeature(Feature):
         self.sender: MailSender | None = None
         self._node_actor = core.actor
         self._blocks = blocks
-        self._task: asyncio.Task[None] | None = None
+        self._supervisor = core.supervisor.child()
         if mailer is not None:
             self.sender = MailSender(
                 core.actor, core.store, core.clock, core.lease, self.contacts, sites, power, mailer, page_url
@@ -82,16 +80,15 @@ class MailFeature(Feature):
     async def on_start(self) -> None:
         """Start the task that sends mail, if the node has a mailer."""
         if self.sender is not None:
-            self._task = asyncio.create_task(self.sender.run())
+            self._supervisor.restarting("mail", self.sender.run)
 
     def on_halt(self) -> None:
         """Cancel the task that sends mail."""
-        if self._task is not None:
-            self._task.cancel()
+        self._supervisor.halt()
 
     async def on_stop(self) -> None:
         """End the task that sends mail, and wait until the task has ended."""
-        await end(self._task)
+        await self._supervisor.stop()
 
     def _erase(self, person: Person) -> None:
         self.contacts.erase(person)

@@ -3,7 +3,6 @@
 import asyncio
 import logging
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from contextlib import suppress
 from dataclasses import replace
 from functools import partial
 from typing import NamedTuple
@@ -82,7 +81,8 @@ class MailSender:
         self._power = power
         self._mailer = mailer
         self._page_url = page_url
-        self._timers = PointTimers(clock, self.review, burst=node_actor.config.limits.alarms_burst)
+        timers_clock = node_actor.supervisor.restarting_timers("mail", clock)
+        self._timers = PointTimers(timers_clock, self.review, burst=node_actor.config.limits.alarms_burst)
         self._to_review: dict[str, None] = {}
         """The subjects that wait for a review, as an ordered set."""
         self._wake = asyncio.Event()
@@ -132,11 +132,11 @@ class MailSender:
         self._contacts.news_since_ms()  # records a first start before any booking can end
         self.review(_ALL_NEWS)
         try:
-            with suppress(StoreError):  # the node says why, and stops
-                while True:
-                    await self._review_next()
-        finally:
+            while True:
+                await self._review_next()
+        except asyncio.CancelledError:  # after a failure, the restarted task needs the timers
             self._timers.stop()
+            raise
 
     async def _review_next(self) -> None:
         await self._wake.wait()
@@ -151,8 +151,9 @@ class MailSender:
                 await self._review_news(subject)
         except StoreError:
             raise
-        except Exception:  # noqa: BLE001 - one mail must not end all others
-            _log.exception("a mail about %s could not be made", subject)
+        except Exception as error:  # noqa: BLE001 - one mail must not end all others
+            self._node_actor.supervisor.report("mail", error)
+            _log.error("a mail about %s could not be made", subject)
         await self._clock.sleep_s(0)  # requests go first
 
     async def _review_news(self, subject: str) -> None:

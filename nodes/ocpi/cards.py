@@ -227,6 +227,7 @@ class PartyCards:
             receivers: Sequence[str | None] = [None] if party.hub else party.providers
             first: asyncio.Task[Decision | None] | None = None
             for receiver in receivers:
+                # unsupervised: this function awaits the result
                 task = asyncio.create_task(self._ask_after(first, party, id_tag, receiver, place))
                 questions[task] = party
                 first = first or task

@@ -4,9 +4,8 @@ The immediate response says whether the node accepted the command. The result, s
 """
 
 import asyncio
-from collections.abc import Callable, Coroutine
 from dataclasses import replace
-from typing import Any
+from functools import partial
 
 import orjson
 
@@ -29,6 +28,7 @@ from nodes.partners.books import Books
 from nodes.ports import Clock
 from nodes.requests.request import Ask, Request
 from nodes.stations.gateway import StationGateway
+from nodes.util.supervisor import Supervisor
 
 TIMEOUT_S = 60
 _STATION_S = CALL_TIMEOUT_S - 5
@@ -62,9 +62,8 @@ class Commands:
         parties: Parties,
         client: Client,
         publication: Publication,
-        spawn: Callable[[Coroutine[Any, Any, None]], None],
+        supervisor: Supervisor,
     ) -> None:
-        """``spawn`` runs a coroutine until the node stops."""
         self._node_actor = node_actor
         self._clock = clock
         self._ask = ask
@@ -73,7 +72,7 @@ class Commands:
         self._parties = parties
         self._client = client
         self._publication = publication
-        self._spawn = spawn
+        self._supervisor = supervisor
         self._rates = RateLimiter(clock, PARTNERS_MAX)
         self._answers: dict[tuple[str, str], asyncio.Future[str]] = {}
         """Futures for the station's next answer, by command and session."""
@@ -107,7 +106,8 @@ class Commands:
             journal.register(replace(consent, is_deleted=True))
             return response("REJECTED", answer.json()["title"])
         session_id = answer.json()["id"]
-        self._spawn(self._follow_start(party.id, asked, session_id, self._expect("start", session_id)))
+        follow = partial(self._follow_start, party.id, asked, session_id, self._expect("start", session_id))
+        self._supervisor.once("ocpi_command", follow)
         return response("ACCEPTED")
 
     async def stop(self, party: Party, asked: StopSession, owner: str | None) -> Json:
@@ -125,7 +125,8 @@ class Commands:
         stopped = answer.json()
         if stopped["station_id"] is None or stopped["stop_reason"] is not None:  # the station has nothing to stop
             self._on_answer("stop", session.id, ACCEPTING[0])
-        self._spawn(self._follow_stop(party.id, asked, stored.consent.owner, session.id, answered))
+        follow = partial(self._follow_stop, party.id, asked, stored.consent.owner, session.id, answered)
+        self._supervisor.once("ocpi_command", follow)
         return response("ACCEPTED")
 
     def _point_of(self, asked: StartSession) -> str | None:

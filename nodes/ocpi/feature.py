@@ -11,7 +11,6 @@ from nodes.partners.service import Partners
 from nodes.ports import Web
 from nodes.stations.gateway import StationGateway
 from nodes.tariffs.catalog import TariffCatalog
-from nodes.util.tasks import end
 
 if TYPE_CHECKING:
     from fastapi import APIRouter
@@ -82,8 +81,7 @@ class OcpiFeature(Ocpi, Feature):
 
     async def on_stop(self) -> None:
         """End all tasks, and wait until they have ended."""
-        for task in list(self.tasks):
-            await end(task)
+        await self._supervisor.stop()
 
     async def on_drained(self) -> None:
         """Close the client's connections to the parties."""

@@ -13,9 +13,10 @@ from nodes.ocpi.client import Client, Reply, url_of
 from nodes.ocpi.parties import Parties
 from nodes.ocpi.prices import Price
 from nodes.ocpi.publication import Publication
-from nodes.ocpi.receiver_queues import ReceiverQueues, Spawn
+from nodes.ocpi.receiver_queues import ReceiverQueues
 from nodes.ocpi.retry_queue import DONE
 from nodes.ports import Clock
+from nodes.util.supervisor import Supervisor
 
 _UNUSED_TARIFFS = ""
 """Special key in the queue of tariffs: delete the unused tariffs. All other keys identify locations."""
@@ -45,13 +46,13 @@ class LocationPushes:
         name: str,
         node_actor: NodeActor,
         clock: Clock,
-        spawn: Spawn,
+        supervisor: Supervisor,
         parties: Parties,
         client: Client,
         publication: Publication,
     ) -> None:
-        self.locations = ReceiverQueues(f"locations for {name}", clock, spawn, self._send_location)
-        self.tariffs = ReceiverQueues(f"tariffs for {name}", clock, spawn, self._repeat_tariffs)
+        self.locations = ReceiverQueues(f"locations for {name}", clock, supervisor, self._send_location)
+        self.tariffs = ReceiverQueues(f"tariffs for {name}", clock, supervisor, self._repeat_tariffs)
         self._name = name
         self._node_actor = node_actor
         self._parties = parties

@@ -11,12 +11,13 @@ from nodes.ocpi.location_pushes import LocationPushes
 from nodes.ocpi.parties import Parties
 from nodes.ocpi.publication import Publication
 from nodes.ocpi.queries import StoredCdr
-from nodes.ocpi.receiver_queues import ReceiverQueues, Spawn
+from nodes.ocpi.receiver_queues import ReceiverQueues
 from nodes.ocpi.retry_queue import DONE, RetryQueue
 from nodes.ocpi.sessions import LAST_STATES, Sessions
 from nodes.partners.books import Books
 from nodes.partners.messages import REASON_CHARS_MAX
 from nodes.ports import Clock
+from nodes.util.supervisor import Supervisor
 
 NEXT_CDR = ""
 """Special key in the queue of CDRs: send the first unconfirmed CDR.
@@ -45,7 +46,7 @@ class Outbox:
         name: str,
         node_actor: NodeActor,
         clock: Clock,
-        spawn: Spawn,
+        supervisor: Supervisor,
         books: Books,
         parties: Parties,
         client: Client,
@@ -53,12 +54,12 @@ class Outbox:
         sessions: Sessions,
         cdrs: Cdrs,
     ) -> None:
-        self.location_pushes = LocationPushes(name, node_actor, clock, spawn, parties, client, publication)
+        self.location_pushes = LocationPushes(name, node_actor, clock, supervisor, parties, client, publication)
         self.queues = {
             "locations": self.location_pushes.locations,
             "tariffs": self.location_pushes.tariffs,
-            "sessions": ReceiverQueues(f"sessions for {name}", clock, spawn, self._send_session),
-            "cdrs": ReceiverQueues(f"cdrs for {name}", clock, spawn, self._send_cdr),
+            "sessions": ReceiverQueues(f"sessions for {name}", clock, supervisor, self._send_session),
+            "cdrs": ReceiverQueues(f"cdrs for {name}", clock, supervisor, self._send_cdr),
         }
         self._name = name
         self._books = books

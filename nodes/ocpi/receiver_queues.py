@@ -1,15 +1,12 @@
 """The queues of one module of a party: one for each receiver on the party's platform."""
 
-from collections.abc import Awaitable, Callable, Coroutine
+from collections.abc import Awaitable, Callable
 from functools import partial
-from typing import Any
 
 from nodes.ocpi.client import Reply
 from nodes.ocpi.retry_queue import Failure, RetryQueue
 from nodes.ports import Clock
-
-Spawn = Callable[[Coroutine[Any, Any, None]], None]
-"""Runs a coroutine as a task of the node."""
+from nodes.util.supervisor import Supervisor
 
 
 class ReceiverQueues:
@@ -19,19 +16,21 @@ class ReceiverQueues:
     """
 
     def __init__(
-        self, name: str, clock: Clock, spawn: Spawn, send: Callable[[str | None, str], Awaitable[Reply]]
+        self, name: str, clock: Clock, supervisor: Supervisor, send: Callable[[str | None, str], Awaitable[Reply]]
     ) -> None:
         self._name = name
         self._clock = clock
-        self._spawn = spawn
+        self._supervisor = supervisor
         self._send = send
         self._queues: dict[str | None, RetryQueue] = {}
 
     def of(self, receiver: str | None) -> RetryQueue:
         """Return a receiver's queue, which runs from its first use."""
         if receiver not in self._queues:
-            self._queues[receiver] = RetryQueue(self._name, self._clock, partial(self._send, receiver))
-            self._spawn(self._queues[receiver].run())
+            self._queues[receiver] = RetryQueue(
+                self._name, self._clock, partial(self._send, receiver), self._supervisor
+            )
+            self._supervisor.restarting("ocpi_queue", self._queues[receiver].run)
         return self._queues[receiver]
 
     @property

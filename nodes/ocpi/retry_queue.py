@@ -14,6 +14,7 @@ from nodes.errors import StoreError, StoreUnreadable
 from nodes.ocpi.client import Reply
 from nodes.ports import Clock, Timer
 from nodes.util.backoff import backoff
+from nodes.util.supervisor import Supervisor
 
 _RETRY_S = (2.0, 30.0)
 """The first and the longest pause after a failure."""
@@ -39,7 +40,9 @@ class RetryQueue:
     outage don't make the queue grow.
     """
 
-    def __init__(self, name: str, clock: Clock, send: Callable[[str], Awaitable[Reply]]) -> None:
+    def __init__(
+        self, name: str, clock: Clock, send: Callable[[str], Awaitable[Reply]], supervisor: Supervisor | None = None
+    ) -> None:
         self.failing: dict[str, Failure] = {}
         """Objects whose last attempt failed, by key. The object that has been failing longest comes first."""
         self.refused: dict[str, str] = {}
@@ -47,6 +50,7 @@ class RetryQueue:
         self._name = name
         self._clock = clock
         self._send = send
+        self._supervisor = supervisor or Supervisor()
         self._fresh: OrderedDict[str, None] = OrderedDict()
         self._backlog: OrderedDict[str, None] = OrderedDict()
         """Keys of low priority, which are sent only while ``_fresh`` is empty."""
@@ -116,8 +120,9 @@ class RetryQueue:
             return Reply(str(error))
         except StoreError:
             raise
-        except Exception:  # noqa: BLE001 - one object must not end all others
-            _log.exception("%s: %s could not be made", self._name, key)
+        except Exception as error:  # noqa: BLE001 - one object must not end all others
+            self._supervisor.report("ocpi_queue", error)
+            _log.error("%s: %s could not be made", self._name, key)
             return Reply("an error of the node; its log has the details")
 
     def _note(self, key: str, reply: Reply) -> float:

@@ -1,9 +1,7 @@
 """Builds the OCPI components of a node, and runs the background tasks."""
 
-import asyncio
-from collections.abc import Awaitable, Callable, Coroutine, Iterator, Sequence
+from collections.abc import Awaitable, Callable, Iterator, Sequence
 from contextlib import suppress
-from typing import Any
 
 from nodes.actors.node_actor import NodeActor
 from nodes.cluster.lease import Lease
@@ -11,7 +9,7 @@ from nodes.domain.alerts import AlertDetails, AlertKind, Condition
 from nodes.domain.json_object import Json
 from nodes.domain.ocpi import Party, PartySession, PartyState
 from nodes.domain.partners.bills import PartnerBill
-from nodes.errors import StoreError, StoreUnreadable
+from nodes.errors import StoreUnreadable
 from nodes.node_events import NodeEvents
 from nodes.ocpi import queries
 from nodes.ocpi.cards import PartyCards
@@ -62,6 +60,7 @@ class Ocpi:
         registry = stations.registry
         self._node_actor = node_actor
         self._clock = clock
+        self._supervisor = node_actor.supervisor.child()
         self.tariffs = tariffs
         self.partners = partners
         self.parties = parties = Parties(journal, clock, random_bytes, partners.agreements, loaded.parties)
@@ -74,15 +73,12 @@ class Ocpi:
         self.sessions = Sessions(node_actor, clock, tariffs, parties, publication, loaded.unsettled)
         self.cdrs = Cdrs(tariffs, parties, publication)
         self.commands = Commands(
-            node_actor, clock, ask, stations, partners.books, parties, client, publication, self._spawn
+            node_actor, clock, ask, stations, partners.books, parties, client, publication, self._supervisor
         )
         self.outboxes: dict[str, Outbox] = {}
-        self.tasks: dict[asyncio.Task[None], None] = {}
-        """The running tasks as an ordered set, so that a simulated crash cancels them in the same order every run."""
         self._queues: dict[str, dict[str, ReceiverQueues]] = {}
         """Queues by party and module: the outbox's queues, and the queue that pulls the party's tokens."""
         self._pulls: dict[str, TokenPull] = {}
-        self._is_running = False
         self._groups: list[tuple[str, str]] = []
         parties.on_connected.add(self._push_all)
         publication.on_changed.add(self._on_location)
@@ -92,16 +88,13 @@ class Ocpi:
 
     def start(self) -> None:
         """Start the tasks, and send each party all possibly missing data."""
-        self._is_running = True
         self._groups = self._groups_of_parties()
         for name in self.parties.by_name:
             self._push_all(name)
 
     def halt(self) -> None:
         """Cancel all tasks, so that no party is called any more."""
-        self._is_running = False
-        for task in self.tasks:
-            task.cancel()
+        self._supervisor.halt()
 
     def on_bill(self, name: str) -> None:
         """Queue the next CDR of a party that has a new bill."""
@@ -208,13 +201,15 @@ class Ocpi:
     def _push_all(self, name: str) -> None:
         self._observe()
         if not self.outboxes:
-            self._spawn(self._sweep_daily())
+            self._supervisor.restarting("ocpi_sweep", self._sweep_daily)
         if name not in self.outboxes:
             parts = self.partners.books, self.parties, self.client, self.publication, self.sessions, self.cdrs
-            self.outboxes[name] = Outbox(name, self._node_actor, self._clock, self._spawn, *parts)
-            self._pulls[name] = pull = TokenPull(name, self._clock, self._spawn, self.parties, self.client, self.tokens)
+            self.outboxes[name] = Outbox(name, self._node_actor, self._clock, self._supervisor, *parts)
+            self._pulls[name] = pull = TokenPull(
+                name, self._clock, self._supervisor, self.parties, self.client, self.tokens
+            )
             self._queues[name] = self.outboxes[name].queues | {"tokens": pull.queues}
-            self._spawn(pull.run())
+            self._supervisor.restarting("ocpi_tokens", pull.run)
         self.outboxes[name].catch_up()
         self._pulls[name].begin_anew()
 
@@ -235,19 +230,3 @@ class Ocpi:
             with suppress(StoreUnreadable):
                 await self.tokens.sweep()
             await self._clock.sleep_s(_SWEEP_S)
-
-    def _spawn(self, work: Coroutine[Any, Any, None]) -> None:
-        if not self._is_running:
-            work.close()
-            return
-        task = asyncio.create_task(work)
-        self.tasks[task] = None
-        task.add_done_callback(self._on_done)
-
-    def _on_done(self, task: asyncio.Task[None]) -> None:
-        del self.tasks[task]
-        with suppress(asyncio.CancelledError):
-            try:
-                task.result()
-            except StoreError as error:
-                self._node_actor.journal.fail(error)

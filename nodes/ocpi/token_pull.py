@@ -15,10 +15,11 @@ from nodes.domain.ocpi import Party, origin_of
 from nodes.ocpi.client import Client, Reply
 from nodes.ocpi.messages import Refused, Status, Token, read, time_text
 from nodes.ocpi.parties import Parties
-from nodes.ocpi.receiver_queues import ReceiverQueues, Spawn
+from nodes.ocpi.receiver_queues import ReceiverQueues
 from nodes.ocpi.retry_queue import DONE, Failure
 from nodes.ocpi.tokens import TOKENS_MAX, Tokens
 from nodes.ports import Clock
+from nodes.util.supervisor import Supervisor
 
 _PAGE_SIZE = 200
 _AGAIN_S = 900
@@ -66,8 +67,12 @@ class TokenPull:
     The queues' keys are the ids to ask on the party's platform: the hub's id, or else the providers' ids.
     """
 
-    def __init__(self, name: str, clock: Clock, spawn: Spawn, parties: Parties, client: Client, tokens: Tokens) -> None:
-        self.queues = ReceiverQueues(f"tokens of {name}", clock, spawn, lambda _, receiver: self._pull_page(receiver))
+    def __init__(
+        self, name: str, clock: Clock, supervisor: Supervisor, parties: Parties, client: Client, tokens: Tokens
+    ) -> None:
+        self.queues = ReceiverQueues(
+            f"tokens of {name}", clock, supervisor, lambda _, receiver: self._pull_page(receiver)
+        )
         self.incomplete: dict[str, Failure] = {}
         """The lists that have broken off since they were last read to the end, by receiver."""
         self._name = name

@@ -16,6 +16,7 @@ from nodes.domain.json_object import Json
 from nodes.ocpp.frames import ID_CHARS_MAX, LARGE_BYTES, head_of, parse_interruptibly, read_frame
 from nodes.ocpp.schemas import CallFailed, ErrorCode, Version, check, error_code
 from nodes.util.long_work import in_thread, let_others_run
+from nodes.util.supervisor import Supervisor
 
 CALL_TIMEOUT_S = 30.0
 """How long a node waits for the response to a call. Stations answer within seconds, even over a bad mobile network."""
@@ -130,6 +131,7 @@ class Connection:
         observer: Observer | None = None,
         after: "Connection | None" = None,
         tap: _Tap | None = None,
+        supervisor: Supervisor | None = None,
     ) -> None:
         """Create a connection.
 
@@ -142,6 +144,7 @@ class Connection:
         self.close_reason: str | None = None
         """The reason why this side has closed the connection."""
         self._tap = tap
+        self._supervisor = supervisor or Supervisor()
         self._link = link
         self._answer = answer
         self._answer_invalid = answer_invalid
@@ -302,7 +305,7 @@ class Connection:
         self._waiting.append(call)
         self._count_waiting(call.size_bytes)
         if self._answering is None:
-            self._answering = asyncio.create_task(self._answer_all())
+            self._answering = self._supervisor.restarting("station_answers", self._answer_all)
 
     def _count_waiting(self, more_bytes: int) -> None:
         self._waiting_bytes += more_bytes
@@ -326,7 +329,8 @@ class Connection:
                 _log.warning("%s is not answered, the connection is closed: %s", action, reason)
                 self.close(1013, "try again later")  # later calls must not overtake it
             except Exception as error:  # noqa: BLE001 - the station repeats the call
-                _log.exception("%s failed", action)
+                self._supervisor.report("station_answers", error)
+                _log.error("%s failed", action)
                 self._refuse(message_id, CallFailed(ErrorCode.INTERNAL_ERROR, type(error).__name__))
             else:
                 self._send([_RESULT, message_id, response])

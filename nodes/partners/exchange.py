@@ -10,13 +10,14 @@ from collections import defaultdict
 from contextlib import suppress
 from dataclasses import replace
 from enum import Enum, auto
+from functools import partial
 from itertools import count
 
 from nodes.actors.node_actor import NodeActor
 from nodes.cluster.gossip.view import NodeView, View
 from nodes.domain.cluster import NodeState
 from nodes.domain.ids import owner_of
-from nodes.errors import PeerTimeout, RequestError, StoreError, StoreUnreadable
+from nodes.errors import PeerTimeout, RequestError, StoreUnreadable
 from nodes.partners import queries
 from nodes.partners.agreements import Agreements
 from nodes.partners.books import Books
@@ -27,7 +28,6 @@ from nodes.requests.request import Ask
 from nodes.responses.answer import Answer
 from nodes.responses.problems import error_answer
 from nodes.util.backoff import backoff
-from nodes.util.tasks import end
 
 _RETRY_S = (0.5, 10.0)
 """The first and the longest pause before a failed exchange is repeated."""
@@ -75,7 +75,7 @@ class Exchange:
         self._asked: dict[str, tuple[int, int]] = {}
         """The stamp of each partner's latest request. Only requests carry disputes."""
         self._due: set[str] = set()
-        self._tasks: dict[str, asyncio.Task[None]] = {}
+        self._supervisor = node_actor.supervisor.child()
         self._locks: dict[str, asyncio.Lock] = defaultdict(asyncio.Lock)
         self._is_running = False
         agreements.on_terms.add(self.wake)
@@ -84,7 +84,7 @@ class Exchange:
     @property
     def is_idle(self) -> bool:
         """Whether no exchange is running or waiting for a retry."""
-        return all(task.done() for task in self._tasks.values())
+        return not self._supervisor.tasks
 
     def start(self) -> None:
         """Catch up with all partners."""
@@ -95,14 +95,12 @@ class Exchange:
     def halt(self) -> None:
         """Cancel all exchanges, and start no new ones."""
         self._is_running = False
-        for task in self._tasks.values():
-            task.cancel()
+        self._supervisor.halt()
 
     async def stop(self) -> None:
         """Cancel all exchanges, start no new ones, and wait until the tasks have ended."""
         self.halt()
-        for task in self._tasks.values():
-            await end(task)
+        await self._supervisor.stop()
 
     def on_member_changed(self, node: NodeView) -> None:
         """Catch up with a partner that is back."""
@@ -113,8 +111,7 @@ class Exchange:
         """Begin an exchange with a node in the background, if this node has stated terms for that node."""
         if self._is_running and self._agreements.has_terms(node_id):
             self._due.add(node_id)
-            if node_id not in self._tasks or self._tasks[node_id].done():
-                self._tasks[node_id] = asyncio.create_task(self._run(node_id))
+            self._supervisor.restarting("partners", partial(self._run, node_id), key=node_id)
 
     async def catch_up(self, node_id: str, month: str | None = None) -> None:
         """Run an exchange now, with a time limit, and also compare the totals of ``month``.
@@ -150,21 +147,18 @@ class Exchange:
     async def _run(self, node_id: str) -> None:
         """Run exchanges with a partner while any is due, with a growing pause after each failure."""
         failures = 0
+        self._due.add(node_id)  # also after a restart
         while node_id in self._due:
             self._due.discard(node_id)
-            try:
-                with suppress(StoreUnreadable):
-                    if await self._exchange(node_id):
-                        continue
-            except StoreError as error:
-                return self._node_actor.journal.fail(error)
+            with suppress(StoreUnreadable):
+                if await self._exchange(node_id):
+                    continue
             known = self._view.nodes.get(node_id)
             is_up = known is not None and known.state in (NodeState.ALIVE, NodeState.SUSPECT)
             if is_up and not self._agreements.is_too_old(node_id):  # otherwise its return wakes this again
                 self._due.add(node_id)
                 await self._clock.sleep_s(backoff(*_RETRY_S, failures))
                 failures += 1
-        return None
 
     async def _exchange(self, node_id: str, month: str | None = None) -> bool:
         """Send messages until neither side has anything new, and compare the totals. Returns True on success."""

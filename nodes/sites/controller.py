@@ -2,18 +2,16 @@
 
 import asyncio
 import logging
-from collections import deque
-from collections.abc import Callable, Coroutine
+from collections import defaultdict, deque
 from dataclasses import replace
 from functools import partial
 from math import ceil, inf
-from typing import Any
 
 from nodes.domain.commands import ReportChargeState
 from nodes.domain.session import ChargeState, Session
 from nodes.domain.sites.allotment import Allotment
 from nodes.domain.sites.site import MeterValue
-from nodes.errors import RequestError, StoreError, StoreUnreadable
+from nodes.errors import RequestError, StoreUnreadable
 from nodes.ports import Clock, Timer
 from nodes.requests.request import Ask, Request
 from nodes.sites import safety
@@ -29,6 +27,7 @@ from nodes.sites.slot import Share, Slot, Stations
 from nodes.sites.station_link import RETRY_MS, StationLink
 from nodes.store.journal import Journal
 from nodes.util.long_work import let_others_run
+from nodes.util.supervisor import Supervisor, Work
 
 _VOLTAGE_MARGIN = 1.1
 _PAST_S = 8 * 86_400
@@ -60,8 +59,8 @@ class SiteController:
         self.must_decide = False
         self._ask = ask
         self._past: deque[Visit] = deque()
-        self._tasks: dict[asyncio.Task[None], Slot | None] = {}
-        self._running: asyncio.Task[None] | None = None
+        self._supervisor = journal.supervisor.child()
+        self._slot_supervisors: dict[str, Supervisor] = defaultdict(self._supervisor.child)
         self._timer: Timer | None = None
         self._is_stopped = False
 
@@ -70,8 +69,7 @@ class SiteController:
         self._is_stopped = True
         if self._timer is not None:
             self._timer.cancel()
-        for task in self._tasks:
-            task.cancel()
+        self._supervisor.halt()
 
     def add(self, slot: Slot) -> None:
         """Add a point to the site. The slot's allotment says what the point may already be drawing."""
@@ -82,17 +80,16 @@ class SiteController:
     def remove(self, slot: Slot) -> None:
         """Remove a point from the site, cancel the point's tasks and withdraw the point's warning."""
         del self.slots[slot.id], self.links[slot.id]
-        for task, owner in self._tasks.items():
-            if owner is slot:
-                task.cancel()
+        if slot.id in self._slot_supervisors:
+            self._slot_supervisors.pop(slot.id).halt()
         if slot.wiring.station_id is not None and slot.problem is not None:
             self.stations.warn(slot.wiring.station_id, None, slot.problem)
 
     def wake(self, *, decides: bool = True) -> None:
         """Start a pass that sends the limits that can be sent. ``decides``: make a new decision first."""
         self.must_decide |= decides
-        if self._running is None and not self._is_stopped:
-            self._running = self.spawn(self._run, None)
+        if not self._is_stopped:
+            self._supervisor.restarting("site_control", self._run, key="pass")
 
     def wake_again(self) -> None:
         """Decide again, after the pass that is under way."""
@@ -118,7 +115,7 @@ class SiteController:
         for link in self.links.values():
             if isinstance(link, StationLink) and link.slot.is_online and not link.is_checking:
                 link.is_checking = True
-                self.spawn(link.check, link.slot)
+                self.spawn(link.check, link.slot, restarts=True)
 
     def on_session(self, gone: Session | None, now_ms: int) -> None:
         """Note that a point's session has changed. ``gone`` is the previous session, if there was one."""
@@ -170,8 +167,9 @@ class SiteController:
                 if (change := supply_change(slot, now_ms)) is not None:
                     self.spawn(partial(self._tell_supply, slot, change), slot)
             self._set_timer(now_ms)
-        finally:
-            self._running = None
+        except Exception:
+            self.must_decide = True  # for the restarted pass
+            raise
 
     async def _decide(self, now_ms: int) -> None:
         adjustable = []
@@ -286,21 +284,14 @@ class SiteController:
         next_ms = min((time_ms for time_ms in times_ms if time_ms > now_ms), default=inf)
         self._timer = None if next_ms == inf else self.clock.call_at_ms(ceil(next_ms), self.wake)
 
-    def spawn(self, do: Callable[[], Coroutine[Any, Any, None]], slot: Slot | None) -> asyncio.Task[None]:
-        """Run ``do`` in a task until it ends, the controller stops, or ``slot`` leaves the site."""
+    def spawn(self, do: Work, slot: Slot | None, *, restarts: bool = False) -> asyncio.Task[None]:
+        """Run ``do`` in a task until it ends, the controller stops, or ``slot`` leaves the site.
 
-        async def run() -> None:
-            try:
-                await do()
-            except StoreError:  # the node says why, and stops
-                self.stop()
-
-        task = asyncio.create_task(run())
-        self._tasks[task] = slot
-        task.add_done_callback(self._tasks.pop)
-        if self._is_stopped:
-            task.cancel()
-        return task
+        ``restarts`` says that ``do`` is safe to repeat after a failure. Sending a limit is not: the limit may be outdated.
+        """
+        supervisor = self._supervisor if slot is None else self._slot_supervisors[slot.id]
+        start = supervisor.restarting if restarts else supervisor.once
+        return start("site_call", do)
 
 
 def supply_change(slot: Slot, now_ms: int) -> ReportChargeState | None:

@@ -2,9 +2,8 @@
 
 import asyncio
 from abc import ABC, abstractmethod
-from collections.abc import Callable, Coroutine
 from math import inf
-from typing import Any, ClassVar, Protocol
+from typing import ClassVar, Protocol
 
 from nodes.domain.session import Session
 from nodes.domain.sites.allotment import Allotment, Grant
@@ -16,6 +15,7 @@ from nodes.sites.safety import Count
 from nodes.sites.slot import Share, Slot, Stations
 from nodes.sites.usage import Reading, Usage, Verdict
 from nodes.store.journal import Journal
+from nodes.util.supervisor import Work
 
 
 class Site(Protocol):
@@ -39,7 +39,7 @@ class Site(Protocol):
     def on_session(self, gone: Session | None, now_ms: int) -> None:
         """Note that a point's session has changed. ``gone`` is the previous session, if there was one."""
 
-    def spawn(self, do: Callable[[], Coroutine[Any, Any, None]], slot: Slot | None) -> asyncio.Task[None]:
+    def spawn(self, do: Work, slot: Slot | None, *, restarts: bool = False) -> asyncio.Task[None]:
         """Run ``do`` in a task until it ends, the controller stops, or ``slot`` leaves the site."""
 
 

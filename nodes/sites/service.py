@@ -1,8 +1,8 @@
 """Power control for all sites of a node: keeps a controller per site, and routes events and requests to it."""
 
-import asyncio
 from collections.abc import Sequence
 from dataclasses import replace
+from functools import partial
 
 import orjson
 
@@ -13,7 +13,6 @@ from nodes.domain.frozen import replaced
 from nodes.domain.json_object import Json
 from nodes.domain.sites.allotment import Allotment, Reason, Traits
 from nodes.domain.sites.site import Site, SitePoint
-from nodes.errors import StoreError
 from nodes.ports import Clock, JournalEvent
 from nodes.requests.request import FollowPower, ReadSession, Request
 from nodes.responses.answer import Answer
@@ -64,7 +63,7 @@ class PowerControl:
 
         A point removed from a site stays here until the limits at the station are removed.
         """
-        self._releasing: dict[str, asyncio.Task[None]] = {}
+        self._releasing = node_actor.supervisor.child()
         self._is_running = False
         sites.watch(self._on_site)
 
@@ -81,8 +80,7 @@ class PowerControl:
         self._is_running = False
         for controller in self.controllers.values():
             controller.stop()
-        for task in self._releasing.values():
-            task.cancel()
+        self._releasing.halt()
 
     def slot(self, point_id: str | None) -> Slot | None:
         """Return the slot of a point that is in a site."""
@@ -257,8 +255,7 @@ class PowerControl:
         if slot is None or slot.wiring != wiring or self.by_point[point_id] is not controller:
             if slot is not None:
                 self._remove(point_id)
-            if (task := self._releasing.pop(point_id, None)) is not None:
-                task.cancel()
+            self._releasing.cancel(point_id)
             stored = self._left.pop(point_id, None)
             allotment = stored or Allotment(id=point_id)
             if allotment.wiring != wiring.text:
@@ -294,8 +291,7 @@ class PowerControl:
             return
         allotment = self._left[point_id]
         place = self._stations.place_of(point_id)
-        if (task := self._releasing.pop(point_id, None)) is not None:
-            task.cancel()
+        self._releasing.cancel(point_id)
         if place is None or place[0] != allotment.station_id:
             self._node_actor.journal.register(replace(self._left.pop(point_id), is_deleted=True))
             return
@@ -303,19 +299,15 @@ class PowerControl:
             self._left[point_id] = replace(allotment, wiring=None, default_w=None, grants=())
             self._node_actor.journal.register(self._left[point_id])
         if self._stations.is_ready(place[0]):
-            self._releasing[point_id] = asyncio.create_task(self._release(point_id, *place))
+            self._releasing.restarting("site_release", partial(self._release, point_id, *place), key=point_id)
 
     async def _release(self, point_id: str, station_id: str, connector: int) -> None:
-        try:
-            await self._node_actor.flushed()
-        except StoreError:
-            return
+        await self._node_actor.flushed()
         for pause_s in (0, *_RELEASE_PAUSES_S):
             await self._clock.sleep_s(pause_s)
             if await self._stations.release(station_id, connector) in (Outcome.ACCEPTED, Outcome.REFUSED):
                 self._node_actor.journal.register(replace(self._left.pop(point_id), is_deleted=True))
                 break
-        del self._releasing[point_id]
 
 
 def _if_limited(site: Site | None) -> Site | None:

@@ -212,7 +212,11 @@ class StationLink(Link):
 
         async def call() -> None:
             await self._site.journal.flushed()
-            outcome = await send()
+            try:
+                outcome = await send()
+            except Exception as error:  # noqa: BLE001 - the link would wait for this call for ever
+                self._site.journal.supervisor.report("site_call", error)
+                outcome = Outcome.UNKNOWN
             was_failing = slot.is_failing
             now_ms = self._clock.now_ms()
             if outcome is Outcome.ACCEPTED:

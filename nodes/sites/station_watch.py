@@ -48,7 +48,7 @@ class StationWatch:
         """Start watching the connector, for as long as it is in use."""
         if not self._is_running and self._is_in_use:
             self._is_running = True
-            self._site.spawn(self._run, self._slot)
+            self._site.spawn(self._run, self._slot, restarts=True)
 
     async def ask(self, *, if_it_answers: bool = False) -> bool:
         """Ask the station to report readings now. Returns whether the station has agreed."""

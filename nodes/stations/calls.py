@@ -1,27 +1,28 @@
 """Calls from a node to stations, and the tasks that make the calls."""
 
-import asyncio
 from collections.abc import Callable, Coroutine
 from typing import Any
 
 from nodes.domain.json_object import Json
 from nodes.domain.session import Session
-from nodes.errors import StoreError
 from nodes.ocpp.connection import CALL_TIMEOUT_S, Disconnected
 from nodes.ocpp.messages import ACCEPTING, Call, status_in
 from nodes.ocpp.schemas import CallFailed, Version
 from nodes.ports import Clock
 from nodes.stations.actor import StationActor
+from nodes.util.supervisor import Supervisor
 
 
 class StationCalls:
     """Sends calls to stations and runs background tasks: the part of ``StationGateway`` that its components use."""
 
-    def __init__(self, clock: Clock, epoch: int) -> None:
+    def __init__(self, clock: Clock, epoch: int, supervisor: Supervisor) -> None:
         self.actors: dict[str, StationActor] = {}
         self._clock = clock
         self._epoch = epoch
-        self._tasks: dict[str, asyncio.Task[None]] = {}
+        self.supervisor = supervisor
+        """The supervisor of the connections' tasks, which outlive ``close`` to send the closing frames."""
+        self._background = supervisor.child()
         self._calls = 0
         self._is_closed = False
 
@@ -31,8 +32,7 @@ class StationCalls:
         for actor in self.actors.values():
             if actor.connection is not None:
                 actor.connection.close(1001, "the node is stopping")
-        for task in self._tasks.values():
-            task.cancel()
+        self._background.halt()
 
     def new_id(self) -> str:
         """Return a message id that no process of this node has used."""
@@ -107,17 +107,10 @@ class StationCalls:
         """Run ``do`` in a background task after ``delay_s``, unless the node stops first."""
         if self._is_closed:
             return
-        self._calls += 1
-        name = f"later {self._calls}"
 
         async def run() -> None:
-            try:
-                if delay_s:
-                    await self._clock.sleep_s(delay_s)
-                await do()
-            except StoreError:
-                pass  # the node says why, and stops
-            finally:
-                del self._tasks[name]
+            if delay_s:
+                await self._clock.sleep_s(delay_s)
+            await do()
 
-        self._tasks[name] = asyncio.create_task(run())
+        self._background.once("station_call", run)

@@ -25,7 +25,6 @@ from nodes.stations.actor import StationActor
 from nodes.stations.gateway import StationGateway
 from nodes.stations.warnings import CONNECTION_REFUSED, NEEDS_RESTART
 from nodes.util.fair_queue import ANONYMOUS, CHEAP_MS, CallerClass, FairQueue, Flow
-from nodes.util.tasks import end
 from nodes.util.upgrade_required import upgrade_required
 
 PATH = "/ocpp/"
@@ -166,12 +165,13 @@ class StationEndpoint:
 
     async def _serve(self, station_id: str, version: Version, scope: Scope, receive: Receive, send: Send) -> None:
         link = _WebSocketLink(send)
-        sending = asyncio.ensure_future(link.send_all())
+        sender = self._gateway.supervisor.child()
+        sending = sender.restarting("station_link", link.send_all)
         try:
             connection = self._gateway.connect(station_id, version, link, _certificate_name(scope))
         except NodeBusy as error:
             link.close(1013, str(error))
-            await sending
+            await asyncio.wait([sending])
             return
         actor = self._gateway.actor(station_id)
         actor.warnings.withdraw(CONNECTION_REFUSED)
@@ -190,7 +190,7 @@ class StationEndpoint:
                 del self._reading[station_id]
             self._gateway.disconnected(station_id, connection)
             link.close(1000, "")
-            await end(sending)
+            await sender.stop()
 
     async def _read(self, actor: StationActor, connection: Connection, receive: Receive) -> None:
         """Pass on all messages of a connection, no faster than they are processed."""

@@ -85,7 +85,7 @@ class StationGateway(StationCalls):
         ``random_bytes`` returns the given number of unpredictable bytes. Nothing is sent while a ``lease`` isn't valid.
         ``is_blocked`` tells whether an operator has blocked a driver.
         """
-        super().__init__(clock, node_actor.epoch)
+        super().__init__(clock, node_actor.epoch, node_actor.supervisor)
         loaded = node_actor.recovered(queries.load)
         self.registry = StationRegistry(
             node_actor.journal, clock, loaded.stations, loaded.cards, random_bytes, is_blocked=is_blocked

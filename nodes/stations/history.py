@@ -55,7 +55,7 @@ class StationHistory:
         self._registry = registry
         self._journal = journal
         self._store = store
-        self._clock = clock
+        self._clock = journal.supervisor.restarting_timers("station_history", clock)
         self._ids = count((journal.epoch << 32) + 1)
         self._stations: dict[str, _OfStation] = {}
         self._repeated: dict[int, StationEvent] = {}

@@ -32,6 +32,7 @@ class TripsFeature(Trips, Feature):
 
     def __init__(self, core: Core, cells: CellsFeature) -> None:
         locate = partial(locate_stops, cells.search, core.config.limits.trip_candidates_max)
+        self._supervisor = core.supervisor
         ask = core.dispatcher.ask
         super().__init__(
             core.actor, core.store, core.clock, core.point_index, ask, core.membership.is_rival, locate, core.roaming
@@ -58,7 +59,7 @@ class TripsFeature(Trips, Feature):
     def on_halt(self) -> None:
         """Start the task that stops accepting trips and waits for the trips in flight."""
         if self._stopping is None:
-            self._stopping = asyncio.create_task(self.stop())
+            self._stopping = self._supervisor.vital("trip", self.stop)
 
     async def on_stop(self) -> None:
         """Wait for the task of ``on_halt``, and so for the trips in flight."""

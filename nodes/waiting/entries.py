@@ -41,7 +41,8 @@ class Entries:
         self._sites = sites
         self._made = 0
         self._is_halted = False
-        self._timers = PointTimers(clock, self._expire, burst=node_actor.config.limits.alarms_burst)
+        timers_clock = node_actor.supervisor.vital_timers("waiting_timers", clock)
+        self._timers = PointTimers(timers_clock, self._expire, burst=node_actor.config.limits.alarms_burst)
         for entry in node_actor.recovered(queries.load).entries:
             self.line.add(entry)
         self._clock.on_changed.add(self._on_clock_changed)

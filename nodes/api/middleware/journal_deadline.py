@@ -8,6 +8,7 @@ card, which an exception would skip although the change is written later.
 import asyncio
 from collections.abc import Awaitable
 from dataclasses import dataclass
+from functools import partial
 from typing import Any
 
 from fastapi import Request as HttpRequest
@@ -36,7 +37,7 @@ class _Exchange:
     reading: asyncio.Task[Any] | None
     """The handler's task, if the request is a read."""
     began_s: float
-    watch: asyncio.Task[None] | None = None
+    is_watched: bool = False
     is_answered: bool = False
     is_refused: bool = False
 
@@ -79,8 +80,8 @@ class JournalDeadline:
                 raise
         finally:
             self._unchecked.pop(exchange, None)
-            if exchange.watch is not None and not exchange.is_refused:
-                exchange.watch.cancel()
+            if exchange.is_watched and not exchange.is_refused:
+                self.node.supervisor.cancel(exchange)
 
     def _set_timer(self, began_s: float) -> None:
         self._has_timer = True
@@ -95,7 +96,8 @@ class JournalDeadline:
                 self._set_timer(exchange.began_s)
                 return
             del self._unchecked[exchange]
-            exchange.watch = asyncio.create_task(self._refuse_when_stalled(exchange))
+            exchange.is_watched = True
+            self.node.supervisor.once("slow_request", partial(self._refuse_when_stalled, exchange), key=exchange)
 
     async def _refuse_when_stalled(self, exchange: _Exchange) -> None:
         await self._until_stalled(exchange)

@@ -55,6 +55,7 @@ class ReadRequests:
                 await send({"type": "http.response.body"})
                 is_answered.set()
 
+        # unsupervised: this function awaits the result
         getting = asyncio.ensure_future(app({**scope, "method": "GET"}, receive, send_headers))
         waiting = asyncio.ensure_future(is_answered.wait())
         try:

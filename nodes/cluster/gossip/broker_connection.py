@@ -112,6 +112,7 @@ class BrokerConnection:
             self._socket = self._paho.tcp_socket = transport.get_extra_info("socket").dup()
         finally:
             transport.abort()
+        # unsupervised: this function awaits the result
         self._opening = self._loop.create_task(self._client.__aenter__())
         try:
             await asyncio.shield(self._opening)

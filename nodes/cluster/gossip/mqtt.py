@@ -6,6 +6,7 @@ import ssl
 from collections import deque
 from collections.abc import Sequence
 from contextlib import suppress
+from functools import partial
 
 from aiomqtt import MqttError, Will
 
@@ -19,7 +20,7 @@ from nodes.domain.cluster import Refused
 from nodes.errors import BusError
 from nodes.ports import BrokerRefusal, BusListener, Clock, Message, Rng
 from nodes.util.backoff import backoff
-from nodes.util.tasks import end
+from nodes.util.supervisor import Supervisor
 
 _KEEPALIVE_S = 10
 """MQTT keep-alive interval. A node counts as gone after a silence of 1.5 intervals, a broker after 1 to 2."""
@@ -51,6 +52,7 @@ class MqttBus:
         rng: Rng,
         limits: Limits,
         check_topics: tuple[str, str] | None = None,
+        supervisor: Supervisor | None = None,
     ) -> None:
         """Create the bus without connecting. With ``check_topics``, each broker is first tested on these topics."""
         self.connects = 0
@@ -73,7 +75,7 @@ class MqttBus:
         """When the broker accepted the login of the present attempt."""
         self._unconfirmed: Message | None = None
         """The first message of a failed publication on the present connection."""
-        self._task: asyncio.Task[None] | None = None
+        self._supervisor = supervisor or Supervisor()
         self._wanted: Sequence[str] = ()
         self._subscribed: set[str] = set()
         """The topic filters subscribed on the present connection."""
@@ -89,7 +91,7 @@ class MqttBus:
         """Start the task that connects, subscribes and reconnects. Doesn't wait for the broker."""
         self._refusals.on_started(subscriptions)
         self._wanted = subscriptions
-        self._task = asyncio.create_task(self._run(listener))
+        self._supervisor.restarting("broker", partial(self._run, listener))
 
     async def set_subscriptions(self, subscriptions: Sequence[str]) -> None:
         """Replace the topic filters, at the broker too if connected. If subscribing fails, abort the connection."""
@@ -120,7 +122,7 @@ class MqttBus:
 
     async def stop(self) -> None:
         """End the task that keeps the connection to the broker."""
-        await end(self._task)
+        await self._supervisor.stop()
 
     async def _run(self, listener: BusListener) -> None:
         first_ms, longest_ms = self._limits.broker_retry_ms
@@ -231,7 +233,8 @@ class MqttBus:
             self._last_used = address
             self._connection = connection
             listener.on_connected()
-            rechecking = asyncio.create_task(self._recheck(address, connection))
+            rechecking = self._supervisor.child()
+            rechecking.restarting("broker_check", partial(self._recheck, address, connection))
             try:
                 for message in early:
                     deliver(message)
@@ -240,7 +243,7 @@ class MqttBus:
             finally:
                 self._connection = None
                 listener.on_disconnected()
-                await end(rechecking)
+                await rechecking.stop()
         finally:
             await connection.close()
 

@@ -21,7 +21,7 @@ from nodes.errors import RequestError
 from nodes.ports import Clock, Peers, Timer
 from nodes.requests.request import ReadConfirmedPosition, Request
 from nodes.responses.answer import Witness
-from nodes.util.tasks import end
+from nodes.util.supervisor import Supervisor
 
 WEIGHT_NEEDED = 2
 """Sum of the weights at which statements are accepted: a peer whose address is configured on both sides, or any two."""
@@ -58,6 +58,7 @@ class RollbackDetector:
         own: Callable[[], Witness],
         on_forked: Callable[[str], None],
         rivals: Rivals | None = None,
+        supervisor: Supervisor | None = None,
     ) -> None:
         self._rivals = rivals or Rivals(node_id, None, lambda _peer: False)
         self.checks = 0
@@ -72,7 +73,7 @@ class RollbackDetector:
         self._on_forked = on_forked
         self._checked_s: float | None = None
         self._timer: Timer | None = None
-        self._task: asyncio.Task[None] | None = None
+        self._supervisor = supervisor or Supervisor()
 
     async def check(self) -> None:
         """Ask every peer once. Waits up to ``fork_check_ms``; peers that don't respond are ignored."""
@@ -109,12 +110,11 @@ class RollbackDetector:
         """End the task."""
         if self._timer is not None:
             self._timer.cancel()
-        await end(self._task)
+        await self._supervisor.stop()
 
     def _begin(self) -> None:
         self._timer = None
-        if self._task is None or self._task.done():
-            self._task = asyncio.create_task(self.check())
+        self._supervisor.restarting("rollback_check", self.check, key="check")
 
     async def _ask(self, node: NodeView) -> ConfirmedPosition | None:
         assert node.url is not None

@@ -13,6 +13,7 @@ from nodes.cluster.gossip.view import View
 from nodes.domain.cells import WORLD
 from nodes.domain.cluster import NodeState
 from nodes.ports import Bus, BusListener, Resubscribes
+from nodes.util.supervisor import Supervisor
 
 _SUBSCRIBE_S = 1.0
 """How long a reader waits for the broker. A stream with the node's own events is better than none."""
@@ -22,7 +23,7 @@ _ALL = "+"
 class Watchers:
     """Manages a node's subscriptions. A bus that can't change subscriptions is always subscribed to all topics."""
 
-    def __init__(self, bus: Bus | None, cluster: str, view: View) -> None:
+    def __init__(self, bus: Bus | None, cluster: str, view: View, supervisor: Supervisor | None = None) -> None:
         self._bus = bus
         self._cluster = cluster
         self._view = view
@@ -32,7 +33,7 @@ class Watchers:
         """Number of readers of the event stream by point; ``_ALL`` counts the readers of all points."""
         self._of_view: list[str] = []
         self._wanted: list[str] = []
-        self._changes: set[asyncio.Task[None]] = set()
+        self._supervisor = supervisor or Supervisor()
 
     async def start_bus(self, listener: BusListener) -> None:
         """Start the bus with the subscriptions needed now."""
@@ -73,8 +74,8 @@ class Watchers:
 
     async def subscribed(self) -> None:
         """Wait until the subscriptions for the present readers are in place, for ``_SUBSCRIBE_S`` at most."""
-        if self._changes:
-            await asyncio.wait(self._changes, timeout=_SUBSCRIBE_S)
+        if changes := self._supervisor.tasks.values():
+            await asyncio.wait(changes, timeout=_SUBSCRIBE_S)
 
     def _topics(self) -> list[str]:
         """Return the topic filters.
@@ -99,5 +100,5 @@ class Watchers:
     def _update(self) -> None:
         if self._wanted and isinstance(self._bus, Resubscribes) and (wanted := self._topics()) != self._wanted:
             self._wanted = wanted
-            self._changes.add(task := asyncio.create_task(self._bus.set_subscriptions(wanted)))
-            task.add_done_callback(self._changes.discard)
+            bus = self._bus
+            self._supervisor.restarting("subscriptions", lambda: bus.set_subscriptions(self._wanted))

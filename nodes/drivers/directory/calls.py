@@ -1,13 +1,12 @@
 """The calls between directory nodes and other nodes, and the tasks that make them in the background."""
 
 import asyncio
-from collections.abc import Coroutine
 from typing import Any
 
 from pydantic import BaseModel, Field
 
 from nodes.requests.request import MARKS_MAX, Ask, AskDirectory, Request
-from nodes.util.tasks import end
+from nodes.util.supervisor import Supervisor, Work
 
 
 class DirectoryReply(BaseModel):
@@ -24,9 +23,9 @@ class DirectoryReply(BaseModel):
 class Calls:
     """Sends messages, and owns the background tasks."""
 
-    def __init__(self, ask: Ask) -> None:
+    def __init__(self, ask: Ask, supervisor: Supervisor) -> None:
         self._ask = ask
-        self._tasks: dict[asyncio.Task[Any], None] = {}
+        self._supervisor = supervisor
 
     async def send(self, node_id: str, message: AskDirectory, timeout_ms: int | None = None) -> DirectoryReply | None:
         """Send a message to a node, which may be this node. Returns the reply, or None if the call failed."""
@@ -38,14 +37,10 @@ class Calls:
         except ValueError:
             return None
 
-    def spawn(self, work: Coroutine[Any, Any, object]) -> asyncio.Task[Any]:
-        """Run a coroutine as a background task until it ends or the node stops."""
-        task = asyncio.create_task(work)
-        self._tasks[task] = None
-        task.add_done_callback(self._tasks.pop)
-        return task
+    def spawn(self, work: Work) -> asyncio.Task[Any]:
+        """Run work that is safe to repeat as a background task until it ends or the node stops."""
+        return self._supervisor.restarting("directory", work)
 
     async def stop(self) -> None:
         """End all tasks."""
-        while self._tasks:
-            await asyncio.gather(*map(end, self._tasks))
+        await self._supervisor.stop()

@@ -55,7 +55,7 @@ class MarkIndex:
             return None
         if self._always_asked and not self._is_pulling:
             self._is_pulling = True
-            self._calls.spawn(self._pull_and_pause())
+            self._calls.spawn(self._pull_and_pause)
         return sorted(self._always_asked.union(*(self._owners.get(mark, ()) for mark in marks)))
 
     def add(self, owner: str, marks: Iterable[int]) -> None:
@@ -111,11 +111,9 @@ class MarkIndex:
                 self.drop(owner)
 
     async def _pull_and_pause(self) -> None:
-        try:
-            await self.pull_all()
-            await self._clock.sleep_s(_ROUND_PAUSE_S)
-        finally:
-            self._is_pulling = False
+        await self.pull_all()
+        await self._clock.sleep_s(_ROUND_PAUSE_S)
+        self._is_pulling = False
 
     async def _pull(self, owner: str, ring: Ring, handover: _Handover) -> None:
         """Fetch an owner's marks page by page. Until the last page has arrived, every list asks that owner."""

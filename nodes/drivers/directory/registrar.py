@@ -12,6 +12,7 @@ After the erasure of a driver, the owner also revokes its handovers, and the nex
 import asyncio
 from collections import defaultdict
 from collections.abc import Iterable, Sequence
+from functools import partial
 from heapq import nsmallest
 from itertools import cycle, islice
 from typing import Any
@@ -176,7 +177,7 @@ class Registrar:
                 del self.pending[mark]
 
         if deliveries:
-            self.pending[mark] = self._calls.spawn(wait())
+            self.pending[mark] = self._calls.spawn(wait)
 
     def _deliver(self, mark: int, node_ids: Sequence[str]) -> asyncio.Task[Any]:
         """Send a mark to the directory nodes in turn, living nodes first, until one confirms."""
@@ -187,13 +188,13 @@ class Registrar:
             for attempt, node_id in enumerate(cycle(in_order)):
                 if node_id not in self._queued:
                     self._queued[node_id] = {}
-                    self._calls.spawn(self._send_queued(node_id))
+                    self._calls.spawn(partial(self._send_queued, node_id))
                 self._queued[node_id][confirmed] = mark
                 await asyncio.wait([confirmed], timeout=backoff(*_RETRY_S, attempt // 2))
                 if confirmed.done():
                     return
 
-        return self._calls.spawn(deliver())
+        return self._calls.spawn(deliver)
 
     async def _send_queued(self, node_id: str) -> None:
         """Call a directory node until its queue is empty. Marks that are queued during a call share the next call."""

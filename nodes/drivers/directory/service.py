@@ -45,7 +45,7 @@ class BookingDirectory:
         ask: Ask,
         roaming: ExtensionPoint[Roaming],
     ) -> None:
-        self.calls = Calls(ask)
+        self.calls = Calls(ask, node_actor.supervisor.child())
         self.network = Network(node_actor.config, view, digest)
         self.registrar = Registrar(self.network, node_actor, store, self.calls, roaming)
         self._index = MarkIndex(self.network, clock, self.calls)

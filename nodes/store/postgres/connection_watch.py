@@ -10,6 +10,7 @@ from collections.abc import Awaitable, Callable
 from contextlib import suppress
 
 from nodes.errors import StoreError
+from nodes.util.supervisor import Supervisor
 
 _CHECK_S = 5.0
 """Longest time between health checks, which find what the socket doesn't show, such as ``fsync`` turned off."""
@@ -19,7 +20,11 @@ class SessionWatch:
     """Watches the socket from ``start`` to ``stop``, except while the connection is in use (``pause``, ``resume``)."""
 
     def __init__(
-        self, socket: int, check_health: Callable[[], Awaitable[None]], on_lost: Callable[[StoreError], None]
+        self,
+        socket: int,
+        check_health: Callable[[], Awaitable[None]],
+        on_lost: Callable[[StoreError], None],
+        supervisor: Supervisor | None = None,
     ) -> None:
         self._socket = socket
         self._check_health = check_health
@@ -28,12 +33,12 @@ class SessionWatch:
         self._became_readable = asyncio.Event()
         self._users = 0
         self._is_listening = False
-        self._task: asyncio.Task[None] | None = None
+        self._supervisor = supervisor or Supervisor()
 
     def start(self) -> None:
         """Begin to watch the socket and to run health checks. ``on_lost`` is called if the connection fails."""
         self._listen()
-        self._task = self._loop.create_task(self._watch())
+        self._supervisor.vital("database_watch", self._watch)
 
     def pause(self) -> None:
         """Stop watching while the connection is in use: data on the socket is a response now."""
@@ -49,9 +54,7 @@ class SessionWatch:
     def stop(self) -> None:
         """End the watch. Call it before the connection is closed."""
         self._ignore()
-        if self._task is not None:
-            self._task.cancel()
-            self._task = None
+        self._supervisor.halt()
 
     def _listen(self) -> None:
         if not self._is_listening:

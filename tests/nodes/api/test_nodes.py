@@ -211,7 +211,7 @@ async def test_a_claim_in_another_nodes_name_is_checked_at_that_node(network: Ru
     ):
         assert (await one.post("/v1/ping", {"tidings": payload})).status == 200
     members = one.node.membership.members
-    await asyncio.wait([*one.node.membership.prober._verifying.values(), asyncio.create_task(asyncio.sleep(0))])
+    await asyncio.wait([*one.node.membership.prober._verifying.tasks.values(), asyncio.create_task(asyncio.sleep(0))])
     assert members.met("server2") == 1
     assert list(await listed(one)) == ["server1", "server2"]
     assert [(await client.get("/readyz")).status for client in (one, two)] == [200, 200]

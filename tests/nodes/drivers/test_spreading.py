@@ -24,7 +24,7 @@ async def test_each_node_passes_a_block_on_to_two_others(tmp_path, monkeypatch):
     async with companies(tmp_path, NODES) as net:
         monkeypatch.setattr(Blocks, "_send", counted)
         await net.block("ana")
-        await until(lambda: all(node.drivers._spreading.done() for node in net.nodes.values()))
+        await until(lambda: all(not node.drivers._supervisor.tasks for node in net.nodes.values()))
         assert sorted(to for sender, to in sent if sender == "server5") == ["server1", "server6"]
 
         monkeypatch.setattr(Blocks, "deliver", only_kept)  # as if the first node had reached only its successors

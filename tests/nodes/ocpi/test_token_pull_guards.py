@@ -8,6 +8,7 @@ import pytest
 from nodes.domain.ocpi import EMSP, Party, PartyState
 from nodes.ocpi.client import Reply
 from nodes.ocpi.token_pull import TokenPull
+from nodes.util.supervisor import Supervisor
 from tests.nodes.manual_clock import ManualClock, run_ready_tasks
 from tests.nodes.ocpi.party import Platform
 
@@ -23,17 +24,14 @@ class Rig:
     """A pull of north's tokens. The rig is also the pull's HTTP client and store of tokens."""
 
     def __init__(self):
-        self.tasks = []
+        self.supervisor = Supervisor()
         self.stored = []
         self.compared = []
         """The providers whose unlisted tokens have become invalid."""
         self._clock = ManualClock()
         self._pages = asyncio.Queue()
         parties = SimpleNamespace(by_name={PARTY.id: PARTY}, sends_drivers=lambda _name: True)
-        self.pull = TokenPull(PARTY.id, self._clock, self._spawn, parties, self, self)
-
-    def _spawn(self, work):
-        self.tasks.append(asyncio.create_task(work))
+        self.pull = TokenPull(PARTY.id, self._clock, self.supervisor, parties, self, self)
 
     async def answer(self, *pages):
         for reply in pages:
@@ -60,9 +58,8 @@ async def rig():
     made.pull.begin_anew()
     await run_ready_tasks()
     yield made
-    for task in made.tasks:
-        task.cancel()
-    await asyncio.wait(made.tasks)
+    await made.supervisor.stop()
+    assert not made.supervisor.failures
 
 
 def page(*uids, total=None, next_url=None):

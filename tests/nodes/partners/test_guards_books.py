@@ -161,7 +161,7 @@ async def test_only_a_failed_exchange_with_a_living_partner_is_repeated(rig, rep
     await rig.clock.advance(60)
     assert Counter(rig.sent)["Sync", OWNER] == messages
     assert rig.partners.exchange.is_idle
-    assert all(task.exception() is None for task in rig.partners.exchange._tasks.values())
+    assert not rig.partners.exchange._supervisor.failures
 
 
 async def test_a_partner_cannot_go_back_to_unkeyed_groups_of_cards(rig):

@@ -1,5 +1,6 @@
 """A site's controller with simulated stations, and with clients over HTTP."""
 
+import asyncio
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
@@ -42,7 +43,7 @@ def test_cars_share_the_limit_and_one_is_lowered_before_the_other_starts(tmp_pat
         second.station.unplug(1)
         await garage.wait(35)
         controller = garage.node.power.controllers[SITE]
-        assert (controller._timer, controller._tasks, garage.state()["counted_w"]) == (None, {}, 0)
+        assert (controller._timer, site_tasks(), garage.state()["counted_w"]) == (None, [], 0)
 
     play(tmp_path, story)
 
@@ -542,7 +543,7 @@ def test_a_node_that_is_fenced_sends_nothing_more(tmp_path: Path) -> None:
         first.calls.clear()
         second.station.unplug(1)
         await garage.wait(120)
-        assert (first.calls, first.drawn_w, garage.node.power.controllers[SITE]._tasks) == ([], 6_900, {})
+        assert (first.calls, first.drawn_w, site_tasks()) == ([], 6_900, [])
 
     play(tmp_path, story)
 
@@ -565,3 +566,7 @@ def test_a_refused_grant_is_decided_anew_if_the_limit_has_fallen(
         assert charger.drawn_w == MIN_W
 
     play(tmp_path, story, points=1)
+
+
+def site_tasks():
+    return [task for task in asyncio.all_tasks() if task.get_name().startswith("site_")]

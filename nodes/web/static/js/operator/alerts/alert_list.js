@@ -39,6 +39,7 @@ const URGENCY = [
   "database_restored",
   "rival_claim",
   "clock_in_doubt",
+  "task_failing",
   "database_locked",
 ]; // rising: many stations that are offline hide nothing else
 
