@@ -182,6 +182,8 @@ class HttpServer(uvicorn.Server):
         try:
             await self._stop_requested.wait()
         finally:
+            for listener in self.servers:  # after an error, uvicorn skips its shutdown
+                listener.close()
             await end(ticking)
             await self._supervisor.stop()
         if not ticking.cancelled():

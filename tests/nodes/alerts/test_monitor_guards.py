@@ -11,6 +11,7 @@ from nodes.domain.alerts import Alert, AlertDetails, AlertKind, Condition
 from nodes.domain.billing.bill import BillCause, BillKind, Corrections
 from nodes.domain.history.erasure import UNKNOWN_DRIVER
 from nodes.stations.pending import STANDBY_WH
+from nodes.util.supervisor import Supervisor
 from tests.nodes.manual_clock import ManualClock
 from tests.nodes.partners.examples import PLACE, bill_of
 from tests.nodes.partners.rig import Disk
@@ -28,7 +29,9 @@ class Rig:
         self.problems = []
         self.issuer = SimpleNamespace(on_issued=set())
         stored = SimpleNamespace(alerts=[], messages=[])
-        actor = SimpleNamespace(config=NodeConfig("server1"), journal=self.disk, recovered=lambda _query: stored)
+        actor = SimpleNamespace(
+            supervisor=Supervisor(), config=NodeConfig("server1"), journal=self.disk, recovered=lambda _query: stored
+        )
         self.monitor = AlertMonitor(actor, self, ManualClock())
 
     async def suspects(self, _alerts, _now_ms):

@@ -8,6 +8,7 @@ from nodes.domain.cells import Sample, cell_at
 from nodes.domain.cluster import NodeState
 from nodes.errors import PeerUnreachable
 from nodes.responses.problems import error_answer
+from nodes.util.supervisor import Supervisor
 
 ME = "me"
 LIMITS = Limits(small_network_nodes=3)
@@ -21,6 +22,7 @@ class Actor:
     def __init__(self):
         self.config = SimpleNamespace(node_id=ME, limits=LIMITS)
         self.journal = SimpleNamespace(pending_events=list)
+        self.supervisor = Supervisor()
         location = SimpleNamespace(lat=10, lon=10)
         self.actors = {"me.p": SimpleNamespace(id="me.p", epoch=1, seq=1, spec=SimpleNamespace(location=location))}
         self.point = self.actors.get

@@ -19,6 +19,7 @@ from nodes.requests.principal import Caller, Principal, Role
 from nodes.requests.request import AskDirectory, ReadPoint, Request
 from nodes.responses.answer import Answer
 from nodes.util.hooks import ExtensionPoint
+from nodes.util.supervisor import Supervisor
 from sim.engine.loop import VirtualLoop
 from tests.nodes.manual_clock import ManualClock, run_ready_tasks
 
@@ -51,7 +52,9 @@ class Rig(ManualClock):
         self._digest = SimpleNamespace(text="")
         limits = Limits(small_network_nodes=2, home_marks_max=3 * MARKS_OF_OWNER_MAX, home_wait_ms=60_000)
         config = SimpleNamespace(node_id=ME, limits=limits)
-        actor = SimpleNamespace(config=config, flushed=self._flushed, count_request=nullcontext)
+        actor = SimpleNamespace(
+            supervisor=Supervisor(), config=config, flushed=self._flushed, count_request=nullcontext
+        )
         self.roaming = ExtensionPoint(NoRoaming())
         view = SimpleNamespace(nodes=self.peers)
         self.directory = BookingDirectory(actor, self, view, self._digest, self, self._ask, self.roaming)

@@ -21,6 +21,7 @@ from nodes.responses.answer import Answer
 from nodes.responses.problems import NOT_FOUND, error_answer, problem
 from nodes.store.journal import Journal
 from nodes.util.hooks import ExtensionPoint
+from nodes.util.supervisor import Supervisor
 from tests.nodes.manual_clock import ManualClock
 from tests.nodes.partners.examples import CONTRACT, HOME, MONTH, NOW_MS, OWNER, PUBLISHED, THIRD
 
@@ -111,6 +112,7 @@ class Rig:
         actor = SimpleNamespace(
             config=SimpleNamespace(node_id=HOME, limits=Limits(list_ms=60_000)),
             journal=self.disk,
+            supervisor=Supervisor(),
             epoch=1,
             tariffs=SimpleNamespace(company=None),
             recovered=lambda _query: Loaded(agreed, [ANAS], []),

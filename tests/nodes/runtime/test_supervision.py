@@ -11,12 +11,14 @@ from aiohttp import web
 from sqlalchemy import make_url
 
 from nodes.config import Limits, NodeConfig
+from nodes.ports import WebRequest
 from nodes.runtime.assembly import Settings
 from nodes.runtime.process import running
 from nodes.runtime.smtp_mailer import read_mailer
 from sim.worlds.process import free_port
 from tests.nodes.alerts.alerting import SECRET
 from tests.nodes.brokers import new_broker
+from tests.nodes.ocpi.party import Platform
 from tests.nodes.running import Client, ok
 from tests.support.metrics import metrics
 from tests.support.smtp import serving
@@ -61,7 +63,7 @@ async def book(client, booked):
     node = client.node
     published = node.publisher.published
     point = (await client.create(f"bay-{len(node.actor.actors)}")).body
-    booked.append((await client.reserve(point_id=point["id"])).body["id"])
+    booked.append((await client.reserve(point_id=point["id"], key=point["id"], driver_id=point["id"])).body["id"])
     await until(lambda: node.publisher.published > published)
 
 
@@ -77,10 +79,16 @@ def webhooks():
 
 @pytest.fixture
 async def start_node(tmp_path, webhooks, monkeypatch):
-    """Yield a function that runs a node with a broker, mail, webhooks, an archive and a station."""
+    """Yield a function that runs a node with a broker, mail, webhooks, an archive, an OCPI party and a station."""
     monkeypatch.setattr("nodes.util.supervisor._PAUSE_S", (0.001, 0.01))
 
+    north = Platform("north", "DE-NOR")
+
     async def receive(request):
+        if request.path != "/":
+            asked = WebRequest(request.method, str(request.url), request.headers, await request.read(), 9)
+            response = await north.serve(asked)
+            return web.Response(status=response.status, body=response.body)
         webhooks.append(await request.text())
         return web.Response()
 
@@ -92,14 +100,19 @@ async def start_node(tmp_path, webhooks, monkeypatch):
             data=tmp_path / "data",
             broker=broker.url,
             mailer=read_mailer(f"smtp://127.0.0.1:{smtp_port}", "bays@works.example", None),
-            webhooks=(f"http://127.0.0.1:{receiver.addresses[0][1]}/",),
+            webhooks=(f"{north.base}/",),
             webhook_secret=SECRET,
             **more,
         )
         async with running(settings) as node, aiohttp.ClientSession() as session:
             await until(lambda: node.publisher.connected)
+            client = Client(session, node)
+            if north.secret is None:
+                await ok(client, "PUT", "/v1/company", {"party": "NL-REC"})
+                way = {"origins": [north.base], "versions_url": f"{north.base}/versions", "token_a": "secret-of-north"}
+                await ok(client, "POST", "/v1/partners/north/ocpi", way | {"accept_drivers": True})
             async with session.ws_connect(f"{node.url}/ocpp/CP1", protocols=["ocpp1.6"]):
-                yield Client(session, node)
+                yield client
 
     async with AsyncExitStack() as stack:
         broker = new_broker("embedded", tmp_path)
@@ -110,6 +123,7 @@ async def start_node(tmp_path, webhooks, monkeypatch):
         await receiver.setup()
         stack.push_async_callback(receiver.cleanup)
         await web.TCPSite(receiver, "127.0.0.1", 0).start()
+        north.base = f"http://127.0.0.1:{receiver.addresses[0][1]}"
         yield start
 
 
@@ -154,7 +168,6 @@ async def check_every_task(start, webhooks, caplog):
 
 async def test_every_task_restarts_with_an_alert_or_stops_the_node(start_node, webhooks, caplog):
     outcomes = await check_every_task(start_node, webhooks, caplog)
-    print(outcomes)
     assert outcomes["GossipPublisher._run"] == outcomes["MailSender.run"] == "restarted"
     assert outcomes["Server.serve"] == "stopped the node"
 

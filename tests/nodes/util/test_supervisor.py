@@ -3,6 +3,7 @@
 import asyncio
 
 import pytest
+from simpy import Environment
 
 from nodes.errors import StoreFull
 from nodes.util.clocks import LiveClock
@@ -65,7 +66,7 @@ def test_a_failure_ends_a_virtual_run():
         Supervisor().restarting("gossip", fail)
         await asyncio.sleep(60)
 
-    loop = VirtualLoop()
+    loop = VirtualLoop(Environment())
     with pytest.raises(Exception, match=r"surprise|task gossip"):
         loop.run_until_complete(run())
     loop.close()
