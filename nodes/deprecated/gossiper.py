@@ -7,13 +7,15 @@ from nodes.actors.node_actor import NodeActor
 from nodes.cluster.gossip.publisher import GossipPublisher
 from nodes.config import Limits
 from nodes.ports import Buggify, Bus, Clock
+from nodes.util.supervisor import Supervisor
 
 
 class _LateActor:
-    """Has the node's id from the beginning, and everything else from the actor that is set later."""
+    """Has the node's id and a supervisor from the beginning, and everything else from the actor that is set later."""
 
     def __init__(self, node_id: str) -> None:
         self.config = SimpleNamespace(node_id=node_id)
+        self.supervisor = Supervisor()
         self.actor: NodeActor | None = None
 
     def __getattr__(self, name: str) -> Any:
@@ -47,4 +49,5 @@ class Gossiper(GossipPublisher, metaclass=_AnyPublisher):
     def start(self, server: NodeActor) -> None:  # type: ignore[override] # the released signature
         """Begin to publish the points of that actor."""
         self._late.actor = server
+        server.supervisor.adopt(self._late.supervisor)
         super().start()

@@ -63,6 +63,8 @@ class SiteController:
         self._slot_supervisors: dict[str, Supervisor] = defaultdict(self._supervisor.child)
         self._timer: Timer | None = None
         self._is_stopped = False
+        self._failed_pass: asyncio.Future[None] = asyncio.Future()
+        """Done from the failure of a pass until its restart, so that no request waits for the restart."""
 
     def stop(self) -> None:
         """Stop the controller. Nothing more is sent or written."""
@@ -96,9 +98,9 @@ class SiteController:
         asyncio.get_running_loop().call_soon(self.wake)
 
     async def settled(self) -> None:
-        """Return when the pass that is under way has ended."""
-        if self._running is not None:
-            await asyncio.wait([self._running])
+        """Return when the pass that is under way has ended or failed."""
+        if (running := self._supervisor.tasks.get("pass")) is not None:
+            await asyncio.wait([running, self._failed_pass], return_when=asyncio.FIRST_COMPLETED)
 
     def counts(self) -> dict[str, Count]:
         """Return the power that each point is counted with, by point id."""
@@ -142,6 +144,8 @@ class SiteController:
 
     async def _run(self) -> None:
         """Decide, and then send. Counting and sending are one step, so that no grant rests on an outdated count."""
+        if self._failed_pass.done():
+            self._failed_pass = asyncio.Future()
         try:
             may_pause = len(self.slots) > _POINTS_AT_ONCE
             if may_pause:
@@ -169,6 +173,7 @@ class SiteController:
             self._set_timer(now_ms)
         except Exception:
             self.must_decide = True  # for the restarted pass
+            self._failed_pass.set_result(None)
             raise
 
     async def _decide(self, now_ms: int) -> None:

@@ -90,7 +90,7 @@ async def test_an_observer_of_the_journal_that_raises_stops_the_node(tmp_path, c
     async with running_node(tmp_path) as client:
         client.node.events.durable.add(lambda events: events[99])
         await client.create("a")
-        assert "IndexError in an observer" in str(await asyncio.wait_for(client.node.failed, 60))
+        assert "journal: unexpected IndexError" in str(await asyncio.wait_for(client.node.failed, 60))
     assert "events[99]" in caplog.text
 
 

@@ -13,6 +13,7 @@ from tests.nodes.billing.charges import bills, correct, with_tariff
 from tests.nodes.domain.tariffs.pricing.tariffs import element
 from tests.nodes.stations.stations import POINTS, site
 from tests.nodes.stations.virtual_site import VirtualSite, charging, play
+from tests.support.task_failures import tolerate
 
 
 def test_energy_without_a_price_has_an_alert_until_the_tariff_is_changed(tmp_path: Path) -> None:
@@ -39,6 +40,7 @@ def test_an_error_in_billing_has_an_alert_until_a_later_start_issues_the_bill(
 ) -> None:
     async def story(place: VirtualSite) -> None:
         await with_tariff(place, energy=1, reservation={"no_show_fee": 4})
+        tolerate(ZeroDivisionError)
         monkeypatch.setattr(rules, rule, lambda *_, **__: 1 / 0)
         if rule == "session_bill":
             box, _ = await charging(place, Version.V1_6)

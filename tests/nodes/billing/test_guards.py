@@ -11,6 +11,7 @@ from nodes.ocpp.schemas import Version
 from sim.worlds.virtual.disk import VirtualDisk
 from tests.nodes.billing.charges import DAY_S, bills, correct, unreported, with_tariff
 from tests.nodes.stations.virtual_site import ELSEWHERE, POINT, SECOND, charging, play
+from tests.support.task_failures import tolerate
 
 
 async def with_unassigned_energy(place):
@@ -225,6 +226,7 @@ def test_a_no_show_whose_billing_has_failed_is_billed_after_the_next_start_and_t
         start_ms = place.clock.now_ms() + 60_000
         await place.ask(Reserve("ana", start_ms, start_ms + 3_600_000))
         with monkeypatch.context() as broken:
+            tolerate(ZeroDivisionError)
             broken.setattr("nodes.domain.billing.rules.reservation_bill", lambda *_, **__: 1 / 0)
             await asyncio.sleep(1_000)
         assert await bills(place) == []

@@ -13,6 +13,7 @@ from nodes.ocpp.schemas import Version
 from nodes.ports import Batch
 from tests.nodes.billing.charges import DAY_S, bills, correct, unreported, with_tariff
 from tests.nodes.stations.virtual_site import POINT, VERSIONS, VirtualSite, charging, play
+from tests.support.task_failures import tolerate
 
 pytestmark = pytest.mark.slow
 
@@ -212,6 +213,7 @@ def test_a_session_that_cannot_be_billed_is_counted_until_the_next_start_bills_i
     async def story(place: VirtualSite) -> None:
         await unreported(place)
         with monkeypatch.context() as broken:
+            tolerate(ZeroDivisionError)
             broken.setattr("nodes.domain.billing.rules.session_bill", lambda *_: 1 / 0)
             await asyncio.sleep(2 * DAY_S)
         assert await bills(place) == []

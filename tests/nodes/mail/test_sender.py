@@ -16,6 +16,7 @@ from tests.nodes.mail.mailing import HOUR_MS, booked_from_line, give_address, pl
 from tests.nodes.sites import garage as sites
 from tests.nodes.stations import virtual_site
 from tests.nodes.stations.virtual_site import POINT, START_MS
+from tests.support.task_failures import tolerate
 
 pytestmark = pytest.mark.slow
 
@@ -210,6 +211,7 @@ def test_a_mail_that_cannot_be_made_stops_no_other(tmp_path, mailer, monkeypatch
     async def story(place):
         give_address(place)
         with monkeypatch.context() as patch:
+            tolerate(ZeroDivisionError)
             patch.setattr(sender, "compose", lambda *_: 1 / 0)
             await booked_from_line(place)
         await booked_from_line(place, in_h=30)
