@@ -60,7 +60,7 @@ def throughput_words(throughput: Throughput, load_s: float) -> str:
     for name, rates in throughput.series.items():
         peak = f" (peak {rates.peak.count:,}/s)" if rates.peak.count else ""
         parts.append(f"{name} {figure(rates.per_s * unit.seconds)}/{unit.symbol}{peak}")
-    return f"Requests of all kinds: {', '.join(parts)}."
+    return f"All requests: {', '.join(parts)}."
 
 
 def reasons_caption(report: Report, kind: str = "reserve") -> str:

@@ -80,9 +80,7 @@ def _challenges(
         "P7": _disturbances(report) if has_peers else Challenge("second node", 0, "network.nodes"),
         "P8": _absent_drivers(report, databases, scenario),
         "P9": Challenge("session", sessions, "fleet.vehicles"),
-        "P10": Challenge(
-            "overload", _overloads(operations, scenario.network.strategy), "virtual.limits.requests_max=1"
-        ),
+        "P10": Challenge("surge", _overloads(operations, scenario.network.strategy), "virtual.limits.requests_max=1"),
         "P11": Challenge("lost connection", lost_connections, "faults"),
         "P12": Challenge("inspected message", report.promises["P12"].checked, "fleet.vehicles"),
         "P13": Challenge("limited site", tight_sites, "network.power"),
