@@ -363,7 +363,10 @@ class Core:
 
     def _on_forked(self, reason: str) -> None:
         _log.critical(
-            "%s refuses requests, because its database is an outdated copy (a restored backup?): %s", self.id, reason
+            "%s refuses requests, because its database is an outdated copy (a restored backup?): %s. Put the newer "
+            "database back, or accept the loss: restart the other nodes, and then this node",
+            self.id,
+            reason,
         )
         self.actor.timers.stop()
         if self.publisher is not None:

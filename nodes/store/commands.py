@@ -56,7 +56,8 @@ def restore(
             raise ConfigError(f"{file}: {error.strerror}") from error
         with source as copy:
             done = restore(copy, database, datetime.now(UTC), discards_newer=discard_newer)
-        before = "" if done.kept is None else f"; the previous database is kept as {done.kept}"
+        unknown = "; there was no database here, so the numbers of later bills may be issued again"
+        before = unknown if done.kept is None else f"; the previous database is kept as {done.kept}"
         kept = None if done.kept is None else str(done.kept)
         say(
             json,

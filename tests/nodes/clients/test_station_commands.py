@@ -171,7 +171,7 @@ def test_an_alert_about_a_bill_is_dismissed_through_another_node(nodes: Nodes) -
         connection.recv(timeout=30)
     assert "a bill may be wrong" in alerts.run("list").stdout
     assert alerts.run("dismiss", "GARBLED").stdout == "GARBLED: the alert is dismissed\n"
-    assert "no alert about a bill names GARBLED" in alerts.run("dismiss", "GARBLED", code=2).stderr
+    assert "no alert about a bill or a restore names GARBLED" in alerts.run("dismiss", "GARBLED", code=2).stderr
     assert ask(f"{nodes[1].url}/v1/stations/GARBLED?force=true", "DELETE").status == 200
 
 
