@@ -145,7 +145,7 @@ async def test_no_handover_is_pulled_from_a_dead_owner(rig):
 
 async def test_a_round_of_pulls_ends_when_the_network_becomes_small(rig):
     page = rig.replies[A] = asyncio.Future()
-    pulling = rig.directory.calls.spawn(rig.directory.prepare())
+    pulling = rig.directory.calls.spawn(rig.directory.prepare)
     await run_ready_tasks()
     rig.set_state(B, NodeState.REMOVED)
     page.set_result(reply_of(marks=[]))
@@ -155,11 +155,11 @@ async def test_a_round_of_pulls_ends_when_the_network_becomes_small(rig):
 
 async def test_a_page_from_before_a_revocation_doesnt_complete_the_next_handover(rig):
     outdated = rig.replies[A] = asyncio.Future()
-    first = rig.directory.calls.spawn(rig.directory.prepare())
+    first = rig.directory.calls.spawn(rig.directory.prepare)
     await run_ready_tasks()
     await rig.hear("revoke", A)
     rig.replies[A] = asyncio.Future()
-    rig.directory.calls.spawn(rig.directory.prepare())
+    rig.directory.calls.spawn(rig.directory.prepare)
     await run_ready_tasks()
     outdated.set_result(reply_of(marks=[]))
     await first
@@ -249,7 +249,7 @@ async def test_a_read_doesnt_wait_for_a_revocation(rig):
     await rig.hear("pull", A)
     rig.replies[A] = asyncio.Future()
     rig.registrar.withdraw()
-    waiting = rig.directory.calls.spawn(rig.directory.confirmed(Request("me.p", ReadPoint())))
+    waiting = rig.directory.calls.spawn(lambda: rig.directory.confirmed(Request("me.p", ReadPoint())))
     await run_ready_tasks()
     assert waiting.done()
 
