@@ -48,7 +48,7 @@ class Entries:
         self._clock.on_changed.add(self._on_clock_changed)
 
     def _on_clock_changed(self, _leap_ms: int) -> None:
-        """Judge the entries anew in the next turn of the loop, because the clock may be read within a transaction."""
+        """Judge the entries anew in the next turn of the loop, because the reader of the clock may be changing them."""
         asyncio.get_running_loop().call_soon(self._resume)
 
     def _resume(self) -> None:

@@ -29,12 +29,14 @@ class Watch:
         doubts = self.clock.is_in_doubt()
         assert doubts == (self.clock.amnesty.until_ms == MS_MAX) == (self.clock.amnesty.doubt is not None)
         assert holds == (self.clock.amnesty.ahead_ms != 0)
-        return {
+        shown = {
             (True, False, False): "TRUSTED",
             (True, True, False): "HOLDING",
             (True, True, True): "AHEAD",
             (False, False, True): "BEHIND",
         }[has_machine_time, holds, doubts]
+        assert self.clock.state.name == shown
+        return shown
 
     def jump(self, by_ms):
         self.machine.civil_ms += by_ms
@@ -186,3 +188,14 @@ async def test_times_may_be_wrong_from_the_first_leap_on():
     assert await watch.run(10 * HOUR_MS) == "TRUSTED"
     watch.jump(-4 * HOUR_MS)
     assert watch.clock.misdated_from_ms == first_ms
+
+
+async def test_a_leap_within_a_transaction_is_noticed_after_the_transaction():
+    watch = await watch_in("TRUSTED")
+    before_ms = watch.clock.now_ms()
+    watch.leaps_ms.clear()
+    watch.clock.is_in_transaction = True
+    watch.machine.civil_ms += HOUR_MS
+    assert (watch.clock.now_ms(), watch.leaps_ms) == (before_ms, [])
+    watch.clock.is_in_transaction = False
+    assert (watch.state, watch.leaps_ms) == ("AHEAD", [HOUR_MS])
