@@ -9,6 +9,9 @@ from pathlib import Path
 
 import pytest
 
+from tests.nodes.running import running_node
+from tests.support.manual import blocks
+
 pytestmark = pytest.mark.slow
 
 ROOT = Path(__file__).parents[1]
@@ -74,3 +77,13 @@ def test_a_node_serves_without_a_feature_whose_package_and_lines_are_deleted(
     )
     assert output.splitlines()[0] == "[201, 201, 200, 200, 200, 404]"
     assert "--id" in python(tmp_path, "-m", "nodes", "node", "--help")
+
+
+async def test_the_feature_of_the_recipe_works(tmp_path):
+    recipe = {}
+    exec(blocks("../contributing/recipes.md")[0][1], recipe)  # noqa: S102 - the manual's own code
+    async with running_node(tmp_path) as client:
+        client.node._add(recipe["Tally"](client.node))
+        await client.create()
+        await client.reserve()
+        assert "recarga_tally_total 1.0" in (await client.get("/metrics")).body
