@@ -81,7 +81,7 @@ def test_a_node_serves_without_a_feature_whose_package_and_lines_are_deleted(
 
 async def test_the_feature_of_the_recipe_works(tmp_path):
     recipe = {}
-    exec(blocks("../contributing/recipes.md")[0][1], recipe)  # noqa: S102 - the manual's own code
+    exec(blocks("../contributing/recipes.md")[0][1], recipe)
     async with running_node(tmp_path) as client:
         client.node._add(recipe["Tally"](client.node))
         await client.create()

@@ -33,7 +33,11 @@ PROTECTED = {
         "nodes/timekeeping",
         "nodes/util/trusted_clock.py",
     ],
-    "the order of changes": ["nodes/actors"],
+    "the order of changes": [
+        "nodes/actors/deadlines.py",
+        "nodes/actors/idempotency_cache.py",
+        "nodes/actors/mailbox.py",
+    ],
     "the fuse": [
         "nodes/sites/client_link.py",
         "nodes/sites/controller.py",
@@ -119,6 +123,18 @@ _BILLING_TESTS = [
 _LEASE_TESTS = ["nodes/runtime/test_standby*.py", "nodes/cluster/test_lease*.py", "nodes/store/test_election*.py"]
 
 FURTHER_TESTS = {
+    "nodes/actors": [
+        "nodes/api/test_correcting_points.py",
+        "nodes/api/test_locked_database.py",
+        "nodes/api/test_moves.py",
+        "nodes/api/test_points_and_sessions.py",
+        "nodes/api/test_reservations.py",
+        "nodes/billing/test_guards.py",
+        "nodes/tariffs",
+        "nodes/timekeeping/test_held_charges.py",
+        "nodes/timekeeping/test_leaps.py",
+        "nodes/trips",
+    ],
     "nodes/api/middleware": _ACCESS_TESTS,
     "nodes/auth": _ACCESS_TESTS,
     "nodes/billing": [*_BILLING_TESTS, "nodes/partners/test_guards_bills.py"],
@@ -138,7 +154,7 @@ FURTHER_TESTS = {
     "nodes/series": ["nodes/sites/test_prices.py", "sim/city/test_site_series.py"],
     "nodes/store/journal.py": ["nodes/actors", "nodes/api/test_locked_database.py"],
     "nodes/store/postgres/election.py": _LEASE_TESTS,
-    "nodes/tariffs": ["nodes/attacks/test_group_prices.py"],
+    "nodes/tariffs": ["nodes/attacks/test_group_prices.py", "nodes/billing/test_guards.py"],
     "nodes/trips/replies.py": ["nodes/partners"],
     "nodes/util/deadline_queue.py": ["nodes/actors/test_admission.py", "nodes/cluster/peers/test_queued_peers.py"],
     "nodes/util/trusted_clock.py": ["nodes/timekeeping"],

@@ -504,3 +504,28 @@ async def test_expired_replies_do_not_pile_up_while_the_disk_stalls(bench):
     assert len(held) < 5_000
     bench.store.release()
     assert (await asked).status == 201
+
+
+async def test_an_answer_outside_the_mailboxes_and_its_repeat_wait_for_the_disk(bench):
+    request = Request(POINT, ReadPoint(), "k")
+    answer = Answer(201, b"{}")
+    assert await bench.actor.stored_answer(request) is None
+    bench.store.hold = True
+    steps = (bench.actor.store_answer(request, answer), bench.actor.stored_answer(request), bench.actor.drain())
+    tasks = [asyncio.create_task(step) for step in steps]
+    await run_ready_tasks()
+    assert not any(task.done() for task in tasks)
+    bench.store.release()
+    first, repeat, _ = await asyncio.gather(*tasks)
+    restarted = start(bench.clock, bench.store.disk).actor
+    assert first.body == repeat.body == (await restarted.stored_answer(request)).body
+    bench.clock.civil_ms += 1000 * Limits().answer_retention_s + MINUTE
+    assert await restarted.stored_answer(request) is None
+
+
+async def test_a_store_that_fails_during_a_requests_read_fails_the_request(bench):
+    asked = bench.ask(Cancel(f"{POINT}.r1-99"))
+    await asyncio.sleep(0)
+    bench.actor.journal.fail(StoreFailed("disk", "gone"))
+    with pytest.raises(StoreFailed):
+        await asked

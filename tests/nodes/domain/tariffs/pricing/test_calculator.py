@@ -196,3 +196,31 @@ def test_charging_time_is_not_rounded_up_if_the_parking_price_begins_during_the_
     tariff = tariff_of(elements=elements, idle={"after_min": 30})
     assert gross(tariff, charge(minutes=20, idle=5)) == 300
     assert gross(tariff, charge(minutes=20, idle=15)) == 200
+
+
+def test_energy_between_two_readings_is_priced_when_the_car_was_charging():
+    usage = charge("2026-03-02T21:00", minutes=120)
+    paused_by_day = usage._replace(paused=[(usage.start_ms, usage.start_ms + 60 * MINUTE)])
+    assert [gross(tariff_of(**NIGHT), each) for each in (usage, paused_by_day)] == [300, 200]
+
+
+def test_the_energy_of_the_last_fraction_of_a_second_is_billed():
+    usage = simple_usage(NOON, 10_400, 0, 1_000, 0)
+    assert gross(tariff_of(**NIGHT), usage) == 40
+
+
+def test_a_rate_of_zero_is_listed_as_a_tax_and_no_rate_is_not():
+    [tax] = price_usage(tariff_of(energy=0.40, vat=0, tax_included=False), charge(), ZONE).taxes
+    assert tax.percent == "0"
+    assert price_usage(tariff_of(energy=0.40), charge(), ZONE).taxes == ()
+
+
+def test_the_tax_in_a_minimum_price_is_listed_although_no_component_has_a_rate():
+    tariff = tariff_of(elements=[element("ENERGY", 0.1)], min_price={"excl_vat": 4, "incl_vat": 5})
+    assert [tax.amount_minor for tax in price_usage(tariff, charge(), ZONE).taxes] == [100]
+
+
+def test_an_idle_fee_begins_when_parking_stops_being_free():
+    free = element("PARKING_TIME", 0, start_time="08:00", end_time="18:00")
+    tariff = tariff_of(elements=[free, element("PARKING_TIME", 6)])
+    assert idle_fee_from_ms(tariff, charge(idle=10), ZONE) == at("2026-03-02T18:00")
