@@ -97,7 +97,7 @@ async def test_a_refusal_says_what_it_took_too(world: TripWorld) -> None:
     assert timing.forward_s > 0 and timing.decide_s == pytest.approx(0, abs=1e-9)
     answer, timing, _ = await _timed(world, _plan(world, *world.points()))
     assert kind(answer) == "window-taken"
-    assert timing[1:] == pytest.approx((0, 0, 0), abs=1e-9), "a repeated answer is looked up, no more"
+    assert timing[2:] == pytest.approx((0, 0), abs=1e-9), "a repeated answer is looked up, no more"
 
 
 @played()

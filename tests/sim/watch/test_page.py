@@ -53,9 +53,9 @@ def seek(page, at_s):
     slider.fill(str(min(at_s // frame_s - 1, int(slider.get_attribute("max")))))
 
 
-def seconds_after_seven(label):
+def seconds_since_start(label):
     hours, minutes, seconds = map(int, label.split(":"))
-    return 3600 * (hours - 7) + 60 * minutes + seconds
+    return 3600 * hours + 60 * minutes + seconds
 
 
 @pytest.mark.parametrize("at_s", [320, 380, 340])
@@ -64,7 +64,7 @@ def test_both_charts_draw_a_fault_at_its_time(page, at_s):
     charts = page.locator("#watch canvas").evaluate_all("canvases => canvases.map(canvas => canvas.drawn)")
     assert len(charts) == 2
     for drawn in charts:
-        labels = [(seconds_after_seven(text), x) for text, x, _ in drawn["words"] if ":" in text]
+        labels = [(seconds_since_start(text), x) for text, x, _ in drawn["words"] if ":" in text]
         (first_s, first_x), *_, (last_s, last_x) = labels
         drawn_s = first_s + (min(drawn["shades"]) - first_x) * (last_s - first_s) / (last_x - first_x)
         assert drawn_s == pytest.approx(300, abs=1)
