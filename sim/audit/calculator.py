@@ -9,7 +9,7 @@ from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 from datetime import datetime
 from fractions import Fraction
-from itertools import pairwise
+from itertools import groupby, pairwise
 from math import ceil, floor, gcd
 from typing import NamedTuple
 from zoneinfo import ZoneInfo
@@ -20,6 +20,8 @@ Interval = tuple[int, int]
 
 _GRID_S = 900
 """Spacing of the time grid. Offsets of time zones, and so midnights and clock changes, are multiples of the spacing."""
+_RENEWING_WH = 100
+"""Energy above which charging renews the grace period."""
 _DAY_S = 86_400
 _DAYS = ("MONDAY", "TUESDAY", "WEDNESDAY", "THURSDAY", "FRIDAY", "SATURDAY", "SUNDAY")
 _DIGITS = {
@@ -185,31 +187,42 @@ class Calculator:
 
     def _session_slices(self, usage: Usage) -> Iterator[Slice]:
         meter = Meter(usage)
-        idle_since_s = None
         stops = usage.idle, usage.paused, usage.skipped
         idle, paused, skipped = ([(a // 1000, b // 1000) for a, b in intervals] for intervals in stops)
         marks_s = [edge for interval in (*idle, *paused, *skipped) for edge in interval]
-        marks_s += [begin_s + self._grace_s for begin_s in (usage.start_ms // 1000, *marks_s)]
+        start_s = usage.start_ms // 1000
+        edges_s = sorted({start_s, *(mark_s for mark_s in marks_s if mark_s > start_s)})
+        unpaused = [span for span in pairwise(edges_s) if not overlap([*paused, *skipped], *span)]
+        free = list(self._grace_times(meter, unpaused, idle))
+        marks_s += [until_s for _, until_s in free]
         # After a skipped week, prices don't follow the clock, so a needless cut would change the energy's price.
         marks_s = [mark_s for mark_s in marks_s if not overlap(skipped, mark_s, mark_s + 1)]
         if skipped or self._bounds("min_power", "max_power"):
             marks_s += [at_ms // 1000 for at_ms in meter.times_ms]
         if self._bounds("min_current", "max_current"):
             marks_s += [at_ms // 1000 for at_ms, _ in usage.currents]
-        for from_s, until_s in self._cut(usage.start_ms // 1000, usage.end_ms // 1000, marks_s, skipped):
+        for from_s, until_s in self._cut(start_s, usage.end_ms // 1000, marks_s, skipped):
             currents = [amperes for at_ms, amperes in usage.currents if at_ms // 1000 <= from_s]
             current_a = currents[-1] if currents else next((amperes for _, amperes in usage.currents), None)
             state = "paused" if overlap(paused, from_s, until_s) else "charging"
             if overlap(skipped, from_s, until_s):
                 state = "skipped"
             if state == "charging" and overlap(idle, from_s, until_s):
-                idle_since_s = from_s if idle_since_s is None else idle_since_s
-                state = "grace" if from_s < idle_since_s + self._grace_s else "idle"
-            else:
-                idle_since_s = None
+                state = "grace" if overlap(free, from_s, until_s) else "idle"
             flow = (meter.power_w(from_s), current_a) if state in ("charging", "skipped") else (0, current_a and 0)
             for start_s, duration_s, energy_wh in self._by_tiers(meter, from_s, until_s):
                 yield Slice(start_s, duration_s, state, energy_wh, *flow)
+
+    def _grace_times(self, meter: Meter, unpaused: list[Interval], idle: list[Interval]) -> Iterator[Interval]:
+        """Yield the free idle times. In each ``unpaused`` interval, the vehicle either charges or is idle."""
+        left_s = self._grace_s
+        for is_idle, spans in groupby(unpaused, lambda span: overlap(idle, *span) > 0):
+            if is_idle:
+                for from_s, until_s in spans:
+                    yield from_s, min(until_s, from_s + left_s)
+                    left_s = max(0, left_s - (until_s - from_s))
+            elif sum(meter.energy_wh(b) - meter.energy_wh(a) for a, b in spans) > _RENEWING_WH:
+                left_s = self._grace_s
 
     def _by_tiers(self, meter: Meter, from_s: int, until_s: int) -> Iterator[tuple[int, int, int]]:
         """Yield start, duration and energy of the parts of a time, each within one tier."""

@@ -60,9 +60,9 @@ class Stage(NamedTuple):
         end_ms = max([end_ms, *(until_ms for _, until_ms in _long(parked))])
         curve += [(end_ms, row.energy_wh)] * (end_ms > stop_ms)
         idle, resting = self._stops(curve, stop_ms)
-        parked = _without(self._quiet(curve, parked), self._times_of("offline", end_ms))
+        parked = self._quiet(curve, parked)
         skipped = self._times_of("skipped", end_ms)
-        idle = _without(_long(merged([*idle, *parked])), skipped)
+        idle = _without(_long(merged([*idle, *parked])), [*skipped, *self._times_of("offline", end_ms)])
         skipped = _without(skipped, list(self._shown_charging(curve, skipped)))
         paused = _without(merged([*resting, (stop_ms, end_ms)]), idle)
         volts = 230 if row.max_power_w <= _AC_MAX_W else 400
@@ -125,15 +125,13 @@ class Stage(NamedTuple):
     def _stops(self, curve: Curve, end_ms: int) -> tuple[list[Interval], list[Interval]]:
         """Return the session's idle intervals, and all intervals in which no energy flowed."""
         row = self.row
-        said_idle, said_paused, limited, offline = (
-            self._times_of(state, end_ms) for state in ("idle", "paused", "limited", "offline")
-        )
+        said_idle, said_paused, limited = (self._times_of(state, end_ms) for state in ("idle", "paused", "limited"))
         over = [] if row.ended_ms is None or row.reason == "not-reserved" else [(row.ended_ms, end_ms)]
         disturbances_ms = [until_ms for _, until_ms in (*said_paused, *limited)]
         disturbances_ms += [at_ms for at_ms, state in self.states if state == "lowered"]
         idle: list[Interval] = []
         full_wh: int | None = None
-        for from_ms, until_ms in _long(self._quiet(curve, _without(said_idle, [*limited, *offline, *over]))):
+        for from_ms, until_ms in _long(self._quiet(curve, _without(said_idle, [*limited, *over]))):
             energy_wh = next((wh for at_ms, wh in curve if from_ms <= at_ms <= until_ms), None)
             energy_wh = max(wh for at_ms, wh in curve if at_ms < from_ms) if energy_wh is None else energy_wh
             base_wh = 0

@@ -10,7 +10,7 @@ from nodes.domain.tariffs.pricing.calculator import Priced, price
 from nodes.domain.tariffs.pricing.calendar import clock_cuts, local_seconds
 from nodes.domain.tariffs.pricing.fields import Field, Remark, Remarks
 from nodes.domain.tariffs.pricing.numbers import decimal_text, rounded
-from nodes.domain.tariffs.pricing.periods import Period, State, matches_of, moments_of
+from nodes.domain.tariffs.pricing.periods import GracePeriod, Period, State, matches_of, moments_of
 from nodes.domain.tariffs.pricing.tariff import Moment, Number, Tariff
 from nodes.domain.tariffs.pricing.tariff_input import tariff_at
 
@@ -176,8 +176,7 @@ def _periods(
     has_session = not all(entry.is_only_reserved for entry in entries)
     if start_s and start_s < entries[0].start_s and not entries[0].is_only_reserved:
         yield Period(start_s, 0, "paused", tariff=tariffs[0]), None, start_s  # durations count from here
-    idle_s = 0
-    """How long the vehicle has been idle without a break."""
+    grace = GracePeriod()
     for entry, end_s, tariff in zip(entries, ends_s, tariffs, strict=True):
         charging_s = entry.seconds("TIME")
         parking_s = entry.seconds("PARKING_TIME")
@@ -190,12 +189,13 @@ def _periods(
         parts: list[tuple[int, int, State]] = []
         is_idle = parking_s > 0 or ("PARKING_TIME" in entry.volumes and "TIME" not in entry.volumes)
         if charging_s or not is_idle:
-            idle_s = 0
+            grace.charged_wh += entry.energy_wh if charging_s else 0
             parts.append((entry.start_s, charging_s or end_s - entry.start_s, "charging" if charging_s else "paused"))
         if is_idle:
             # Our own CDRs have the grace as periods with a PARKING_TIME of 0; from other parking time it is taken here.
-            grace_s = min(parking_s, max(0, tariff.idle_grace_s - idle_s)) if parking_s else end_s - entry.start_s
-            idle_s += parking_s or grace_s
+            idle_s = parking_s or end_s - entry.start_s
+            free_s = grace.use(idle_s, tariff.idle_grace_s)
+            grace_s = free_s if parking_s else idle_s
             if grace_s or not parking_s:
                 parts.append((entry.start_s, grace_s, "grace"))
             if parking_s > grace_s:

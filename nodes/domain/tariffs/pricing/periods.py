@@ -23,6 +23,8 @@ TIME_DIMENSIONS: dict[str, Dimension] = {
 """The dimension that prices a period's time, by the period's state. Time in the other states is free."""
 _PRICED_SKIP_S = 7 * DAY_S
 """How far into skipped time the prices of energy follow the clock. A wrong clock may skip years."""
+CHARGED_WH = 100
+"""Energy that proves that a car is awake and can use the offered power."""
 
 
 class SkippedSpan(NamedTuple):
@@ -63,6 +65,22 @@ class Period(NamedTuple):
     current_a: tuple[Number, Number] | None = None
     tariff: Tariff | None = None
     """The period's own tariff, in a CDR with several tariffs."""
+
+
+class GracePeriod:
+    """The free part of a session's idle time. Idle spans use the period up, and only renewed charging renews the period."""
+
+    def __init__(self) -> None:
+        self._idle_s = 0
+        self.charged_wh: Number = 0
+        """The energy of the charging time since the last idle span."""
+
+    def use(self, duration_s: int, grace_s: int) -> int:
+        """Count an idle span, and return its free seconds under a grace period of ``grace_s``."""
+        used_s = 0 if self.charged_wh > CHARGED_WH else self._idle_s
+        self.charged_wh = 0
+        self._idle_s = used_s + duration_s
+        return min(duration_s, max(0, grace_s - used_s))
 
 
 def simple_usage(start_ms: int, charge_ms: int, idle_ms: int, energy_wh: int, reserved_ms: int = 0) -> Usage:
@@ -148,7 +166,7 @@ def _session_periods(tariff: Tariff, usage: Usage, zone: str | None) -> Iterator
     start_s = meter.start_s
     end_s = meter.end_s
     skipped_s = _edges_s(span for span in usage.paused if isinstance(span, SkippedSpan))
-    states = _states(usage, tariff.idle_grace_s, skipped_s)
+    states = _states(usage, meter, tariff.idle_grace_s, skipped_s)
     samples = sorted(usage.currents, key=lambda sample: sample[0]) if tariff.needs_current else []
     currents = [(at_ms // 1000, Fraction(str(amperes))) for at_ms, amperes in samples]
 
@@ -177,10 +195,10 @@ def _session_periods(tariff: Tariff, usage: Usage, zone: str | None) -> Iterator
         yield period
 
 
-def _states(usage: Usage, grace_s: int, skipped: list[int]) -> list[tuple[int, State]]:
+def _states(usage: Usage, meter: "_Meter", grace_s: int, skipped: list[int]) -> list[tuple[int, State]]:
     """Return the second at which each state begins."""
-    start_s = usage.start_ms // 1000
-    end_s = usage.end_ms // 1000
+    start_s = meter.start_s
+    end_s = meter.end_s
     idle = _edges_s(usage.idle)
     paused = _edges_s(usage.paused)
     by_priority: dict[State, list[int]] = {"skipped": skipped, "paused": paused, "idle": idle}
@@ -192,8 +210,11 @@ def _states(usage: Usage, grace_s: int, skipped: list[int]) -> list[tuple[int, S
         if not changes or changes[-1][1] != state:
             changes.append((at_s, state))
     states: list[tuple[int, State]] = []
+    grace = GracePeriod()
     for (at_s, state), (next_s, _) in pairwise([*changes, (end_s, "charging")]):
-        free_s = grace_s if state == "idle" else 0
+        if state == "charging":
+            grace.charged_wh += meter.energy_wh(next_s) - meter.energy_wh(at_s)
+        free_s = grace.use(next_s - at_s, grace_s) if state == "idle" else 0
         if free_s:
             states.append((at_s, "grace"))
         if at_s + free_s < next_s:

@@ -108,11 +108,12 @@ def test_a_reading_above_the_last_is_lowered():
     assert gross(tariff_of(**NIGHT), Usage(start, start + 120 * MINUTE, curve)) == 400
 
 
-def test_each_idle_time_has_its_grace_and_a_pause_costs_no_time():
+def test_only_energy_renews_the_grace_and_a_pause_costs_no_time():
     tariff = tariff_of(per_min=0.01, idle={"after_min": 10, "per_min": 1})
     idle = [(NOON + start * MINUTE, NOON + end * MINUTE) for start, end in ((10, 18), (18, 25), (40, 52))]
     usage = Usage(NOON, NOON + 52 * MINUTE, idle=idle, paused=[(NOON + 30 * MINUTE, NOON + 40 * MINUTE)])
-    assert gross(tariff, usage) == 15 + 500 + 200
+    assert gross(tariff, usage) == 15 + 500 + 1_200
+    assert gross(tariff, usage._replace(curve=[(usage.end_ms, 3_000)])) == 15 + 500 + 200
 
 
 def test_the_idle_fee_begins_after_the_grace_or_with_its_hours():

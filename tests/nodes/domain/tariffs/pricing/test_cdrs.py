@@ -54,6 +54,12 @@ def test_grace_is_taken_from_parking_time_that_was_written_whole():
     assert price_cdr(cdr, {"": tariff_of(idle={"after_min": 10, "per_min": 1})}, None).priced.incl_minor == 2000
 
 
+@pytest.mark.parametrize(("between", "cents"), [({"TIME": 0}, 5000), ({"TIME": 0.5, "ENERGY": 2}, 4000)])
+def test_only_charging_renews_the_grace_in_a_cdr(between, cents):
+    cdr = cdr_of(("10:00", {"PARKING_TIME": 0.5}), ("10:30", between), ("11:00", {"PARKING_TIME": 0.5}))
+    assert price_cdr(cdr, {"": tariff_of(idle={"after_min": 10, "per_min": 1})}, None).priced.incl_minor == cents
+
+
 def test_each_period_has_the_tariff_that_it_names():
     embedded = [{"id": name, "currency": "EUR", "elements": [element("ENERGY", 1)]} for name in "AB"]
     periods = ("10:00", {"ENERGY": 1, "id": "a"}), ("11:00", {"ENERGY": 1, "id": "B"}), ("12:00", {"ENERGY": 1})
