@@ -73,12 +73,23 @@ def test_a_held_charge_lasts_until_the_next_window_comes(tmp_path):
     play(tmp_path, story)
 
 
-def test_the_driver_of_a_held_charge_can_repeat_the_start_and_stop(tmp_path):
+def test_the_driver_of_a_held_charge_starts_a_new_session(tmp_path):
+    async def story(place):
+        held = await held_charge(place)
+        await place.ask(StartReservation(held["reservation_id"]), PLAIN, status=422)
+        new = await place.ask(PlugIn("bia", duration_s=4 * 3_600), PLAIN)
+        assert not await is_active(place, held)
+        await asyncio.sleep(2 * 3_600)
+        assert await is_active(place, new)
+        assert await bills(place, "incl_minor") == [(price_minor(10, 1_000),)]
+
+    play(tmp_path, story)
+
+
+def test_the_driver_of_a_held_charge_can_stop(tmp_path):
     async def story(place):
         session = await held_charge(place)
-        for start in (PlugIn("bia"), StartReservation(session["reservation_id"])):
-            assert (await place.ask(start, PLAIN))["id"] == session["id"]
-        await asyncio.sleep(598)
+        await asyncio.sleep(600)
         await place.ask(Stop(session["id"], 2_000), PLAIN)
         assert await bills(place, "incl_minor") == [(price_minor(20, 2_000),)]
 
