@@ -306,7 +306,8 @@ def described(alert: Alert) -> str:
         case AlertKind.BILLING_FAILED:
             return f"{subject} could not be billed; the node's log has the error, and its next start tries again"
         case AlertKind.DOUBTFUL_BILL | AlertKind.STOP_MISSING:
-            return f"At station {details.station_id}, {details.fault}"
+            place = f"station {details.station_id}" if details.station_id else details.point_name
+            return f"At {place}, {details.fault}"
         case AlertKind.DISK_FILLING:
             return f"The disk of {subject} has only {(details.free_bytes or 0) // 10**6:,} MB free"
         case _:

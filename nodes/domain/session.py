@@ -59,13 +59,15 @@ class ChargeState(StrEnum):
     TIMED = "timed"
     SKIPPED = "skipped"
     """The station's clock may have jumped over this time."""
+    CONFIRMED = "confirmed"
+    """The node was off, and its clock was confirmed afterwards."""
 
 
 OF_VEHICLE = (ChargeState.CHARGING, ChargeState.IDLE, ChargeState.PAUSED)
 OF_SITE = (ChargeState.OFFERED, ChargeState.LOWERED, ChargeState.LIMITED, ChargeState.UNUSED)
 OF_LINK = (ChargeState.ONLINE, ChargeState.OFFLINE)
 OF_BAY = (ChargeState.CLEARED, ChargeState.AWAITED, ChargeState.PARKED)
-OF_CLOCK = (ChargeState.TIMED, ChargeState.SKIPPED)
+OF_CLOCK = (ChargeState.TIMED, ChargeState.SKIPPED, ChargeState.CONFIRMED)
 """The ``OF_…`` tuples are tracks: groups of mutually exclusive states. A session begins in the first of each."""
 _OF_USAGE = Layout(is_public=False, is_nullable=True, since=9)
 

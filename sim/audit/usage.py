@@ -15,13 +15,15 @@ _TRACKS = (
     ("offered", "lowered", "limited", "unused"),
     ("online", "offline"),
     ("cleared", "awaited", "parked"),
-    ("timed", "skipped"),
+    ("timed", "skipped", "confirmed"),
 )
 """Independent groups of states: of the vehicle, the site, the station's link, the bay and the clock.
 
 Each state lasts until the next state of the same track.
 """
 _SHORTEST_MS = 60_000
+_UNEXPLAINED_MS = 300_000
+_LOWEST_W = 1_380
 _NOISE_WH = 20
 _STANDBY_W = 100
 _CHARGED_WH = 100
@@ -62,13 +64,22 @@ class Stage(NamedTuple):
         idle, resting = self._stops(curve, stop_ms)
         parked = self._quiet(curve, parked)
         skipped = self._times_of("skipped", end_ms)
-        idle = _without(_long(merged([*idle, *parked])), [*skipped, *self._times_of("offline", end_ms)])
+        confirmed = self._times_of("confirmed", end_ms)
+        idle = _without(_long(merged([*idle, *parked])), [*skipped, *confirmed, *self._times_of("offline", end_ms)])
+        skipped = merged([*skipped, *(time for time in confirmed if not self._has_energy_for(curve, time))])
         skipped = _without(skipped, list(self._shown_charging(curve, skipped)))
         paused = _without(merged([*resting, (stop_ms, end_ms)]), idle)
         volts = 230 if row.max_power_w <= _AC_MAX_W else 400
         currents = [(a, (y - x) * _MS_PER_HOUR // (volts * (b - a))) for (a, x), (b, y) in pairwise(curve) if b > a]
         reserved = None if self.reserved_ms is None else (min(self.reserved_ms, start_ms), start_ms, False)
         return Usage(start_ms, end_ms, curve, idle, paused, reserved, currents, skipped=skipped)
+
+    def _has_energy_for(self, curve: Curve, time: Interval) -> bool:
+        """Whether the readings support a confirmed time off, at the car's last power before that time."""
+        work = {(a, b): (y - x) * _MS_PER_HOUR for (a, x), (b, y) in pairwise(curve) if b > a}
+        powers_w = [self.row.max_power_w, *(max(_LOWEST_W, work[a, b] // (b - a)) for a, b in work if b <= time[0])]
+        needed_ms = {(a, b): (b - a) // 2 if b - a > _MS_PER_HOUR else b - a - _UNEXPLAINED_MS for a, b in work}
+        return all(work[span] >= powers_w[-1] * needed_ms[span] for span in work if overlap([time], *span))
 
     def _shown_charging(self, curve: Curve, skipped: list[Interval]) -> Iterator[Interval]:
         """Yield the skipped times in which readings with new energy show charging."""
@@ -203,6 +214,8 @@ def stages_of(log: PointLog, session_id: str) -> Iterator[Stage]:
             by_ms = data["moved_ms"]
             points = [(at_ms + by_ms, wh) for at_ms, wh in points]
             states = [(at + by_ms * (at <= data["until_ms"] and name not in _TRACKS[1]), name) for at, name in states]
+            if data.get("is_confirmed"):
+                states = [(step[0], "confirmed") if step == (data["until_ms"], "skipped") else step for step in states]
             states += [(data["until_ms"], "skipped"), (data["until_ms"] + data["skipped_ms"], "timed")]
         elif event.type == "session.moved_back":
             lag_ms = data["lag_ms"] or 0

@@ -8,7 +8,7 @@ from nodes.domain.billing.bill import Bill, BillCause, BillKind, BillPeriod, Cor
 from nodes.domain.billing.usage import priced_without_energy, usage_for
 from nodes.domain.point import Point
 from nodes.domain.reservation import Reservation, ReservationStatus
-from nodes.domain.session import Session
+from nodes.domain.session import OF_CLOCK, Session
 from nodes.domain.stations.station import UnassignedReport
 from nodes.domain.tariffs.pricing import (
     Line,
@@ -23,6 +23,7 @@ from nodes.domain.tariffs.pricing import (
 )
 from nodes.domain.tariffs.pricing.numbers import apportioned, rounded
 from nodes.domain.tariffs.rules import Offer
+from nodes.domain.timekeeping import LONGEST_TIME_OFF_MS
 
 REFUND = "refund"
 """The kind of a refund's line."""
@@ -68,6 +69,16 @@ def session_bill(
     draft.id_tag = session.id_tag
     draft.session_seq = session.seq
     return _completed(draft, tariff, priced, energy_wh, corrections)
+
+
+def doubtful_minutes(bill: Bill, session: Session, tariff: Tariff) -> int:
+    """Return the skipped minutes of a session's bill, or 0 if the amount would be the same with ordinary time."""
+    minutes = sum(period.duration_s for period in bill.periods if period.is_skipped) // 60
+    if not minutes or minutes * 60_000 > LONGEST_TIME_OFF_MS:  # pricing years would block the node
+        return minutes
+    unskipped = replace(session, states=tuple(entry for entry in session.states if entry[1] not in OF_CLOCK))
+    ordinary = price_usage(tariff, usage_for(tariff, unskipped, None), _zone(session))
+    return 0 if ordinary.incl_minor == bill.incl_minor else minutes
 
 
 def reservation_bill(

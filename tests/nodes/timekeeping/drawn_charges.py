@@ -51,6 +51,8 @@ class Day:
     outage: Outage | None = None
     restarts: tuple[int, ...] = ()
     heartbeat_interval: int = 5
+    is_witnessed: bool = False
+    """Whether a peer confirms the machine's clock whenever that clock is right."""
 
     def energy_wh(self, minute):
         return self.power_w * minute // 60
@@ -66,6 +68,8 @@ class Outcome(NamedTuple):
     billed_minor: int
     energy_wh: int
     is_named: bool
+    is_doubtful: bool
+    """Whether the alert ``doubtful_bill`` is open."""
 
 
 def drawn_day(seed):
@@ -107,7 +111,8 @@ def outcome_of(day, folder, set_tariff=by_the_minute):
         await _Player(place, day).run()
         ids, amounts_minor, energies_wh = zip(*await bills(place, "id", "incl_minor", "energy_wh"), strict=True)
         is_named = any(ids[-1] in text for text in await misdated_alerts(place))
-        outcomes.append(Outcome(sum(amounts_minor), energies_wh[-1], is_named))
+        is_doubtful = any(alert["kind"] == "doubtful_bill" for alert in await place.node.alerts.read())
+        outcomes.append(Outcome(sum(amounts_minor), energies_wh[-1], is_named, is_doubtful))
 
     play(folder, story)
     return outcomes[0]
@@ -139,6 +144,8 @@ class _Player:
             await self._change_machine(minute, is_out)
             self._read_meter(minute, is_out)
             if not is_out:
+                if day.is_witnessed and not self._machine_error_ms:
+                    self._place.node.clock.witness("a peer")
                 await self._report(minute)
             left_ms = self._start_ms + (minute + 1) * MINUTE_MS - self._true_ms()
             if is_out:  # neither a paused process nor the next process sees this time pass

@@ -19,7 +19,7 @@ _FOLLOWER = Day(Version.V1_6, power_w=11_000, reading_interval=2, takes_node_tim
 
 @pytest.mark.parametrize("seed", _SEEDS)
 def test_no_driver_pays_for_a_drawn_bad_day(tmp_path, seed):
-    day = drawn_day(seed)
+    day = replace(drawn_day(seed), is_witnessed=seed % 2 == 1)
     outcome = outcome_of(day, tmp_path)
     assert outcome.billed_minor <= day.true_minor + _ROUNDING_MINOR or outcome.is_named, day
     if day.version is not None:  # an app's energy is limited by the time that the node has seen
@@ -34,6 +34,33 @@ def test_an_outage_moves_no_energy_into_the_peak(tmp_path, seed):
     day = replace(drawn_day(seed), version=rng.choice(VERSIONS), wrong_clock=None, outage=outage, queues_readings=False)
     true_minor = (20 * day.energy_wh(day.minutes) + 60 * day.energy_wh(min(60, day.minutes))) / 1000
     assert outcome_of(day, tmp_path, by_time_of_day).billed_minor == pytest.approx(true_minor, abs=_ROUNDING_MINOR), day
+
+
+@pytest.mark.parametrize("seed", _SEEDS)
+def test_an_outage_is_billed_if_the_clock_is_confirmed_and_named_if_it_changes_the_amount(tmp_path, seed):
+    rng = Random(seed)
+    since = rng.randrange(35, 60)
+    outage = Outage(since, since + rng.choice((20, 90, 180, 3_000)), is_pause=False)
+    day = replace(drawn_day(seed), version=rng.choice(VERSIONS), minutes=170, wrong_clock=None, outage=outage)
+    day = replace(day, queues_readings=rng.random() < 0.2, is_witnessed=rng.random() < 0.5)
+    outcome = outcome_of(day, tmp_path)
+    is_true = outcome.billed_minor == pytest.approx(day.true_minor, abs=_ROUNDING_MINOR)
+    assert is_true or not day.is_witnessed, day
+    assert outcome.is_doubtful != is_true, day
+
+
+@pytest.mark.parametrize("takes_node_time", [False, True])
+@pytest.mark.parametrize("error", [-20, -180])
+def test_a_slow_clock_that_is_corrected_at_a_restart_and_confirmed_adds_no_minute(tmp_path, error, takes_node_time):
+    faults = {"wrong_clock": WrongClock(-25, 32, error, True), "restarts": (32,)}
+    day = replace(_FOLLOWER, takes_node_time=takes_node_time, is_witnessed=True, **faults)
+    assert outcome_of(day, tmp_path).billed_minor <= day.true_minor + _ROUNDING_MINOR
+
+
+def test_a_charge_by_app_that_loses_minutes_is_named(tmp_path):
+    day = Day(None, power_w=11_000, outage=Outage(12, 42, is_pause=False), is_witnessed=True)
+    outcome = outcome_of(day, tmp_path)
+    assert outcome.billed_minor < day.true_minor and outcome.is_doubtful
 
 
 @pytest.mark.parametrize("corrected", [10, 70], ids=["during the charge", "after the bill"])

@@ -159,6 +159,37 @@ async def test_a_token_that_may_have_expired_while_the_node_was_off_changes_noth
         assert (await doubtful.get("/v1/points")).status == 401
 
 
+async def stop_three_hours_ago(folder, machines, **settings):
+    machines["server1"].ahead_ms = -DAY_MS // 8
+    async with running_node(folder, **settings) as client:
+        await client.create()
+    machines["server1"].ahead_ms = 0
+
+
+@pytest.mark.parametrize("trusts_clock", [False, True])
+async def test_the_option_or_an_operator_confirms_a_time_off(tmp_path, machines, trusts_clock):
+    await stop_three_hours_ago(tmp_path, machines)
+    async with running_node(tmp_path, trusts_clock=trusts_clock) as client:
+        amnesty = client.node.clock.amnesty
+        assert bool(amnesty.confirmed_start_ms) == trusts_clock
+        await client.post("/v1/clock/confirm", {})
+        assert amnesty.confirmed_start_ms
+
+
+async def test_a_peer_confirms_a_time_off(tmp_path, machines):
+    await stop_three_hours_ago(tmp_path, machines)
+    async with companies(tmp_path) as net:
+        await until(lambda: net.nodes["server1"].clock.amnesty.confirmed_start_ms)
+
+
+async def test_postgresql_confirms_a_time_off_and_the_bookings_stay_held(tmp_path, machines, new_database):
+    database = make_url(new_database())
+    await stop_three_hours_ago(tmp_path, machines, database=database)
+    async with running_node(tmp_path, database=database) as client:
+        await until(lambda: client.node.clock.amnesty.confirmed_start_ms)
+        assert client.node.clock.amnesty.held_before_ms
+
+
 def operators_token(net, issued_days_ago):
     issued_ms = MachineTime().now_ms() - issued_days_ago * DAY_MS
     return sign(signing_key(net.keys, (Role.OPERATOR, "me")), Grant("recarga", Role.OPERATOR, "me"), issued_ms, 3_600)
