@@ -39,7 +39,7 @@ def test_the_cost_grows_without_reports_and_a_restart_keeps_what_was_idle(tmp_pa
         await box.call("Heartbeat")
         await asyncio.sleep(1_200)
         await box.end(5_000)
-        assert await cost(place, session_id) == 400
+        assert await cost(place, session_id) == 500
 
     play(tmp_path, story)
 

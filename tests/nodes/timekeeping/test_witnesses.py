@@ -202,5 +202,5 @@ async def test_postgresql_ends_the_doubt_only_if_it_has_the_same_time(tmp_path, 
         clock = client.node.clock
         machines["server1"].ahead_ms += 7 * DAY_MS
         assert clock.is_in_doubt()
-        await until(lambda: (task := client.node.timekeeping._comparison) is not None and task.done())
+        await client.node.timekeeping._compare_with_server()
         assert clock.is_in_doubt() != is_right

@@ -36,12 +36,12 @@ def test_the_hour_that_repeats_in_autumn_has_its_price_twice():
     assert totals(tariff, usage) == (10 * 50 + 20 * 10,) * 2
 
 
-def test_a_pause_is_free_and_begins_the_grace_period_again():
+def test_a_pause_is_free_and_renews_no_grace_period():
     idle = [(10 * MINUTE, 60 * MINUTE)]
     paused = [(25 * MINUTE, 40 * MINUTE)]
     tariff = {"per_min": 0.01, "idle": {"after_min": 10, "per_min": 0.1}, "vat": 20, "tax_included": "no"}
-    net = 10 * 1 + (5 + 10) * 10
-    assert totals(tariff, Usage(0, 60 * MINUTE, [(10 * MINUTE, 900)], idle, paused)) == (net, 192)
+    net = 10 * 1 + (5 + 20) * 10
+    assert totals(tariff, Usage(0, 60 * MINUTE, [(10 * MINUTE, 900)], idle, paused)) == (net, 312)
 
 
 def random_tariff(rng: Random) -> dict[str, Any]:

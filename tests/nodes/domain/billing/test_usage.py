@@ -91,8 +91,8 @@ def test_a_full_car_pays_before_and_after_an_interruption_but_not_for_it(cause: 
     charge.say(cause, 45)
     assert charge.session.idle_fee_from_ms is None
     charge.say(over, 100)
-    assert charge.session.idle_fee_from_ms == at(110)
-    assert charge.end(115, 6_000) == 430 + 50 + 50
+    assert charge.session.idle_fee_from_ms == at(100)
+    assert charge.end(115, 6_000) == 430 + 50 + 150
 
 
 def test_a_car_is_not_idle_before_its_first_energy() -> None:

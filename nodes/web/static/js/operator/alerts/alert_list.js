@@ -47,12 +47,12 @@ const OF_STATEMENTS = ["bill_disputed", "month_ahead", "totals_differ"];
 const DOUBTS = ["doubtful_bill", "stop_missing"];
 
 function hrefOf({ kind, subject, node, details }) {
-  if (DOUBTS.includes(kind) && subject !== details.station_id) return address("charges", subject);
+  if (DOUBTS.includes(kind) && subject !== (details.station_id ?? node)) return address("charges", subject);
   if (OF_STATEMENTS.includes(kind)) return address("partners", subject, { node });
   if (["card_claimed_twice", "party_failing"].includes(kind)) return address("partners");
   if (details.bill_id) return `#/receipt/${details.bill_id}`;
   if (details.station_id) return address("stations", details.station_id, { node });
-  return details.point_name ? address("points", subject) : address("servers");
+  return details.point_name && subject !== node ? address("points", subject) : address("servers");
 }
 
 function fillRow(row, alert) {
@@ -62,7 +62,7 @@ function fillRow(row, alert) {
     subject,
     node: alert.node,
     name: details.point_name,
-    station: details.station_id,
+    station: details.station_id ?? details.point_name,
     bill: details.bill_id,
     fault: details.fault?.replace(/^station: /, ""),
     energy: details.energy_wh ? energy(details.energy_wh) : t("alert.a_charge"),
