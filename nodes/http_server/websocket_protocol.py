@@ -17,6 +17,8 @@ The largest real messages hold the readings of a charge of several hours: 1 MB.
 """
 UNTRUSTED_BYTES_MAX = 64 * 1024
 """Maximum size of a message from a client that the application doesn't trust. A boot has some hundred bytes."""
+TIMED_OUT = 1006
+"""The closing code that the application gets if the client had fallen silent, or had stopped reading."""
 PING_S = 30.0
 """Interval of pings, and how long a station may take to answer a ping."""
 SILENT_S = 660.0
@@ -63,6 +65,7 @@ class LimitedWebSocket(WebSocketsSansIOProtocol):
         self._unread: tuple[int, float] | None = None
         self._silent_since_s: float | None = None
         self._silent_s_max = SILENT_S
+        self._has_timed_out = False
         self._pinged_s = self._received_s = self._counted_since_s = self.loop.time()
         self._counted_frames = 0
         self._trust: dict[str, Callable[[], bool]] = {
@@ -182,6 +185,8 @@ class LimitedWebSocket(WebSocketsSansIOProtocol):
         self._read_rest()
         if self._has_failed and (close := self.conn.close_sent) is not None:
             self.queue.put_nowait({"type": "websocket.disconnect", "code": close.code, "reason": close.reason})
+        elif self._has_timed_out:
+            self.queue.put_nowait({"type": "websocket.disconnect", "code": TIMED_OUT})
         super().connection_lost(exc)
 
     def check_timeouts(self, now_s: float) -> None:
@@ -194,7 +199,7 @@ class LimitedWebSocket(WebSocketsSansIOProtocol):
         if self._silent_since_s is None:
             self._silent_since_s = now_s
         elif now_s - self._silent_since_s > self._silent_s_max:
-            self.transport.abort()
+            self._time_out()
             return
         unread = self.transport.get_write_buffer_size()
         if not unread:
@@ -202,4 +207,8 @@ class LimitedWebSocket(WebSocketsSansIOProtocol):
         elif self._unread is None or unread < self._unread[0]:
             self._unread = unread, now_s
         elif now_s - self._unread[1] > self._stalled_timeout_s:
-            self.transport.abort()
+            self._time_out()
+
+    def _time_out(self) -> None:
+        self._has_timed_out = True
+        self.transport.abort()

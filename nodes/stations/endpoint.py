@@ -18,6 +18,7 @@ from nodes.auth.rate_limits import RateLimit, RateLimiter, address_name
 from nodes.domain.stations.history import EventKind
 from nodes.domain.stations.station import STATION_ID_PATTERN, Registration, Station
 from nodes.errors import NodeBusy, TooManyRequests
+from nodes.http_server.websocket_protocol import TIMED_OUT
 from nodes.ocpp.connection import Connection
 from nodes.ocpp.schemas import Version
 from nodes.ports import CLIENT_CERTIFICATE, TRUST, Clock
@@ -25,6 +26,7 @@ from nodes.stations.actor import StationActor
 from nodes.stations.gateway import StationGateway
 from nodes.stations.warnings import CONNECTION_REFUSED, NEEDS_RESTART
 from nodes.util.fair_queue import ANONYMOUS, CHEAP_MS, CallerClass, FairQueue, Flow
+from nodes.util.trusted_clock import TrustedClock
 from nodes.util.upgrade_required import upgrade_required
 
 PATH = "/ocpp/"
@@ -202,6 +204,9 @@ class StationEndpoint:
                 await asyncio.sleep(0)  # ``receive`` lets nobody else run while it has messages
             else:
                 await self._clock.sleep_s(_UNTRUSTED_PAUSE_S + len(data) / _UNTRUSTED_BYTES_PER_S)
+        has_hung_up = message.get("code") != TIMED_OUT and not connection.ended.done()
+        if has_hung_up and not TrustedClock.of(self._clock).has_just_woken():
+            actor.heard_ms = self._clock.now_ms()  # so that only the true time offline is free of an idle fee
         if message.get("code") in (_TOO_LARGE, _REFUSED) and not connection.ended.done():
             advice = "" if actor.is_trusted else ". A station that isn't accepted has smaller limits"
             reason = message.get("reason") or message["code"]

@@ -5,10 +5,10 @@ from fractions import Fraction
 
 from nodes.domain.amounts import cost_minor
 from nodes.domain.billing.bill import Bill, BillCause, BillKind, BillPeriod, Corrections, Place
-from nodes.domain.billing.usage import priced_without_energy, usage_for
+from nodes.domain.billing.usage import priced_without_energy, thinly_confirmed_ms, usage_for
 from nodes.domain.point import Point
 from nodes.domain.reservation import Reservation, ReservationStatus
-from nodes.domain.session import OF_CLOCK, Session
+from nodes.domain.session import OF_CLOCK, ChargeState, Session
 from nodes.domain.stations.station import UnassignedReport
 from nodes.domain.tariffs.pricing import (
     Line,
@@ -72,13 +72,19 @@ def session_bill(
 
 
 def doubtful_minutes(bill: Bill, session: Session, tariff: Tariff) -> int:
-    """Return the skipped minutes of a session's bill, or 0 if the amount would be the same with ordinary time."""
-    minutes = sum(period.duration_s for period in bill.periods if period.is_skipped) // 60
-    if not minutes or minutes * 60_000 > LONGEST_TIME_OFF_MS:  # pricing years would block the node
-        return minutes
-    unskipped = replace(session, states=tuple(entry for entry in session.states if entry[1] not in OF_CLOCK))
-    ordinary = price_usage(tariff, usage_for(tariff, unskipped, None), _zone(session))
-    return 0 if ordinary.incl_minor == bill.incl_minor else minutes
+    """Return the skipped or thinly confirmed minutes of a session's bill, or 0 if the amount doesn't depend on them."""
+    if minutes := sum(period.duration_s for period in bill.periods if period.is_skipped) // 60:
+        if minutes * 60_000 > LONGEST_TIME_OFF_MS:  # pricing years would block the node
+            return minutes
+        states = tuple(entry for entry in session.states if entry[1] not in OF_CLOCK)
+    elif minutes := thinly_confirmed_ms(session) // 60_000:
+        states = tuple(
+            (at_ms, ChargeState.SKIPPED if state == ChargeState.CONFIRMED else state) for at_ms, state in session.states
+        )
+    else:
+        return 0
+    otherwise = price_usage(tariff, usage_for(tariff, replace(session, states=states), None), _zone(session))
+    return 0 if otherwise.incl_minor == bill.incl_minor else minutes
 
 
 def reservation_bill(

@@ -9,12 +9,14 @@ from weakref import WeakSet
 import orjson
 import pytest
 
+from nodes.actors.answers import refused_answer
 from nodes.actors.node_actor import NodeActor
 from nodes.config import Limits, NodeConfig
 from nodes.domain.commands import (
     Cancel,
     ChangePoint,
     Command,
+    CommitStop,
     CreatePoint,
     Meter,
     PlugIn,
@@ -23,6 +25,8 @@ from nodes.domain.commands import (
     Stop,
 )
 from nodes.domain.point import Location, PointSpec
+from nodes.domain.refusals import UnknownReservation
+from nodes.domain.reservation import ReservationStatus
 from nodes.errors import DeadlineExceeded, Draining, NodeBusy, PointBusy, StoreFailed
 from nodes.ports import JournalEvent
 from nodes.requests.request import Query, ReadPoint, ReadReservation, ReadSession, Request
@@ -529,3 +533,30 @@ async def test_a_store_that_fails_during_a_requests_read_fails_the_request(bench
     bench.actor.journal.fail(StoreFailed("disk", "gone"))
     with pytest.raises(StoreFailed):
         await asked
+
+
+async def test_only_the_wanted_end_of_a_reservation_counts_as_success(bench):
+    identifier = (await body(bench.reserve(60)))["id"]
+    held = bench.actor.point(POINT).reservations[identifier]
+
+    def succeeds(command, status):
+        ended = replace(held, status=status, trip_id="mine")
+        refusal = UnknownReservation(identifier)
+        return refused_answer(command=command, refusal=refusal, ended=ended, witness=(1, 1), now_ms=0).status == 200
+
+    assert succeeds(CommitStop(identifier, "mine"), ReservationStatus.CANCELED)
+    assert not succeeds(CommitStop(identifier, "mine"), ReservationStatus.REJECTED)
+    assert not succeeds(CommitStop(identifier, "other"), ReservationStatus.CANCELED)
+    assert not succeeds(Cancel(identifier), ReservationStatus.REJECTED)
+
+
+async def test_ends_that_are_not_yet_on_disk_are_shown_and_only_to_their_driver(bench):
+    first, second = [(await body(bench.reserve(minute)))["id"] for minute in (60, 120)]
+    bench.store.hold = True
+    cancels = [bench.ask(Cancel(first)), bench.ask(Cancel(second))]
+    await run_ready_tasks()
+    own, foreign = bench.ask(ReadReservation(first)), bench.ask(ReadReservation(first, "rui"))
+    await run_ready_tasks()
+    bench.store.release()
+    await asyncio.gather(*cancels)
+    assert ((await body(own))["status"], (await foreign).status) == ("CANCELED", 404)

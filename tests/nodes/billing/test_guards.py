@@ -235,3 +235,13 @@ def test_a_no_show_whose_billing_has_failed_is_billed_after_the_next_start_and_t
         assert (await correct(place, 1, energy_wh=1_000, refund_minor=100)).status == 422
 
     play(tmp_path, story)
+
+
+def test_a_refund_of_a_free_bill_changes_no_amount(tmp_path):
+    async def story(place):
+        await with_unassigned_energy(place)
+        assert (await correct(place, 1, refund_minor=10)).status == 201
+        assert (await correct(place, 3, energy_wh=0)).status == 201
+        assert sum(minor for (minor,) in await bills(place, "incl_minor")) == 0
+
+    play(tmp_path, story)

@@ -371,3 +371,20 @@ def test_a_car_that_is_shown_as_the_connection_ends_pays_no_idle_fee_for_the_sil
         assert await cost(place, session_id) == 200
 
     play(tmp_path, story)
+
+
+@pytest.mark.parametrize("version", VERSIONS)
+def test_a_drop_of_two_seconds_does_not_end_the_fee(tmp_path, version):
+    async def story(place):
+        box, _ = await stopped(place, version)
+        await asyncio.sleep(300)
+        await box.call("Heartbeat")
+        box.disconnect()
+        await asyncio.sleep(2)
+        box.connect()
+        await box.call("Heartbeat")
+        await asyncio.sleep(3_300)
+        await box.shows("Available")
+        assert await totals(place) == [700]
+
+    play(tmp_path, story)

@@ -11,8 +11,10 @@ import websockets
 from ocpp.v16 import call
 from websockets.exceptions import ConnectionClosed, InvalidStatus
 
+from nodes.http_server.websocket_protocol import LimitedWebSocket
 from nodes.stations import registry
 from tests.nodes.stations.stations import PASSWORD, Site, connected, site, strict
+from tests.support.waiting import until
 
 
 @pytest.fixture
@@ -235,3 +237,17 @@ async def test_http_and_websockets_share_the_port(place: Site) -> None:
     async with connected(place.url) as station:
         assert (await place.ask("GET", "/v1/nodes"))["items"]
         assert (await station.call(call.Heartbeat())).current_time
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("hangs_up", [True, False])
+async def test_a_station_was_online_until_it_hung_up_but_not_until_a_timeout(place, monkeypatch, hangs_up):
+    await place.accept()
+    actor = place.node.stations.actor("CP1")
+    async with websockets.connect(f"{place.url}/CP1", subprotocols=["ocpp1.6"]) as link:
+        await until(lambda: actor.connection is not None)
+        if not hangs_up:
+            monkeypatch.setattr(LimitedWebSocket, "check_timeouts", lambda self, _now_s: self._time_out())
+            await link.wait_closed()
+    await until(lambda: actor.connection is None)
+    assert (actor.heard_ms > 0) == hangs_up

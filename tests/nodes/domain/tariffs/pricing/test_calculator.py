@@ -225,3 +225,9 @@ def test_an_idle_fee_begins_when_parking_stops_being_free():
     free = element("PARKING_TIME", 0, start_time="08:00", end_time="18:00")
     tariff = tariff_of(elements=[free, element("PARKING_TIME", 6)])
     assert idle_fee_from_ms(tariff, charge(idle=10), ZONE) == at("2026-03-02T18:00")
+
+
+def test_energy_is_spread_over_the_charging_time_around_a_pause():
+    usage = charge("2026-03-02T21:00", minutes=120, wh=9_000)
+    paused = usage._replace(paused=[(usage.start_ms + 10 * MINUTE, usage.start_ms + 40 * MINUTE)])
+    assert gross(tariff_of(**NIGHT), paused) == 3 * 40 + 6 * 20
