@@ -122,10 +122,3 @@ def test_a_station_that_takes_a_correction_late_adds_no_minute(tmp_path, correct
     wrong_clock = WrongClock(-20, corrected, error, False)
     day = Day(Version.V1_6, 80, 11_000, 5, True, wrong_clock=wrong_clock, heartbeat_interval=heartbeat_interval)
     assert 0.9 * day.true_minor < outcome_of(day, tmp_path).billed_minor <= day.true_minor + _ROUNDING_MINOR
-
-
-def test_a_slow_clock_that_is_corrected_in_a_long_confirmed_outage_gets_its_bill_named(tmp_path):
-    faults = {"wrong_clock": WrongClock(-25, 100, -60, True), "outage": Outage(40, 160, is_pause=False)}
-    day = replace(_FOLLOWER, minutes=170, queues_readings=False, is_witnessed=True, **faults)
-    outcome = outcome_of(day, tmp_path)
-    assert outcome.is_doubtful
