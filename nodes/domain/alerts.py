@@ -67,6 +67,8 @@ class AlertKind(StrEnum):
     """The MQTT broker refuses something, or has been unreachable for minutes. `fault` names the cause and the remedy."""
     DATABASE_LOCKED = "database_locked"
     """Another program holds the write lock of the node's SQLite file."""
+    STATION_CLOCK_WRONG = "station_clock_wrong"
+    """A station's clock differs from the node's. The subject is the station. `fault` gives the lag."""
 
 
 DOUBTS = (AlertKind.DOUBTFUL_BILL, AlertKind.STOP_MISSING, AlertKind.BILLS_MISDATED, AlertKind.DATABASE_RESTORED)

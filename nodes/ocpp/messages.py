@@ -119,6 +119,8 @@ class TransactionReport:
     signed: tuple[SignedValue, ...] = ()
     charging_state: str | None = None
     """The transaction's ``chargingState`` in OCPP 2.0.1."""
+    has_doubtful_time: bool = False
+    """Whether the node can't tell if the report was delayed or dated by a wrong clock."""
 
 
 @statically_frozen

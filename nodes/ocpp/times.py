@@ -6,7 +6,7 @@ from datetime import UTC, datetime, timedelta
 from nodes.ocpp.schemas import CallFailed, ErrorCode
 from nodes.util.iso_time import iso_time
 
-_BEHIND_MS = 366 * 86_400_000
+NEVER_SET_MS = 366 * 86_400_000
 """A clock that is further behind than this was never set: it starts at 1970 or 2000."""
 _CHARS_MAX = 64
 _LEAP_SECOND = re.compile(r"(?<=[T ]\d\d:\d\d:)60")
@@ -32,7 +32,7 @@ def read_time(text: str, now_ms: int, *, is_past: bool = True) -> int:
             ErrorCode.PROPERTY_VIOLATION, f"expected a time such as 2026-12-18T10:00:00Z, got {text[:40]!r}"
         ) from error
     ms = round((moment if moment.tzinfo else moment.replace(tzinfo=UTC)).timestamp() * 1000)
-    return ms if not is_past or now_ms - _BEHIND_MS <= ms <= now_ms else now_ms
+    return ms if not is_past or now_ms - NEVER_SET_MS <= ms <= now_ms else now_ms
 
 
 def _moment(text: str) -> datetime:

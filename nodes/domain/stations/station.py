@@ -179,6 +179,8 @@ class Station:
     """The number of the last card withdrawal that the station has carried out."""
     shown_after: Annotated[tuple[str, ...], Layout(is_public=False, is_nullable=True, since=12)] = ()
     """Ids of the sessions whose start by app was called off, and whose driver has presented a card here since."""
+    clock_shift_ms: Annotated[int | None, Layout(is_public=False, since=26)] = None
+    """How far the station's clock was measured to be behind; negative if it is ahead. None: no error is known."""
     is_deleted: Annotated[bool, IN_MEMORY] = False
     """Makes the store delete the row."""
 

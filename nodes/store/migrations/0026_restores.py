@@ -1,4 +1,4 @@
-"""The restores that a database has gone through."""
+"""The restores that a database has gone through, and the measured error of a station's clock."""
 
 from alembic.operations import Operations
 from sqlalchemy import BigInteger, Boolean, Column, inspect
@@ -7,7 +7,8 @@ from nodes.store.migrations._types import STRING
 
 
 def upgrade(op: Operations) -> None:
-    """Add an empty table, unless ``recarga restore`` has added the table to this older database."""
+    """Add a column, and an empty table, unless ``recarga restore`` has added the table to this older database."""
+    op.add_column("station", Column("clock_shift_ms", BigInteger))
     if not inspect(op.get_bind()).has_table("restore"):
         op.create_table(
             "restore",

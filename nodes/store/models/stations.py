@@ -36,6 +36,7 @@ class StationRow(Row, table=True):
     meter_keys: str | None = Field(default=None, sa_type=JSON_TEXT)
     withdrawal: int | None = None
     shown_after: str | None = Field(default=None, sa_type=JSON_TEXT)
+    clock_shift_ms: int | None = None
 
 
 class StationEventRow(Row, table=True):

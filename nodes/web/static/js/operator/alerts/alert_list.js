@@ -15,6 +15,7 @@ await addStyles("alerts.css");
 const AT_FIRST = 5;
 const URGENCY = [
   "station_offline",
+  "station_clock_wrong",
   "stop_missing",
   "doubtful_bill",
   "bills_misdated",
