@@ -120,6 +120,7 @@ class Day(Box):
         charge = Charge(how, self.holder)
         self.charges.append(charge)
         await self.start(how)
+        await (self.say("Charging") if self.is_16 else self.shows("Charging"))
         incidents = self.random.choices(("none", "link", "restart", "set"), (12, 4, 1, 1), k=self.random.randint(2, 6))
         charge.was_set_near_backlog = {"link", "set"} <= set(incidents) or {"restart", "set"} <= set(incidents)
         for incident in incidents:
@@ -173,6 +174,7 @@ def played(folder: Path, seed: int, behind_s: int = 0, node_ahead_s: int = 0) ->
     async def story(place: VirtualSite) -> None:
         day = Day(place, seed, behind_s, node_ahead_s)
         await day.run()
+        await asyncio.sleep(600)  # a bill waits for the news of a parked car
         issued = await bills(place, "session_id", "driver_id", "incl_minor")
         named = {alert.subject for alert in place.node.alerts.open_alerts()}
         for charge, (session_id, driver_id, minor) in zip(day.charges, issued, strict=True):

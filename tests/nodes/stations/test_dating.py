@@ -1,0 +1,107 @@
+"""Which starts shift a station's times, and which alerts follow. The tariff: 1.00 per kWh from 07:00 UTC, else 9.00."""
+
+import asyncio
+from pathlib import Path
+
+import pytest
+
+from nodes.domain.commands import ChangePoint
+from nodes.ocpp.schemas import Version
+from tests.nodes.billing.charges import bills, with_tariff
+from tests.nodes.stations.virtual_site import VERSIONS, Box, VirtualSite, play
+
+pytestmark = [pytest.mark.slow, pytest.mark.parametrize("version", VERSIONS)]
+
+BEHIND_S = 3 * 3_600
+
+
+async def online(place: VirtualSite, version: Version, since_s: int = 1_000) -> Box:
+    await place.ask(ChangePoint(time_zone="UTC"))
+    await with_tariff(place, energy=9, times=[{"from": "07:00", "until": "08:00", "energy": 1}])
+    box = await place.box(version)
+    await asyncio.sleep(since_s)
+    return box
+
+
+async def alerts(place: VirtualSite) -> dict[str, str]:
+    found = await place.node.alerts.read()
+    return {alert["kind"]: alert["details"]["fault"] for alert in found if alert["subject"] != "CP2"}
+
+
+@pytest.mark.parametrize(("behind_s", "lag"), [(BEHIND_S, "180 min behind"), (-120, "2 min ahead")])
+def test_an_alert_gives_the_lag_until_the_clock_is_right(
+    tmp_path: Path, version: Version, behind_s: int, lag: str
+) -> None:
+    async def story(place: VirtualSite) -> None:
+        box = await online(place, version)
+        await box.authorize("ANA1")
+        await box.begin(ago_s=behind_s)
+        assert await alerts(place) == {"station_clock_wrong": lag}
+        await asyncio.sleep(600)
+        await box.end(2_000)
+        assert await bills(place, "incl_minor") == [(100,)]
+        assert await alerts(place) == {}
+
+    play(tmp_path, story)
+
+
+def test_a_slow_link_is_no_wrong_clock(tmp_path: Path, version: Version) -> None:
+    async def story(place: VirtualSite) -> None:
+        box = await online(place, version)
+        await box.authorize("ANA1")
+        await asyncio.sleep(200)
+        await box.begin(ago_s=190)
+        assert await alerts(place) == {}
+
+    play(tmp_path, story)
+
+
+@pytest.mark.parametrize("is_overtaken", [False, True])
+def test_a_backlog_keeps_its_times_and_is_doubted_only_after_a_permission(
+    tmp_path: Path, version: Version, is_overtaken: bool
+) -> None:
+    async def story(place: VirtualSite) -> None:
+        box = await online(place, version)
+        box.disconnect()
+        await asyncio.sleep(BEHIND_S + 100)
+        box.connect()
+        if is_overtaken:
+            await box.authorize("ANA1")
+        await box.begin(ago_s=BEHIND_S)
+        await box.end(2_000, ago_s=BEHIND_S - 600)
+        assert await bills(place, "incl_minor") == [(100,)]
+        assert list(await alerts(place)) == (["doubtful_bill"] if is_overtaken else [])
+
+    play(tmp_path, story)
+
+
+def test_statuses_with_the_same_lag_tell_a_slow_clock_from_a_backlog(tmp_path: Path, version: Version) -> None:
+    async def story(place: VirtualSite) -> None:
+        box = await online(place, version, since_s=10)
+        status = (
+            {"status": "Available", "errorCode": "NoError"}
+            if box.is_16
+            else {"connectorStatus": "Available", "evseId": 1}
+        )
+        for _ in range(2):
+            await box.call("StatusNotification", connectorId=1, timestamp=box._time(BEHIND_S), **status)
+            await asyncio.sleep(30)
+        await box.authorize("ANA1")
+        await box.begin(ago_s=BEHIND_S)
+        assert await alerts(place) == {"station_clock_wrong": "180 min behind"}
+
+    play(tmp_path, story)
+
+
+def test_a_measured_lag_also_moves_the_other_connectors_charge(tmp_path: Path, version: Version) -> None:
+    async def story(place: VirtualSite) -> None:
+        box = await online(place, version)
+        began_ms = place.clock.now_ms()
+        await box.begin(ago_s=600)
+        assert list(await alerts(place)) == ["doubtful_bill"]
+        await box.authorize("ANA1")
+        await box.begin(ago_s=600, connector=2)
+        session = await place.session((await place.point())["session_id"])
+        assert session["started_ms"] == pytest.approx(began_ms, abs=1_000)
+
+    play(tmp_path, story)
