@@ -163,6 +163,7 @@ class Day(Box):
             await self.change_something()
             await asyncio.sleep(10)
             place.clock.jump(-error_ms)
+            await self.call("Heartbeat")  # the node notices the step
             await asyncio.sleep(10 if how in WATCHED else TOLERANCE_S + 20)
             await self.charge(how)
 
