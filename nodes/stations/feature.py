@@ -36,6 +36,8 @@ class StationsFeature(StationGateway, Feature):
         )
         core.actor.is_station_offline.register(self.is_offline)
         core.events.durable.add(self.on_durable)
+        core.clock.on_changed.add(self.registry.follow_leap)
+        self.registry.follow_leap(core.clock.leapt_ms)
         blocks.on_change.add(self.withdrawals.review)
         blocks.cards.register(self.registry.cards.values)
 

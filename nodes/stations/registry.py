@@ -190,6 +190,21 @@ class StationRegistry:
         self.on_changed(card, None)
         await self._journal.flushed(self._journal.register(replace(card, is_deleted=True, deletions=deletions)))
 
+    def follow_leap(self, leap_ms: int) -> None:
+        """Bring back the deletions of cards that a leap back of the node's clock leaves in the future.
+
+        Otherwise the former holder would pay for every backlog until the wrong date.
+        """
+        if leap_ms >= 0:
+            return
+        now_ms = self._clock.now_ms()
+        for id_tag, deletions in self._deletions.items():
+            moved = tuple(replace(deletion, at_ms=min(deletion.at_ms, now_ms)) for deletion in deletions)
+            self._deletions[id_tag] = moved
+            if moved != deletions and id_tag in self.cards:
+                self.cards[id_tag] = replace(self.cards[id_tag], deletions=moved)
+                self._journal.register(self.cards[id_tag])
+
     def delete_app_cards(self) -> None:
         """Delete the cards that earlier versions made for apps, without keeping a record of the holders."""
         for card in [card for card in self.cards.values() if card.is_app]:
