@@ -105,3 +105,16 @@ def test_a_measured_lag_also_moves_the_other_connectors_charge(tmp_path: Path, v
         assert session["started_ms"] == pytest.approx(began_ms, abs=1_000)
 
     play(tmp_path, story)
+
+
+@pytest.mark.parametrize("is_watched", [True, False])
+def test_one_status_after_a_boot_tells_a_slow_clock_from_a_backlog(tmp_path, version, is_watched):
+    async def story(place):
+        box = await online(place, version, since_s=5)
+        await box.shows("Available", ago_s=BEHIND_S)
+        if is_watched:
+            await box.authorize("ANA1")
+        await box.begin(ago_s=BEHIND_S)
+        assert list(await alerts(place)) == ["station_clock_wrong" if is_watched else "doubtful_bill"]
+
+    play(tmp_path, story)
