@@ -245,14 +245,15 @@ class Box:
         else:
             await self.call("BootNotification", reason="PowerUp", chargingStation={"vendorName": "Acme", "model": "M2"})
 
-    async def shows(self, status: str, connector: int = 1) -> None:
+    async def shows(self, status: str, connector: int = 1, ago_s: int = 0) -> None:
         """Report a state, given in the words of OCPP 1.6."""
         if self.is_16:
-            await self.call("StatusNotification", connectorId=connector, status=status, errorCode="NoError")
+            dated = {"timestamp": self._time(ago_s)} if ago_s else {}
+            await self.call("StatusNotification", connectorId=connector, status=status, errorCode="NoError", **dated)
         else:
             status = status if status in ("Available", "Reserved", "Unavailable", "Faulted") else "Occupied"
             place = {"evseId": connector, "connectorId": min(connector, 1)}
-            await self.call("StatusNotification", connectorStatus=status, timestamp=self._time(0), **place)
+            await self.call("StatusNotification", connectorStatus=status, timestamp=self._time(ago_s), **place)
 
     async def authorize(self, tag: str) -> Any:
         if self.is_16:
