@@ -6,8 +6,6 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from rich.table import Table
-
 from nodes.documents import DocumentError
 from sim.cli.progress import ExplorationDisplay
 from sim.cli.terminal import (
@@ -31,7 +29,6 @@ from sim.planted_bugs import CATALOGUE, find
 from sim.report.wording import count
 from sim.runs.run_folder import RunFolder
 from sim.scenario.load import LoadedScenario, load_scenario
-from sim.scenario.schema import Scenario
 from sim.wording import flow_text
 
 _FAILED_SHOWN = 20
@@ -243,7 +240,7 @@ class Exploring:
             return kept
         console().print(f"seed {failed.seed} fails: {failed.first_failure}")
         console().print(f"  its run is in {folder.path}; replay it: recarga replay {folder.path}")
-        for line in _picture_line(folder.path):
+        for line in _file_lines(folder.path):
             console().print(line)
         if not same:
             console().print(
@@ -259,7 +256,14 @@ class Exploring:
         small = shrink(workers, kept, kept.outcome.signatures[0], f"{self.again} --seeds {kept.outcome.seed}", for_s)
         if self.json:
             sizes = {"before": kept.sizes(), "after": small.run.sizes()}
-            say(event="shrunk", folder=str(small.run.folder), tries=small.tries, **sizes, story=small.story)
+            say(
+                event="shrunk",
+                folder=str(small.run.folder),
+                tries=small.tries,
+                **sizes,
+                story=small.story,
+                is_cut_short=small.is_cut_short,
+            )
             return
         for line in shrunk_lines(kept, small):
             console().print(line)
@@ -291,29 +295,17 @@ def shrunk_lines(kept: KeptRun, small: Shrunk) -> list[str]:
     folder = small.run.folder
     return [
         f"  shrunk in {count(small.tries, 'try', 'tries')}: {sizes}",
+        *(["  the time or the tries ran out, so a smaller run may exist"] if small.is_cut_short else []),
         *settings_line(small.run.data),
         f"  the smallest run is in {folder}; replay it: recarga replay {folder}",
-        *_picture_line(folder),
+        *_file_lines(folder),
         "",
         *small.story,
     ]
 
 
-def _picture_line(folder: Path) -> list[str]:
-    """Return a line with the path of a failing run's report; no line if there is no report."""
-    page = RunFolder(folder).report_html
-    return [f"  see what happened: {page}"] if page.is_file() else []
-
-
-def _table(rows: Sequence[BugResult]) -> Table:
-    table = Table("bug", "promise", "seeds", "budget", "CPU s", "found", "broke", box=None)
-    for result in rows:
-        found = "yes" if result.found else "NO"
-        broke = result.error.splitlines()[0] if result.error else ", ".join(result.broke[:3])
-        numbers = (str(result.seeds), str(result.budget_seeds), f"{result.cpu_s:.1f}")
-        table.add_row(result.name, result.promise, *numbers, found, broke)
-    return table
-
-
-def _makes_trips(scenario: Scenario) -> bool:
-    return any(vehicle_class.trip_share > 0 for vehicle_class in scenario.fleet.classes)
+def _file_lines(folder: Path) -> list[str]:
+    """Return lines with the paths of a failing run's report and of the nodes' log, as far as these files have content."""
+    run = RunFolder(folder)
+    files = {"see what happened": run.report_html, "the nodes' log": run.nodes / "nodes.log"}
+    return [f"  {words}: {path}" for words, path in files.items() if path.is_file() and path.stat().st_size]

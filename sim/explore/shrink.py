@@ -69,6 +69,8 @@ class Shrinker:
     def __init__(self, data: Json, oracle: Oracle, tries_max: int = TRIES_MAX) -> None:
         self.smallest = data
         self.tries = 0
+        self.is_cut_short = False
+        """Whether the tries or the time ran out."""
         self._oracle = oracle
         self._tries_max = tries_max
         self._seen = {_fingerprint(data)}
@@ -80,7 +82,8 @@ class Shrinker:
         after progress.
         """
         try:
-            # 1. Large steps first, which often save most of the tries: no faults, the simplest world, few vehicles.
+            # 1. Large removals first, whose runs are cheap: few vehicles, no faults, the simplest world.
+            self._first_that_fails([simplify.with_vehicles(self.smallest, group) for group in self._fewer(suspects())])
             self._first_that_fails(simplify.coarse_candidates(self.smallest))
             self._try_suspects(suspects())
             # 2. Reduce one dimension after the other with ddmin. Fewer vehicles may make a fault unnecessary, and vice
@@ -92,7 +95,7 @@ class Shrinker:
                 self._minimise(simplify.vehicles_of(self.smallest), simplify.with_vehicles)
                 self._end_earlier()
         except OutOfTries:
-            pass
+            self.is_cut_short = True
         return self.smallest
 
     def _until_nothing_changes(self) -> Iterator[Json]:
@@ -102,9 +105,12 @@ class Shrinker:
             before = self.smallest
             yield before
 
+    def _fewer(self, groups: Sequence[Sequence[int]]) -> list[list[int]]:
+        return [sorted(group) for group in groups if len(group) < len(simplify.vehicles_of(self.smallest))]
+
     def _try_suspects(self, groups: Sequence[Sequence[int]]) -> None:
         """Try each group of vehicles alone; then again with provoked events raised, as few requests may meet none."""
-        fewer = [sorted(group) for group in groups if len(group) < len(simplify.vehicles_of(self.smallest))]
+        fewer = self._fewer(groups)
         if self._first_that_fails([simplify.with_vehicles(self.smallest, group) for group in fewer]) is None:
             raised = simplify.provoked_more(self.smallest)
             self._first_that_fails(

@@ -141,15 +141,11 @@ def provoked_more(data: Json) -> list[Json]:
 
 
 def coarse_candidates(data: Json) -> list[Json]:
-    """Return scenarios in which much is left out at once, the smallest first. Often such a scenario still fails."""
+    """Return scenarios in which much is left out at once, the cheapest first. Often such a scenario still fails."""
     provoking = [name for name in (*_PROVOKING, "shuffle") if name in settings_of(data)]
     settings: list[list[str]] = [[], provoking] if provoking else [[]]
-    found: list[Json] = []
-    for faults in ([], faults_of(data)):
-        for kept in settings:
-            guess = with_settings(with_faults(data, faults), kept)
-            found += [guess, *provoked_more(guess)]
-    return found
+    removals = [with_settings(with_faults(data, faults), kept) for faults in ([], faults_of(data)) for kept in settings]
+    return removals + [raised for removal in removals for raised in provoked_more(removal)]
 
 
 def with_end(data: Json, end_s: float) -> Json:

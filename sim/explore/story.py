@@ -20,6 +20,8 @@ def readable_lines(history: Path) -> list[Json]:
 
 FAULTS_SHOWN_MAX = 40
 """Maximum number of lines about faults in a timeline; earlier lines are left out. A shrunk run has a handful."""
+_FEW_FAULT_LINES = 15
+"""Number of lines about faults up to which all are shown, because the few faults that shrinking leaves are all needed."""
 REQUESTS_SHOWN_MAX = 40
 """Maximum number of lines about a point's requests in a timeline.
 
@@ -84,6 +86,9 @@ def _violation(broken: ReportedViolation, lines: list[Json]) -> Iterator[str]:
     until = max(shown, default=len(lines))
     faults = [line["index"] for line in lines[: until + 1] if line["process"] == "nemesis" or _is_process_end(line)]
     faults = _relevant_faults(lines, faults, _nodes_in(broken, lines, shown))
+    injected = [line["index"] for line in lines if line["process"] == "nemesis"]
+    if len(injected) <= _FEW_FAULT_LINES:
+        shown.update(injected)
     yield f"{broken.promise} {broken.check}: {broken.message}"
     if len(faults) > FAULTS_SHOWN_MAX:
         yield f"  ({len(faults) - FAULTS_SHOWN_MAX} earlier lines about faults are left out)"

@@ -66,6 +66,11 @@ class Worker:
         """The worker's process id."""
         return self._child.process.pid
 
+    @property
+    def is_out_of_time(self) -> bool:
+        """Whether the process has ended at a task's limit of CPU time."""
+        return self._child.process.returncode == -signal.SIGPROF
+
     def fileno(self) -> int:
         """Return the file descriptor that becomes readable when there is a result, or the process has ended."""
         return self._child.channel.socket.fileno()
@@ -88,6 +93,8 @@ class Worker:
         try:
             return SeedOutcome.from_json(orjson.loads(self._child.result()))
         except WorkerError:
+            if task.is_optional and self.is_out_of_time:
+                return SeedOutcome(task.seed, "NO DATA")
             raise WorkerDied(task.seed, self._exit_reason(task) + last_output(self._output)) from None
 
     def kill(self) -> None:
@@ -162,7 +169,7 @@ class Workers:
                     self._discard(worker)
                     continue
                 playing.remove(worker)
-                yield task, worker.take()
+                yield task, self._take(worker)
         finally:
             self._abandoned += playing
 
@@ -193,11 +200,19 @@ class Workers:
         self._selector.unregister(worker)
         return worker
 
+    def _take(self, worker: Worker) -> SeedOutcome:
+        """Return a worker's outcome, and make room for a new worker if an optional task has ended the process."""
+        outcome = worker.take()
+        if worker.is_out_of_time:
+            self._workers.remove(worker)
+            worker.end()
+        return outcome
+
     def _discard(self, worker: Worker) -> None:
         """Discard the result of an abandoned task. If the worker failed, end it."""
         self._abandoned.remove(worker)
         with suppress(ExploreError):
-            worker.take()
+            self._take(worker)
             return
         self._workers.remove(worker)
         worker.end()
