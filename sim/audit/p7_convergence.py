@@ -13,7 +13,7 @@ from sim.audit.p5_explanations import objection_to_read
 from sim.audit.p7_membership import check_membership
 from sim.audit.p7_searches import check_searches
 from sim.audit.p7_view_age import MISLEADING_FAULTS, ViewAges
-from sim.audit.point_model import PointLog
+from sim.audit.point_model import PointLog, PointState
 from sim.audit.rows import Witness
 from sim.audit.verdicts import Findings
 from sim.audit.violation_story import version_text
@@ -102,7 +102,27 @@ def _objection(audit_input: AuditInput, log: PointLog | None, view: Operation) -
         return f"it has version {version_text(view.witness)}, the owner {version_text(expected)}"
     if view.told.get("stale") and not _has_just_changed(audit_input, view):
         return f"it has the owner's version {version_text(expected)}, but is marked as stale"
-    return objection_to_read(log.final, view) if view.witness == expected else None
+    if view.witness != expected:
+        return None
+    return objection_to_read(log.final, view) or _objection_to_status(audit_input, log.final, view)
+
+
+def _objection_to_status(audit_input: AuditInput, state: PointState, view: Operation) -> str | None:
+    """Return why a final view's status doesn't fit the time. A window begins without a new version."""
+    status = view.told.get("status")
+    if status not in ("AVAILABLE", "RESERVED") or not len(state.in_force):
+        return None
+    now_ms = _owners_time_ms(audit_input, view)
+    if now_ms is None:
+        return None
+    lag_ms = _lag_max_ms(audit_input)
+    near = state.in_force.overlapping(round(now_ms - lag_ms), round(now_ms + lag_ms))
+    if status == "RESERVED":
+        return None if near else "it is RESERVED, but no window has begun"
+    for window in near:
+        if window.start_ms + lag_ms < now_ms < state.no_show_ms(state.reservations[window.reservation_id]):
+            return f"it is AVAILABLE, {(now_ms - window.start_ms) / 1000:.0f} s after {window.reservation_id} began"
+    return None
 
 
 def _owners_time_ms(audit_input: AuditInput, view: Operation) -> float | None:

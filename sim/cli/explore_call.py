@@ -6,6 +6,8 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
+from rich.table import Table
+
 from nodes.documents import DocumentError
 from sim.cli.progress import ExplorationDisplay
 from sim.cli.terminal import (
@@ -29,6 +31,7 @@ from sim.planted_bugs import CATALOGUE, find
 from sim.report.wording import count
 from sim.runs.run_folder import RunFolder
 from sim.scenario.load import LoadedScenario, load_scenario
+from sim.scenario.schema import Scenario
 from sim.wording import flow_text
 
 _FAILED_SHOWN = 20
@@ -295,7 +298,11 @@ def shrunk_lines(kept: KeptRun, small: Shrunk) -> list[str]:
     folder = small.run.folder
     return [
         f"  shrunk in {count(small.tries, 'try', 'tries')}: {sizes}",
-        *(["  the time or the tries ran out, so a smaller run may exist"] if small.is_cut_short else []),
+        *(
+            ["  the time or the tries ran out, so a smaller run may exist; see --shrink-s"]
+            if small.is_cut_short
+            else []
+        ),
         *settings_line(small.run.data),
         f"  the smallest run is in {folder}; replay it: recarga replay {folder}",
         *_file_lines(folder),
@@ -309,3 +316,17 @@ def _file_lines(folder: Path) -> list[str]:
     run = RunFolder(folder)
     files = {"see what happened": run.report_html, "the nodes' log": run.nodes / "nodes.log"}
     return [f"  {words}: {path}" for words, path in files.items() if path.is_file() and path.stat().st_size]
+
+
+def _table(rows: Sequence[BugResult]) -> Table:
+    table = Table("bug", "promise", "seeds", "budget", "CPU s", "found", "broke", box=None)
+    for result in rows:
+        found = "yes" if result.found else "NO"
+        broke = result.error.splitlines()[0] if result.error else ", ".join(result.broke[:3])
+        numbers = (str(result.seeds), str(result.budget_seeds), f"{result.cpu_s:.1f}")
+        table.add_row(result.name, result.promise, *numbers, found, broke)
+    return table
+
+
+def _makes_trips(scenario: Scenario) -> bool:
+    return any(vehicle_class.trip_share > 0 for vehicle_class in scenario.fleet.classes)

@@ -10,6 +10,8 @@ disk            a profile, with a factor by which a slow disk lets deadlines pas
 limits          also those of ``TINY_IN_SHORT_SEEDS``. Half of the seeds count as a large network, with cells and a directory
 strategy        ``row_lock`` and ``optimistic`` in a tenth of the seeds each
 API             in a twentieth of the seeds requests pass through the HTTP API
+drivers         in half of the seeds windows lie on a grid, and in half some walk-ins try points that look taken
+long crash      in an eighth of the seeds nodes are off for over five minutes after most drivers have booked, without other faults
 other clients   crowds, late repeats, a hoarder, the operator, the misbehaving client and readers, several times a minute or not at all
 ==============  ======================================================================================================
 """
@@ -22,6 +24,7 @@ from sim.faults.drawn_limits import TINY, TINY_IN_SHORT_SEEDS, draw_limits
 from sim.history import Json
 from sim.scenario.faults import STANDBY_KINDS, Moment
 from sim.scenario.random_faults import RandomFaults
+from sim.scenario.schema import Scenario
 
 _AIMED_KINDS = {
     "crash": 0.8,
@@ -62,6 +65,9 @@ _CLIENTS_PER_HOUR = {
     "point_reads_per_hour": (0.0, 600.0),
     "view_reads_per_hour": (300.0, 600.0),
 }
+_HABITS = {"window_grid_s": (0, 0, 10, 20), "blind_walk_in_share": (0.0, 0.5)}
+_LONG_CRASH_S = 330
+"""Long enough that a node holds its bookings afterwards."""
 _SETTLE_S = 45
 """Time without requests in which views must agree: twice as long as two rounds of anti-entropy."""
 
@@ -79,7 +85,7 @@ def with_short_seed_settings(data: Json, randomness: Randomness) -> Json:
         limits["answers_recent"] = 1
     if rng("large_network").random() < _LARGE_NETWORK_SHARE:
         limits["small_network_nodes"] = 2
-    virtual: Json = {name: rng(name).choice(rates) for name, rates in _CLIENTS_PER_HOUR.items()}
+    virtual: Json = {name: rng(name).choice(rates) for name, rates in (_CLIENTS_PER_HOUR | _HABITS).items()}
     virtual["through_api"] = rng("through_api").random() < _THROUGH_API_SHARE
     virtual |= {
         "fsync_ms": fsync_ms,
@@ -94,6 +100,33 @@ def with_short_seed_settings(data: Json, randomness: Randomness) -> Json:
     rates["move"] = {"per_hour": 0, "kept_share": 1} | rates.get("move", {})
     network = {"strategy": rng("strategy").choice(_STRATEGIES), **(data.get("network") or {})}
     return data | {"network": network, "virtual": virtual, "random_faults": rates}
+
+
+def with_long_crash(data: Json, scenario: Scenario, rng: Random) -> Json:
+    """Return a scenario in which nodes are off for minutes between two halves of the load.
+
+    Further drivers book for the time after the crash, and further drivers walk in.
+    """
+    half_s = scenario.time.duration_s / 2
+    node_ids = scenario.network.node_ids
+    crashed = rng.sample(node_ids, rng.randint(1, len(node_ids)))
+    fleet = data.get("fleet") or {}
+    classes = fleet.get("classes") or [{}]
+    further = classes[0] | {"share": sum(kind.share for kind in scenario.fleet.classes)}
+    lead_s = {"uniform": [_LONG_CRASH_S, _LONG_CRASH_S + 2 * half_s]}
+    early = further | {"name": "early-booker", "walk_up_share": 0, "lead_s": lead_s}
+    walking = further | {"name": "passer-by", "walk_up_share": 1}
+    weights = {0: 2, half_s: 0, half_s + _LONG_CRASH_S: 1}
+    changed = {
+        "vehicles": 3 * (scenario.fleet.vehicles or 0),
+        "classes": [*classes, early, walking],
+        "arrivals": [{"from_s": from_s, "weight": weight} for from_s, weight in weights.items()],
+    }
+    return data | {
+        "time": data["time"] | {"duration_s": scenario.time.duration_s + _LONG_CRASH_S},
+        "fleet": fleet | changed,
+        "faults": [{"at_s": half_s, "kind": "crash", "for_s": _LONG_CRASH_S, "node": node} for node in crashed],
+    }
 
 
 def _aimed_rate(rng: Random, slow_factor: float) -> Json:

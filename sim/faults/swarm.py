@@ -65,7 +65,7 @@ from nodes.util.fault_points import FAULT_POINTS
 from sim.engine.randomness import Randomness
 from sim.faults.drawn_limits import TINY, draw_limits
 from sim.faults.plan import plan_faults
-from sim.faults.short_seeds import with_short_seed_settings
+from sim.faults.short_seeds import with_long_crash, with_short_seed_settings
 from sim.history import Json
 from sim.scenario.companies import Lie
 from sim.scenario.faults import STANDBY_KINDS, plain_fault
@@ -158,6 +158,7 @@ _SINGLE_FAULT_S = 300.0
 _SINGLE_FAULT_RUN_S = 480.0
 """Least duration of a short seed with a single fault, which leaves time to see views being repaired afterwards."""
 _HEALTHY_WORLD: Json = {"latency_ms": _LATENCIES_MS[0], "links": [], "buggify": [], "crash_at_commit_share": 0.0}
+_LONG_CRASH_SHARE = 0.16
 _LEAP_SHARE = 0.25
 _LEAP_MINUTES = (10, 50, 120, 14 * 60, *(days * 1_440 for days in (2, 7, 30, 365, 3_650)))
 _LEAP_FROM_S = 300.0
@@ -191,6 +192,32 @@ def swarm(data: Json, seed: int) -> Json:
     if network := data.get("network"):
         drawn["network"] = _network(randomness, network, virtual, rates)
     scenario = Scenario.model_validate_json(json.dumps(drawn))
+    _complete_virtual(randomness, scenario, drawn)
+    faults = [plain_fault(fault) for fault in plan_faults(scenario)]
+    groups = [company.nodes for company in scenario.network.companies] or [scenario.network.node_ids]
+    # Only its own company's nodes tell a node that its database is an old copy.
+    with_peers = [node_id for group in groups if len(group) > 1 for node_id in group]
+    may_have_one_fault = is_unrestricted and with_peers
+    is_long_enough = given_rates or scenario.time.duration_s >= _SINGLE_FAULT_RUN_S
+    if may_have_one_fault and randomness.stream("swarm", "is_old_backup").random() < _OLD_BACKUP_SHARE:
+        faults = _old_backup(randomness, scenario, virtual, with_peers)
+    elif may_have_one_fault and is_long_enough and randomness.stream("swarm", "single").random() < _SINGLE_FAULT_SHARE:
+        drawn["time"] = data["time"] | {"duration_s": max(scenario.time.duration_s, _SINGLE_FAULT_RUN_S)}
+        faults = _single_fault(randomness, scenario, virtual)
+    elif is_unrestricted and given_rates and (rng := randomness.stream("swarm", "long")).random() < _LONG_CRASH_SHARE:
+        virtual["blind_walk_in_share"] = 0.5
+        drawn = with_long_crash(drawn, scenario, rng)
+        faults = drawn["faults"]
+    elif faults:
+        with_crashes = [*faults, *_final_crashes(randomness, scenario), *_lost_broker(randomness, scenario)]
+        with_leap = [*with_crashes, *_clock_leap(randomness, scenario)]
+        faults = sorted(with_leap, key=lambda fault: (fault["at_s"], fault["kind"], fault.get("node", "")))
+    return {name: value for name, value in drawn.items() if name != "random_faults"} | {"faults": faults}
+
+
+def _complete_virtual(randomness: Randomness, scenario: Scenario, drawn: Json) -> None:
+    """Draw the settings of ``virtual`` that the scenario leaves open."""
+    virtual = drawn["virtual"]
     world = _world(randomness, scenario.network.node_ids)
     if scenario.tariffs:
         world["billing_acts_per_hour"] = randomness.stream("swarm", "billing_acts").choice(_BILLING_ACTS_PER_HOUR)
@@ -210,22 +237,6 @@ def swarm(data: Json, seed: int) -> Json:
             virtual.setdefault(name, value)
     if scenario.virtual.cores is None:
         virtual.setdefault("cpu", "none")  # tiny limits fill the queues, and the planted bugs' budgets rely on them
-    faults = [plain_fault(fault) for fault in plan_faults(scenario)]
-    groups = [company.nodes for company in scenario.network.companies] or [scenario.network.node_ids]
-    # Only its own company's nodes tell a node that its database is an old copy.
-    with_peers = [node_id for group in groups if len(group) > 1 for node_id in group]
-    may_have_one_fault = is_unrestricted and with_peers
-    is_long_enough = given_rates or scenario.time.duration_s >= _SINGLE_FAULT_RUN_S
-    if may_have_one_fault and randomness.stream("swarm", "is_old_backup").random() < _OLD_BACKUP_SHARE:
-        faults = _old_backup(randomness, scenario, virtual, with_peers)
-    elif may_have_one_fault and is_long_enough and randomness.stream("swarm", "single").random() < _SINGLE_FAULT_SHARE:
-        drawn["time"] = data["time"] | {"duration_s": max(scenario.time.duration_s, _SINGLE_FAULT_RUN_S)}
-        faults = _single_fault(randomness, scenario, virtual)
-    elif faults:
-        with_crashes = [*faults, *_final_crashes(randomness, scenario), *_lost_broker(randomness, scenario)]
-        with_leap = [*with_crashes, *_clock_leap(randomness, scenario)]
-        faults = sorted(with_leap, key=lambda fault: (fault["at_s"], fault["kind"], fault.get("node", "")))
-    return {name: value for name, value in drawn.items() if name != "random_faults"} | {"faults": faults}
 
 
 def _network(randomness: Randomness, given: Json, virtual: Json, rates: Json) -> Json:

@@ -81,7 +81,8 @@ class Asker:
         if start_s <= driver.now_s and plan.leaves_s is None:
             value["duration_s"] = round(plan.stay_s)
         else:
-            value |= {"start_ms": driver.civil_ms(start_s), "end_ms": driver.civil_ms(plan.end_of_stay_s(start_s))}
+            start_ms, end_ms = driver.window(start_s, plan.end_of_stay_s(start_s))
+            value |= {"start_ms": start_ms, "end_ms": end_ms}
         value |= {"point_id": self._point_id} if self._site_id is None else self._at_site()
         if plan.asks_for == "line":
             value |= {"wait": True, "wait_until_ms": driver.civil_ms(until_s)}

@@ -358,6 +358,16 @@ class Driver:
         """Convert simulated time to a node's civil time."""
         return self.client.start_ms + int(simulated_s * _MS)
 
+    def on_grid(self, time_ms: int) -> int:
+        """Round a time or a length up to ``virtual.window_grid_s``."""
+        grid_ms = self.client.scenario.virtual.window_grid_s * _MS
+        return time_ms + -time_ms % grid_ms if grid_ms else time_ms
+
+    def window(self, start_s: float, end_s: float) -> tuple[int, int]:
+        """Return the window that the driver asks for, in civil time."""
+        start_ms = self.on_grid(self.civil_ms(start_s))
+        return start_ms, start_ms + self.on_grid(self.civil_ms(end_s) - self.civil_ms(start_s))
+
     def simulated_s(self, civil_ms: int) -> float:
         """Convert a node's civil time to simulated time."""
         return (civil_ms - self.client.start_ms) / _MS

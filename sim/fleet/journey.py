@@ -39,7 +39,9 @@ class Itinerary:
         start_s = driver.now_s + driver.plan.lead_s
         for at in range(driver.plan.trip_stops):
             stay_s = driver.plan.stay_s if at == 0 else max(1.0, self._kind.stay_s.draw(rng))
-            self.stops += (self._stop(at, driver.civil_ms(start_s), driver.civil_ms(start_s + stay_s)),)
+            self.stops += (self._stop(at, *driver.window(start_s, start_s + stay_s)),)
+            if driver.client.scenario.virtual.window_grid_s:
+                stay_s = driver.simulated_s(self.stops[-1].end_ms) - start_s
             start_s += stay_s + max(0.0, self._kind.trip_drive_s.draw(rng))
         self._latest_ms = self.stops[0].start_ms + int(driver.plan.patience_s * _MS)
 
@@ -47,7 +49,7 @@ class Itinerary:
         """Move stops that would begin in the past. Return whether the start is still acceptable to the driver."""
         now_ms = self._driver.civil_ms(self._driver.now_s)
         if self.stops[0].start_ms < now_ms:
-            self._postpone(0, now_ms)
+            self._postpone(0, self._driver.on_grid(now_ms))
         return self.stops[0].start_ms <= self._latest_ms
 
     def change(self, problem: dict[str, Any]) -> None:

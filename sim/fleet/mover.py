@@ -59,6 +59,7 @@ class Mover:
         driver = self._driver
         if driver.client.closing.triggered:
             return None
+        window = {edge: driver.on_grid(at_ms) for edge, at_ms in window.items()}
         request = Request(point_id, MoveReservation(reservation_id, driver_id=driver.id, **window), driver.new_key())
         outcome = yield from driver.send_with_retries("move", request, {"id": reservation_id, **window})
         return outcome.body if outcome.kind == "ok" else None

@@ -104,8 +104,8 @@ class ReservedVisit:
     def _reserve(self, point_id: str, start_s: float) -> Generator[Event, Any, RequestOutcome]:
         driver = self._driver
         driver.attempts += 1
-        start_ms = driver.civil_ms(start_s)
-        end_ms = start_ms + int((self._plan.end_of_stay_s(start_s) - start_s) * _MS)
+        start_ms = driver.on_grid(driver.civil_ms(start_s))
+        end_ms = start_ms + driver.on_grid(int((self._plan.end_of_stay_s(start_s) - start_s) * _MS))
         value = {"driver_id": driver.id, "start_ms": start_ms, "end_ms": end_ms}
         request = Request(point_id, Reserve(driver.id, start_ms, end_ms), driver.new_key())
         return (yield from driver.send_with_retries("reserve", request, value, patient=False))

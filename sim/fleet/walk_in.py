@@ -36,7 +36,9 @@ class WalkIn:
         """
         driver = self._driver
         until_s = self._driver.now_s + self._driver.plan.patience_s
-        seen = yield from self._visible_points(driver.now_s)
+        blind_share = driver.client.scenario.virtual.blind_walk_in_share
+        is_blind = blind_share > 0 and driver.rng.random() < blind_share
+        seen = yield from self._visible_points(None if is_blind else driver.now_s)
         for point_id in self._choose(seen):
             started = yield from self._plug_in_at(point_id)
             if started.kind == "ok":
@@ -101,7 +103,7 @@ class WalkIn:
         driver.attempts += 1
         charge = self._stay.charge_of(point_id)
         room_wh = charge.room_wh
-        self.end_ms = driver.civil_ms(driver.plan.end_of_stay_s(driver.now_s))
+        self.end_ms = driver.on_grid(driver.civil_ms(driver.plan.end_of_stay_s(driver.now_s)))
         end_ms = self.end_ms if driver.plan.names_end else None
         value: Json = {"driver_id": driver.id, "max_energy_wh": room_wh}
         value |= {} if end_ms is None else {"end_ms": end_ms}

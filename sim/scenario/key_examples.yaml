@@ -91,6 +91,8 @@
     crash_at_commit_share: 0.001
     archive_fault_share: 0.01
     repeat_share: 0.01
+    window_grid_s: 900
+    blind_walk_in_share: 0.5
     operator_acts_per_hour: 6
     hoarding_per_hour: 120
     retirements_per_hour: 4

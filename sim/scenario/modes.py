@@ -81,6 +81,7 @@ _PLAYED_IN: dict[str, frozenset[str]] = {
     **_each("", "race", frozenset()),  # ``sim.outside`` plays it, instead of any mode
     **_each("virtual", "crowds_per_hour crowd_size through_api view_reads_per_hour", _WITH_NODES),
     **_each("virtual", "latency_ms links fsync_ms read_ms boot_s clock_skew_ms shuffle buggify limits", _VIRTUAL),
+    **_each("virtual", "window_grid_s blind_walk_in_share", _ALL),
     **_each("virtual", "crash_at_commit_share repeat_share operator_acts_per_hour nuisance_per_hour", _VIRTUAL),
     **_each(
         "virtual", "meter_values_per_hour grid_limits_per_hour billing_acts_per_hour retirements_per_hour", _VIRTUAL

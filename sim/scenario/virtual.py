@@ -86,6 +86,10 @@ class Virtual(ScenarioModel):
     """
     repeat_share: Share = 0.0
     """Share of the vehicles' requests that are sent twice at once, as if duplicated by the network."""
+    window_grid_s: Annotated[int, Field(ge=0, le=3_600)] = 0
+    """Drivers round their windows up to multiples of this time, so that windows touch exactly."""
+    blind_walk_in_share: Share = 0.0
+    """Share of the walk-ins who also try points that look taken."""
     late_repeats_per_hour: PerHour = 0
     """How often a client sends one of the last 50 requests again, under its idempotency key, long after the response."""
     crowds_per_hour: PerHour = 0
