@@ -65,7 +65,7 @@ _CLIENTS_PER_HOUR = {
     "point_reads_per_hour": (0.0, 600.0),
     "view_reads_per_hour": (300.0, 600.0),
 }
-_HABITS = {"window_grid_s": (0, 0, 10, 20), "blind_walk_in_share": (0.0, 0.5)}
+_HABITS = {"window_grid_s": (0, 0, 15, 30), "blind_walk_in_share": (0.0, 0.5)}
 _LONG_CRASH_S = 330
 """Long enough that a node holds its bookings afterwards."""
 _SETTLE_S = 45

@@ -62,4 +62,10 @@ class Mover:
         window = {edge: driver.on_grid(at_ms) for edge, at_ms in window.items()}
         request = Request(point_id, MoveReservation(reservation_id, driver_id=driver.id, **window), driver.new_key())
         outcome = yield from driver.send_with_retries("move", request, {"id": reservation_id, **window})
-        return outcome.body if outcome.kind == "ok" else None
+        if outcome.kind == "ok":
+            return dict(outcome.body)
+        # On a grid, a driver sees the neighbour's slot, and settles for the time up to that slot.
+        shorter_ms = window["end_ms"] - driver.client.scenario.virtual.window_grid_s * 1000
+        if outcome.error == "window-taken" and window.get("start_ms", 0) < shorter_ms < window["end_ms"]:
+            return (yield from self._ask(point_id, reservation_id, window | {"end_ms": shorter_ms}))
+        return None

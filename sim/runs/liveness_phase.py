@@ -34,6 +34,9 @@ _RETRY_AFTER_S_MAX = 10.0
 day."""
 _AHEAD_MS = 600_000
 """How far ahead the test reservations are at least. After a small step back of its clock, a point is minutes ahead."""
+_NEXT_WINDOW_MS = 90_000
+_GOSSIP_S = 8
+"""Longer than the audit lets gossip take under the default limits."""
 
 _FAR_AHEAD_MS = 7_200_000
 """How far ahead a test reservation is if no time is known to be free: further than most vehicles' reservations."""
@@ -70,6 +73,19 @@ class LivenessPhase:
         await self._run_limited(
             [self._reserve_and_cancel(owner, "aftermath", self._free_time(owner)) for owner in owners]
         )
+
+    async def let_a_window_begin(self) -> None:
+        """Wait until the next window has begun and gossip has had its time, so that final views must show a new status."""
+        assert self._world is not None
+        waits_s = [
+            (held.start_ms - now_ms) / 1000
+            for owner, now_ms in self._world.clocks_ms().items()
+            for point in self._world.points_of(owner)
+            for held in point.reservations.values()
+            if now_ms < held.start_ms < now_ms + _NEXT_WINDOW_MS
+        ]
+        if waits_s:
+            await asyncio.sleep(min(waits_s) + _GOSSIP_S)
 
     async def read_all_points(self) -> None:
         """Read every point, including stations' points, from every node; in a large network only from the owner."""

@@ -215,3 +215,16 @@ def test_a_final_view_may_lack_a_change_of_the_last_seconds(tmp_path, limits, se
         assert run.audit_in(tmp_path).promises["P7"].verdict is Verdict.PASS
     else:
         expect(run, tmp_path, "P7", "view-differs")
+
+
+@pytest.mark.parametrize(
+    ("status", "begun_s", "passes"),
+    [("AVAILABLE", 4, True), ("AVAILABLE", 6, False), ("RESERVED", -4, True), ("RESERVED", -6, False)],
+)
+def test_a_final_view_has_the_status_of_its_time(tmp_path, status, begun_s, passes):
+    run = healed()
+    start_ms = run.row("reservation", scripted_run().ids["elsewhere"])["start_ms"]
+    run.add_view("server1", C, final(run, C), last=True, status=status)
+    read = {"status": status, "session_id": None, "as_of_ms": start_ms + begun_s * 1000}
+    run.add_operation("read", C, {"what": "point"}, "ok", status=200, witness=final(run, C), value=read)
+    assert (run.audit_in(tmp_path).promises["P7"].verdict is Verdict.PASS) == passes

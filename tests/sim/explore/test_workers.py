@@ -165,3 +165,9 @@ def test_the_share_of_seeds_through_the_api_can_be_set(shared_pool: Workers) -> 
     plans = [Plan(TINY, range(1, 2), through_api_share=share) for share in (0.0, 1.0)]
     hashes = [[outcome.trace_hash for outcome in explore_seeds(plan, shared_pool)] for plan in plans]
     assert hashes[0] != hashes[1]
+
+
+def test_an_optional_task_that_costs_too_much_has_no_data_and_the_pool_goes_on():
+    costly = Task(1, TINY, cpu_limit_s=0.001, is_optional=True)
+    with Workers(1) as workers:
+        assert [outcome.verdict for _, outcome in workers.play([costly, Task(2, TINY)])] == ["NO DATA", "PASS"]
