@@ -10,6 +10,7 @@ from nodes.cluster.gossip.anti_entropy import AntiEntropy
 from nodes.cluster.gossip.replication_responses import PointsHash
 from nodes.cluster.gossip.view import View
 from nodes.config import Limits
+from nodes.domain.cells import NOWHERE
 from nodes.domain.cluster import NodeState
 from nodes.domain.ids import owner_of
 from nodes.errors import PeerUnreachable
@@ -309,3 +310,17 @@ async def test_a_node_that_reports_itself_as_forked_is_marked_so() -> None:
         reader.digest()
         await reader.clock.advance(ROUND_S)
         assert reader.state is NodeState.FORKED
+
+
+async def test_the_hash_of_a_former_area_does_not_make_a_new_area_count_as_loaded():
+    owner = Owner(dict(POINTS))
+    async with Reader(owner) as reader:
+        reader.view.nodes["server2"].loaded = NOWHERE
+
+        def ping_once():
+            owner.on_ask = lambda: None
+            reader.view.note_digest("server2", (1, 9), PointsHash().text, NOW)
+
+        owner.on_ask = ping_once
+        await reader.clock.advance(ROUND_S)
+        assert reader.versions() == POINTS
