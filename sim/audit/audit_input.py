@@ -64,7 +64,6 @@ class AuditInput:
         self._logs_by_node = defaultdict(list)
         self.clocks = Clocks(self.history.metadata, self.databases)
         for log in self.logs.values():
-            log.anomalies = [anomaly for anomaly in log.anomalies if not self.clocks.is_explained(log, anomaly)]
             self._logs_by_node[node_of(log.point_id)].append(log)
         self.reservations = {name: row for found in databases for name, row in found.reservations.items()}
         self.sessions = {name: row for found in databases for name, row in found.sessions.items()}

@@ -9,6 +9,7 @@ from itertools import pairwise, takewhile
 from math import inf
 
 from sim.audit.databases import Database
+from sim.audit.history import Operation, owner_of
 from sim.audit.point_model import Anomaly, PointLog
 from sim.audit.rows import Event, ReservationRow, SessionRow
 from sim.audit.run_metadata import RunMetadata
@@ -18,6 +19,8 @@ _TIME_OFF_MS = 240_000
 _HOLD_MS = 660_000
 """Longest silent hold: ten minutes, and the time until the node's next check."""
 _DAY_MS = 86_400_000
+_UNSURE_NS = 1e9
+"""Allowed difference between the history's time and a node's true time."""
 
 
 class Clocks:
@@ -44,22 +47,38 @@ class Clocks:
         """Whether the node may have held overdue bookings when it wrote an event."""
         return any(from_ms <= self.true_ms(event) <= until_ms for from_ms, until_ms in self.holds.get(event.node, ()))
 
-    def is_left_in_future(self, log: PointLog | None, row: ReservationRow | SessionRow) -> bool:
-        """Whether a booking had ended when the clock leapt back to before its end. Later bookings may overlap its dates."""
-        if log is None or not self._metadata.leaps(log.events[0].node):
-            return False
-        end_ms = row.released_ms if isinstance(row, ReservationRow) else row.ended_ms
-        return any(later.seq > row.seq and later.at_ms < (end_ms or 0) for later in log.events)
-
-    def is_explained(self, log: PointLog, anomaly: Anomaly) -> bool:
-        """Whether an anomaly is only a held booking that is overdue, or that gives way to another booking."""
-        if anomaly.kind not in ("no-show", "overlap", "charge-cut-short") or not self.may_hold(anomaly.event):
-            return False
-        later = (event.data for event in same_transaction(log, anomaly.event) if event.seq > anomaly.event.seq)
-        ended = (
-            data.get("reservation_id") for data in later if data.get("reason") in ("point-unavailable", "window-over")
+    def held_at_ms(self, operation: Operation) -> float:
+        """Return the latest time of the owner's clock during an operation; minus infinity if the owner held no bookings."""
+        metadata = self._metadata
+        owner = owner_of(operation)
+        ended_ms = metadata.clocks_ms.get(owner) or metadata.civil_ms(metadata.end_ns) or 0
+        sent_ms, answered_ms = (
+            ended_ms + (time_ns - metadata.end_ns) / 1e6 * metadata.scale
+            for time_ns in (operation.time_ns - _UNSURE_NS, (operation.end_ns or 0) + _UNSURE_NS)
         )
-        return anomaly.kind != "overlap" or anomaly.subjects[0] in ended
+        is_holding = any(from_ms <= answered_ms and sent_ms <= until_ms for from_ms, until_ms in self.holds[owner])
+        return answered_ms + metadata.clock_error_ms(owner) if is_holding else -inf
+
+    def may_give_way(self, log: PointLog, reservation_id: str, event: Event) -> bool:
+        """Whether a booking was held, and overdue by the node's clock, at the event that took its time."""
+        return self.may_hold(event) and log.was_overdue(reservation_id, event)
+
+    def is_explained(self, log: PointLog, overlap: Anomaly) -> bool:
+        """Whether an overlap is with a booking that may give way, and that ends in the same transaction."""
+        name = overlap.subjects[0]
+        return self.may_give_way(log, name, overlap.event) and any(
+            event.data.get("reservation_id") == name
+            and event.data.get("reason") in ("point-unavailable", "window-over")
+            for event in same_transaction(log, overlap.event)
+        )
+
+    def is_left_in_future(self, log: PointLog | None, row: ReservationRow | SessionRow, until_seq: int) -> bool:
+        """Whether a booking had ended when the clock leapt back to before its end, at the latest by event ``until_seq``."""
+        end_ms = row.released_ms if isinstance(row, ReservationRow) else row.ended_ms
+        return log is not None and any(
+            row.seq < later.seq <= until_seq and later.at_ms < (end_ms or 0) and self._metadata.leaps(later.node)
+            for later in log.events
+        )
 
     def _holds(self, database: Database) -> Iterator[tuple[float, float]]:
         origin_ms = -self.time_ns(database.node.id, 0) / 1e6
@@ -71,7 +90,24 @@ class Clocks:
                 off_ms = first.at_ms - last.at_ms
                 if off_ms >= _TIME_OFF_MS or self.true_ms(last) < until_ms:  # a restart renews a hold
                     until_ms = max(until_ms, self.true_ms(first) + _HOLD_MS + (_DAY_MS if off_ms > _DAY_MS else 0))
-                    yield self.true_ms(first), until_ms
+                    yield min(self.true_ms(last) + 1, self.true_ms(first)), until_ms  # reads precede the first event
+
+
+def is_taken_back(log: PointLog, end: Event) -> bool:
+    """Whether an event ends a booking that the node had dated, after a leap back to before that date."""
+    began = beginning(log, end)
+    has_leapt_back = any(end.at_ms < event.at_ms for event in log.events if began.seq <= event.seq < end.seq)
+    return has_leapt_back and is_dated_by_node(began) and end.at_ms < began.data["start_ms"]
+
+
+def beginning(log: PointLog, end: Event) -> Event:
+    """Return the first event of the session or reservation that an event ends."""
+    return log.about[end.data.get("session_id") or end.data["reservation_id"]][0]
+
+
+def is_dated_by_node(began: Event) -> bool:
+    """Whether an event begins a charge or a booking for the present, whose times come from the node's clock."""
+    return began.type == "session.started" or bool(began.data.get("is_for_now"))
 
 
 def same_transaction(log: PointLog, event: Event) -> list[Event]:

@@ -5,6 +5,7 @@ from collections.abc import Iterator
 
 from sim.audit.audit_input import AuditInput
 from sim.audit.databases import Database
+from sim.audit.leaps import Clocks
 from sim.audit.point_model import PointState
 from sim.audit.rows import BLOCKING, DRIVER_LIMITS, Event, ReservationRow
 from sim.audit.verdicts import Findings
@@ -34,7 +35,8 @@ def check_moves(audit_input: AuditInput, findings: Findings) -> None:
                 continue
             made[name, event.data["end_ms"]] += 1
             may_repeat = any(request.is_outlived for request in callers)
-            if made[name, event.data["end_ms"]] > len(callers) and not may_repeat:
+            is_unasked = made[name, event.data["end_ms"]] > len(callers)
+            if is_unasked and not findings.excuses("key-expired", event, when=may_repeat):
                 message = f"{name} was moved, but each request for that window was refused or had taken effect before"
                 findings.violated("move-unasked", log.point_id, message, operations=asked, events=[event])
 
@@ -44,20 +46,17 @@ def check_driver_limits(audit_input: AuditInput, findings: Findings) -> None:
     for database in audit_input.databases.values():
         terms = (event.data["spec"]["terms"] for event in database.journal if "spec" in event.data)
         if any(stated_terms.get(name) for stated_terms in terms for name in DRIVER_LIMITS):
-            may_hold = bool(audit_input.clocks.holds[database.node.id])
-            for event, message in _over_limits(database, findings, may_hold=may_hold):
+            for event, message in _over_limits(database, audit_input.clocks, findings):
                 asked = audit_input.askers(event.data["reservation_id"])
                 findings.violated("over-driver-limit", event.point_id, message, operations=asked, events=[event])
 
 
-def _over_limits(database: Database, findings: Findings, *, may_hold: bool) -> Iterator[tuple[Event, str]]:
+def _over_limits(database: Database, clocks: Clocks, findings: Findings) -> Iterator[tuple[Event, str]]:
     states: dict[str, PointState] = {}
     held: dict[str, dict[str, ReservationRow]] = defaultdict(dict)
     events = list(database.own_events())
     for event, following in zip(events, [*events[1:], None], strict=True):
-        state = states.get(event.point_id) or states.setdefault(
-            event.point_id, PointState(event.point_id, may_hold=may_hold)
-        )
+        state = states.get(event.point_id) or states.setdefault(event.point_id, PointState(event.point_id))
         state.apply(event)
         row = state.reservations.get(event.data.get("reservation_id", ""))
         if row is None:
@@ -66,12 +65,14 @@ def _over_limits(database: Database, findings: Findings, *, may_hold: bool) -> I
         before = others.pop(row.id, None) or others.pop(event.data.get("replaces") or "", None)
         if event.type in _BOOKED:
             findings.checked += 1
-            in_time = [
-                other for other in others.values() if not states[other.point_id].may_be_overdue(other.id, event.at_ms)
-            ]
-            counted = _counted(event, following, in_time)
+            counted = _counted(event, following, list(others.values()))
             if counted is not None and (text := _excess(state, event, before, row, counted)):
-                yield event, f"with {row.id}, {row.driver_id} holds {text}"
+                in_time = [other for other in counted if not states[other.point_id].is_overdue(other.id, event.at_ms)]
+                is_within = _counted(event, following, in_time) is None or not _excess(
+                    state, event, before, row, in_time
+                )
+                if not findings.excuses("held", event, when=is_within and clocks.may_hold(event)):
+                    yield event, f"with {row.id}, {row.driver_id} holds {text}"
         if row.status in BLOCKING:
             others[row.id] = row
 

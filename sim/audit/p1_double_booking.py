@@ -12,7 +12,8 @@ from math import inf
 from typing import TypeVar
 
 from sim.audit.audit_input import AuditInput
-from sim.audit.history import Operation, owner_of
+from sim.audit.history import Operation
+from sim.audit.leaps import is_taken_back
 from sim.audit.point_model import PointLog
 from sim.audit.requests import Request
 from sim.audit.rows import ReservationRow, SessionRow, Witness
@@ -38,10 +39,15 @@ def _check_journal(audit_input: AuditInput, findings: Findings) -> None:
     """Check every moment: no overlap in force, at most one session, and no window in the past."""
     for log in audit_input.logs.values():
         findings.checked += sum(event.type in _GRANTS for event in log.events)
-        findings.double_bookings += _double_bookings(log)
+        # A pair counts once, although the overlap shows again when either reservation starts or is extended.
+        first_overlaps: dict[frozenset[str], int] = {}
         for anomaly in log.anomalies:
             if anomaly.kind not in {"overlap", "second-session", "past"}:
                 continue
+            if anomaly.kind == "overlap":
+                if findings.excuses("gave-way", anomaly.event, when=audit_input.clocks.is_explained(log, anomaly)):
+                    continue
+                first_overlaps.setdefault(frozenset(anomaly.subjects), anomaly.event.ver)
             about = [event for subject in anomaly.subjects for event in log.about.get(subject, ())]
             makers = [event for event in about if event.type in {"reservation.reserved", "session.started"}]
             findings.violated(
@@ -51,18 +57,7 @@ def _check_journal(audit_input: AuditInput, findings: Findings) -> None:
                 operations=audit_input.askers(*anomaly.subjects),
                 events=[event for event in makers if event.ver < anomaly.event.ver] + [anomaly.event],
             )
-
-
-def _double_bookings(log: PointLog) -> int:
-    """Return how many events made reservations overlap.
-
-    A pair counts once, although the overlap shows again when either reservation starts or is extended.
-    """
-    first_events: dict[frozenset[str], int] = {}
-    for anomaly in log.anomalies:
-        if anomaly.kind == "overlap":
-            first_events.setdefault(frozenset(anomaly.subjects), anomaly.event.ver)
-    return len(set(first_events.values()))
+        findings.double_bookings += len(set(first_overlaps.values()))
 
 
 def _check_reservations(audit_input: AuditInput, findings: Findings) -> None:
@@ -73,7 +68,7 @@ def _check_reservations(audit_input: AuditInput, findings: Findings) -> None:
         findings.checked += len(used)
         latest: ReservationRow | None = None
         for row in used:
-            if latest and row.start_ms < latest.used_until_ms and not _is_misdated(audit_input, latest, row):
+            if latest and row.start_ms < latest.used_until_ms and not _is_misdated(audit_input, findings, latest, row):
                 message = (
                     f"{row.id} {span(row.start_ms, row.used_until_ms)} overlaps "
                     f"{latest.id} {span(latest.start_ms, latest.used_until_ms)}"
@@ -85,10 +80,13 @@ def _check_reservations(audit_input: AuditInput, findings: Findings) -> None:
                 latest = row
 
 
-def _is_misdated(audit_input: AuditInput, *rows: ReservationRow | SessionRow) -> bool:
+def _is_misdated(audit_input: AuditInput, findings: Findings, *rows: ReservationRow | SessionRow) -> bool:
     """Whether a leap back explains an overlap in the tables. The journal shows whether both were in force at once."""
-    log = audit_input.logs.get(rows[0].point_id)
-    return any(audit_input.clocks.is_left_in_future(log, row) or audit_input.was_moved_back(row) for row in rows)
+    older, newer = sorted(rows, key=lambda row: row.seq)
+    is_left = audit_input.clocks.is_left_in_future(audit_input.logs.get(older.point_id), older, newer.seq)
+    return findings.excuses("left-in-future", older, when=is_left) or any(
+        findings.excuses("moved-back", row, when=audit_input.was_moved_back(row)) for row in rows
+    )
 
 
 def _check_sessions(audit_input: AuditInput, findings: Findings) -> None:
@@ -102,14 +100,16 @@ def _check_sessions(audit_input: AuditInput, findings: Findings) -> None:
         latest: SessionRow | None = None
         for row in sorted(sessions, key=lambda session: (session.started_ms, _until_ms(session))):
             overlaps = latest is not None and row.started_ms < min(_until_ms(latest), _until_ms(row))
-            if latest and overlaps and not _is_misdated(audit_input, latest, row):
+            if latest and overlaps and not _is_misdated(audit_input, findings, latest, row):
                 message = f"session {row.id} started at {civil(row.started_ms)} while session {latest.id} ran"
                 asked = audit_input.askers(latest.id, row.id)
                 findings.violated("second-session-in-table", point_id, message, operations=asked, rows=[latest, row])
             if latest is None or _until_ms(row) > _until_ms(latest):
                 latest = row
-            held = None if audit_input.was_moved_back(row) else audit_input.reservations.get(row.reservation_id)
-            if held is not None and not held.start_ms <= row.started_ms <= max(held.start_ms, held.used_until_ms):
+            held = audit_input.reservations.get(row.reservation_id)
+            if held is None or held.start_ms <= row.started_ms <= max(held.start_ms, held.used_until_ms):
+                continue
+            if not findings.excuses("moved-back", row, when=audit_input.was_moved_back(row)):
                 message = f"session {row.id} started at {civil(row.started_ms)}, outside its reservation's window"
                 asked = audit_input.askers(row.id)
                 findings.violated("session-outside-window", point_id, message, operations=asked, rows=[held, row])
@@ -151,7 +151,8 @@ def _check_acknowledged(audit_input: AuditInput, findings: Findings) -> None:
                 first = by_id[window.reservation_id]
                 end_index = grant.operation.latest_index
                 assert end_index is not None
-                if first.releasable_index <= end_index or grant.start_ms >= first.free_from_ms:
+                may_be_free = first.releasable_index <= end_index or grant.start_ms >= first.free_from_ms
+                if may_be_free or _has_ended_unasked(audit_input, first.id, grant.operation, findings):
                     held.remove(first.id)
                     continue
                 message = (
@@ -161,6 +162,28 @@ def _check_acknowledged(audit_input: AuditInput, findings: Findings) -> None:
                 both = [first.operation, grant.operation]
                 findings.violated("overlap-acknowledged", point_id, message, operations=both)
             held.put(grant.start_ms, grant.end_ms, grant.id)
+
+
+def _has_ended_unasked(audit_input: AuditInput, name: str, grant: Operation, findings: Findings) -> bool:
+    """Whether a site, a station or a leap had freed a reservation's time before a grant. The history shows none of them."""
+    row = audit_input.reservations.get(name)
+    if row is None:
+        return False
+    has_ended = row.released_ms is not None and (row.epoch, row.seq) < (grant.witness or (0, 0))
+    at_station = [session for session in audit_input.sessions_of[name] if session.station_id is not None]
+    if at_station or row.reason in ("relocated", "over-limit"):
+        was_moved = any(map(audit_input.was_moved_back, at_station))
+        return findings.excuses("released-unasked", row, when=has_ended) or findings.excuses(
+            "moved-back", row, when=was_moved
+        )
+    events = audit_input.events_of(row)
+    if not has_ended or row.reason != "point-unavailable" or not events:
+        return False
+    log = audit_input.logs[row.point_id]
+    end = events[-1]
+    if findings.excuses("gave-way", end, when=audit_input.clocks.may_give_way(log, name, end)):
+        return True
+    return findings.excuses("dated-ahead", end, when=is_taken_back(log, end))
 
 
 def _grants(audit_input: AuditInput) -> dict[str, list[_Grant]]:
@@ -189,18 +212,8 @@ def _grants(audit_input: AuditInput) -> dict[str, list[_Grant]]:
 
 
 def _releasable_index(audit_input: AuditInput, operation: Operation) -> float:
-    """Return the line of the first request to cancel or move the reservation, or to start (and later end) a session.
-
-    At charging stations drivers do that without a request. A site's relocation or limit needs no request either; the journal's replay checks
-    its cause. After a leap, an overdue reservation gives way to other drivers, and P8 checks that end by the true time.
-    """
+    """Return the line of the first request to cancel or move the reservation, or to start (and later end) a session."""
     name = operation.told["id"]
-    row = audit_input.reservations.get(name)
-    reason = row and row.reason
-    has_given_way = reason == "point-unavailable" and audit_input.metadata.leaps(owner_of(operation))
-    is_by_site = reason in ("relocated", "over-limit")
-    if is_by_site or has_given_way or any(session.station_id is not None for session in audit_input.sessions_of[name]):
-        return 0
     driver_id = operation.told["driver_id"]
     assert operation.point is not None
     callers = audit_input.callers

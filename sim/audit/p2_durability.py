@@ -104,20 +104,22 @@ class _Kept:
             return self._lost(
                 "session-lost", operation, f"session {told['id']} was acknowledged, but is not in the database"
             )
+        self._compare("session-differs", operation, row, "reservation_id")
         # A station reports the beginning, perhaps an earlier one.
-        if row.station_id is not None or self._audit_input.was_moved_back(row):
-            self._compare("session-differs", operation, row, "reservation_id")
-            return self._event(operation, "session.started", told["id"])
-        self._compare("session-differs", operation, row, "reservation_id", "started_ms")
-        return self._event(operation, "session.started", told["id"], start_ms=told["started_ms"])
+        is_redated = row.station_id is not None or self._audit_input.was_moved_back(row)
+        self._compare("session-differs", operation, row, "started_ms", may_change=is_redated)
+        start = {} if is_redated else {"start_ms": told["started_ms"]}
+        return self._event(operation, "session.started", told["id"], **start)
 
     def metered(self, operation: Operation) -> None:
         """Check that the session has at least the acknowledged energy, and that the journal has the reading."""
         name = operation.told["id"]
         energy_wh = operation.told["energy_wh"]
         row = self._audit_input.sessions.get(name)
-        is_corrected = any(event.data.get("implausible_wh") for event in self._about[name])
-        if row is None or (row.energy_wh < energy_wh and not is_corrected):
+        is_implausible = any(event.data.get("implausible_wh") for event in self._about[name])
+        if row is None or (
+            row.energy_wh < energy_wh and not self._is_corrected(operation, row, may_change=is_implausible)
+        ):
             found = "is not in the database" if row is None else f"has {row.energy_wh} Wh in the database"
             self._lost("reading-lost", operation, f"session {name} was acknowledged with {energy_wh} Wh, but {found}")
         elif energy_wh and energy_wh not in {event.data.get("energy_wh") for event in self._about[name]}:
@@ -131,14 +133,14 @@ class _Kept:
             found = "is not in the database" if row is None else "is still active in the database"
             self._lost("stop-lost", operation, f"session {told['id']} was acknowledged as stopped, but {found}")
             return
+        may_change = row.station_id is not None or not self._audit_input.has_final_cost(operation)
+        self._compare("stop-differs", operation, row, "energy_wh", "cost_minor", "ended_ms", may_change=may_change)
         if row.station_id is not None:  # which goes on reporting energy
             if told["energy_wh"] not in {event.data.get("energy_wh", 0) for event in self._about[row.id]}:
                 self._lost(
                     "event-lost", operation, f"the journal has no event for the {told['energy_wh']} Wh of {row.id}"
                 )
             return
-        if self._audit_input.has_final_cost(operation):
-            self._compare("stop-differs", operation, row, "energy_wh", "cost_minor", "ended_ms")
         log = self._audit_input.log_of(operation)
         settled = None if log is None else log.settled.get(row.id)
         if settled is None or settled.data["energy_wh"] != told["energy_wh"]:
@@ -153,7 +155,19 @@ class _Kept:
             message = f"an operator's change of {operation.point} was acknowledged, but {reason}"
             self._findings.violated("event-lost", operation.point, message, operations=[operation])
 
-    def _compare(self, check: str, operation: Operation, row: ReservationRow | SessionRow, *columns: str) -> None:
+    def _is_corrected(self, operation: Operation, row: ReservationRow | SessionRow, *, may_change: bool) -> bool:
+        """Excuse a difference from a response if the value may change, and the row is newer than the response."""
+        is_newer = (row.epoch, row.seq) > (operation.witness or (0, 0))
+        return self._findings.excuses("corrected-later", operation, when=may_change and is_newer)
+
+    def _compare(
+        self,
+        check: str,
+        operation: Operation,
+        row: ReservationRow | SessionRow,
+        *columns: str,
+        may_change: bool = False,
+    ) -> None:
         """Check that the row has the acknowledged values in ``columns``."""
         acknowledged = operation.told | {"point_id": operation.point}
         differences = [
@@ -161,7 +175,7 @@ class _Kept:
             for name in columns
             if getattr(row, name) != acknowledged[name]
         ]
-        if differences:
+        if differences and not self._is_corrected(operation, row, may_change=may_change):
             self._lost(check, operation, f"{row.id} differs from what was acknowledged: {', '.join(differences)}")
 
     def _event(self, operation: Operation, kind: str, subject: str, **members: int) -> None:

@@ -4,15 +4,17 @@ as missing. Reported as ``not-listed``. Lists with further pages aren't checked.
 
 from collections import defaultdict
 from collections.abc import Iterator
+from hashlib import sha256
 
 from sim.audit.audit_input import AuditInput
+from sim.audit.downtimes import Downtimes
 from sim.audit.history import Operation
 from sim.audit.verdicts import Findings
 
 _WAITED_NS = 200_000_000
 """Minimum time for which an owner delays its response if neither of a driver's directory nodes is reachable.
 
-The owner waits for half of a request's timeout, of which explorations leave half a second. A shorter ``home_wait_ms`` takes its place.
+The owner waits for half of a request's timeout, of which explorations leave half a second.
 """
 _RETRIED_NS = 25_000_000_000
 """Longest time that an owner needs to notify a reachable directory node.
@@ -37,7 +39,13 @@ def check_lists(audit_input: AuditInput, findings: Findings) -> None:
             owner = booking_id.partition(".")[0]
             is_earlier = (booking.latest_index or 0) < read.index
             is_omitted = booking_id not in read.told["ids"] and owner not in read.told["missing"]
-            if is_earlier and is_omitted and not _may_be_unregistered(audit_input, booking, owner, read):
+            if (
+                is_earlier
+                and is_omitted
+                and not findings.excuses(
+                    "unregistered", read, when=_may_be_unregistered(audit_input, booking, owner, read)
+                )
+            ):
                 message = f"{read.node} lists the {what} of {driver_id} without {booking_id}, and doesn't miss {owner}"
                 findings.violated("not-listed", booking.point, message, operations=(booking, read))
 
@@ -58,9 +66,27 @@ def _may_be_unregistered(audit_input: AuditInput, booking: Operation, owner: str
     node has no other way to know of the booking.
     """
     acknowledged_ns = booking.end_ns or 0
-    since_ns = read.time_ns - _RETRIED_NS
+    waited_ns = acknowledged_ns - booking.time_ns
+    driver_id = read.asked["driver_id"]
     has_seen_it = read.node == owner or (read.node == booking.node and booking.f != "trip")
-    faults = audit_input.metadata.faults_during(since_ns, read.time_ns)
-    is_still_cut = acknowledged_ns > since_ns or bool(faults)
-    waited_ns = min(_WAITED_NS, audit_input.metadata.limits.home_wait_ms * 1_000_000)
-    return acknowledged_ns - booking.time_ns >= waited_ns and is_still_cut and not has_seen_it
+    has_waited_fully = waited_ns >= audit_input.metadata.limits.home_wait_ms * 1_000_000
+    has_tried_both = waited_ns >= _WAITED_NS and _is_cut_off(audit_input, owner, driver_id, acknowledged_ns)
+    is_still_cut = acknowledged_ns > read.time_ns - _RETRIED_NS or _is_cut_off(
+        audit_input, owner, driver_id, read.time_ns
+    )
+    return (has_waited_fully or has_tried_both) and is_still_cut and not has_seen_it
+
+
+def _is_cut_off(audit_input: AuditInput, owner: str, driver_id: str, until_ns: int) -> bool:
+    """Whether faults may have kept an owner from both of a driver's directory nodes, shortly before a time."""
+    ring = sorted(audit_input.databases)
+    mark = int(sha256(driver_id.encode()).hexdigest()[:6], 16)
+    rest, first = divmod(mark, len(ring))
+    second = (first + 1 + rest % max(1, len(ring) - 1)) % len(ring)
+    period = until_ns - _RETRIED_NS, until_ns
+    faults = audit_input.metadata.faults_during(*period)
+    downtimes = Downtimes(audit_input.history)
+    return downtimes.overlaps(owner, *period) or all(
+        downtimes.overlaps(node_id, *period) or any(fault.may_separate({owner, node_id}) for fault in faults)
+        for node_id in (ring[first], ring[second])
+    )

@@ -90,7 +90,7 @@ def check_kept_answers(audit_input: AuditInput, made: Mapping[str, list[Reservat
             findings.checked += 1
             request = audit_input.callers.by_key.get(kept.key)
             _check_kept(audit_input, database, kept, request, findings)
-            if kept.status >= 400 and made.get(kept.key) and not (request and request.is_outlived):
+            if kept.status >= 400 and made.get(kept.key) and not _has_expired(request, findings):
                 row = made[kept.key][0]
                 message = (
                     f"the response stored for key {kept.key} is a refusal ({kept.status}), but the key made {row.id}"
@@ -100,6 +100,11 @@ def check_kept_answers(audit_input: AuditInput, made: Mapping[str, list[Reservat
         _check_missing(
             audit_input, database, made_by_node[database.node.id], decided_by_node[database.node.id], findings
         )
+
+
+def _has_expired(request: Request | None, findings: Findings) -> bool:
+    """Excuse a finding about a request if its key was still in use after its retention."""
+    return request is not None and findings.excuses("key-expired", request.attempts[0], when=request.is_outlived)
 
 
 def telling(request: Request) -> list[Operation]:
@@ -159,7 +164,7 @@ def _check_missing(
         request = audit_input.callers.by_key.get(key)
         if request is None or key in keys or row.created_ms <= oldest_ms:
             continue
-        if request.is_outlived and row.created_ms <= expired_ms:
+        if row.created_ms <= expired_ms and _has_expired(request, findings):
             continue
         message = f"key {key} made {row.id}, but no response is stored for it"
         findings.violated("answer-lost", row.point_id, message, operations=request.attempts[:1], rows=[row])
@@ -227,8 +232,7 @@ def check_idempotency(audit_input: AuditInput, findings: Findings) -> None:
     for request in audit_input.callers.by_key.values():
         findings.checked += 1
         _check_answers(audit_input, request, findings)
-        if not request.is_outlived:
-            _check_made(audit_input, request, made.get(request.key or "", []), findings)
+        _check_made(audit_input, request, made.get(request.key or "", []), findings)
     _check_keys(audit_input, made, "reservations", findings)
     _check_repeated_effects(audit_input, findings)
     check_kept_answers(audit_input, made, findings)
@@ -248,18 +252,16 @@ def _made_under_keys(audit_input: AuditInput) -> dict[str, list[ReservationRow]]
 
 def _check_answers(audit_input: AuditInput, request: Request, findings: Findings) -> None:
     """Check that all responses under the same key are equal, as far as they came within the key's retention."""
-    decisions = request.decisions
-    if request.is_outlived:
-        asked = request.attempts[0]
-        node_ids = keepers(asked, audit_input.databases)
-        decisions = [
-            attempt
-            for attempt in filter(is_decision, request.attempts)
-            if is_within_retention(audit_input.metadata, asked, attempt.end_ns or 0, node_ids)
-        ]
+    asked = request.attempts[0]
+    decisions = sorted(filter(is_decision, request.attempts), key=lambda attempt: attempt.end_index or 0)
     for decision in decisions[1:]:
         first = decisions[0]
-        if _answer(decision) != _answer(first):
+        if _answer(decision) == _answer(first):
+            continue
+        is_kept = is_within_retention(
+            audit_input.metadata, asked, decision.end_ns or 0, keepers(asked, audit_input.databases)
+        )
+        if is_kept or not _has_expired(request, findings):
             message = f"key {request.key} got two responses: {_text(first)}, then {_text(decision)}"
             findings.violated("two-answers", decision.point, message, operations=[first, decision])
 
@@ -289,12 +291,17 @@ def _check_made(audit_input: AuditInput, request: Request, made: list[Reservatio
             message = f"key {request.key} started session {name}, but its reservation has {len(sessions)} sessions"
             findings.violated("not-one-effect", first.point, message, operations=[acknowledged], rows=sessions)
     for row in made:
-        if different := _not_as_asked(audit_input, request, row):
+        if (different := _not_as_asked(audit_input, request, row)) and not _has_expired(request, findings):
             message = f"key {request.key} made {row.id}, which differs from the request: {different}"
             findings.violated("not-as-asked", row.point_id, message, operations=[first], rows=[row])
     refused = [attempt for attempt in request.attempts if attempt.outcome == "fail"]
     decided = any(decision.outcome == "fail" for decision in request.decisions)
-    if made and acknowledged is None and (decided or not request.may_have_acted):
+    if (
+        made
+        and acknowledged is None
+        and (decided or not request.may_have_acted)
+        and not _has_expired(request, findings)
+    ):
         message = f"the request with key {request.key} was refused ({refused[0].error}), but made {made[0].id}"
         findings.violated("refused-and-done", first.point, message, operations=telling(request), rows=made)
 
@@ -328,7 +335,9 @@ def _check_keys(
         findings.checked += 1
         request = audit_input.callers.by_key.get(key)
         may_be_outlived = request is None or request.is_outlived  # the history lacks the requests between nodes
-        if len(rows) > 1 and not (may_be_outlived and _are_a_retention_apart(audit_input, rows)):
+        if len(rows) > 1 and not findings.excuses(
+            "key-expired", rows[-1], when=may_be_outlived and _are_a_retention_apart(audit_input, rows)
+        ):
             message = f"key {key} made {len(rows)} {what}: {', '.join(row.id for row in rows)}"
             attempts = [] if request is None else request.attempts
             findings.violated(

@@ -117,10 +117,16 @@ def objection_to_refusal(state: PointState, operation: Operation) -> Objection:
     return _REFUSAL_CHECKS[operation.error](state, operation)
 
 
-def objection_to_read(state: PointState, operation: Operation) -> Objection:
-    """Return why ``state`` doesn't explain the response to a read, or None."""
-    if (what := operation.asked.get("what")) in _READS:
-        return _READS[what](state, operation)
+def objection_to_read(state: PointState, operation: Operation, held_at_ms: float = -inf) -> Objection:
+    """Return why ``state`` doesn't explain the response to a read, or None.
+
+    A calendar may lack the bookings that are overdue at ``held_at_ms``.
+    """
+    match operation.asked.get("what"):
+        case "reservation":
+            return _reservation_read(state, operation)
+        case "calendar":
+            return _calendar_read(state, operation, held_at_ms)
     session_id = operation.told.get("session_id")
     status = operation.told.get("status")
     running = state.running[-1] if state.running else None
@@ -157,8 +163,11 @@ def described(point: PointRow) -> dict[str, object]:
     return {name: getattr(point, name) for name in DESCRIBED}
 
 
-def objection_to_grant(state: PointState, operation: Operation) -> Objection:
-    """Return why a reservation or session couldn't be granted in ``state``, the state before the grant, or None."""
+def objection_to_grant(state: PointState, operation: Operation, held_at_ms: float = -inf) -> Objection:
+    """Return why a reservation or session couldn't be granted in ``state``, the state before the grant, or None.
+
+    Bookings that are overdue at ``held_at_ms`` block nobody.
+    """
     if state.out_of_service:
         return "the point was out of service"
     told = operation.told
@@ -166,7 +175,7 @@ def objection_to_grant(state: PointState, operation: Operation) -> Objection:
         return f"the request was for the end {civil(operation.asked['end_ms'])}"
     if operation.f in ("reserve", "move"):
         taken = state.in_force.overlapping(told["start_ms"], told["end_ms"], but=told["id"])
-        taken = [window for window in taken if not state.may_be_overdue(window.reservation_id, told["start_ms"])]
+        taken = [window for window in taken if not state.is_overdue(window.reservation_id, held_at_ms)]
         if taken:
             return f"{taken[0].reservation_id} had reserved {span(taken[0].start_ms, taken[0].end_ms)}"
     elif state.running:
@@ -302,7 +311,7 @@ def _reservation_read(state: PointState, operation: Operation) -> Objection:
     return f"the response has {', '.join(differences)}" if differences else None
 
 
-def _calendar_read(state: PointState, operation: Operation) -> Objection:
+def _calendar_read(state: PointState, operation: Operation, held_at_ms: float) -> Objection:
     asked = operation.asked
     told = operation.told.get("busy")
     if not isinstance(told, list) or len(told) >= asked["limit"]:
@@ -310,17 +319,12 @@ def _calendar_read(state: PointState, operation: Operation) -> Objection:
     held = [
         list(window[:2])
         for window in state.in_force.overlapping(asked["from_ms"], asked["until_ms"])
-        if list(window[:2]) in told or not state.may_be_overdue(window.reservation_id, inf)
+        if list(window[:2]) in told or not state.is_overdue(window.reservation_id, held_at_ms)
     ]
     return None if told == held else f"the response has the windows {told}, the point had {held}"
 
 
 _OF_A_RESERVATION = ("id", "driver_id", "status", "start_ms", "end_ms")
-_READS: dict[object, Callable[[PointState, Operation], Objection]] = {
-    "reservation": _reservation_read,
-    "calendar": _calendar_read,
-}
-"""Resources other than the point, by their name in the history."""
 _REFUSAL_CHECKS: dict[str, Callable[[PointState, Operation], Objection]] = {
     "window-taken": _window_taken,
     "window-too-short": _window_too_short,

@@ -245,7 +245,6 @@ class _Replay:
         self._log = log
         self._findings = findings
         self._state = PointState(log.point_id)
-        self._state.may_hold = bool(audit_input.clocks.holds.get(log.point_id.partition(".")[0]))
         self._applied = 0
 
     def hold(self, seq: int, answers: list[Answer]) -> None:
@@ -253,10 +252,26 @@ class _Replay:
         self._advance(seq - 1)
         for answer in answers:
             if answer.operation.f in _GRANTS and self._made(answer):
-                self._explain(answer, "grant-unexplained", objection_to_grant(self._state, answer.operation))
+                self._check_grant(answer)
         self._advance(seq)
         for answer in answers:
             self._hold_after(answer)
+
+    def _check_grant(self, answer: Answer) -> None:
+        if objection := objection_to_grant(self._state, answer.operation):
+            event = self._log.by_witness[answer.witness]
+            is_overdue = not objection_to_grant(self._state, answer.operation, event.at_ms)
+            if not self._findings.excuses(
+                "gave-way", event, when=is_overdue and self._audit_input.clocks.may_hold(event)
+            ):
+                self._explain(answer, "grant-unexplained", objection)
+
+    def _check_read(self, answer: Answer) -> None:
+        read = answer.operation
+        if objection_to_read(self._state, read):
+            objection = objection_to_read(self._state, read, self._audit_input.clocks.held_at_ms(read))
+            if not self._findings.excuses("held", read, when=objection is None):
+                self._explain(answer, "read-unexplained", objection)
 
     def _advance(self, seq: int) -> None:
         events = self._log.events
@@ -278,7 +293,7 @@ class _Replay:
             elif is_decision(operation):
                 self._hold_against_the_clock(answer)
         elif operation.f == "read":
-            self._explain(answer, "read-unexplained", objection_to_read(state, operation))
+            self._check_read(answer)
         elif operation.f == "operate" and operation.is_ok:
             self._explain(answer, "change-unexplained", objection_to_change(state, operation))
         elif operation.is_ok and operation.f in TOLD and not self._made(answer):

@@ -20,9 +20,10 @@ from sim.audit.audit_input import AuditInput
 from sim.audit.databases import Database
 from sim.audit.downtimes import Downtimes
 from sim.audit.history import Operation
+from sim.audit.leaps import is_taken_back
 from sim.audit.moves import check_driver_limits
 from sim.audit.p8_leaps import check_leaps, may_follow_gap
-from sim.audit.point_model import AGAINST_TERMS, PointLog
+from sim.audit.point_model import AGAINST_TERMS, Anomaly, PointLog
 from sim.audit.requests import is_decision
 from sim.audit.rows import Event, ReservationRow
 from sim.audit.verdicts import Findings
@@ -45,22 +46,34 @@ def check_no_shows(audit_input: AuditInput, findings: Findings) -> None:
         lived = _Lived(database)
         for log in audit_input.logs_of(database):
             _check_terms(audit_input, log, findings)
-            if database.journal and not audit_input.clocks.may_hold(database.journal[-1]):
-                _check_end(audit_input, database, log, lived, findings)
+            _check_end(audit_input, database, log, lived, findings)
 
 
 def _check_terms(audit_input: AuditInput, log: PointLog, findings: Findings) -> None:
     """Check that reservations were changed by the terms, and that nothing was granted while a no-show was overdue."""
     findings.checked += sum(event.type in _UNDER_TERMS for event in log.events)
     for anomaly in log.anomalies:
-        is_waived = anomaly.kind == "no-show-excused"
-        if is_waived and may_follow_gap(audit_input, log.final.reservations[anomaly.subjects[0]]):
-            continue
-        if anomaly.kind in ("no-show", *AGAINST_TERMS):
+        if anomaly.kind in ("no-show", *AGAINST_TERMS) and not _is_excused(audit_input, log, anomaly, findings):
             made = [event for name in anomaly.subjects for event in log.about.get(name, ())][:1]
             asked = audit_input.askers(*anomaly.subjects)
             rule = "no-show-held" if anomaly.kind == "no-show" else anomaly.kind
             findings.violated(rule, log.point_id, anomaly.text, operations=asked, events=[*made, anomaly.event])
+
+
+def _is_excused(audit_input: AuditInput, log: PointLog, anomaly: Anomaly, findings: Findings) -> bool:
+    """Whether a leap or an outage explains an event that contradicts the terms."""
+    event = anomaly.event
+    name = anomaly.subjects[0]
+    match anomaly.kind:
+        case "no-show":
+            return findings.excuses("held", event, when=audit_input.clocks.may_hold(event))
+        case "no-show-excused":
+            return findings.excuses("fee-waived", event, when=may_follow_gap(audit_input, log.final.reservations[name]))
+        case "charge-cut-short":
+            if findings.excuses("gave-way", event, when=audit_input.clocks.may_give_way(log, name, event)):
+                return True
+            return findings.excuses("dated-ahead", event, when=is_taken_back(log, event))
+    return False
 
 
 def _check_end(audit_input: AuditInput, database: Database, log: PointLog, lived: "_Lived", findings: Findings) -> None:
@@ -70,6 +83,8 @@ def _check_end(audit_input: AuditInput, database: Database, log: PointLog, lived
         findings.checked += 1
         due_ms = log.final.no_show_ms(held)
         if not lived.through(due_ms):
+            continue
+        if findings.excuses("held", held, when=audit_input.clocks.may_hold(database.journal[-1])):
             continue
         message = (
             f"{held.id} should have been released as a no-show at {civil(due_ms)}, but is still RESERVED, "
@@ -202,11 +217,11 @@ def _check_timers(audit_input: AuditInput, findings: Findings) -> None:
             if due_ms is None or event.at_ms <= max(due_ms, confirmed_ms.get(name, 0)) + _TIMER_GRACE_MS:
                 continue
             until_ns = clocks.written_ns(event)
-            if clocks.may_hold(event) or metadata.had_wrong_clock(node_id, until_ns, until_ns):
-                continue
             since_ns = until_ns - _TIMER_GRACE_MS * 1_000_000
             was_down = downtimes.overlaps(node_id, since_ns, until_ns)
-            if not was_down and metadata.is_undisturbed(node_id, since_ns, until_ns):
+            had_fault = not metadata.is_undisturbed(node_id, since_ns, until_ns)
+            was_disturbed = was_down or had_fault or metadata.had_wrong_clock(node_id, until_ns, until_ns)
+            if not findings.excuses("timer-disturbed", event, when=was_disturbed):
                 _report_late(audit_input, event, due_ms, findings)
 
 
@@ -237,7 +252,7 @@ def _check_late(audit_input: AuditInput, database: Database, healed_ms: int, fin
     clocks = audit_input.clocks
     for event in database.own_events():
         due_ms = _due_by_time(event)
-        if due_ms is None or clocks.true_ms(event) <= healed_ms or clocks.may_hold(event):
+        if due_ms is None or clocks.true_ms(event) <= healed_ms:
             continue
         findings.checked += 1
         if clocks.true_ms(event) > max(due_ms, healed_ms) + _LEAK_GRACE_MS:
@@ -251,6 +266,8 @@ def _due_by_time(event: Event) -> int | None:
 
 
 def _report_late(audit_input: AuditInput, event: Event, due_ms: int, findings: Findings) -> None:
+    if findings.excuses("held", event, when=audit_input.clocks.may_hold(event)):
+        return
     name = event.data["reservation_id"]
     message = f"{name} should have ended ({event.data['reason']}) at {civil(due_ms)}, but ended at {civil(event.at_ms)}"
     findings.violated("ended-late", event.point_id, message, operations=audit_input.askers(name), events=[event])

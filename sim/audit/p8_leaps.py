@@ -9,7 +9,7 @@ that stays wrong from a start on is believed after ten minutes.
 """
 
 from sim.audit.audit_input import AuditInput
-from sim.audit.leaps import same_transaction
+from sim.audit.leaps import beginning, is_dated_by_node, same_transaction
 from sim.audit.point_model import PointLog
 from sim.audit.rows import Event, ReservationRow
 from sim.audit.verdicts import Findings
@@ -36,7 +36,7 @@ def check_leaps(audit_input: AuditInput, findings: Findings) -> None:
                 continue
             findings.checked += 1
             ended = f"{name} ended ({event.data['reason']}) at the true time {civil(audit_input.clocks.true_ms(event))}"
-            if _is_early(audit_input, log, event) and not _is_unprotected(audit_input, log, event):
+            if _is_early(audit_input, log, event, findings) and not _is_unprotected(audit_input, log, event, findings):
                 findings.violated("ended-early", log.point_id, f"{ended}, by a wrong clock", events=[event])
             start_ms = log.final.reservations[name].start_ms
             if event.data["reason"] == "no-show" and _follows_outage(audit_input, event, start_ms):
@@ -63,23 +63,35 @@ def may_follow_gap(audit_input: AuditInput, held: ReservationRow) -> bool:
     return was_held or not metadata.is_undisturbed(end.node, from_ns, until_ns)
 
 
-def _is_early(audit_input: AuditInput, log: PointLog, event: Event) -> bool:
+def _is_early(audit_input: AuditInput, log: PointLog, event: Event, findings: Findings) -> bool:
     """Whether an event ends a booking before it is truly due.
 
     A charge, or a booking for the present, that a wrong clock has dated is due when it has had its full length.
     """
     clocks = audit_input.clocks
-    data = event.data
-    began = log.about[data.get("session_id") or data["reservation_id"]][0]
-    is_dated_by_node = began.type == "session.started" or began.data.get("is_for_now")
-    error_ms = max(0, began.at_ms - clocks.true_ms(began)) if is_dated_by_node else 0
-    due_ms: int = data.get("released_ms") or data["end_ms"]
-    small_steps_ms = 1000 * audit_input.metadata.believed_error_s(event.node)
-    return clocks.true_ms(event) < due_ms - error_ms - small_steps_ms - _UNSURE_NS / 1e6
+    due_ms = event.data.get("released_ms") or event.data["end_ms"]
+    early_ms = due_ms - clocks.true_ms(event) - _UNSURE_NS / 1e6
+    if early_ms <= 0:
+        return False
+    began = beginning(log, event)
+    if is_dated_by_node(began):
+        early_ms -= max(0, began.at_ms - clocks.true_ms(began))
+    if findings.excuses("dated-ahead", event, when=early_ms <= 0):
+        return False
+    small_steps_ms = min(event.at_ms - clocks.true_ms(event), 1000 * audit_input.metadata.believed_error_s(event.node))
+    return not findings.excuses("small-step", event, when=early_ms <= small_steps_ms)
 
 
-def _is_unprotected(audit_input: AuditInput, log: PointLog, event: Event) -> bool:
-    """Whether a booking has given way to another, or the node had to believe its wrong clock."""
+def _is_unprotected(audit_input: AuditInput, log: PointLog, event: Event, findings: Findings) -> bool:
+    """Whether an overdue booking has given way to another, or the node had to believe its wrong clock."""
+    return audit_input.clocks.may_give_way(log, event.data["reservation_id"], event) and (
+        findings.excuses("gave-way", event, when=_is_displaced(log, event))
+        or findings.excuses("believed-clock", event, when=_is_believed(audit_input, event))
+    )
+
+
+def _is_displaced(log: PointLog, event: Event) -> bool:
+    """Whether another booking needed the point when an event ended a booking."""
     held = log.final.reservations[event.data["reservation_id"]]
     for other in log.final.reservations.values():
         is_in_force = log.about.get(other.id, [event])[0].seq < event.seq < other.seq
@@ -90,6 +102,11 @@ def _is_unprotected(audit_input: AuditInput, log: PointLog, event: Event) -> boo
         may_collide = event.type == "session.stopped" or held.end_ms > event.at_ms
         if takes_time and may_collide and change.data.get("reservation_id") != held.id:
             return True
+    return False
+
+
+def _is_believed(audit_input: AuditInput, event: Event) -> bool:
+    """Whether the hold after a leap forward had run out when the node wrote an event."""
     now_ns = audit_input.clocks.written_ns(event)
     for leap in audit_input.metadata.leaps(event.node):
         has_started = event.epoch > 1 and _start_ns(audit_input, event) > leap.time_ns - _HOLD_NS

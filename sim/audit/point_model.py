@@ -103,8 +103,6 @@ class PointState:
     """Limit on the time that one driver may hold at the node, as ``max_reservations`` limits the number; 0:
     no limit.
     """
-    may_hold: bool = False
-    """Whether the node's clock has leapt forward, so that overdue reservations may stay in force and block nobody."""
     outlasted_restart: set[str] = field(default_factory=set)
     """Reservations that were moved after a restart, so that the reservation's epoch no longer shows the restart."""
 
@@ -129,11 +127,13 @@ class PointState:
         changed_ms = 0 if self.point is None else self.point.changed_ms
         return max(changed_ms, min(reservation.start_ms + self._no_show_ms, reservation.end_ms))
 
-    def may_be_overdue(self, reservation_id: str, now_ms: float) -> bool:
-        """Whether a leap of the clock to ``now_ms`` may have made a reservation in force count for nothing."""
-        held = self.reservations[reservation_id]
+    def is_overdue(self, reservation_id: str, now_ms: float) -> bool:
+        """Whether a booking in force is overdue at a time of its node's clock, by the point's present terms."""
+        held = self.reservations.get(reservation_id)
+        if held is None:
+            return False
         due_ms = min(self.no_show_ms(held), held.end_ms) if held.status == "RESERVED" else held.end_ms
-        return self.may_hold and held.status != "PENDING" and due_ms <= now_ms
+        return held.status in ("RESERVED", "ACTIVE") and due_ms <= now_ms
 
     def over_ms(self, reservation: ReservationRow) -> int:
         """Return the latest end of a session under a reservation."""
@@ -681,6 +681,13 @@ class PointLog:
         if following < len(self.events) and self.events[following].epoch < epoch:
             return f"event {seq + 1} had been written by then, in epoch {self.events[following].epoch}"
         return None
+
+    def was_overdue(self, reservation_id: str, event: Event) -> bool:
+        """Whether a booking was overdue by the node's clock when the node wrote an event."""
+        state = PointState(self.point_id)
+        for earlier in self.events[: self.events.index(event)]:
+            state.apply(earlier)
+        return state.is_overdue(reservation_id, event.at_ms)
 
     def event_at(self, seq: int) -> Event:
         """Return the last event of an existing state."""

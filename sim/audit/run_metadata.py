@@ -1,6 +1,7 @@
 """Reads a run's metadata from the history: mode and time scale, faults, memberships, gauges."""
 
 from collections import Counter
+from collections.abc import Sequence
 from dataclasses import dataclass, field
 from itertools import chain, repeat
 from math import inf
@@ -40,6 +41,15 @@ class Fault(_FaultTuple):
     """Size of a jump of the clock, with its sign; only in the record of its beginning."""
     is_from_boot: bool = False
     """Whether the node has started with the wrong clock, and so has seen only the correction."""
+    sides: Sequence[Sequence[str]] = ()
+    """The groups of a partition, or the two ends of a cut in one direction."""
+
+    def may_separate(self, pair: set[str]) -> bool:
+        """Whether the fault may delay or lose the calls between two nodes."""
+        splits = [len(pair.intersection(side)) == 1 for side in self.sides]
+        if splits:  # a partition's first group also has the hosts that no group lists
+            return any(splits[1:]) if self.kind == "partition" else all(splits)
+        return self.node in (None, *pair) and self.kind not in GOSSIP_FAULTS and not self.clock_error_s
 
 
 class NodeLimits(NamedTuple):
@@ -364,6 +374,7 @@ def read_on_disk(path: Path, line: Json, record: Any) -> OnDisk:
 def _fault(line: Json, value: Json) -> Fault:
     fault = Fault(line["index"], line["time_ns"], line["f"], _member(line, "node", str | None), value.get("state"))
     fault.cuts_only_broker = _cuts_only_broker(value)
+    fault.sides = value.get("groups") or [value[end] for end in ("from", "to") if value.get(end)]
     if fault.state == "broken":
         drift_s = _member(value, "ppm", Real, 0) / 1e6 * _member(value, "for_s", Real, 0)
         fault.jump_s = _member(value, "by_s", Real, 0)

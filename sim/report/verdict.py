@@ -213,6 +213,8 @@ class Promise(BaseModel):
 
     Each double booking counts as several violations, as P1 has three sources.
     """
+    excused: dict[str, int] = {}
+    """Number of findings that are no violations, by the name of the audit's excuse."""
     challenge: Challenge | None = None
     """The events that put the promise to the test, or None if the promise was not checked or the file is of an
     older version.
@@ -227,6 +229,11 @@ class Promise(BaseModel):
     def shown_verdict(self) -> str:
         """The verdict as people see it: a promise that has passed without any challenge is ``not tested``."""
         return NOT_TESTED if self.verdict == PASS and self.is_untested else self.verdict
+
+    @property
+    def excused_words(self) -> str:
+        """The clause that follows the promise's evidence, such as ``, 3 findings excused``; empty without any."""
+        return f", {count(sum(self.excused.values()), 'finding')} excused" if self.excused else ""
 
     @property
     def damage(self) -> str:
@@ -255,6 +262,7 @@ def _promise(found: Any) -> Promise:
         violation_count=max(len(violations), int(result.get("violation_count") or 0), int(verdict == FAIL)),
         note=None if note is None else str(note),
         double_bookings=int(result.get("double_bookings") or 0),
+        excused=result.get("excused") or {},
     )
 
 

@@ -23,6 +23,7 @@ def test_the_result_as_json_has_every_promise(tmp_path: Path):
     assert list(found) == PROMISES
     assert found["P1"] == {"verdict": "PASS", "checked": found["P1"]["checked"], "violation_count": 0} | {
         "double_bookings": 0,
+        "excused": {},
         "note": None,
         "violations": [],
     }
