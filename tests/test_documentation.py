@@ -38,6 +38,7 @@ _NOT_IN_THE_CODE = {
     "use_the_terminal_client.md": {"early_start", "late_stop", "min_window", "max_window", "max_reserved"},
     "report.md": {"latency_ms_p99"},
     "commands.md": {"AFTER", "BEFORE", "NAMES"},
+    "failures.md": {"recarga_task_failures_total"},
     "security.md": {"recarga_refused_total"},
 }
 

@@ -555,7 +555,8 @@ async def test_ends_that_are_not_yet_on_disk_are_shown_and_only_to_their_driver(
     bench.store.hold = True
     cancels = [bench.ask(Cancel(first)), bench.ask(Cancel(second))]
     await run_ready_tasks()
-    own, foreign = bench.ask(ReadReservation(first)), bench.ask(ReadReservation(first, "rui"))
+    own = bench.ask(ReadReservation(first))
+    foreign = bench.ask(ReadReservation(first, "rui"))
     await run_ready_tasks()
     bench.store.release()
     await asyncio.gather(*cancels)
