@@ -1,0 +1,43 @@
+"""The event stream of a running node, resumed over HTTP while drivers reserve."""
+
+import asyncio
+from pathlib import Path
+
+import pytest
+
+from tests.nodes.running import Client, running_node
+from tests.support.waiting import until
+
+pytestmark = pytest.mark.slow
+
+_DRIVERS = 8
+_BOOKINGS = 4
+_RESUMPTIONS = 10
+_EVENTS_PER_RESUMPTION = 2 * _BOOKINGS * _DRIVERS
+
+
+async def _reserve_and_cancel(client: Client, driver: int) -> None:
+    for _ in range(_BOOKINGS):
+        reply = await client.reserve(60 + 60 * driver, driver_id=f"driver-{driver}")
+        assert reply.status == 201
+        assert (await client.send("DELETE", f"/v1/reservations/{reply.body['id']}")).status == 200
+
+
+async def _check_resumed(client: Client, after_ver: int) -> None:
+    """Resume once there are events to replay, and read until the drivers' last event."""
+    await until(lambda: client.node.actor.journal.durable_ver > after_ver, every_s=0.001)
+    headers = {"Last-Event-ID": f"server1:{after_ver}"}
+    async with asyncio.timeout(60), client.session.get(f"{client.url}/v1/events", headers=headers) as stream:
+        ids = (line.decode().strip() async for line in stream.content if line.startswith(b"id:"))
+        for ver in range(after_ver, after_ver + _EVENTS_PER_RESUMPTION):
+            assert await anext(ids) == f"id: server1:{ver + 1}"
+
+
+async def test_a_stream_that_is_resumed_under_load_delivers_every_event_once(tmp_path: Path) -> None:
+    async with running_node(tmp_path) as client:
+        await client.create()
+        for _ in range(_RESUMPTIONS):
+            async with asyncio.TaskGroup() as tasks:
+                tasks.create_task(_check_resumed(client, client.node.actor.journal.durable_ver))
+                for driver in range(_DRIVERS):
+                    tasks.create_task(_reserve_and_cancel(client, driver))
