@@ -13,7 +13,7 @@ from bisect import bisect_right
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import Any
+from typing import Any, NoReturn
 
 from sim.audit.rows import Witness
 from sim.audit.run_metadata import OnDisk, RunMetadata, read_on_disk
@@ -29,6 +29,25 @@ TOLD: dict[str, dict[str, type]] = {
     "stop": {"id": str, "energy_wh": int, "cost_minor": int, "ended_ms": int},
 }
 """Members that an ``ok`` completion must have."""
+
+
+class Members(dict[str, Any]):
+    """The members of a request or response. Indexing a missing member raises an ``AuditError`` that names the line.
+
+    Use ``get`` only for optional members: a check that reads a misspelt name as None checks nothing.
+    """
+
+    __slots__ = ("_index", "_path")
+
+    def __init__(self, value: object, path: Path, index: int) -> None:
+        super().__init__(value if isinstance(value, dict) else ())
+        self._path = path
+        self._index = index
+        if "stops" in self and isinstance(stops := self.pop("stops"), list):
+            self["stops"] = [Members(stop, path, index) for stop in stops]
+
+    def __missing__(self, name: str) -> NoReturn:
+        raise AuditError(f"{self._path}:{self._index + 1}: the audit needs the member {name!r}; found {self}")
 
 
 @dataclass(slots=True)
@@ -190,9 +209,7 @@ class Pairing:
         (self.views if operation.is_view else self.operations).append(operation)
 
     def _asked(self, line: Json, f: str) -> Json:
-        asked = line.get("value")
-        if not isinstance(asked, dict):
-            asked = {}
+        asked = Members(line.get("value"), self._path, line["index"])
         needed = _ASKED.get(f)
         if needed is not None and not any(None not in map(asked.get, names) for names in needed):
             sets = " or ".join(", ".join(names) for names in needed)
@@ -216,11 +233,10 @@ class Pairing:
             if operation.point is not None:
                 raise self._differs(line, "point", operation.point, operation)
             operation.point = self._text(line, "point")
-        told = line.get("value")
         operation.outcome = kind
         operation.end_index = line["index"]
         operation.end_ns = line["time_ns"]
-        operation.told = told if isinstance(told, dict) else {}
+        operation.told = Members(line.get("value"), self._path, line["index"])
         if "site_id" in operation.asked or (f == "move" and kind == "ok"):
             operation.point = _point_in(operation.told)  # the one that the node has chosen
         operation.error = self._text(line, "error")

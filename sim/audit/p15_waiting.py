@@ -3,19 +3,21 @@
 - No time is reserved while an older entry fits it (``passed-over``).
 - No entry fits for more than five seconds while its node serves (``left-waiting``).
 - An acknowledged entry exists (``entry-lost``). It has one reservation if it is booked, and otherwise none (``entry-differs``).
-- Such a reservation costs nothing unless it is used (``unused-billed``).
+- A request makes at most one entry (``entry-repeated``).
+- A booked entry's reservation costs nothing unless it is used (``unused-billed``).
 - A relocated reservation is replaced exactly once, and none is left at a failed point (``sim.audit.p15_relocations``).
 - No driver holds more than a site allows (``sim.audit.p15_limits``).
 
 Only what certainly fits counts. So points that are kept for groups are left out, because the journal doesn't say who was in these.
 """
 
-from collections import defaultdict, deque
+from collections import Counter, defaultdict, deque
 from collections.abc import Iterator
 
 from sim.audit.audit_input import AuditInput
 from sim.audit.databases import Database
 from sim.audit.downtimes import Downtimes
+from sim.audit.history import Operation
 from sim.audit.p15_limits import check_site_limits
 from sim.audit.p15_relocations import check_relocations
 from sim.audit.requests import IN_LINE
@@ -40,19 +42,42 @@ def check_waiting(audit_input: AuditInput, findings: Findings) -> None:
         if audit_input.metadata.mode != "remote":  # a deployed node's limits may have been lowered
             check_site_limits(database, findings)
         if database.entries:
+            _check_requested(audit_input, database, findings)
             _Replay(audit_input, database, findings).run()
 
 
 def _check_acknowledged(audit_input: AuditInput, findings: Findings) -> None:
     entries = {entry.id: entry for database in audit_input.databases.values() for entry in database.entries}
     for operation in audit_input.history.operations:
-        if operation.error == IN_LINE:
+        if operation.error == IN_LINE or (operation.is_ok and "entry" in operation.asked):
             findings.checked += 1
-            name = operation.told.get("entry", "")
-            driver_id = operation.asked["driver_id"]
-            if name not in entries or entries[name].driver_id != driver_id:
-                message = f"{driver_id} was acknowledged the waiting entry {name}, but the database doesn't have it"
+            name = operation.told["entry"]
+            entry = entries.get(name)
+            if entry is None or operation.asked.get("driver_id") not in (None, entry.driver_id):
+                message = f"the waiting entry {name} was acknowledged, but the database doesn't have it for that driver"
                 findings.violated("entry-lost", None, message, operations=[operation])
+            elif not _is_as_acknowledged(entry, operation):
+                message = f"{name} has another window or status than was acknowledged"
+                findings.violated("entry-differs", None, message, operations=[operation], rows=[entry])
+
+
+def _is_as_acknowledged(entry: EntryRow, operation: Operation) -> bool:
+    """Whether an entry has the requested end and the response's status. Every status except ``WAITING`` is final."""
+    has_end = operation.asked.get("end_ms") in (None, entry.end_ms)
+    return has_end and operation.told["entry_status"] in ("WAITING", entry.status)
+
+
+def _check_requested(audit_input: AuditInput, database: Database, findings: Findings) -> None:
+    """Check that no driver has more entries than requests to wait. A node makes the entries of relocations itself."""
+    made = Counter(entry.driver_id for entry in database.entries if entry.replaces is None)
+    for request in audit_input.requests:
+        asked = request.attempts[0].asked
+        if "wait" in asked:
+            deliveries = len(request.attempts) + request.is_copied
+            made[asked["driver_id"]] -= deliveries if request.is_outlived else 1
+    for driver_id, surplus in made.items():
+        if surplus > 0 and not audit_input.has_other_clients:
+            findings.violated("entry-repeated", None, f"{driver_id} has more waiting entries than requests to wait")
 
 
 def _check_bookings(database: Database, findings: Findings) -> None:

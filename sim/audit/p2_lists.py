@@ -1,5 +1,5 @@
 """P2, continued: a driver's list shows every booking that was acknowledged before it was asked for, or names the booking's node
-as missing. Reported as ``not-listed``. Lists with further pages aren't checked.
+as missing. Reported as ``not-listed``. No booking is ``listed-twice``. Lists with further pages aren't checked.
 """
 
 from collections import defaultdict
@@ -25,7 +25,10 @@ Covers the owner's longest pause and the pause of its circuit breaker.
 
 def check_lists(audit_input: AuditInput, findings: Findings) -> None:
     """Check the lists that tabs have read."""
-    lists = [operation for operation in audit_input.acknowledged("read") if operation.told.get("is_whole")]
+    pages = (
+        read for read in audit_input.acknowledged("read") if read.asked.get("what") in ("reservations", "sessions")
+    )
+    lists = [page for page in pages if page.told["is_whole"]]
     booked: defaultdict[tuple[str, str], dict[str, Operation]] = defaultdict(dict)
     for what, booking_id, booking in _acknowledged(audit_input) if lists else ():
         row = audit_input.reservations.get(booking_id) or audit_input.sessions.get(booking_id)
@@ -35,6 +38,9 @@ def check_lists(audit_input: AuditInput, findings: Findings) -> None:
         findings.checked += 1
         what = read.asked["what"]
         driver_id = read.asked["driver_id"]
+        if len(set(read.told["ids"])) < len(read.told["ids"]):
+            message = f"{read.node} lists one of the {what} of {driver_id} twice"
+            findings.violated("listed-twice", None, message, operations=[read])
         for booking_id, booking in booked[what, driver_id].items():
             owner = booking_id.partition(".")[0]
             is_earlier = (booking.latest_index or 0) < read.index
@@ -54,9 +60,7 @@ def _acknowledged(audit_input: AuditInput) -> Iterator[tuple[str, str, Operation
     """Yield each acknowledged booking as the list's name, the booking's id, and the operation that made the booking."""
     for operation in audit_input.acknowledged("reserve", "start", "trip"):
         if operation.f == "trip":
-            yield from (
-                ("reservations", stop.get("reservation_id"), operation) for stop in operation.told.get("stops", ())
-            )
+            yield from (("reservations", stop["id"], operation) for stop in operation.told["stops"])
         else:
             yield "sessions" if operation.f == "start" else "reservations", operation.told["id"], operation
 

@@ -80,6 +80,9 @@ def check_tables_agree(audit_input: AuditInput, findings: Findings) -> None:
         _compare(audit_input, findings, "charging_point", _points(states), _with_plain_terms(database))
         _compare(audit_input, findings, "reservation", reservations, database.reservations)
         _compare(audit_input, findings, "session", sessions, database.sessions)
+        begun = {event.point_id for event in database.journal if event.type == "trip.begun"}
+        for name in sorted(begun ^ database.trips.keys()):
+            findings.violated("row-differs", None, f"table trip and the journal disagree about whether {name} exists")
     # An event about something that was never created, or was created twice, shows that other events are missing.
     audit_input.report_anomalies(findings, {"unknown": "unknown-in-journal", "twice": "twice-in-journal"})
     types = {event.type for database in audit_input.databases.values() for event in database.journal}

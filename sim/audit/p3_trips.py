@@ -52,6 +52,9 @@ def check_trips(audit_input: AuditInput, findings: Findings) -> None:
         for attempt in request.attempts:
             findings.checked += 1
             _check_answer(audit_input, request, attempt, findings)
+    for operation in audit_input.acknowledged("cancel_trip", "read"):
+        if operation.trip is not None and operation.told["status"] in CONFIRMED:
+            _check_acknowledged(audit_input, operation, findings)
     audit_input.report_anomalies(findings, {"unilateral": "unilateral-end"})  # only the trip's decision ends a stop
 
 
@@ -171,9 +174,9 @@ def _check_answer(audit_input: AuditInput, request: Request, operation: Operatio
 
 
 def _check_acknowledged(audit_input: AuditInput, operation: Operation, findings: Findings) -> None:
-    trip_id = operation.told.get("id")
+    trip_id = operation.told["id"]
     trip = audit_input.trips.get(str(trip_id))
-    told = _told_stops(operation)
+    told = operation.told["stops"]
     rows = [] if trip is None else [trip]
 
     def violated(check: str, message: str) -> None:
@@ -182,33 +185,38 @@ def _check_acknowledged(audit_input: AuditInput, operation: Operation, findings:
     if trip is None or trip.status not in CONFIRMED:
         found = "is not in its coordinator's database" if trip is None else f"is {trip.status}"
         violated("trip-lost", f"trip {trip_id} was acknowledged, but {found}")
-    elif [stop.get("id") for stop in told] != _named(trip):
-        acknowledged = ", ".join(str(stop.get("id")) for stop in told)
+    elif [stop["id"] for stop in told] != _named(trip):
+        acknowledged = ", ".join(str(stop["id"]) for stop in told)
         decided = ", ".join(_named(trip))
         message = f"trip {trip_id} was acknowledged with stops {acknowledged or 'none'}, but has {decided or 'none'}"
         violated("stop-lost", message)
-    elif different := _not_as_asked(operation, told):
+    elif operation.f == "trip" and (different := _not_as_asked(operation, told)):
         violated("not-as-asked", f"trip {trip_id} differs from the request: {different}")
+    elif different := _not_as_prepared(audit_input, told):
+        violated("stop-differs", f"in the response about trip {trip_id}, {different}")
+    elif operation.told["status"] == "CANCELED" and trip.status != "CANCELED":
+        violated("cancel-lost", f"trip {trip_id} was acknowledged as CANCELED, but is {trip.status}")
 
 
 def _not_as_asked(operation: Operation, told: list[dict[str, Any]]) -> str | None:
     """Return how the stops differ from the requested ones."""
-    asked = operation.asked.get("stops")
-    if not isinstance(asked, list) or not all(isinstance(wish, dict) for wish in asked):
-        return None
+    asked = operation.asked["stops"]
     if len(asked) != len(told):
         return f"it has {count(len(told), 'stop')} instead of {len(asked)}"
     for at, (wish, stop) in enumerate(zip(asked, told, strict=True)):
         points = wish.get("points") or wish.get("any_of") or [wish.get("point_id")]
-        if any(points) and stop.get("point_id") not in points:
-            return f"stop {at} is on {stop.get('point_id')}, requested was {' or '.join(map(str, points))}"
-        if wish.get("end_ms") not in (None, stop.get("end_ms")):
-            return f"stop {at} has end_ms {stop.get('end_ms')}, requested was {wish.get('end_ms')}"
+        if any(points) and stop["point_id"] not in points:
+            return f"stop {at} is on {stop['point_id']}, requested was {' or '.join(map(str, points))}"
+        if wish["end_ms"] != stop["end_ms"]:
+            return f"stop {at} has end_ms {stop['end_ms']}, requested was {wish['end_ms']}"
     return None
 
 
-def _told_stops(operation: Operation) -> list[dict[str, Any]]:
-    """Return the stops in a response, as ids or objects."""
-    stops = operation.told.get("stops")
-    found = stops if isinstance(stops, list) else []
-    return [stop if isinstance(stop, dict) else {"id": stop} for stop in found]
+def _not_as_prepared(audit_input: AuditInput, told: list[dict[str, Any]]) -> str | None:
+    """Return how the stops in a response differ from the reservations that their points prepared."""
+    for stop in told:
+        for event in audit_input.events_about(stop["point_id"], stop["id"]):
+            for name in ("start_ms", "end_ms", "price_per_kwh_minor"):
+                if event.type == "reservation.prepared" and stop[name] != event.data[name]:
+                    return f"{stop['id']} has {name} {stop[name]}, its point prepared {event.data[name]}"
+    return None

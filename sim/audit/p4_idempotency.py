@@ -200,7 +200,7 @@ def _differs(decision: Operation, kept: AnswerRow) -> str | None:
     if not isinstance(body, dict):
         return "the stored response is not a JSON object"
     if decision.error == IN_LINE:
-        entry = decision.told.get("entry")
+        entry = decision.told["entry"]
         return None if body.get("id") == entry else f"the vehicle got {entry}, the stored response has {body.get('id')}"
     if decision.outcome == "fail":
         kept_error = str(body.get("type", "")).removeprefix(_PROBLEM_PREFIX)

@@ -151,10 +151,20 @@ def objection_to_change(state: PointState, operation: Operation) -> Objection:
     was = described(state.point)
     told = operation.told
     for name, value in was.items():
-        if told.get(name) != value:
-            return f"the response has {name} {told.get(name)!r}, the point had {value!r}"
+        if told[name] != value:
+            return f"the response has {name} {told[name]!r}, the point had {value!r}"
         if name in operation.asked and (operation.asked[name] or None) != (value or None):
             return f"the request set {name} to {operation.asked[name]!r}, the point had {value!r}"
+    return None
+
+
+def objection_to_record(state: PointState, operation: Operation) -> Objection:
+    """Return how the reservation or session in an acknowledgement differs from ``state``, the state after the change."""
+    told = operation.told
+    row = state.reservations.get(told["id"]) or state.sessions.get(told["id"])
+    for name in ("status", "released_ms"):
+        if name in told and told[name] != (value := getattr(row, name, None)):
+            return f"the response has {name} {told[name]}, {told['id']} had {value}"
     return None
 
 
@@ -306,14 +316,14 @@ def _reservation_read(state: PointState, operation: Operation) -> Objection:
     told = operation.told
     if held is None:
         return f"{operation.subject} did not exist"
-    different = [name for name in _OF_A_RESERVATION if told.get(name) != getattr(held, name)]
-    differences = [f"{name} {told.get(name)}, the reservation had {getattr(held, name)}" for name in different]
+    different = [name for name in _OF_A_RESERVATION if told[name] != getattr(held, name)]
+    differences = [f"{name} {told[name]}, the reservation had {getattr(held, name)}" for name in different]
     return f"the response has {', '.join(differences)}" if differences else None
 
 
 def _calendar_read(state: PointState, operation: Operation, held_at_ms: float) -> Objection:
     asked = operation.asked
-    told = operation.told.get("busy")
+    told = operation.told["busy"]
     if not isinstance(told, list) or len(told) >= asked["limit"]:
         return None if isinstance(told, list) else "the response has no list of windows"
     held = [
@@ -374,7 +384,7 @@ def is_made_by(event: Event, operation: Operation) -> bool:
     if event.type != EVENT_OF.get(operation.f) and not is_settled and not is_moved_here:
         return False
     if operation.f == "operate":
-        return described(point_row(event)) == {name: operation.told.get(name) for name in DESCRIBED}
+        return described(point_row(event)) == {name: operation.told[name] for name in DESCRIBED}
     named, members = _SAME[operation.f]
     told = operation.told
     data = event.data

@@ -22,6 +22,7 @@ from sim.audit.p5_explanations import (
     objection_to_change,
     objection_to_grant,
     objection_to_read,
+    objection_to_record,
     objection_to_refusal,
     objection_to_repeat,
 )
@@ -299,6 +300,8 @@ class _Replay:
         elif operation.is_ok and operation.f in TOLD and not self._made(answer):
             text = objection_to_repeat(self._audit_input, self._log, state, operation, answer.request)
             self._explain(answer, "witness-of-another", text)
+        if operation.is_ok and operation.f in TOLD:
+            self._explain(answer, "change-unexplained", objection_to_record(state, operation))
 
     def _hold_against_the_clock(self, answer: Answer) -> None:
         operation = answer.operation

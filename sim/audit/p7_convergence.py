@@ -37,12 +37,31 @@ def check_convergence(audit_input: AuditInput, findings: Findings) -> None:
     ages = ViewAges(audit_input)
     _check_order(audit_input, ages, findings)
     ages.check(findings)
+    if audit_input.companies is None:  # another company's node may lie
+        _check_contents(audit_input, findings)
     last = [view for view in views if view.asked.get("last") is True]
     if last and metadata.heal_ns is None and not metadata.is_calm:
         findings.notes.append("the history has no record 'heal', the end of all faults: final views were not compared")
     else:
         _check_last(audit_input, last, findings)
         _check_in_time(audit_input, last, findings)
+
+
+def _check_contents(audit_input: AuditInput, findings: Findings) -> None:
+    """Check that each view shows what its point was at the view's version, until gossip is forged or a node restored."""
+    misled_from = audit_input.metadata.first_line(*MISLEADING_FAULTS)
+    states = {point_id: PointState(point_id) for point_id in audit_input.logs}
+    for view in sorted(audit_input.history.views, key=_version):
+        log = audit_input.log_of(view)
+        if log is None or not view.is_ok or (view.end_index or 0) >= misled_from or log.state_exists(_version(view)):
+            continue
+        state = states[log.point_id]
+        for event in log.events[state.seq : _version(view)[1]]:
+            state.apply(event)
+        is_owner_gone = view.told["status"] == "UNKNOWN"
+        if not is_owner_gone and (objection := objection_to_read(state, view)):
+            message = f"the view of {view.point} on {view.node} doesn't fit its version: {objection}"
+            findings.violated("view-differs", view.point, message, operations=[view])
 
 
 def _check_setbacks(audit_input: AuditInput, findings: Findings) -> None:

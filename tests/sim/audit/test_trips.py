@@ -41,7 +41,9 @@ def answer(run: RunFolder, kind: str, **members: object) -> None:
 
 def told(run: RunFolder, *rows: Row) -> None:
     """Append the successful response with these stops."""
-    named = [{name: row[name] for name in ("id", "point_id", "end_ms")} for row in rows]
+    named = [
+        {name: row[name] for name in ("id", "point_id", "start_ms", "end_ms", "price_per_kwh_minor")} for row in rows
+    ]
     answer(run, "ok", status=201, value={"id": TRIP, "status": "CONFIRMED", "stops": named})
 
 
