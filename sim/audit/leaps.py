@@ -47,8 +47,11 @@ class Clocks:
         """Whether the node may have held overdue bookings when it wrote an event."""
         return any(from_ms <= self.true_ms(event) <= until_ms for from_ms, until_ms in self.holds.get(event.node, ()))
 
-    def held_at_ms(self, operation: Operation) -> float:
-        """Return the latest time of the owner's clock during an operation; minus infinity if the owner held no bookings."""
+    def held_at_ms(self, operation: Operation, last: Event | None = None) -> float:
+        """Return the latest time of the owner's clock during an operation; minus infinity if the owner held no bookings.
+
+        ``last`` is the event of the response's version.
+        """
         metadata = self._metadata
         owner = owner_of(operation)
         ended_ms = metadata.clocks_ms.get(owner) or metadata.civil_ms(metadata.end_ns) or 0
@@ -57,7 +60,14 @@ class Clocks:
             for time_ns in (operation.time_ns - _UNSURE_NS, (operation.end_ns or 0) + _UNSURE_NS)
         )
         is_holding = any(from_ms <= answered_ms and sent_ms <= until_ms for from_ms, until_ms in self.holds[owner])
-        return answered_ms + metadata.clock_error_ms(owner) if is_holding else -inf
+        error_ms = 0 if last and self._is_right_since(last, operation) else metadata.clock_error_ms(owner)
+        return answered_ms + error_ms if is_holding else -inf
+
+    def _is_right_since(self, event: Event, operation: Operation) -> bool:
+        """Whether a virtual node's clock was not ahead at an event, and had no fault until the end of an operation."""
+        faults = self._metadata.faults_during(self.written_ns(event), operation.end_ns or 0)
+        was_right = bool(self._metadata.true_times_ms) and event.at_ms <= self.true_ms(event) + _UNSURE_NS / 1e6
+        return was_right and all(fault.node != event.node for fault in faults)
 
     def may_give_way(self, log: PointLog, reservation_id: str, event: Event) -> bool:
         """Whether a booking was held, and overdue by the node's clock, at the event that took its time."""

@@ -270,7 +270,8 @@ class _Replay:
     def _check_read(self, answer: Answer) -> None:
         read = answer.operation
         if objection_to_read(self._state, read):
-            objection = objection_to_read(self._state, read, self._audit_input.clocks.held_at_ms(read))
+            held_at_ms = self._audit_input.clocks.held_at_ms(read, self._log.by_witness.get(answer.witness))
+            objection = objection_to_read(self._state, read, held_at_ms)
             if not self._findings.excuses("held", read, when=objection is None):
                 self._explain(answer, "read-unexplained", objection)
 
