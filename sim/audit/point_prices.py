@@ -51,11 +51,15 @@ def new_starts(events: Sequence[Event]) -> Iterator[tuple[Event, Event]]:
 
 
 def began_ms_of(event: Event, following: Event | None) -> int | None:
-    """Return when the charge began with which a reservation was made, if a station reported it."""
-    began_ms = event.data.get("began_ms")
+    """Return when the charge began with which a reservation was made, if a station reported it.
+
+    For a start that the node watched, the node's time counts.
+    """
+    start = event.data
     if following is not None and following.type == "session.started" and event.type != "reservation.moved":
         is_its = (following.data["reservation_id"], following.at_ms) == (event.data["reservation_id"], event.at_ms)
-        began_ms = following.data.get("began_ms") if is_its else None
+        start = following.data if is_its else {}
+    began_ms = start.get("watched_ms") or start.get("began_ms")
     return began_ms if isinstance(began_ms, int) else None
 
 

@@ -103,6 +103,7 @@ def _begin(point: Point, command: BeginTransaction, now_ms: int) -> Sequence[Eve
             start_key=command.start_key,
             tariff_id=tariff_id,
             time_zone=zone,
+            watched_ms=command.watched_ms,
         )
     ]
 
@@ -292,6 +293,7 @@ def _of_station(event: Event, command: BeginTransaction, began_ms: int) -> Event
         began_ms=began_ms,
         start_key=command.start_key,
         awaits_car=False,
+        watched_ms=command.watched_ms,
     )
 
 

@@ -34,6 +34,7 @@ HIDDEN = {
     "stops",
     "fingerprint",
     "start_key",
+    "watched_ms",
     "departure_ms",
     "wanted_wh",
     "tariff_id",

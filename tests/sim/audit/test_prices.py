@@ -40,3 +40,9 @@ def test_a_reservation_made_before_has_the_price_of_that_time() -> None:
     made = ("reservation.reserved", 30, costs(300, reservation_id="r1"))
     began = ("session.started", 31, {"reservation_id": "r1", "began_ms": 15})
     assert not list(wrong_prices(journal(*SETTINGS, made, began)))
+
+
+def test_a_watched_start_has_the_price_of_the_nodes_time_and_no_other() -> None:
+    for price, wrong in ((300, 0), (100, 1)):
+        recorded = ("session.recorded", 30, costs(price, reservation_id="r1", began_ms=15, watched_ms=30))
+        assert len(list(wrong_prices(journal(*SETTINGS, recorded)))) == wrong
