@@ -232,8 +232,9 @@ class Promise(BaseModel):
 
     @property
     def excused_words(self) -> str:
-        """The clause that follows the promise's evidence, such as ``, 3 findings excused``; empty without any."""
-        return f", {count(sum(self.excused.values()), 'finding')} excused" if self.excused else ""
+        """The clause that follows the promise's evidence, such as ``, 3 findings excused (held)``; empty without any."""
+        findings = count(sum(self.excused.values()), "finding")
+        return f", {findings} excused ({', '.join(self.excused)})" if self.excused else ""
 
     @property
     def damage(self) -> str:
