@@ -24,6 +24,7 @@ pytestmark = pytest.mark.slow
 
 DAYS = int(os.environ.get("RECARGA_DRAWN_DAYS", "20"))
 CARD_HANDED_ON_DURING_LEAP = 81
+DELAY_EQUAL_TO_FORMER_ERROR = 498
 TOLERANCE_S = 60
 MINUTE_MINOR = 40
 """The most that a minute costs: 0.2 kWh at 1.50, and 0.10 for the time."""
@@ -187,7 +188,7 @@ def played(folder: Path, seed: int, behind_s: int = 0, node_ahead_s: int = 0) ->
     return results
 
 
-@pytest.mark.parametrize("seed", sorted({*range(DAYS), CARD_HANDED_ON_DURING_LEAP}))
+@pytest.mark.parametrize("seed", sorted({*range(DAYS), CARD_HANDED_ON_DURING_LEAP, DELAY_EQUAL_TO_FORMER_ERROR}))
 def test_a_wrong_clock_changes_no_watched_bill_and_no_other_bill_in_silence(tmp_path: Path, seed: int) -> None:
     random = Random(f"error {seed}")
     error_s = random.choice((-1, 1)) * round(10 ** random.uniform(1, 4.5))
