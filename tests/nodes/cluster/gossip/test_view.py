@@ -276,3 +276,10 @@ def test_the_points_hash_depends_on_the_versions_only(changes: list[tuple[str, i
     for point, seq in sorted(dict(changes).items(), reverse=True):
         other.set(point, (1, seq))
     assert one.text == other.text
+
+
+def test_a_date_of_a_clock_that_had_leapt_ahead_does_not_freeze_a_status() -> None:
+    seen = view()
+    hear(seen, availability(seq=5, as_of_ms=NOW + 3_000_000))
+    assert hear(seen, availability(seq=4, as_of_ms=NOW)) == "stale"
+    assert hear(seen, availability(seq=5, as_of_ms=NOW, status="RESERVED")) == "news"
