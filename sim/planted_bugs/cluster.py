@@ -35,6 +35,7 @@ if TYPE_CHECKING:
     from nodes.requests.request import Claim, Request
     from nodes.responses.answer import Answer, Witness
     from nodes.store.database import Database
+    from nodes.util.supervisor import Supervisor
 
 _LOSSY_GOSSIP: Json = {"gossip_loss": {"per_hour": 30, "for_s": 600, "share": 0.5}}
 _NO_DRAWN_FAULTS: Json = {kind: {"per_hour": 0} for kind in RandomFaults.model_fields if kind != "aimed"}
@@ -390,13 +391,14 @@ def old_backup_served(
     own: Callable[[], Witness],
     on_forked: Callable[[str], None],
     rivals: Rivals | None = None,
+    supervisor: Supervisor | None = None,
 ) -> None:
     """A starting node checks only its epoch against the position that other nodes have seen.
 
     Each start raises the epoch, so an old backup passes the check, and changes acknowledged since the backup are lost.
     Reported as ``event-lost``.
     """
-    original(detector, node_id, clock, peers, view, limits, lambda: (own()[0], 2**62), on_forked, rivals)
+    original(detector, node_id, clock, peers, view, limits, lambda: (own()[0], 2**62), on_forked, rivals, supervisor)
 
 
 @planted_bug("nodes.cluster.peers.circuit_breaker:Breaker.wait_s", "P8", budget_seeds=20)

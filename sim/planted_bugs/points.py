@@ -22,6 +22,7 @@ if TYPE_CHECKING:
     from nodes.errors import RecargaError
     from nodes.requests.request import Query
     from nodes.responses.answer import Answer, Witness
+    from nodes.util.supervisor import Supervisor
     from nodes.util.trusted_clock import TrustedClock
 
 
@@ -282,9 +283,10 @@ def mailbox_unbounded(
     call_soon: Callable[[Callable[[], None]], object],
     capacity: int,
     burst: int,
+    supervisor: Supervisor | None = None,
 ) -> None:
     """A point's mailbox accepts every request, however many requests are waiting. Reported as ``over-bound``."""
-    original(mailbox, handle, backpressure, call_soon, capacity=2**62, burst=burst)
+    original(mailbox, handle, backpressure, call_soon, capacity=2**62, burst=burst, supervisor=supervisor)
 
 
 @planted_bug("nodes.responses.problems:error_answer", "P10", budget_seeds=20)

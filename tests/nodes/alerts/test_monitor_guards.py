@@ -27,7 +27,7 @@ class Rig:
     def __init__(self):
         self.disk = Disk()
         self.problems = []
-        self.issuer = SimpleNamespace(on_issued=set())
+        self.issuer = SimpleNamespace(on_issued=set(), on_skipped=set())
         stored = SimpleNamespace(alerts=[], messages=[])
         actor = SimpleNamespace(
             supervisor=Supervisor(), config=NodeConfig("server1"), journal=self.disk, recovered=lambda _query: stored

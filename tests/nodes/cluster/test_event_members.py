@@ -35,6 +35,7 @@ HIDDEN = {
     "fingerprint",
     "start_key",
     "watched_ms",
+    "is_confirmed",
     "departure_ms",
     "wanted_wh",
     "tariff_id",

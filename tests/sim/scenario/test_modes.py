@@ -96,7 +96,10 @@ EVERYTHING = {
     ("mode", "ignored"),
     [
         ("virtual", "time.scale client.connections_max generator"),
-        ("model", "time.scale network.strategy virtual client generator"),
+        (
+            "model",
+            "time.scale network.strategy virtual.fsync_ms virtual.crowds_per_hour virtual.nuisance_per_hour client generator",
+        ),
         ("local", "virtual.fsync_ms virtual.nuisance_per_hour"),
         (
             "remote",
