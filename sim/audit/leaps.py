@@ -77,7 +77,8 @@ class Clocks:
         """Whether an overlap is with a booking that may give way, and that ends in the same transaction."""
         name = overlap.subjects[0]
         return self.may_give_way(log, name, overlap.event) and any(
-            event.data.get("reservation_id") == name
+            event.seq > overlap.event.seq
+            and event.data.get("reservation_id") == name
             and event.data.get("reason") in ("point-unavailable", "window-over")
             for event in same_transaction(log, overlap.event)
         )
