@@ -108,9 +108,11 @@ def test_a_grant_that_was_sent_as_a_default_counts_after_its_transaction(tmp_pat
     play(tmp_path, story)
 
 
-def test_a_relative_grant_falls_without_the_node(tmp_path: Path) -> None:
+@pytest.mark.parametrize("behind_s", [0, 600, 3_600, 86_400])
+@pytest.mark.parametrize("quirks", ["", "only-relative"])
+def test_a_grant_falls_on_time_without_the_node(tmp_path: Path, quirks: str, behind_s: int) -> None:
     async def story(garage: Garage) -> None:
-        charger = await _add(garage, "only-relative")
+        charger = await _add(garage, quirks, behind_s=behind_s)
         await _join(garage, time_zone="UTC", schedule=[{"start": "07:10", "end": "08:00", "limit_w": OWN_W}])
         await charger.arrive()
         await garage.wait(60)
