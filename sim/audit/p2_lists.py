@@ -45,13 +45,10 @@ def check_lists(audit_input: AuditInput, findings: Findings) -> None:
             owner = booking_id.partition(".")[0]
             is_earlier = (booking.latest_index or 0) < read.index
             is_omitted = booking_id not in read.told["ids"] and owner not in read.told["missing"]
-            if (
-                is_earlier
-                and is_omitted
-                and not findings.excuses(
-                    "unregistered", read, when=_may_be_unregistered(audit_input, booking, owner, read)
-                )
-            ):
+            if not (is_earlier and is_omitted):
+                continue
+            may_be_unregistered = _may_be_unregistered(audit_input, booking, owner, read)
+            if not findings.excuses("unregistered", read, when=may_be_unregistered):
                 message = f"{read.node} lists the {what} of {driver_id} without {booking_id}, and doesn't miss {owner}"
                 findings.violated("not-listed", booking.point, message, operations=(booking, read))
 
@@ -75,9 +72,8 @@ def _may_be_unregistered(audit_input: AuditInput, booking: Operation, owner: str
     has_seen_it = read.node == owner or (read.node == booking.node and booking.f != "trip")
     has_waited_fully = waited_ns >= audit_input.metadata.limits.home_wait_ms * 1_000_000
     has_tried_both = waited_ns >= _WAITED_NS and _is_cut_off(audit_input, owner, driver_id, acknowledged_ns)
-    is_still_cut = acknowledged_ns > read.time_ns - _RETRIED_NS or _is_cut_off(
-        audit_input, owner, driver_id, read.time_ns
-    )
+    is_recent = acknowledged_ns > read.time_ns - _RETRIED_NS
+    is_still_cut = is_recent or _is_cut_off(audit_input, owner, driver_id, read.time_ns)
     return (has_waited_fully or has_tried_both) and is_still_cut and not has_seen_it
 
 

@@ -76,10 +76,18 @@ class Stage(NamedTuple):
 
     def _has_energy_for(self, curve: Curve, time: Interval) -> bool:
         """Whether the readings support a confirmed time off, at the car's last power before that time."""
-        work = {(a, b): (y - x) * _MS_PER_HOUR for (a, x), (b, y) in pairwise(curve) if b > a}
-        powers_w = [self.row.max_power_w, *(max(_LOWEST_W, work[a, b] // (b - a)) for a, b in work if b <= time[0])]
-        needed_ms = {(a, b): (b - a) // 2 if b - a > _MS_PER_HOUR else b - a - _UNEXPLAINED_MS for a, b in work}
-        return all(work[span] >= powers_w[-1] * needed_ms[span] for span in work if overlap([time], *span))
+        power_w = self.row.max_power_w
+        for (from_ms, from_wh), (to_ms, to_wh) in pairwise(curve):
+            gap_ms = to_ms - from_ms
+            if gap_ms <= 0:
+                continue
+            work = (to_wh - from_wh) * _MS_PER_HOUR
+            needed_ms = gap_ms // 2 if gap_ms > _MS_PER_HOUR else gap_ms - _UNEXPLAINED_MS
+            if to_ms <= time[0]:
+                power_w = max(_LOWEST_W, work // gap_ms)
+            elif overlap([time], from_ms, to_ms) and work < power_w * needed_ms:
+                return False
+        return True
 
     def _shown_charging(self, curve: Curve, skipped: list[Interval]) -> Iterator[Interval]:
         """Yield the skipped times in which readings with new energy show charging."""
