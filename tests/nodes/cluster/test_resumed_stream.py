@@ -5,6 +5,8 @@ from pathlib import Path
 
 import pytest
 
+from nodes.cluster.event_reader import read_events
+from nodes.cluster.event_stream import StreamItem
 from tests.nodes.running import Client, running_node
 from tests.support.waiting import until
 
@@ -41,3 +43,21 @@ async def test_a_stream_that_is_resumed_under_load_delivers_every_event_once(tmp
                 tasks.create_task(_check_resumed(client, client.node.actor.journal.durable_ver))
                 for driver in range(_DRIVERS):
                     tasks.create_task(_reserve_and_cancel(client, driver))
+
+
+async def test_a_replay_ends_although_every_read_of_the_journal_is_followed_by_a_booking(tmp_path: Path) -> None:
+    """Only a reader that has caught up gets the items that are in no journal, such as other nodes' events."""
+    async with running_node(tmp_path) as client:
+        await client.create()
+        node = client.node
+        other = StreamItem("point.changed", "server2", "server2.a", b"{}")
+        with node.event_stream.joined() as next_item:
+            items = read_events(node.actor, node.store, None, 0, next_item)
+            node.event_stream.publish(lambda: other)
+            for hour in range(1, 6):
+                if await anext(items) is other:
+                    break
+                assert (await client.reserve(60 * hour, driver_id=f"driver-{hour}")).status == 201
+            else:
+                pytest.fail("the stream is still replaying")
+            await items.aclose()
