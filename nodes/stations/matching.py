@@ -29,8 +29,9 @@ A sample or stop that names a closed charge:
 
 A report without a usable id:
 
-1. A sample belongs to the charge that runs at its connector, if that began before it. In the first 15 minutes of a connection
-   the station may be sending its backlog; then samples without any id don't count for charges from before the connection.
+1. A sample belongs to the charge that runs at its connector, if the time or a cumulative register shows that the charge
+   began before the sample. In the first 15 minutes of a connection the station may be sending its backlog; then samples without
+   any id don't count for charges from before the connection.
 2. In 1.6, a stop belongs to the one charge that fits it best (``missing_ids``).
 3. In 1.6, the id may be one that the node gave, and the report comes after the connector's last bill. Then the start was lost,
    and the charge is billed from its first sample.
@@ -44,7 +45,7 @@ from nodes.actors.node_actor import NodeActor
 from nodes.domain.frozen import statically_frozen
 from nodes.domain.point import Point
 from nodes.domain.session import Session
-from nodes.domain.stations.meter import continues
+from nodes.domain.stations.meter import CHARGE_WH, continues
 from nodes.domain.stations.station import UnassignedCause, canonical_tag
 from nodes.domain.stations.transaction_rules import NOT_RESERVED, transaction_of
 from nodes.ocpp.messages import Phase, TransactionReport, number_for
@@ -300,7 +301,10 @@ class Matcher:
             if report.transaction_id is not None:
                 # No reading is dated after the node's time, which may have been set back to before the start.
                 began_ms = min(session.started_ms, self._clock.now_ms())
-                is_in_time = all(at_ms >= began_ms - _CLOCK_MS for at_ms, _ in report.readings)
+                is_in_time = all(
+                    at_ms >= began_ms - _CLOCK_MS or _register_shows_order(session, at_ms, register_wh)
+                    for at_ms, register_wh in report.readings
+                )
                 if is_in_time and report.phase is Phase.UPDATED:
                     self._sample_ids[session.point_id] = session.id, report.transaction_id
                 if is_in_time:
@@ -424,6 +428,12 @@ def follows(session: Session, began_ms: int, start_wh: int | None) -> bool:
     if began_ms == session.started_ms:
         return not start_wh or start_wh >= (before_wh or 0)
     return began_ms > session.started_ms
+
+
+def _register_shows_order(session: Session, at_ms: int, register_wh: int) -> bool:
+    """Whether a cumulative register shows that a reading came after a session's start, whatever the clock has said."""
+    start_wh = session.meter_start_wh or 0
+    return CHARGE_WH < start_wh < register_wh and continues(session, at_ms, register_wh, by_the_clock=False)
 
 
 def _new_transaction_id(station_id: str, report: TransactionReport, attempt: int = 0) -> str:

@@ -118,6 +118,24 @@ async def test_a_sample_with_an_id_that_the_station_makes_up_counts_while_the_no
     assert (await garage.bills(), garage.unassigned()) == ([("ana", 1_100, "open")], [])
 
 
+@pytest.mark.parametrize(
+    ("start_wh", "register_wh", "billed_wh"),
+    [(700_000, 700_875, 875), (700_000, 699_000, 0), (700_000, 7_000_000, 0), (3, 875, 0)],
+)
+@story
+async def test_a_sample_that_is_dated_before_the_start_counts_if_a_cumulative_register_has_risen(
+    garage, start_wh, register_wh, billed_wh
+):
+    await garage.start("ANA1", start_wh)
+    await garage.later()
+    value = {
+        "timestamp": time_text(garage.place.clock.now_ms() - 6_000_000),
+        "sampledValue": [{"value": str(register_wh)}],
+    }
+    await garage.box.call("MeterValues", connectorId=1, transactionId=-1, meterValue=[value])
+    assert await garage.bills() == [("ana", billed_wh, "open")]
+
+
 @pytest.mark.parametrize("names", [(2**63 - 1, 2**63 - 1), (1, 2), (-1, -1)], ids=str)
 @pytest.mark.parametrize("starts_wh", [(20_000, 900_000), (20_000, 21_000), (0, 0)], ids=str)
 @story
