@@ -30,18 +30,33 @@ class Clocks:
         self._metadata = metadata
         self.holds = {node_id: list(self._holds(database)) for node_id, database in databases.items()}
         """The periods of true time in which each node may hold overdue bookings."""
+        self._first_events = {
+            (event.node, event.epoch): event for database in databases.values() for event in reversed(database.journal)
+        }
 
     def true_ms(self, event: Event) -> int:
         """Return when an event was truly written. A virtual run records that time if a fault changes a clock."""
         return self._metadata.true_times_ms.get(f"{event.node} {event.epoch} {event.ver}", event.at_ms)
 
     def time_ns(self, node_id: str, true_ms: float) -> float:
-        """Convert a node's true time to the time of a virtual run's history."""
-        return self._metadata.end_ns + (true_ms - self._metadata.clocks_ms.get(node_id, 0)) * 1e6
+        """Convert a node's true time to the history's time."""
+        return self._metadata.end_ns + (true_ms - self._ended_ms(node_id)) * 1e6 / self._metadata.scale
+
+    def _ended_ms(self, node_id: str) -> int:
+        """Return a node's time at the run's end."""
+        metadata = self._metadata
+        return metadata.clocks_ms.get(node_id) or metadata.civil_ms(metadata.end_ns) or 0
 
     def written_ns(self, event: Event) -> float:
-        """Return when an event was written, in the time of a virtual run's history."""
+        """Return when an event was written, in the history's time."""
         return self.time_ns(event.node, self.true_ms(event))
+
+    def started_ns(self, event: Event) -> float:
+        """Return when the process that wrote an event had started, at the latest.
+
+        A virtual run records that time under the ``ver`` 0. In other runs, the process's first event stands for the start.
+        """
+        return self.written_ns(self._first_events[event.node, event.epoch]._replace(ver=0))
 
     def may_hold(self, event: Event) -> bool:
         """Whether the node may have held overdue bookings when it wrote an event."""
@@ -54,9 +69,8 @@ class Clocks:
         """
         metadata = self._metadata
         owner = owner_of(operation)
-        ended_ms = metadata.clocks_ms.get(owner) or metadata.civil_ms(metadata.end_ns) or 0
         sent_ms, answered_ms = (
-            ended_ms + (time_ns - metadata.end_ns) / 1e6 * metadata.scale
+            self._ended_ms(owner) + (time_ns - metadata.end_ns) / 1e6 * metadata.scale
             for time_ns in (operation.time_ns - _UNSURE_NS, (operation.end_ns or 0) + _UNSURE_NS)
         )
         is_holding = any(from_ms <= answered_ms and sent_ms <= until_ms for from_ms, until_ms in self.holds[owner])

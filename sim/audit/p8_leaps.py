@@ -20,6 +20,8 @@ _HOLD_NS = 600e9
 _DAY_NS = 86_400e9
 _UNSURE_NS = 2e9
 """Smallest step of its clock that a node notices."""
+_RECOVERY_NS = 30e9
+"""Longest time after a fault's end in which a real process on a busy machine may still be unable to serve."""
 _NOTICED_NS = {"pause": 31e9, "store_lock": 90e9}
 """Time after which a node must have noticed a fault. An idle node meets a lock only when it stores its time."""
 
@@ -47,20 +49,17 @@ def check_leaps(audit_input: AuditInput, findings: Findings) -> None:
 def may_follow_gap(audit_input: AuditInput, held: ReservationRow) -> bool:
     """Whether a node may rightly waive the fee of an ended reservation, because it could not serve since the start."""
     metadata = audit_input.metadata
-    events = audit_input.events_of(held)
-    end = events[-1]
-    if end.epoch != events[0].epoch or audit_input.clocks.may_hold(end) or metadata.mode == "remote":
+    clocks = audit_input.clocks
+    end = audit_input.events_of(held)[-1]
+    if clocks.may_hold(end) or metadata.mode == "remote":
         return True
-    is_timed = end.node in metadata.clocks_ms
-    from_ns = (
-        audit_input.clocks.time_ns(end.node, min(held.start_ms, audit_input.clocks.true_ms(end))) if is_timed else 0
-    )
-    from_ns -= _UNSURE_NS + 1e9 * metadata.believed_error_s(end.node)
-    until_ns = audit_input.clocks.written_ns(end) + _UNSURE_NS
-    was_held = any(
-        held.start_ms <= until_ms and from_ms <= end.at_ms for from_ms, until_ms in audit_input.clocks.holds[end.node]
-    )
-    return was_held or not metadata.is_undisturbed(end.node, from_ns, until_ns)
+    start_ns = clocks.time_ns(end.node, min(held.start_ms, clocks.true_ms(end)))
+    from_ns = start_ns - _UNSURE_NS - 1e9 * metadata.believed_error_s(end.node)
+    until_ns = clocks.written_ns(end) + _UNSURE_NS
+    has_restarted = end.epoch > 1 and clocks.started_ns(end) >= from_ns
+    was_held = any(held.start_ms <= until_ms and from_ms <= end.at_ms for from_ms, until_ms in clocks.holds[end.node])
+    recovery_ns = 0 if metadata.mode == "virtual" else _RECOVERY_NS
+    return has_restarted or was_held or not metadata.is_undisturbed(end.node, from_ns - recovery_ns, until_ns)
 
 
 def _is_early(audit_input: AuditInput, log: PointLog, event: Event, findings: Findings) -> bool:
@@ -109,16 +108,11 @@ def _is_believed(audit_input: AuditInput, event: Event) -> bool:
     """Whether the hold after a leap forward had run out when the node wrote an event."""
     now_ns = audit_input.clocks.written_ns(event)
     for leap in audit_input.metadata.leaps(event.node):
-        has_started = event.epoch > 1 and _start_ns(audit_input, event) > leap.time_ns - _HOLD_NS
+        has_started = event.epoch > 1 and audit_input.clocks.started_ns(event) > leap.time_ns - _HOLD_NS
         believed_ns = 0 if leap.is_from_boot else _HOLD_NS if has_started else _DAY_NS
         if leap.jump_s > 0 and now_ns >= leap.time_ns + believed_ns - _UNSURE_NS:
             return True
     return False
-
-
-def _start_ns(audit_input: AuditInput, event: Event) -> float:
-    """Return when the process that wrote an event had started."""
-    return audit_input.clocks.written_ns(event._replace(ver=0))
 
 
 def _follows_outage(audit_input: AuditInput, event: Event, start_ms: int) -> bool:
@@ -128,7 +122,7 @@ def _follows_outage(audit_input: AuditInput, event: Event, start_ms: int) -> boo
     unsure_ns = _UNSURE_NS + 1e9 * metadata.believed_error_s(event.node)
     from_ns = until_ns - (event.at_ms - start_ms) * 1e6 + unsure_ns
     leaps = (leap.time_ns for leap in metadata.leaps(event.node) if leap.jump_s > 0)
-    start_ns = _start_ns(audit_input, event)
+    start_ns = audit_input.clocks.started_ns(event)
     gaps: list[tuple[float, float]] = [(at_ns, at_ns) for at_ns in (start_ns, *leaps)]
     for kind, noticed_ns in _NOTICED_NS.items():
         # A fault from before the start has hit another process, or has delayed the start.

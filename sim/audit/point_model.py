@@ -50,6 +50,7 @@ class Anomaly:
 
 AGAINST_TERMS = {
     "cancelled-late": "cancelled later than the terms allow",
+    "released-early": "released as unused before the terms allow that",
     "no-show-blamed": "a no-show, although the point was out of service",
     "no-show-excused": "cancelled as unusable, although the point was in service",
     "not-from-line": "ended free of charge, although it was not booked from the line",
@@ -104,7 +105,7 @@ class PointState:
     no limit.
     """
     outlasted_restart: set[str] = field(default_factory=set)
-    """Reservations that were moved after a restart, so that the reservation's epoch no longer shows the restart."""
+    """Reservations that were moved after a restart, and so have a later epoch. Released; no check reads the set."""
 
     @property
     def out_of_service(self) -> bool:
@@ -337,6 +338,8 @@ def _wrong_release(state: PointState, event: Event, held: ReservationRow) -> str
     match event.data["reason"]:
         case "driver":
             return "cancelled-late" if event.at_ms > state.cancel_until_ms(held) else None
+        case "no-show" | "not-taken" if _is_released_early(state, event, held):
+            return "released-early"
         case "declined" | "not-taken":
             return "not-from-line" if held.entry_id is None else None
         case "relocated":
@@ -347,10 +350,13 @@ def _wrong_release(state: PointState, event: Event, held: ReservationRow) -> str
         case "no-show":
             return "no-show-blamed" if state.was_out_since(held.start_ms) else None
         case "point-unavailable":
-            # A restart of the node counts as well. Without one, the reservation was made in the same epoch.
-            was_restarted = held.epoch != event.epoch or held.id in state.outlasted_restart
-            return None if state.was_unusable_since(held.start_ms) or was_restarted else "no-show-excused"
+            return None if state.was_unusable_since(held.start_ms) else "no-show-excused"
     return None
+
+
+def _is_released_early(state: PointState, event: Event, held: ReservationRow) -> bool:
+    """Whether an unused reservation's release was written or dated before the reservation was overdue."""
+    return not state.is_overdue(held.id, min(event.at_ms, event.data["released_ms"]))
 
 
 def _against_terms(event: Event, held: ReservationRow, kind: str | None) -> list[Anomaly]:

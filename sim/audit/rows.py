@@ -82,7 +82,8 @@ class ReservationRow(NamedTuple):
     open_ended: bool | None = None
     """Whether the reservation has no stated end.
 
-    None in the journal if an older version made the reservation, or if the reservation is a trip's stop.
+    None in the journal if an older version made the reservation. A trip's stop always has an end, and its event shows a
+    later version by the member ``tariff_id``.
     """
     tariff_id: str | None = None
     """The version of the tariff that applies. None: the price per kWh is the only cost."""
@@ -327,7 +328,7 @@ def reservation_row(event: Event) -> ReservationRow:
         created_ms=data["created_ms"],
         epoch=event.epoch,
         seq=event.seq,
-        open_ended=data.get("open_ended"),
+        open_ended=data.get("open_ended", False if "tariff_id" in data else None),
         entry_id=data.get("entry_id"),
         tariff_id=data.get("tariff_id"),
         time_zone=data.get("time_zone"),

@@ -118,6 +118,24 @@ def waived_after_a_pause_until(minute: float) -> RunFolder:
     return run
 
 
+def waived_after_a_real_pause_until(minute: float) -> RunFolder:
+    run = waived_after_a_pause_until(minute)
+    run.lines[0]["value"]["mode"] = "local"
+    next(line for line in run.lines if line["f"] == "end")["value"] = {}
+    run.add_line("run", "calm", time_ns=130 * 60 * 10**9)
+    return run
+
+
+def waived_after_a_restart_at(minute: float) -> RunFolder:
+    run = virtual_run(130)
+    run.events("reservation.reserved")[-1]["data"]["open_ended"] = False
+    run.add_reservation(D, at(108), at(200), at(210))  # a shorter silence than a time off
+    run.nodes["server2"]["node"][0]["epoch"] += 1
+    run.add_reservation(D, at(minute), at(210), at(220))
+    release(run, booked(run)["id"], 120)
+    return run
+
+
 def late_after_a_pause_until(minute: float) -> RunFolder:
     run = paused_until(minute)
     release(run, booked(run)["id"], 122, released_ms=at(120), reason="no-show")
@@ -212,6 +230,8 @@ EDGES = [
     ("dated-ahead", "P8", "ended-early", booking_for_now_ended_after, 10, 9.9),
     ("small-step", "P8", "ended-early", ended_early_with_a_clock_ahead_by, 2, 1.9),
     ("fee-waived", "P8", "no-show-excused", waived_after_a_pause_until, 110, 109.9),
+    ("fee-waived", "P8", "no-show-excused", waived_after_a_real_pause_until, 109.5, 109.4),
+    ("fee-waived", "P8", "no-show-excused", waived_after_a_restart_at, 110, 109.9),
     ("timer-disturbed", "P8", "ended-late", late_after_a_pause_until, 121.5, 121.4),
     ("left-in-future", "P1", "overlap-in-table", used_time_granted, True, False),
     ("moved-back", "P1", "session-outside-window", session_before_its_window, True, False),

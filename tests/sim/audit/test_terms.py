@@ -30,14 +30,18 @@ def test_a_reservation_is_cancelled_in_time_or_soon_after_it_was_made(
 
 
 def test_only_a_driver_who_could_have_charged_is_a_no_show() -> None:
-    """A restart of the node excuses as well; the journal shows none within an epoch."""
     held = reserved(10, 60)
     broken = (changed(5, "no power"), changed(11, None))
     assert anomalies(held, *broken, released(20, "point-unavailable")) == []
     assert anomalies(held, *broken, released(20, "no-show")) == ["no-show-blamed"]
     assert anomalies(held, released(20, "no-show")) == []
     assert anomalies(held, released(20, "point-unavailable")) == ["no-show-excused"]
-    assert anomalies(held, released(20, "point-unavailable"), epochs=2) == []
+    assert anomalies(held, released(20, "point-unavailable"), epochs=2) == ["no-show-excused"]
+
+
+def test_an_unused_reservation_is_not_released_before_its_time() -> None:
+    assert anomalies(reserved(10, 60), released(19.99, "no-show")) == ["released-early"]
+    assert anomalies(reserved(10, 15), released(15, "no-show")) == []
 
 
 def test_a_window_is_extended_once_or_without_an_end_by_little_and_often() -> None:
