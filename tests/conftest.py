@@ -34,7 +34,7 @@ could have one."""
 
 _OF_TESTS = re.compile(
     r"ACN_DATA|ALL_INSTALLED|DRAWN_DAYS|COVERAGE_SWEEPS|DRAWN_SITES|KILL_CYCLES|LONG|OTHER_PYTHON|QUEUEING_VEHICLES"
-    r"|REPORT_OPERATIONS|SUBNET|IPV.*|.*_IMAGE"
+    r"|FALSIFICATIONS|REPORT_OPERATIONS|SUBNET|IPV.*|.*_IMAGE"
 )
 """The variables that configure the tests themselves, without the prefix ``RECARGA_``."""
 

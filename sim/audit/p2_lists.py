@@ -5,10 +5,12 @@ as missing. Reported as ``not-listed``. No booking is ``listed-twice``. Lists wi
 from collections import defaultdict
 from collections.abc import Iterator
 from hashlib import sha256
+from typing import NamedTuple
 
 from sim.audit.audit_input import AuditInput
 from sim.audit.downtimes import Downtimes
 from sim.audit.history import Operation
+from sim.audit.requests import IN_LINE
 from sim.audit.verdicts import Findings
 
 _WAITED_NS = 200_000_000
@@ -23,17 +25,27 @@ Covers the owner's longest pause and the pause of its circuit breaker.
 """
 
 
+class _Booking(NamedTuple):
+    """A reservation or a session of which its driver has been told."""
+
+    list_name: str
+    id: str
+    made_by: Operation
+    """The request whose response has waited for the directory nodes. For a booking from a waiting list, that is the entry's."""
+    told_by: Operation
+
+
 def check_lists(audit_input: AuditInput, findings: Findings) -> None:
     """Check the lists that tabs have read."""
     pages = (
         read for read in audit_input.acknowledged("read") if read.asked.get("what") in ("reservations", "sessions")
     )
     lists = [page for page in pages if page.told["is_whole"]]
-    booked: defaultdict[tuple[str, str], dict[str, Operation]] = defaultdict(dict)
-    for what, booking_id, booking in _acknowledged(audit_input) if lists else ():
-        row = audit_input.reservations.get(booking_id) or audit_input.sessions.get(booking_id)
+    booked: defaultdict[tuple[str, str], dict[str, _Booking]] = defaultdict(dict)
+    for booking in _acknowledged(audit_input) if lists else ():
+        row = audit_input.reservations.get(booking.id) or audit_input.sessions.get(booking.id)
         if row is not None:
-            booked[what, row.driver_id].setdefault(booking_id, booking)
+            booked[booking.list_name, row.driver_id].setdefault(booking.id, booking)
     for read in lists:
         findings.checked += 1
         what = read.asked["what"]
@@ -41,25 +53,33 @@ def check_lists(audit_input: AuditInput, findings: Findings) -> None:
         if len(set(read.told["ids"])) < len(read.told["ids"]):
             message = f"{read.node} lists one of the {what} of {driver_id} twice"
             findings.violated("listed-twice", None, message, operations=[read])
-        for booking_id, booking in booked[what, driver_id].items():
-            owner = booking_id.partition(".")[0]
-            is_earlier = (booking.latest_index or 0) < read.index
-            is_omitted = booking_id not in read.told["ids"] and owner not in read.told["missing"]
+        for booking in booked[what, driver_id].values():
+            owner = booking.id.partition(".")[0]
+            is_earlier = (booking.told_by.latest_index or 0) < read.index
+            is_omitted = booking.id not in read.told["ids"] and owner not in read.told["missing"]
             if not (is_earlier and is_omitted):
                 continue
-            may_be_unregistered = _may_be_unregistered(audit_input, booking, owner, read)
+            may_be_unregistered = _may_be_unregistered(audit_input, booking.made_by, owner, read)
             if not findings.excuses("unregistered", read, when=may_be_unregistered):
-                message = f"{read.node} lists the {what} of {driver_id} without {booking_id}, and doesn't miss {owner}"
-                findings.violated("not-listed", booking.point, message, operations=(booking, read))
+                message = f"{read.node} lists the {what} of {driver_id} without {booking.id}, and doesn't miss {owner}"
+                findings.violated("not-listed", booking.told_by.point, message, operations=(booking.told_by, read))
 
 
-def _acknowledged(audit_input: AuditInput) -> Iterator[tuple[str, str, Operation]]:
-    """Yield each acknowledged booking as the list's name, the booking's id, and the operation that made the booking."""
-    for operation in audit_input.acknowledged("reserve", "start", "trip"):
+def _acknowledged(audit_input: AuditInput) -> Iterator[_Booking]:
+    """Yield the bookings that responses have named, in the order of the requests."""
+    joins: dict[str | None, Operation] = {}
+    for operation in audit_input.history.operations:
+        if operation.error == IN_LINE:
+            joins.setdefault(operation.told["entry"], operation)
+        if not operation.is_ok:
+            continue
         if operation.f == "trip":
-            yield from (("reservations", stop["id"], operation) for stop in operation.told["stops"])
-        else:
-            yield "sessions" if operation.f == "start" else "reservations", operation.told["id"], operation
+            yield from (_Booking("reservations", stop["id"], operation, operation) for stop in operation.told["stops"])
+        elif operation.f in ("reserve", "start"):
+            list_name = "sessions" if operation.f == "start" else "reservations"
+            yield _Booking(list_name, operation.told["id"], operation, operation)
+        elif (row := audit_input.reservations.get(operation.subject or "")) and row.entry_id in joins:
+            yield _Booking("reservations", row.id, joins[row.entry_id], operation)
 
 
 def _may_be_unregistered(audit_input: AuditInput, booking: Operation, owner: str, read: Operation) -> bool:

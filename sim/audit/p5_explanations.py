@@ -425,6 +425,8 @@ def _not_done(state: PointState, operation: Operation) -> str | None:
     if operation.f == "move":
         held = state.reservations.get(told["id"])
         window = None if held is None else (held.start_ms, held.end_ms)
+        if held is not None and held.price_per_kwh_minor != told["price_per_kwh_minor"]:
+            return f"{held.id} had the price {held.price_per_kwh_minor}"
         is_done = window == (told["start_ms"], told["end_ms"]) and told["end_ms"] == operation.asked["end_ms"]
         return None if is_done else f"{told['id']} {'did not exist' if window is None else f'had {span(*window)}'}"
     if operation.f == "cancel":

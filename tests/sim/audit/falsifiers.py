@@ -131,6 +131,11 @@ def drop_from_a_list(run: AuditInput, operation: Operation) -> Ways:
         is_acknowledged = any(name == record for other in earlier for _, record in _records(run, other))
         if is_acknowledged and name.partition(".")[0] not in told["missing"]:
             yield _response(operation, ids=[other for other in told["ids"] if other != name])
+    # Until the run's last searches, a correct view may lack a point that has been retired or restored meanwhile.
+    if "circle" in operation.asked and operation.asked.get("last") and operation.is_ok:
+        yield from (
+            _response(operation, points=[other for other in told["points"] if other != name]) for name in told["points"]
+        )
     for member in ("stops", "busy"):
         if told.get(member):
             yield _response(operation, **{member: told[member][:-1]})
@@ -197,8 +202,9 @@ def repeat_an_effect(run: AuditInput, operation: Operation) -> Ways:
     if told.get("cost_minor"):
         changes = "id = id || '000', number = (select max(number) + 1 from bill)"
         yield Falsification(script=_duplicate("bill", f"session_id = '{told['id']}'", changes))
-    if told.get("ids"):
-        yield _response(operation, ids=[*told["ids"], told["ids"][0]])
+    for member in ("ids", "points"):
+        if told.get(member):
+            yield _response(operation, **{member: [*told[member], told[member][0]]})
 
 
 FALSIFIERS = (

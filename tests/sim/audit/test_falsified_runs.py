@@ -26,11 +26,12 @@ from tests.sim.audit.falsifiers import FALSIFIERS, Falsification
 pytestmark = pytest.mark.slow
 
 _COUNT = int(os.environ.get("RECARGA_FALSIFICATIONS", "60"))
-_FAULTS = (
-    "",
-    "{kind: crash, node: server1, at_s: 60, for_s: 20}",
-    "{kind: partition, groups: [[server1], [server2]], at_s: 50, for_s: 20}",
-    "{kind: clock_jump, node: server1, by_s: 600, at_s: 60, for_s: 20}",
+_SETTINGS = (
+    "faults=[]",
+    "faults=[{kind: crash, node: server1, at_s: 60, for_s: 20}]",
+    "faults=[{kind: partition, groups: [[server1], [server2]], at_s: 50, for_s: 20}]",
+    "faults=[{kind: clock_jump, node: server1, by_s: 600, at_s: 60, for_s: 20}]",
+    "virtual.limits.small_network_nodes=1",  # only a large network's searches are recorded with their points
 )
 
 
@@ -44,6 +45,8 @@ class Target(NamedTuple):
 
 
 def _kind(operation: Operation) -> str:
+    if "circle" in operation.asked:
+        return "search"
     if operation.f == "read":
         return f"read {operation.asked['what']}"
     if operation.f == "start" and operation.subject is None:
@@ -55,9 +58,9 @@ def _kind(operation: Operation) -> str:
 def targets(tmp_path_factory):
     """The targets in all runs, by kind of request and by falsifier."""
     found = defaultdict(lambda: defaultdict(list))
-    for seed, fault in enumerate(_FAULTS, 1):
+    for seed, setting in enumerate(_SETTINGS, 1):
         folder = tmp_path_factory.mktemp("honest") / "run"
-        scenario = load_scenario(Path(__file__).with_name("small_run.yaml"), [f"seed={seed}", f"faults=[{fault}]"])
+        scenario = load_scenario(Path(__file__).with_name("small_run.yaml"), [f"seed={seed}", setting])
         VirtualRun(scenario, RunFolder(folder), "test", lambda _: None).play()
         assert audit(folder).verdict is Verdict.PASS
         run = read_audit_input(folder)
@@ -81,7 +84,7 @@ def test_every_kind_of_request_and_of_fact_can_be_drawn(targets):
         f"read {what}"
         for what in ("reservation", "reservations", "sessions", "trip", "entry", "view", "point", "calendar")
     }
-    assert targets.keys() >= {*FUNCTIONS, "plug-in", "join", *reads} - {"read"}
+    assert targets.keys() >= {*FUNCTIONS, "plug-in", "join", "search", *reads} - {"read"}
     assert len({name for by_falsifier in targets.values() for name in by_falsifier}) == len(FALSIFIERS)
 
 
