@@ -68,11 +68,15 @@ def _is_as_acknowledged(entry: EntryRow, operation: Operation) -> bool:
 
 
 def _check_requested(audit_input: AuditInput, database: Database, findings: Findings) -> None:
-    """Check that no driver has more entries than requests to wait. A node makes the entries of relocations itself."""
+    """Check that no driver has more entries than requests to wait that weren't refused.
+
+    A node makes the entries of relocations itself.
+    """
     made = Counter(entry.driver_id for entry in database.entries if entry.replaces is None)
     for request in audit_input.requests:
         asked = request.attempts[0].asked
-        if "wait" in asked:
+        has_joined = any(attempt.error == IN_LINE for attempt in request.attempts)
+        if "wait" in asked and (has_joined or request.may_have_acted):
             deliveries = len(request.attempts) + request.is_copied
             made[asked["driver_id"]] -= deliveries if request.is_outlived else 1
     for driver_id, surplus in made.items():

@@ -108,7 +108,12 @@ class _Kept:
         # A station reports the beginning, perhaps an earlier one.
         is_redated = row.station_id is not None or self._audit_input.was_moved_back(row)
         self._compare("session-differs", operation, row, "started_ms", may_change=is_redated)
-        start = {} if is_redated else {"start_ms": told["started_ms"]}
+        # A repeated start is answered with the session's present beginning.
+        moves = (event for event in self._about[row.id] if event.type == "session.moved_back")
+        has_later_date = row.station_id is not None or any(
+            told["started_ms"] == move.data["started_ms"] for move in moves
+        )
+        start = {} if has_later_date else {"start_ms": told["started_ms"]}
         return self._event(operation, "session.started", told["id"], **start)
 
     def metered(self, operation: Operation) -> None:
