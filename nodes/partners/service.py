@@ -56,7 +56,9 @@ class Partners:
             journal, store, clock, random_bytes, contracts, publications, loaded.open_checks
         )
         self.agreements = agreements = Agreements(node_actor, clock, loaded.partners, authorizations.end_checks_at)
-        self.vouching = Vouching(node_id, clock, agreements, contracts, authorizations, send, blocks.check_driver)
+        self.vouching = Vouching(
+            node_id, clock, agreements, contracts, authorizations, send, blocks.check_driver, journal.wait_for_room
+        )
         self.guest_cards = GuestCards(node_id, journal, clock, ask, random_bytes, agreements, loaded.guest_cards)
         self.home_cards = HomeCards(
             clock, random_bytes, agreements, contracts, authorizations, cards, blocks.is_blocked

@@ -52,8 +52,10 @@ class Vouching:
         authorizations: Authorizations,
         send: Send,
         check_driver: Callable[[str], None],
+        wait_for_room: Callable[[], Awaitable[None]],
     ) -> None:
-        """``check_driver`` raises if a driver is blocked."""
+        """``check_driver`` raises if a driver is blocked. ``wait_for_room`` is the journal's backpressure."""
+        self._wait_for_room = wait_for_room
         self._check_driver = check_driver
         self._node_id = node_id
         self._clock = clock
@@ -180,8 +182,11 @@ class Vouching:
 
     async def _vouch(self, request: Request, owner: str, driver_id: str) -> Answer:
         """Send a request under the driver's contract. Raises ``RequestError``."""
-        # 1. Check the agreement and the driver.
         action = request.action
+        if isinstance(action, Booking):
+            await self._wait_for_room()
+
+        # 1. Check the agreement and the driver.
         partner = self._agreements.get(owner)
         lacks_agreement = partner.own is None or (isinstance(action, Booking) and not partner.sends_drivers)
         # A repetition passes: the driver must learn of a booking that was made just before the agreement's end.

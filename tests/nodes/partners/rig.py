@@ -46,6 +46,9 @@ class Disk:
     def register(self, record):
         self._unflushed.append(record)
 
+    async def wait_for_room(self):
+        pass
+
     async def flushed(self, _segment=None):
         self._rows |= {(type(record), record.id): record for record in self._unflushed}
         self._unflushed.clear()

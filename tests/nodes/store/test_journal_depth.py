@@ -1,5 +1,6 @@
 """What counts against the size of the journal's segments."""
 
+import asyncio
 from types import SimpleNamespace
 from typing import Any
 
@@ -25,3 +26,21 @@ async def test_the_readings_of_one_report_are_one_record():
     assert (journal.depth, journal.has_room) == (2, True)
     await journal.flushed()
     assert [len(batch.readings) for batch in written] == [45]
+
+
+async def test_callers_that_wait_for_room_stay_within_two_segments():
+    depths = []
+
+    async def append(_batch: Batch) -> None:
+        await asyncio.sleep(0)
+
+    async def add_card(number: int) -> None:
+        await journal.wait_for_room()
+        journal.register(Card(id_tag=str(number), driver_id="ana", created_ms=0))
+        depths.append(journal.depth)
+
+    store: Any = SimpleNamespace(append=append)
+    journal = Journal(store, epoch=1, ver=0, segment_records=3, on_durable=print, on_failed=print)
+    await asyncio.gather(*map(add_card, range(30)))
+    await journal.flushed()
+    assert (len(depths), max(depths) <= 6) == (30, True)
