@@ -25,6 +25,7 @@ services:
       RECARGA_METERING: ${RECARGA_METERING:-chargers} # drivers: they may report energy, too, and so set their bills
       RECARGA_LOG_LEVEL: ${RECARGA_LOG_LEVEL:-info}
       RECARGA_LOG_FORMAT: json
+      RECARGA_ALLOWED_ORIGINS: ${RECARGA_ALLOWED_ORIGINS:-} # browser apps that may call the node, separated by spaces
       RECARGA_WEBHOOKS: ${RECARGA_WEBHOOKS:-} # addresses that get alerts, separated by spaces
       RECARGA_WEBHOOK_SECRET: ${RECARGA_WEBHOOK_SECRET:-}
       RECARGA_MAIL_URL: ${RECARGA_MAIL_URL:-} # mail to drivers: docs/guides/mail.md

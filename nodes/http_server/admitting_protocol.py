@@ -5,6 +5,7 @@ from typing import Any
 
 from nodes.actors.admission import Admission, Source
 from nodes.errors import RequestError
+from nodes.http_server.cross_origin import cors_headers
 from nodes.http_server.http_protocol import LimitedHttpProtocol
 from nodes.http_server.waiting_request import WAIT_KEY, enqueue, lacks_body, refusal_of
 from nodes.util.deadline_queue import left_ms
@@ -101,7 +102,9 @@ class AdmittingHttpProtocol(LimitedHttpProtocol):
 
     def refuse(self, error: RequestError) -> None:
         """Send a prepared response, which needs neither a task nor any of uvicorn's objects."""
-        response, keeps_alive = refusal_of(self._end_wait(), error, self.server_state.default_headers)
+        request = self._end_wait()
+        headers = self.server_state.default_headers + cors_headers(request, self.limits.allowed_origins)
+        response, keeps_alive = refusal_of(request, error, headers)
         self.transport.write(response)
         self._awaited_s = None
         self.on_response_complete()

@@ -19,6 +19,7 @@ from nodes.actors.admission import Admission
 from nodes.config import Limits
 from nodes.errors import ConfigError
 from nodes.http_server.admitting_protocol import AdmittingHttpProtocol
+from nodes.http_server.cross_origin import CrossOrigin
 from nodes.http_server.http_protocol import LimitedHttpProtocol, close_idle_connections
 from nodes.http_server.listener import Listener
 from nodes.http_server.tls_listener import TlsListener, mutual_tls_context
@@ -94,6 +95,8 @@ def uvicorn_config(
     protocol = AdmittingHttpProtocol.with_limits(limits)
     if admission is not None:
         protocol.admission = admission
+    if limits.allowed_origins:
+        app = CrossOrigin(app, limits.allowed_origins)
     return uvicorn.Config(
         Unchunked(app if tls is None else InsistsOnTls(app)),
         interface="asgi3",

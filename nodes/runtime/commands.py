@@ -273,10 +273,19 @@ def node(
             "(docs/guides/correct_a_clock.md).",
         ),
     ] = False,
+    allow_origin: Annotated[
+        list[str] | None,
+        typer.Option(
+            envvar="RECARGA_ALLOWED_ORIGINS",
+            metavar="ORIGIN",
+            help="Origin of a browser app that may call this node (CORS), such as https://app.example.org. May be repeated.",
+        ),
+    ] = None,
 ) -> None:
     """Run a node until Ctrl-C or SIGTERM. It then finishes running requests and writes everything to disk."""
     survive_hangups()
     from nodes.history.archiver import archive_folder, parse_keep_history
+    from nodes.http_server.cross_origin import parse_origins
     from nodes.http_server.root_path import parse_root_path
     from nodes.node import Node
     from nodes.runtime.assembly import Settings
@@ -306,6 +315,7 @@ def node(
                     connection_limits(trusted_proxy, max_connections, max_connections_per_address),
                     bill_wait_s=bill_wait,
                     alert_offline_s=offline_alert,
+                    allowed_origins=parse_origins(allow_origin or ()),
                 ),
                 schedulers=_schedulers(scheduler or []),
                 keep_history_s=keep_s,

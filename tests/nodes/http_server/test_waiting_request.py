@@ -31,7 +31,7 @@ def post(*headers):
 async def site():
     """A server whose points have a backlog, and at which one request may wait for a point."""
     site = SimpleNamespace(has_backlog=True, served=[])
-    limits = Limits(mailbox_capacity=1)
+    limits = Limits(mailbox_capacity=1, allowed_origins=("https://app.test",))
     site.admission = Admission(NodeConfig("a", limits=limits), LiveClock(), lambda: site.has_backlog)
     writers = []
 
@@ -86,6 +86,14 @@ async def test_a_refusal_is_a_problem_and_the_connection_goes_on(site):
     writer.write(GET)
     assert (await head_of(reader)).startswith(b"HTTP/1.1 204")
     assert len(site.served) == 1
+
+
+async def test_only_a_page_of_an_allowed_origin_may_read_a_refusal(site):
+    reader, writer = await site.send(post(*EXPIRING, b"Origin: https://app.test"))
+    assert b"access-control-allow-origin: https://app.test\r\n" in await head_of(reader)
+    writer.write(post(*EXPIRING, b"Origin: https://app.test:8443"))
+    assert b"access-control" not in await head_of(reader)
+    assert site.served == []
 
 
 async def test_a_refusal_of_head_has_no_body_and_closes_the_connection_if_asked_to(site):
