@@ -1,6 +1,7 @@
 """Exception handlers: every error becomes problem details (RFC 9457)."""
 
 import logging
+import re
 from contextlib import suppress
 from typing import Any
 
@@ -11,6 +12,7 @@ from starlette.exceptions import HTTPException
 from starlette.types import ASGIApp, Receive, Scope, Send
 
 from nodes.api.request_handler import respond
+from nodes.domain.ids import POINT_ID_PATTERN, RESERVATION_ID_PATTERN, SESSION_ID_PATTERN, TRIP_ID_PATTERN
 from nodes.errors import RecargaError
 from nodes.responses.problems import (
     BAD_REQUEST,
@@ -29,6 +31,13 @@ _log = logging.getLogger(__name__)
 
 _BY_STATUS: dict[int, ProblemType] = {404: NOT_FOUND, 405: METHOD_NOT_ALLOWED, 413: BODY_TOO_LARGE}
 _ERRORS_MAX = 20
+_EXPECTED_IDS = {
+    POINT_ID_PATTERN: "a point's id with its node, such as server1.p02; GET /v1/points lists the ids",
+    RESERVATION_ID_PATTERN: "a reservation's id, such as server1.p02.r2-17",
+    SESSION_ID_PATTERN: "a session's id, such as server1.p02.s2-18",
+    TRIP_ID_PATTERN: "a trip's id, such as server1.trip.t2-5",
+}
+_OFFSET_WITHOUT_PLUS = re.compile(r"\d\d:\d\d(\.\d+)? \d\d(:?\d\d)?$")
 
 
 EXPECTED_ERRORS = (RequestValidationError, HTTPException, RecargaError)
@@ -79,13 +88,33 @@ def error_response(http: HttpRequest, error: Exception) -> Response:
     kind = _BY_STATUS.get(error.status_code, BAD_REQUEST)
     response = respond(problem(kind, f"{http.method} {http.url.path[:200]}: {error.detail}"))
     response.headers.update(error.headers or {})
+    if kind is METHOD_NOT_ALLOWED:
+        response.headers["Allow"] = ", ".join(sorted(_allowed_methods(http)))
     return response
+
+
+def _allowed_methods(http: HttpRequest) -> set[str]:
+    """Return the methods of all routes with the request's path. Starlette names only the first route's methods."""
+    routes = (route for route in http.app.routes if route.path_regex.match(http.scope["path"]))
+    methods = {method for route in routes for method in route.methods}
+    return methods | {"HEAD"} if "GET" in methods else methods
 
 
 def _field_error(item: Any) -> dict[str, str]:
     """Return the field and the message of a validation error, without the invalid input."""
     where = [str(part) for part in item["loc"] if part not in ("body", "query", "path", "header")]
-    message = str(item["msg"]).removeprefix("Value error, ")
     if item["type"] == "json_invalid":
         return {"field": "body", "message": f"invalid JSON: {item.get('ctx', {}).get('error', 'syntax error')}"}
-    return {"field": ".".join(where)[:200] or "body", "message": message[:500]}
+    return {"field": ".".join(where)[:200] or "body", "message": _message(item)[:500]}
+
+
+def _message(item: Any) -> str:
+    """Return the advice for a common mistake, or else pydantic's message."""
+    given = item.get("input")
+    if isinstance(given, bytes):  # FastAPI leaves a body of another content type unparsed
+        return "expected JSON; send the header Content-Type: application/json"
+    if expected := _EXPECTED_IDS.get(item.get("ctx", {}).get("pattern")):
+        return f"expected {expected}"
+    if item["loc"][0] == "query" and _OFFSET_WITHOUT_PLUS.search(str(given)):
+        return "a + in a query means a space; write the time's offset with %2B, such as %2B01:00"
+    return str(item["msg"]).removeprefix("Value error, ")
