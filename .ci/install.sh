@@ -25,11 +25,14 @@ install_python() {
     make PYTHON=build/python/bin/python .venv/bin/python
   fi
   make .venv/.dev .venv/.docs build/later/.run
+  # For tests/nodes/api/test_generated_clients.py. The generator needs an older Typer than Recarga's lock has.
+  .venv/bin/python -m venv --without-pip "$work/generator"
+  .venv/bin/python -m pip --python "$work/generator/bin/python" install --quiet --no-compile openapi-python-client==0.29.1
 }
 
-# A second library for charging stations: tests/nodes/stations/test_other_library.py.
+# A second library for charging stations (tests/nodes/stations/test_other_library.py), and a generator of clients.
 install_npm_packages() {
-  npm install --silent --no-audit --no-fund --prefix "$work/npm" ocpp-rpc@2.2.1
+  npm install --silent --no-audit --no-fund --prefix "$work/npm" ocpp-rpc@2.2.1 openapi-typescript@7.13.0 typescript@5.9.3
   make node_modules/.package-lock.json
 }
 

@@ -10,6 +10,7 @@ from starlette.routing import BaseRoute
 from starlette.types import ASGIApp, Receive, Scope, Send
 
 from nodes.api import errors
+from nodes.api.client_generators import fit_for_generators
 from nodes.api.documentation import DESCRIPTION, add_problem_schema, add_security, make_stream_valid
 from nodes.api.examples import add_examples
 from nodes.api.middleware.auth import AuthMiddleware, guard, permitted_roles
@@ -17,6 +18,7 @@ from nodes.api.middleware.body_limit import BodyLimit
 from nodes.api.middleware.csrf import CsrfProtection
 from nodes.api.middleware.direct_calls import DirectCalls
 from nodes.api.middleware.fair_share import FairShare
+from nodes.api.middleware.ignored_parameters import IgnoredParameters
 from nodes.api.middleware.journal_deadline import JournalDeadline
 from nodes.api.middleware.mount import Mount
 from nodes.api.middleware.reads import ReadRequests
@@ -116,9 +118,10 @@ def create_app(
         telemetry={"tracing": False, "metrics": False, "logs": False},
         separate_input_output_schemas=False,
         servers=[{"url": ".", "description": "the server that has sent this document"}],
-        license_info={"name": "MIT"},
+        license_info={"name": "MIT", "identifier": "MIT"},
     )
     roles_of = None if authenticator is None else partial(permitted_roles, seed_contract=seed_contract)
+    app.add_middleware(IgnoredParameters)  # may be innermost, because a request with a query is no direct call
     app.add_middleware(DirectCalls, routes=app.router.routes, permitted=roles_of)
     app.add_middleware(FairShare, node=node, routes=app.router.routes)
     limits = node.config.limits
@@ -150,6 +153,7 @@ def create_app(
             add_problem_schema(document())
             add_security(document())
             make_stream_valid(document())
+            fit_for_generators(document())
         add_examples(document(), node.clock.now_ms())
         return document()
 

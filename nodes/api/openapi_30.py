@@ -8,7 +8,7 @@ from typing import Any
 from nodes.domain.json_object import Json
 
 _NULL = {"type": "null"}
-_LEFT_OUT = ("propertyNames", "patternProperties", "ge", "le")
+_LEFT_OUT = ("propertyNames", "patternProperties")
 """Constraints that 3.0 doesn't know. Without them, a schema accepts more values than the node does."""
 
 
@@ -17,6 +17,7 @@ def as_openapi_30(document: Json) -> Json:
     schemas = {name: _schema(schema) for name, schema in document["components"]["schemas"].items()}
     return document | {
         "openapi": "3.0.3",
+        "info": document["info"] | {"license": {"name": document["info"]["license"]["name"]}},
         "paths": _with_converted_schemas(document["paths"]),
         "components": document["components"] | {"schemas": schemas},
     }

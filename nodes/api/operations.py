@@ -16,6 +16,8 @@ from functools import cache, cached_property, partial
 from typing import Any, TypeVar
 
 from fastapi import APIRouter
+from fastapi.dependencies.utils import get_flat_params
+from fastapi.params import Header, Path
 from fastapi.routing import APIRoute
 from starlette.routing import compile_path
 
@@ -74,6 +76,12 @@ class Operation(APIRoute):
     def _analysed(self) -> APIRoute:
         return APIRoute(self.path, self.endpoint, methods=self.methods, **self._options)
 
+    @cached_property
+    def query_names(self) -> list[str]:
+        """The names of the operation's query parameters."""
+        fields = get_flat_params(self.dependant)  # the members of a query's model are plain fields, not ``Query``
+        return [field.alias for field in fields if not isinstance(field.field_info, Path | Header)]
+
     def __getattr__(self, name: str) -> Any:
         return getattr(self._analysed, name)
 
@@ -117,6 +125,8 @@ class Operations:
         """
         docs = docs or {}
         responses: Responses = returns if isinstance(returns, dict) else success(returns, point=False)
+        # FastAPI documents this status in any case. With its default, an operation that creates has an untyped 200.
+        options.setdefault("status_code", min(responses, default=None))
         if has_problems:
             is_command = IF_MATCH_HEADER in docs.get("parameters", ())
             of_body = ("body-too-large",) if method in _WITH_BODY else ()

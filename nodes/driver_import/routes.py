@@ -6,6 +6,7 @@ from dataclasses import asdict
 from fastapi import APIRouter, Response
 from fastapi import Request as HttpRequest
 
+from nodes.api.documentation import FILE_CONTENT
 from nodes.api.middleware.caller import caller_of
 from nodes.api.operations import OPERATORS, Operations
 from nodes.api.request_handler import RequestHandler, ok
@@ -24,8 +25,7 @@ from nodes.drivers.routes.accounts import all_drivers, drivers_in_memory
 from nodes.responses.answer import Answer
 from nodes.util.long_work import in_thread, paced
 
-_FILE = {"schema": {"type": "string"}, "example": "name,email\nana,ana@example.com\n"}
-_FILE_BODY = {"requestBody": {"required": True, "content": {"text/csv": _FILE, "application/octet-stream": _FILE}}}
+_FILE_BODY = {"requestBody": {"required": True, "content": FILE_CONTENT}}
 
 
 def import_router(handler: RequestHandler, blocks: Blocks, contacts: Iterable[Contact]) -> APIRouter:

@@ -2,7 +2,7 @@
 
 from typing import Annotated
 
-from pydantic import Field
+from pydantic import ConfigDict, Field
 
 from nodes.api.schemas.fields import Body, DriverId, Millis, NodeId, Text
 from nodes.api.schemas.responses import AnswerModel, MissingAnswer
@@ -129,6 +129,7 @@ class ReceiptAnswer(AnswerModel):
 
     # Two models have this name, so their released names in OpenAPI include the module.
     __module__ = "nodes.api.schemas._drivers"
+    model_config = ConfigDict(title="NoticesReceiptAnswer")
     refused: list[int] = Field(
         description="indexes in the request's `items` of the notices whose signature this node doesn't accept"
     )

@@ -26,8 +26,8 @@ class DirectCalls:
     """ASGI middleware: directly calls endpoints that take no more than an id in the path, a JSON body and the request.
 
     Unusual requests go on to FastAPI, so that all errors have a single source: an invalid id or body, another content
-    type, a query, a role without permission. This middleware must be the innermost, so that all others apply both to
-    direct calls and to FastAPI's routes.
+    type, a query, a role without permission. Middleware that shall apply both to direct calls and to FastAPI's routes
+    must enclose this middleware.
     """
 
     def __init__(

@@ -8,7 +8,7 @@ from fastapi import APIRouter, Path, Query, Response
 from fastapi import Request as HttpRequest
 from fastapi.responses import StreamingResponse
 
-from nodes.api.documentation import Responses
+from nodes.api.documentation import FILE_CONTENT, Responses
 from nodes.api.middleware.caller import check_token_for
 from nodes.api.operations import OPERATORS, Operations
 from nodes.api.parameters import OnlyThisNode, invalid
@@ -24,7 +24,9 @@ _EXAMPLE = (
     '"started_ms":1793602800000}}\n{"end":"node","rows":1}\n'
 )
 _CONTENT = {_LINES_TYPE: {"schema": {"type": "string"}, "example": _EXAMPLE}}
-_LINES: Responses = {200: {"description": "Lines of JSON", "content": _CONTENT}}
+_LINES: Responses = {
+    200: {"description": f"Lines of JSON, always as `{_LINES_TYPE}`", "content": _CONTENT | FILE_CONTENT}
+}
 
 
 def export_router(handler: RequestHandler) -> APIRouter:

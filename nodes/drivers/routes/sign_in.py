@@ -70,7 +70,6 @@ def session_router(handler: RequestHandler, blocks: Blocks) -> APIRouter:
         EVERYBODY,
         nothing("Signed in: the cookie `recarga_session_<port>` is set"),
         is_forwarded=False,
-        status_code=204,
     )
     async def sign_in(http: HttpRequest, body: SignInBody | None = None) -> Response:
         """Sets a session cookie for the token, which is sent as `Authorization: Bearer` or in the body.
@@ -97,7 +96,7 @@ def session_router(handler: RequestHandler, blocks: Blocks) -> APIRouter:
         left_s = (principal.expires_ms - handler.node.clock.now_ms()) // 1000
         return with_cookie(http, token, left_s)
 
-    @api.delete("", "signOut", "Sign out", EVERYBODY, nothing("The cookie is deleted"), status_code=204)
+    @api.delete("", "signOut", "Sign out", EVERYBODY, nothing("The cookie is deleted"))
     async def sign_out(http: HttpRequest) -> Response:
         """Deletes the session cookie.
 
