@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Any
 from urllib.error import HTTPError
 from urllib.parse import quote
-from urllib.request import Request, urlopen
+from urllib.request import ProxyHandler, Request, build_opener
 
 from fastapi import APIRouter, FastAPI, HTTPException
 from pydantic import BaseModel
@@ -72,8 +72,9 @@ def cancel(point: str, driver: str) -> None:
 
 def ask_peer(method: str, point: str, driver: str) -> None:
     """Pass a request on to the other company."""
+    request = Request(f"{PEER}/points/{quote(point)}/{quote(driver)}", method=method)  # noqa: S310 - the operator sets PEER
     try:
-        urlopen(Request(f"{PEER}/points/{quote(point)}/{quote(driver)}", method=method), timeout=10).close()  # noqa: S310 - the operator sets PEER
+        build_opener(ProxyHandler({})).open(request, timeout=10).close()  # directly, whatever HTTP_PROXY says
     except HTTPError as error:
         raise HTTPException(error.code, "refused by the other company") from error
     except OSError as error:

@@ -10,6 +10,7 @@ from yarl import URL
 from nodes.errors import ConfigError
 from nodes.ports import WebRequest, WebResponse
 from nodes.util.http_headers import retry_after_s
+from nodes.util.process import is_this_machine
 from nodes.version import VERSION
 
 if TYPE_CHECKING:
@@ -86,10 +87,10 @@ class HttpWeb:
 def proxy_for(url: URL) -> URL | None:
     """Return the proxy of ``HTTP_PROXY`` or ``HTTPS_PROXY``, unless ``NO_PROXY`` names the host. Raises ``ConfigError``.
 
-    aiohttp's ``trust_env`` would also send the passwords of ``.netrc``.
+    Loopback is reached directly. aiohttp's ``trust_env`` would also send the passwords of ``.netrc``.
     """
     text = request.getproxies_environment().get(url.scheme)
-    if text is None or request.proxy_bypass(f"{url.host}:{url.port}"):
+    if text is None or is_this_machine(url.host or "") or request.proxy_bypass(f"{url.host}:{url.port}"):
         return None
     with suppress(ValueError):
         proxy = URL(text if "://" in text else f"http://{text}")

@@ -28,6 +28,7 @@ from sim.calibration.loads import LOCKING, PEER, CalibrationError, Load, Loads, 
 from sim.calibration.processes import asleep_s, child_pids, process_cpu_s, wakes
 from sim.city.city import City
 from sim.client.target import NoAnswerError, NotSentError
+from sim.http_sessions import direct_session
 from sim.scenario.cpu import PROFILE_VERSION, CpuProfile, LoopCosts, WriterCosts
 from sim.scenario.distribution import Distribution
 from sim.worlds.http_target import HttpTarget
@@ -102,7 +103,7 @@ async def _observe(
     city = calibration_city()
     async with AsyncExitStack() as stack:
         broker_port, urls, pids = await _start_processes(city, folder, stack)
-        session = await stack.enter_async_context(aiohttp.ClientSession())
+        session = await stack.enter_async_context(direct_session())
         target = HttpTarget(urls, _CONNECTIONS)
         stack.push_async_callback(target.close)
         loads = Loads(city, target)

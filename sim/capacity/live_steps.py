@@ -17,6 +17,7 @@ from sim.capacity.plan import LOWEST_RATE, WARM_UP_S, CapacityPlan
 from sim.capacity.steps import Warn
 from sim.city.far_points import area_of
 from sim.city.generated_points import Place
+from sim.http_sessions import direct_session
 from sim.measure.recording import Recording
 from sim.runs.event_loop import run_loop
 from sim.runs.local_run import LocalRun
@@ -151,7 +152,7 @@ class LivePlayer:
         await asyncio.sleep(WARM_UP_S / 2)  # the first progress comes a moment after the first vehicle
         urls = run.urls if isinstance(run, LocalRun) else self._urls
         timeout = aiohttp.ClientTimeout(total=_SCRAPE_TIMEOUT_S)
-        async with aiohttp.ClientSession(timeout=timeout, headers=self._plan.credentials.operator) as session:
+        async with direct_session(timeout=timeout, headers=self._plan.credentials.operator) as session:
             own = cpu_times()
             reading = asyncio.gather(*(_scrape(session, url) for url in urls.values()))
             before, _ = await asyncio.gather(reading, asyncio.sleep(self._plan.step_s))

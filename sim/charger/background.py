@@ -19,6 +19,7 @@ from sim.charger.station import Model, Station
 from sim.charger.v16 import Dialect16
 from sim.charger.v201 import Dialect201
 from sim.errors import LaboratoryError
+from sim.http_sessions import direct_session
 
 DRIVERS = ("ana", "bruno", "carla", "davi", "elisa", "felipe", "gabi", "heitor")
 """Names of the demo drivers. A driver's card has the driver's name; a guest's card also has the station's id."""
@@ -169,7 +170,7 @@ async def _register(plan: StationPlan) -> None:
 
     Sessions left open by an earlier, killed start are stopped.
     """
-    async with aiohttp.ClientSession(timeout=aiohttp.ClientTimeout(total=10)) as session:
+    async with direct_session(timeout=aiohttp.ClientTimeout(total=10)) as session:
 
         async def ask(method: str, path: str, body: Any = None, url: str = plan.node_url) -> Any:
             async with session.request(

@@ -9,21 +9,25 @@ from collections.abc import Callable
 from contextlib import suppress
 from random import uniform
 from typing import Literal
-from urllib.parse import quote
+from urllib.parse import quote, urlsplit
+from urllib.request import getproxies, proxy_bypass
 
 from websockets.asyncio.client import ClientConnection, connect
 from websockets.exceptions import (
     ConnectionClosed,
     InvalidHandshake,
     InvalidMessage,
+    InvalidProxy,
     InvalidStatus,
     InvalidURI,
     NegotiationError,
+    ProxyError,
 )
 from websockets.typing import Subprotocol
 
 from nodes.redaction import redacted_url
 from nodes.util.backoff import backoff
+from nodes.util.process import is_this_machine
 from sim.charger.station import ABNORMAL_CLOSURE, Station
 from sim.errors import LaboratoryError
 
@@ -55,6 +59,15 @@ class ConnectError(LaboratoryError):
 
 class PasswordRefused(ConnectError):
     """The central system refuses the station's name or password."""
+
+
+class ProxyFailed(ConnectError):
+    """The proxy between the station and the central system can't be used."""
+
+    @property
+    def reason(self) -> str:
+        """The kind of failure in a few words, for counting."""
+        return "proxy failed"
 
 
 class _SocketLink:
@@ -103,6 +116,7 @@ class Client:
         self._station = station
         self._tls = tls
         self._url = f"{url.rstrip('/')}/{quote(station.model.id, safe='')}"
+        self._proxy_variable = _proxy_variable(self._url)
         self._shown = redacted_url(self._url)
         self._tell = tell
         self._socket: ClientConnection | None = None
@@ -170,11 +184,16 @@ class Client:
                 subprotocols=[protocol],
                 additional_headers={"Authorization": f"Basic {credentials}"} if password else None,
                 compression=None,
+                proxy=True if self._proxy_variable else None,
                 ssl=self._tls or (self.trust if self._url.startswith("wss:") else None),
                 open_timeout=_HANDSHAKE_MAX_S,
                 close_timeout=_CLOSE_MAX_S,
                 ping_interval=self._station.configuration.number("WebSocketPingInterval") or None,
             )
+        except (InvalidProxy, ImportError):  # the first quotes the password; SOCKS needs a further package
+            raise self._proxy_failed("expected http://[user:password@]host:port") from None
+        except ProxyError as error:
+            raise self._proxy_failed(str(error)) from error
         except InvalidStatus as error:
             raise _refused(self._shown, error.response.status_code, station_id, protocol) from error
         except NegotiationError as error:
@@ -187,24 +206,34 @@ class Client:
         except InvalidHandshake as error:
             raise ConnectError(f"{self._shown} is no WebSocket: {error}") from error
         except TimeoutError as error:
-            raise ConnectError(f"{self._shown}: no response within {_HANDSHAKE_MAX_S:.0f} s") from error
+            way = f" through the proxy of {self._proxy_variable}" if self._proxy_variable else ""
+            raise ConnectError(f"{self._shown}: no response{way} within {_HANDSHAKE_MAX_S:.0f} s") from error
         except ssl.SSLCertVerificationError as error:
             message = (
                 f"{self._shown}: its certificate isn't trusted ({error.verify_message}); SSL_CERT_FILE names your CA"
             )
             raise ConnectError(message) from error
         except OSError as error:
-            if isinstance(error, ConnectionResetError) and self._tls is not None:
-                raise self._closed_after_tls() from error
-            reason = os.strerror(error.errno) if error.errno and error.errno > 0 else error.strerror or str(error)
-            reason = reason or "the server has closed the connection"
-            raise ConnectError(f"{self._shown} is unreachable: {reason}") from error
+            raise self._unreachable(error) from error
         except (InvalidURI, ValueError):  # their texts quote the URL
             raise ConnectError(f"{self._shown}: expected ws://host:port/path or wss://host:port/path") from None
         if socket.subprotocol != protocol:
             await socket.close(1002, "no common subprotocol")
             raise ConnectError(f"{self._shown} doesn't speak {protocol}")
         return socket
+
+    def _unreachable(self, error: OSError) -> ConnectError:
+        if isinstance(error, ConnectionResetError) and self._tls is not None:
+            return self._closed_after_tls()
+        reason = os.strerror(error.errno) if error.errno and error.errno > 0 else error.strerror or str(error)
+        reason = reason or "the server has closed the connection"
+        if self._proxy_variable and not isinstance(error, ssl.SSLError):  # TLS is spoken with the central system
+            return self._proxy_failed(reason)
+        return ConnectError(f"{self._shown} is unreachable: {reason}")
+
+    def _proxy_failed(self, reason: str) -> ProxyFailed:
+        advice = "NO_PROXY lists the hosts that are reached directly"
+        return ProxyFailed(f"{self._shown}: the proxy of {self._proxy_variable} has failed ({reason}); {advice}")
 
     def _closed_after_tls(self) -> ConnectError:
         """Return the error for a connection that the server closed right after the TLS handshake.
@@ -245,3 +274,16 @@ def _refused(url: str, status: int, station_id: str, protocol: str) -> ConnectEr
         404: ": wrong path or id",
     }
     return ConnectError(f"{url} refuses the connection with HTTP {status}{hints.get(status, '')}")
+
+
+def _proxy_variable(url: str) -> str | None:
+    """Return the variable whose proxy websockets takes for a URL. None: no proxy applies, or the host is this machine."""
+    try:
+        parts = urlsplit(url)
+    except ValueError:  # connecting reports the URL
+        return None
+    if is_this_machine(parts.hostname or "") or proxy_bypass(parts.netloc.rpartition("@")[2]):
+        return None
+    schemes = ("wss", "socks", "https") if parts.scheme == "wss" else ("ws", "socks", "https", "http")
+    proxies = getproxies()
+    return next((f"{scheme.upper()}_PROXY" for scheme in schemes if scheme in proxies), None)

@@ -5,11 +5,11 @@ from collections.abc import AsyncGenerator, Iterable
 from contextlib import asynccontextmanager
 from email import message_from_bytes, policy
 
-import aiohttp
 from aiosmtpd.smtp import SMTP, Envelope
 
 from sim.charger.background import DRIVERS
 from sim.cli.terminal import console, say
+from sim.http_sessions import direct_session
 
 _DOMAIN = "recarga.example"
 
@@ -42,7 +42,7 @@ async def printing_mail(*, json: bool) -> AsyncGenerator[dict[str, str]]:
 
 async def give_addresses(urls: Iterable[str]) -> None:
     """Give each demo driver without an email address an address, at each node."""
-    async with aiohttp.ClientSession() as session:
+    async with direct_session() as session:
         for url in urls:
             for driver_id in DRIVERS:
                 path = f"{url}/v1/contacts/{driver_id}"

@@ -176,9 +176,9 @@ async def _run_network(
 
 async def _make_partners(urls: dict[str, str]) -> None:
     """Let all companies accept each other's drivers. Existing terms from an earlier start are left unchanged."""
-    import aiohttp
+    from sim.http_sessions import direct_session
 
-    async with aiohttp.ClientSession(raise_for_status=True) as session:
+    async with direct_session(raise_for_status=True) as session:
         for node_id, url in urls.items():
             async with session.get(f"{url}/v1/partners") as response:
                 stated = {item["node"] for item in (await response.json())["items"] if item["own"]}

@@ -16,6 +16,7 @@ import orjson
 from yarl import URL
 
 from sim.errors import TargetError
+from sim.http_sessions import direct_session
 from sim.outside.corking import new_socket
 from sim.outside.hiding import Secrets
 
@@ -282,10 +283,9 @@ async def _read(response: aiohttp.ClientResponse) -> str:
 
 def open_session() -> aiohttp.ClientSession:
     """Return a session that shares no cookies, and never lets a request wait for a connection."""
-    session = aiohttp.ClientSession(
+    session = direct_session(
         # Servers close idle connections after 2 s or more; a request that meets the closing would be lost.
         connector=aiohttp.TCPConnector(limit=0, keepalive_timeout=1, socket_factory=new_socket),
-        cookie_jar=aiohttp.DummyCookieJar(),
     )
     # aiohttp would repeat a PUT or DELETE whose response was lost, and the refusal of that would hide the grant.
     session._retry_connection = False  # noqa: SLF001 - it has no option for that

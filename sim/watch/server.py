@@ -19,6 +19,7 @@ from fastapi.responses import FileResponse, HTMLResponse
 from fastapi.sse import EventSourceResponse, ServerSentEvent
 
 from sim.history import Json
+from sim.http_sessions import direct_session
 from sim.measure.timeline import has_times_of_day
 from sim.runs.run_folder import RunFolder
 from sim.runs.spectator import Order
@@ -68,7 +69,7 @@ class WatchedRun:
     async def record_frames(self) -> None:
         """Build a frame whenever the frame's period has passed, and the remaining frames when the run has ended."""
         timeout = aiohttp.ClientTimeout(total=_METRICS_S)
-        async with aiohttp.ClientSession(headers=self._headers, timeout=timeout) as session:
+        async with direct_session(headers=self._headers, timeout=timeout) as session:
             with self.folder.history.open("rb") as history:
                 while not self.has_ended:
                     elapsed_s = self.progress["elapsed_s"] or 0

@@ -16,6 +16,7 @@ from nodes.util.clocks import ClockRate
 from sim.archives import FOLDER
 from sim.city.city import City
 from sim.city.power_setup import own_schedulers
+from sim.http_sessions import direct_session
 from sim.processes.python import usable_cores
 from sim.scenario.faults import BrokerFault, Fault, OneWay, Partition
 from sim.worlds.credentials import Credentials
@@ -275,7 +276,7 @@ async def wait_until_points_are_known(
 ) -> None:
     """Wait until every node holds its share of a network's points. Raises ``ChildError`` after ``timeout_s``."""
     deadline_s = time.monotonic() + timeout_s
-    async with aiohttp.ClientSession(headers=headers) as session:
+    async with direct_session(headers=headers) as session:
         for node_id, url in urls.items():
             while not await _has_its_share(session, url, len(urls), total):
                 if time.monotonic() > deadline_s:

@@ -7,6 +7,8 @@ from typing import Any
 
 import aiohttp
 
+from sim.http_sessions import direct_session
+
 _POLL_S = 0.1
 _TIMEOUT_S = 5.0
 _PAGE = 500
@@ -51,7 +53,7 @@ async def wait_for_convergence(
 
 def polling_session(headers: Mapping[str, str] | None) -> aiohttp.ClientSession:
     """Return a session for short requests to the nodes, with an operator's headers."""
-    return aiohttp.ClientSession(timeout=aiohttp.ClientTimeout(total=_TIMEOUT_S), headers=headers)
+    return direct_session(timeout=aiohttp.ClientTimeout(total=_TIMEOUT_S), headers=headers)
 
 
 async def stops_in_doubt(session: aiohttp.ClientSession, urls: Mapping[str, str]) -> int | None:

@@ -16,6 +16,7 @@ from sqlalchemy import create_engine, inspect
 
 from nodes.store.models import Row
 from nodes.store.sqlite.file import sqlite_url
+from sim.http_sessions import direct_session
 from sim.scenario.faults import Crash, Failover, Fault, Pause, Takeover
 from sim.worlds.local import LocalWorld
 from sim.worlds.postgres import Replicated, Unavailable, find_postgres, replicated
@@ -217,7 +218,7 @@ class StandbyWorld(LocalWorld):
         """
         pair = self._pairs[node_id]
         deadline_s = time.monotonic() + _PAIR_S
-        async with aiohttp.ClientSession(timeout=aiohttp.ClientTimeout(total=1)) as session:
+        async with direct_session(timeout=aiohttp.ClientTimeout(total=1)) as session:
             while set(statuses := [await process.status(session) for process in pair]) != {200, 503}:
                 has_ended = not is_supervised and any(process.pid is None for process in pair)
                 if has_ended or time.monotonic() > deadline_s:

@@ -16,6 +16,7 @@ from nodes.domain.ids import owner_of
 from sim.background.station_drivers import StationDriver
 from sim.city.city import City, CityStation
 from sim.history import Json
+from sim.http_sessions import direct_session
 from sim.scenario.stations import Stations
 from sim.worlds.remote import RemoteError, points_of
 from sim.worlds.stations import StationAccount, driver_numbers, has_card
@@ -165,7 +166,7 @@ class StationRegistry:
         return [f"{len(left):,} of this run's stations, cards and points could not be removed, such as /v1/{example}"]
 
     def _session(self) -> aiohttp.ClientSession:
-        return aiohttp.ClientSession(timeout=aiohttp.ClientTimeout(_TIMEOUT_S), headers=self._headers)
+        return direct_session(timeout=aiohttp.ClientTimeout(_TIMEOUT_S), headers=self._headers)
 
     async def _for_all(self, items: Iterable[T], step: Callable[[aiohttp.ClientSession, T], Awaitable[None]]) -> None:
         """Run ``step`` for each item, several at a time.

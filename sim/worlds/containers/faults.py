@@ -7,6 +7,7 @@ from contextlib import suppress
 
 import aiohttp
 
+from sim.http_sessions import direct_session
 from sim.scenario.faults import Fault, Partition
 from sim.scenario.quantities import BROKER, VEHICLES
 from sim.worlds.containers.docker import Container, DockerError, connect, docker, inspected
@@ -148,7 +149,7 @@ class ContainerFaults:
     async def _wait_until_ready(self, node_id: str) -> None:
         """Wait until a restarted node answers, unless another fault keeps the node from answering."""
         until_s = time.monotonic() + _RESTART_S
-        async with aiohttp.ClientSession(timeout=aiohttp.ClientTimeout(total=5)) as session:
+        async with direct_session(timeout=aiohttp.ClientTimeout(total=5)) as session:
             while self._wanted_state(node_id) == "running" and node_id not in self._islands:
                 with suppress(aiohttp.ClientError, TimeoutError):
                     async with session.get(f"{self._urls[node_id]}/healthz"):

@@ -8,13 +8,18 @@ from email.utils import formatdate
 from pathlib import Path
 
 import pytest
+from yarl import URL
 
 from nodes.errors import ConfigError
 from nodes.ports import Outcome
+from nodes.runtime.http_web import proxy_for
 from nodes.runtime.webhook_receivers import read_receivers
 from nodes.util.http_headers import retry_after_s
 from tests import refusing
 from tests.nodes.alerts.alerting import SECRET
+
+ELSEWHERE = "http://hooks.invalid/hook"
+"""An address whose name nobody looks up, because only the test's proxy gets the request."""
 
 
 class Server:
@@ -53,30 +58,31 @@ async def test_the_proxy_of_the_scheme_gets_its_own_password_and_none_of_netrc(
     (tmp_path / "netrc").write_text("default login ana password s3cret")
     monkeypatch.setenv("NETRC", str(tmp_path / "netrc"))
     monkeypatch.setenv("HTTP_PROXY", f"bia:s3cret@{server.address}")
-    assert await post(f"http://{refusing.ADDRESS}/hook") == Outcome(204)
-    assert server.heads[0].startswith(f"POST http://{refusing.ADDRESS}/hook ")
+    assert await post(ELSEWHERE) == Outcome(204)
+    assert server.heads[0].startswith(f"POST {ELSEWHERE} ")
     assert "\nProxy-Authorization: Basic YmlhOnMzY3JldA==" in server.heads[0]
     assert "\nAuthorization" not in server.heads[0]
 
     server.response = "407 Proxy Authentication Required"
     monkeypatch.setenv("https_proxy", f"http://bia:s3cret@{server.address}")
-    assert await post(f"https://{refusing.ADDRESS}/") == Outcome(None, "the proxy refuses the connection: HTTP 407")
-    assert server.heads[1].startswith(f"CONNECT {refusing.ADDRESS} ")
+    assert await post("https://hooks.invalid/") == Outcome(None, "the proxy refuses the connection: HTTP 407")
+    assert server.heads[1].startswith("CONNECT hooks.invalid:443 ")
 
 
 async def test_no_proxy_is_followed_and_errors_hide_the_password(
     server: Server, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("HTTP_PROXY", f"http://bia:s3cret@{refusing.ADDRESS}")
-    failed = repr(await post(f"http://{server.address}/hook"))
+    failed = repr(await post(ELSEWHERE))
     assert ("no connection to the proxy" in failed, "s3cret" in failed) == (True, False)
     monkeypatch.setenv("HTTP_PROXY", f"socks5://bia:s3cret@{refusing.ADDRESS}")
     with pytest.raises(
         ConfigError, match=r"^HTTP_PROXY: expected http://\[user:password@\]host:port, for --webhook and OCPI$"
     ):
-        await post(f"http://{server.address}/hook")
-    monkeypatch.setenv("NO_PROXY", "example.org, 127.0.0.1")
-    assert await post(f"http://{server.address}/hook") == Outcome(204)
+        await post(ELSEWHERE)
+    assert await post(f"http://{server.address}/hook") == Outcome(204), "loopback needs no NO_PROXY"
+    monkeypatch.setenv("NO_PROXY", "example.org, hooks.invalid")
+    assert proxy_for(URL(ELSEWHERE)) is None
 
 
 async def test_a_receiver_may_name_the_end_of_its_pause(server: Server) -> None:

@@ -11,10 +11,11 @@ from typing import Any
 import pytest
 
 from nodes.util.clocks import LiveClock
-from sim.charger.client import Client
+from sim.charger.client import Client, ProxyFailed
 from sim.charger.station import Model, Station
 from sim.charger.v16 import Dialect16
 from sim.cli import app
+from tests import refusing
 from tests.cli_runner import CliRunner
 from tests.sim.charger.library_central import central_system
 
@@ -128,6 +129,33 @@ async def test_what_prevents_a_connection_is_said_in_one_line():
             "",
             f"recarga: {url}/CP1 is unreachable: Connection refused\n",
         )
+
+
+async def test_loopback_is_reached_directly_and_a_failed_proxy_is_named(monkeypatch):
+    """Nobody looks up the name ``central.invalid``, because only the test's own proxies are asked."""
+
+    async def failure(proxy):
+        monkeypatch.setenv("HTTP_PROXY", proxy)
+        with pytest.raises(ProxyFailed) as raised:
+            await Client(Station(Model("CP1"), LiveClock(), Dialect16), "ws://central.invalid", print).run()
+        assert "s3cret" not in str(raised.value)
+        return str(raised.value)
+
+    async def refuse(reader, writer):
+        await reader.readuntil(b"\r\n\r\n")
+        writer.write(b"HTTP/1.1 407 No\r\nContent-Length: 0\r\n\r\n")
+        writer.close()
+
+    for name in [name for name in os.environ if name.lower().endswith("_proxy")]:
+        monkeypatch.delenv(name)
+    async with await asyncio.start_server(refuse, "127.0.0.1") as proxy:
+        assert "HTTP 407" in await failure(f"http://bia:s3cret@127.0.0.1:{proxy.sockets[0].getsockname()[1]}")
+    assert "expected http://" in await failure(f"ftp://bia:s3cret@{refusing.ADDRESS}")
+    assert "the proxy of HTTP_PROXY has failed (Connection refused)" in await failure(refusing.URL)
+    async with central_system("ocpp1.6") as central:
+        options = ["--password", "secret", "--energy", "1", "--speed", "200", "--once"]
+        code, _, err = await result_of(await charger("--url", central.url, *options))
+    assert code == 0, err
 
 
 async def test_commands_are_taken_from_a_terminal():
