@@ -18,6 +18,8 @@ from fastapi.routing import APIRoute
 from paho.mqtt import client as paho
 from simpy import Environment, Event, Process
 from simpy.events import NORMAL
+from sqlalchemy import create_engine, text
+from sqlalchemy.util import LRUCache
 from starlette.middleware.errors import ServerErrorMiddleware
 from starlette.middleware.gzip import GZipMiddleware
 from starlette.routing import Route
@@ -36,12 +38,6 @@ AIOMQTT = f"aiomqtt {version('aiomqtt')}"
 AMQTT = f"amqtt {version('amqtt')}"
 SIMPY = f"SimPy {version('simpy')}"
 ASYNCIO = f"asyncio of Python {python_version()}"
-
-
-async def test_aiohttp_can_be_told_not_to_repeat_a_request() -> None:
-    """Used by ``sim.outside.http``."""
-    async with aiohttp.ClientSession() as session:
-        assert session._retry_connection is True, f"aiohttp {version('aiohttp')}"
 
 
 class SinkTransport(asyncio.Transport):
@@ -296,6 +292,40 @@ def test_a_simpy_process_takes_each_step_in_a_method_that_can_be_overridden():
     environment = Environment()
     environment.run(Watched(environment, (environment.timeout(delay) for delay in (1, 2))))
     assert times == [0, 1, 3], f"{SIMPY}: Process._resume has changed, which OwnProcess overrides"
+
+
+def test_a_simpy_process_keeps_its_generator():
+    generator = (None for _ in ())
+    why = f"{SIMPY}: Process._generator is gone, by which OwnProcess names the line of a user's mistake"
+    assert Process(Environment(), generator)._generator is generator, why
+
+
+async def test_an_awaited_future_is_marked_as_blocking_until_its_task_takes_it():
+    future = asyncio.get_running_loop().create_future()
+    assert next(future.__await__()) is future
+    why = f"{ASYNCIO}: Future._asyncio_future_blocking has changed, which the engine resets as a task does"
+    assert future._asyncio_future_blocking is True, why
+    future._asyncio_future_blocking = False
+    assert not future._asyncio_future_blocking, why
+
+
+async def test_gather_has_no_callback_for_its_bookkeeping_that_the_virtual_loop_doesnt_know():
+    """Python 3.14 adds ``_discard_awaited_by``. An unknown callback would make a seed run differently."""
+    gathered = asyncio.gather(asyncio.sleep(0))
+    added = [getattr(callback, "func", callback) for callback, _ in gathered._callbacks or ()]
+    await gathered
+    known = getattr(asyncio.tasks, "_discard_awaited_by", None)
+    assert added == ([known] if known else []), f"{ASYNCIO}: gather adds {added}, which VirtualLoop doesn't know"
+
+
+def test_sqlalchemys_cache_is_bounded_and_takes_compiled_statements():
+    cache = LRUCache(2)
+    with create_engine("sqlite://", execution_options={"compiled_cache": cache}).connect() as connection:
+        for number in range(9):
+            connection.execute(text(f"select {number}"))
+        connection.invalidate()
+    why = f"SQLAlchemy {version('sqlalchemy')}: util.LRUCache has changed, in which all files share their statements"
+    assert 0 < len(cache) <= 3, why
 
 
 async def test_an_asyncio_task_knows_whether_its_error_was_read():

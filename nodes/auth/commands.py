@@ -1,6 +1,5 @@
 """``recarga keys``, ``recarga token`` and ``recarga invite``: manage a network's keys, and sign tokens and links."""
 
-import re
 import sys
 import time
 from json import dumps
@@ -14,6 +13,7 @@ from nodes.command_line import checked_node_id, errors
 from nodes.domain.ids import is_node_id
 from nodes.errors import ConfigError
 from nodes.requests.principal import SIGNED_IN, Role
+from nodes.util.durations import seconds_of
 
 if TYPE_CHECKING:
     from nodes.auth.revocations import Revocation
@@ -44,8 +44,8 @@ Kind = Annotated[
 ]
 
 _TOKEN_CHARS_MAX = 8_192
-_UNITS_S = {"s": 1, "m": 60, "h": 3_600, "d": 86_400}
-_TIME = re.compile(r"([1-9][0-9]{0,8})([smhd])")
+_INVITATION_S = 86_400
+"""Time within which an invitation must be used."""
 
 
 @keys.command()
@@ -151,7 +151,7 @@ def token(
     sub: Annotated[
         str, typer.Option(help="The token's subject: the id of a driver, operator, node, reader or charger.")
     ],
-    expires: Annotated[str, typer.Option(help="The token's lifetime: a number followed by s, m, h or d.")] = "12h",
+    expires: Annotated[str, typer.Option(help="The token's lifetime, such as 1h30m or 30d.")] = "12h",
     cluster: Annotated[str, typer.Option(envvar="RECARGA_CLUSTER", help="The network's name.")] = "recarga",
     node: Annotated[
         list[str] | None,
@@ -214,7 +214,7 @@ def invite(
         to = Grant(_cluster(cluster), Role.OPERATOR, sub, frozenset(node) if node else None)
         secret = Secret()
         now_s = int(time.time())
-        grant = new_grant(secret, to, now_s * 1000, DEVICE_S, node=at, use_by=now_s + _UNITS_S["d"])
+        grant = new_grant(secret, to, now_s * 1000, DEVICE_S, node=at, use_by=now_s + _INVITATION_S)
         chain = sign_grant(signing_key(key_file, (to.role, sub), to.nodes), grant)
         if len(chain) > CHAIN_CHARS_MAX:
             raise ConfigError("--node: too many for a cookie; name fewer, or none for all")
@@ -282,7 +282,7 @@ def _cluster(text: str) -> str:
 
 
 def _seconds(text: str) -> int:
-    match = _TIME.fullmatch(text)
-    if match is None:
-        raise ConfigError(f"--expires: expected a number and s, m, h or d, such as 12h, got {text[:40]!r}")
-    return int(match[1]) * _UNITS_S[match[2]]
+    seconds = round(seconds_of(text) or 0)
+    if seconds == 0:
+        raise ConfigError(f"--expires: expected a duration such as 12h, 1h30m or 30d, got {text[:40]!r}")
+    return seconds

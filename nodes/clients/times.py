@@ -7,15 +7,13 @@ from functools import lru_cache
 from zoneinfo import ZoneInfo
 
 from nodes.clients.errors import BadInput
+from nodes.util.durations import SECONDS_IN, seconds_of
 from nodes.util.iso_time import iso_time
 
 _TIME_OF_DAY = re.compile(r"(\d{1,2})(?:[:h](\d{2})|h)(?: ?([+-])(\d{2}):(\d{2}))?", re.ASCII)
 """Matches a time of day. The groups are hour and minute, and the sign, hours and minutes of the offset from UTC."""
-_DURATION = re.compile(
-    r"(?:(\d{1,3})d)?(?:(\d{1,4}(?:[.,]\d{1,2})?)h)?(?:(\d{1,5})(?:m|min|(?<=h\d\d)))?(?:(\d{1,6})s)?", re.ASCII
-)
-_UNITS_S = (86_400, 3_600, 60, 1)
-"""Seconds in a day, an hour, a minute and a second, in the order of the groups of ``_DURATION``."""
+_DURATION_S_MAX = 10 * SECONDS_IN["y"]
+"""Longest duration, which keeps every date that follows from it printable."""
 _GRACE_MS = 60_000
 """How far a typed time may lie in the past.
 
@@ -156,25 +154,22 @@ def parse_day(text: str) -> date:
 
 def parse_duration_ms(text: str) -> int:
     """Parse a duration above zero; a bare number is in minutes. Raises ``BadInput``."""
-    typed = "".join(text.lower().split())
-    found = _DURATION.fullmatch(f"{typed}m" if typed.isascii() and typed.isdecimal() else typed)
-    parts = () if found is None else found.groups(default="0")
-    total_s = sum(round(float(part.replace(",", ".")) * unit_s) for part, unit_s in zip(parts, _UNITS_S, strict=False))
-    if total_s == 0:
+    total_s = round(seconds_of(f"{text}m" if text.strip().isdecimal() else text) or 0)
+    if not 0 < total_s <= _DURATION_S_MAX:
         raise BadInput("bad.duration", typed=text[:40])
     return total_s * _MS
 
 
 def parse_duration_s(text: str) -> int:
     """Parse a duration in whole seconds that may be zero: ``0``, ``15m``, ``90d``. Raises ``BadInput``."""
-    return 0 if text.strip() == "0" else parse_duration_ms(text) // _MS
+    return 0 if text.strip() == "0" or seconds_of(text) == 0 else parse_duration_ms(text) // _MS
 
 
 def duration_text(seconds: int) -> str:
     """Format a duration in the form that ``parse_duration_s`` reads: 5400 -> 1h30m."""
     text = ""
     left = seconds
-    for unit, unit_s in zip("dhms", _UNITS_S, strict=True):
-        count, left = divmod(left, unit_s)
+    for unit in "dhms":
+        count, left = divmod(left, int(SECONDS_IN[unit]))
         text += f"{count}{unit}" if count else ""
     return text or "0"

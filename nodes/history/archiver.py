@@ -13,7 +13,6 @@ any disk:
 
 import asyncio
 import logging
-import re
 from collections import Counter
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
@@ -31,6 +30,7 @@ from nodes.ports import Clock, Store
 from nodes.store.journal import Journal
 from nodes.store.schema_version import SCHEMA_VERSION
 from nodes.util.backoff import backoff
+from nodes.util.durations import SECONDS_IN, seconds_of
 from nodes.util.trusted_clock import TrustedClock
 
 _log = logging.getLogger(__name__)
@@ -248,9 +248,7 @@ def _utc(at_ms: int) -> datetime:
 
 
 _DAY_S = 86_400
-_UNITS_S = {"s": 1, "h": 3_600, "d": _DAY_S, "w": 7 * _DAY_S, "y": 365 * _DAY_S}
-"""Seconds per unit of ``--keep-history``. There is no ``m``, which could mean minutes or months."""
-_KEEP_S_MAX = 1_000 * _UNITS_S["y"]
+_KEEP_S_MAX = 1_000 * SECONDS_IN["y"]
 
 
 def parse_keep_history(text: str, *, may_be_short: bool = False) -> int:
@@ -258,15 +256,14 @@ def parse_keep_history(text: str, *, may_be_short: bool = False) -> int:
 
     ``may_be_short`` allows less than a day, for the laboratory.
     """
-    match = re.fullmatch(r"([0-9]{1,12}) ?([shdwy])", text.strip().lower())
-    if match is None:
-        raise ConfigError(f"--keep-history: expected a whole number and h, d, w or y, such as 400d, got {text[:100]!r}")
-    keep_s = int(match[1]) * _UNITS_S[match[2]]
+    keep_s = seconds_of(text)
+    if keep_s is None:
+        raise ConfigError(f"--keep-history: expected a duration such as 400d, got {text[:100]!r}")
     if not (1 if may_be_short else _DAY_S) <= keep_s <= _KEEP_S_MAX:
         raise ConfigError(
-            f"--keep-history: expected 1d to 1000y, got {text!r}. To keep everything, leave the option out"
+            f"--keep-history: expected 1d to 1000y, got {text!r} (m means minutes). To keep everything, leave the option out"
         )
-    return keep_s
+    return round(keep_s)
 
 
 def archive_folder(archive: Path | None, data: Path | None) -> Path:

@@ -230,7 +230,7 @@ def _start_ms(text: str | None, zone: str | None) -> int:
 
 def _duration_ms(option: str, text: str | None) -> int:
     try:
-        seconds = 0 if text is None or re.fullmatch(r"0+(m|min|h|s)", text) else parse_duration_s(text)
+        seconds = 0 if text is None else parse_duration_s(text)
     except BadInput:
         raise ConfigError(f"{option}: expected a duration such as 90m or 1h30m, found {str(text)[:40]!r}") from None
     if seconds > _MAX_DAYS * 86_400:

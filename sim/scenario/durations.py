@@ -8,20 +8,10 @@ import re
 from fractions import Fraction
 
 from nodes.documents import Plain
+from nodes.util.durations import DURATION, SECONDS_IN, seconds_of
 
-_SECONDS_IN = {
-    "us": Fraction(1, 1_000_000),
-    "ms": Fraction(1, 1_000),
-    "s": Fraction(1),
-    "min": Fraction(60),
-    "m": Fraction(60),
-    "h": Fraction(3_600),
-    "d": Fraction(86_400),
-}
-"""Length of each unit of a duration, in seconds."""
-_PART = rf"([0-9]{{1,9}}(?:\.[0-9]{{1,9}})?) ?({'|'.join(_SECONDS_IN)})"
-DURATION_PATTERN = rf"^-?(?:{_PART} ?){{1,4}}$"
-"""Regular expression of a duration, for the loader and for the JSON Schema."""
+DURATION_PATTERN = rf"^-?{DURATION}$"
+"""Regular expression of a duration, for the JSON Schema."""
 RATE_PATTERN = r"^([0-9]{1,9}(?:\.[0-9]{1,9})?) ?/ ?(s|min|m|h|d)$"
 RATE_KEY = re.compile(r".*_per_(s|h)(?:our)?")
 """Matches the keys that want a rate. The group is the unit of time."""
@@ -50,7 +40,7 @@ def with_plain_durations(data: Plain, unit: str | None = None) -> Plain:
         }
     if isinstance(data, list):
         return [with_plain_durations(item, unit) for item in data]
-    if isinstance(data, str) and unit is not None and re.fullmatch(DURATION_PATTERN, data):
+    if isinstance(data, str) and unit is not None:
         return _in_unit(data, unit)
     return data
 
@@ -61,14 +51,16 @@ def _plain_rate(key: str, value: Plain) -> Plain:
     written = re.fullmatch(RATE_PATTERN, value) if isinstance(value, str) else None
     if wanted is None or written is None:
         return value
-    return _as_number(Fraction(written[1]) / _SECONDS_IN[written[2]] * _SECONDS_IN[wanted[1]])
+    return _as_number(Fraction(written[1]) / SECONDS_IN[written[2]] * SECONDS_IN[wanted[1]])
 
 
-def _in_unit(duration: str, unit: str) -> int | float:
-    """Return a duration as a number of ``unit``."""
-    seconds = sum(Fraction(number) * _SECONDS_IN[part_unit] for number, part_unit in re.findall(_PART, duration))
-    amount = seconds / _SECONDS_IN[unit]
-    return _as_number(-amount if duration.startswith("-") else amount)
+def _in_unit(text: str, unit: str) -> int | float | str:
+    """Return a duration as a number of ``unit``, and any other text unchanged."""
+    seconds = seconds_of(text.removeprefix("-"))
+    if seconds is None:
+        return text
+    amount = seconds / SECONDS_IN[unit]
+    return _as_number(-amount if text.startswith("-") else amount)
 
 
 def _as_number(amount: Fraction) -> int | float:

@@ -24,6 +24,7 @@ from pydantic import Field, GetJsonSchemaHandler, model_validator
 from pydantic_core import CoreSchema
 
 from nodes.documents.problems import suggestion
+from nodes.util.durations import DURATION, seconds_of
 from sim.scenario.economics import OF_ECONOMICS, PAYBACK
 from sim.scenario.limit_terms import (
     ACTIONS,
@@ -50,8 +51,7 @@ from sim.scenario.quantities import ScenarioModel, Seconds
 from sim.scenario.site_limits import OF_GROUPS, OF_POWER
 
 _OF_DISTRIBUTION = r"mean|min|max|p100|p\d\d?(?:_\d+)?"
-_SECONDS = r"(\d+(?:\.\d+)?)\s*(s|min|m|h)"
-_WINDOW = re.compile(rf"(?:\sfrom\s+{_SECONDS})?(?:\s+until\s+{_SECONDS})?$")
+_WINDOW = re.compile(rf"(?:\sfrom\s+({DURATION}))?(?:\s+until\s+({DURATION}))?$")
 _WINDOW_WORDS = {"after": "from", "since": "from", "before": "until", "till": "until"}
 """The words of a window, by the words that people try for them."""
 _RELATIONS = get_args(Relation)
@@ -64,7 +64,10 @@ _ERROR_FIGURES = ("errors", "error_rate")
 _EXAMPLES = "limits look like p95 < 200ms, error_rate < 1 % or served_share >= 90 %"
 _GROUP = r"(?:(?:site|class)\.[\w -]+\.)*"
 _NUMBER = re.compile(rf"(\d+(?:\.\d+)?(?:[eE][+-]?\d+)?)(?:\s*(%|(?:{'|'.join(UNITS)})(?![\w.(])))?")
-_TOKEN = re.compile(rf"\s*(?:{_NUMBER.pattern}|{_GROUP}[a-z][a-z0-9_]*(?:\.[A-Za-z0-9_]+)*|<=|>=|==|[<>()+*/-])")
+_WHOLE_DURATION = rf"{DURATION}(?![\w.(]| +\d)"
+_TOKEN = re.compile(
+    rf"\s*(?:{_WHOLE_DURATION}|{_NUMBER.pattern}|{_GROUP}[a-z][a-z0-9_]*(?:\.[A-Za-z0-9_]+)*|<=|>=|==|[<>()+*/-])"
+)
 _DEPTH_MAX = 20
 """Maximum nesting depth of brackets, which bounds the parser's recursion."""
 
@@ -86,8 +89,8 @@ class _Parser:
         window = _WINDOW.search(text.rstrip())
         assert window is not None  # both of its parts are optional
         self._text = text[: window.start()]
-        from_s = float(window[1]) * UNITS[window[2]].size if window[1] else 0.0
-        until_s = float(window[3]) * UNITS[window[4]].size if window[3] else inf
+        from_s = float(seconds_of(window[1]) or 0) if window[1] else 0.0
+        until_s = float(seconds_of(window[2]) or 0) if window[2] else inf
         self._window_s = (from_s, until_s) if window[0] else None
         self._tokens: list[tuple[str, int]] = []
         self._at = 0
@@ -162,6 +165,9 @@ class _Parser:
         if number := _NUMBER.fullmatch(word):
             self._take()
             return Number(float(number[1]) / (100 if number[2] == "%" else 1), number[2] or "", word)
+        if (seconds := seconds_of(word)) is not None:
+            self._take()
+            return Number(float(seconds), "s", word)
         if word and word[0].isalpha():
             return self._figure()
         raise self._error("expected a number or a figure")

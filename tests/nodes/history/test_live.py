@@ -120,7 +120,7 @@ async def test_kills_lose_and_repeat_no_row(place: Path | URL, tmp_path: Path) -
     ("options", "message"),
     [
         (["30"], "such as 400d, got '30'"),
-        (["6m"], "such as 400d, got '6m'"),
+        (["6m"], "m means minutes"),
         (["30s"], "expected 1d to 1000y"),
         (["0d"], "To keep everything, leave the option out"),
         (["30d", "--database-url", "postgresql://127.0.0.1:1/none"], "needs --archive"),

@@ -75,7 +75,7 @@ def test_overrides_data_and_sweeps_take_durations(tmp_path):
     ("text", "message"),
     [
         ("client: {timeout_ms: 2m}", "3:22: client.timeout_ms: expected at most 60000, found 120000"),
-        ("client: {timeout_ms: 1h30}", "3:22: client.timeout_ms: expected a whole number, found '1h30'"),
+        ("client: {timeout_ms: 1h3}", "3:22: client.timeout_ms: expected a whole number, found '1h3'"),
     ],
 )
 def test_a_bad_duration_is_refused_with_its_place(tmp_path, text, message):
