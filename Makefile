@@ -245,10 +245,21 @@ run-server1 run-server2 run-server3: run-%: image ## run one server in this term
 	$(TRIO) rm --stop --force $*
 	$(INTERACTIVE) $*
 
-run-servers: image ## start all servers in the background
+# The servers' ports in docker/compose.trio.yaml. The ports of an engine on another machine can't be tried from here.
+.free-ports:
+	@case "$$DOCKER_HOST" in tcp:*|ssh:*) exit 0;; esac; \
+	for server in $(TRIO_PORTS); do port=$${server#*:}; \
+	  if bash -c ": </dev/tcp/127.0.0.1/$$port" 2>/dev/null && [ -z "$$($(TRIO) ps -q $${server%:*} 2>/dev/null)" ]; then \
+	    echo "Port $$port is in use, and $${server%:*} needs it. If 'recarga up' is running, end it with Ctrl-C, or give it another --port." >&2; \
+	    exit 1; \
+	  fi; \
+	done
+TRIO_PORTS := server1:9007 server2:9002 server3:9003
+
+run-servers: .free-ports image ## start all servers in the background
 	$(TRIO) up -d server1 server2 server3
 
-up: image ## start servers, broker and client in the background
+up: .free-ports image ## start servers, broker and client in the background
 	$(TRIO) up -d
 	@echo "server1: http://localhost:9007/ui/ (web client), http://localhost:9007/docs (API); server2 has port 9002, server3 9003"
 	@echo "'make invite' prints a link that signs you in, and 'make token' a token for Authorize in /docs."
@@ -259,7 +270,7 @@ token: ## print an operator's token for the running servers (or ROLE=driver)
 invite: ## print a link that signs an operator's browser in at the running servers
 	@$(TRIO) exec -T keeper recarga invite --sub me
 
-up-build: build ## build the image, then 'make up'
+up-build: .free-ports build ## build the image, then 'make up'
 	$(TRIO) up -d
 
 sbom: ## print the image's packages with versions and licences (CycloneDX)

@@ -13,6 +13,8 @@
 """
 
 from importlib import import_module
+from importlib.util import find_spec
+from pathlib import Path
 
 TYPE_CHECKING = False  # typing's, whose import would take longer than everything else here
 if TYPE_CHECKING:
@@ -85,3 +87,15 @@ def __getattr__(name: str) -> object:
 
 def __dir__() -> list[str]:
     return sorted({*globals(), *__all__})
+
+
+def _check_packages() -> None:
+    """Raise ``ImportError`` if a module of the user's hides one of Recarga's packages, which lie beside this package."""
+    home = Path(__file__).parent.parent
+    for name in ("sim", "nodes"):
+        spec = find_spec(name)
+        if spec is not None and spec.origin is not None and Path(spec.origin).parent.parent != home:
+            raise ImportError(f"the name of {spec.origin} is in the way of Recarga's package '{name}'; rename yours")
+
+
+_check_packages()

@@ -224,6 +224,10 @@ class Uplink:
         if self.registration is not Registration.ACCEPTED:
             interval_s = interval_s if interval_s > 0 else _REGISTER_AGAIN_S
             self._tell(f"registration: {self.registration}; the station asks again after {interval_s} s")
+            if self.registration is Registration.PENDING:
+                self._tell(
+                    "the central system must accept the station; at a Recarga node, use 'recarga station accept'"
+                )
             self._register_after(interval_s)
         elif interval_s > 0:
             self._memory.configuration["HeartbeatInterval"] = str(interval_s)

@@ -2,9 +2,11 @@
 
 import re
 import shutil
+import socket
 import subprocess
 
 import pytest
+import yaml
 
 from tests.deploy.engine import ROOT, run
 
@@ -65,3 +67,19 @@ def test_an_installation_falls_back_to_the_ranges_and_says_so(tmp_path, is_lock_
     assert ("--constraint requirements.lock" in installed) == is_lock_installable
     assert ("can't be installed here" in made.stderr) != is_lock_installable
     assert (tmp_path / ".venv/.unlocked").exists() != is_lock_installable
+
+
+def test_up_names_a_port_that_is_in_use_before_it_builds_anything() -> None:
+    """``true`` stands in for Compose, and so says that no server of the project is running."""
+    with socket.create_server(("127.0.0.1", 0)) as other:
+        port = other.getsockname()[1]
+        command = ["make", "up", "COMPOSE=true", f"TRIO_PORTS=server2:{port}", "DOCKER_HOST="]
+        made = subprocess.run(command, cwd=ROOT, capture_output=True, text=True)
+    assert (made.returncode, made.stdout) == (2, "")
+    assert f"Port {port} is in use, and server2 needs it. If 'recarga up' is running" in made.stderr
+
+
+def test_the_ports_that_up_tries_are_the_servers_ports() -> None:
+    services = yaml.safe_load((ROOT / "docker/compose.trio.yaml").read_text())["services"]
+    ports = [f"{name}:{services[name]['ports'][0].split(':')[1]}" for name in ("server1", "server2", "server3")]
+    assert f"TRIO_PORTS := {' '.join(ports)}\n" in (ROOT / "Makefile").read_text()

@@ -1,5 +1,7 @@
 """Scenarios from Python objects."""
 
+import subprocess
+import sys
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
@@ -58,3 +60,10 @@ def test_a_shipped_scenario_is_extended_by_its_name() -> None:
     with pytest.warns(UserWarning, match="these limits are not checked|have no effect: fleet.crowds_per_hour"):
         run = recarga.run(recarga.scenario("smoke", fleet={"vehicles": 5}), mode="model")
     assert run.summary["vehicles"] == 5
+
+
+@pytest.mark.parametrize("name", ["sim.py", "nodes.py"])
+def test_a_script_that_hides_a_package_is_told_so(tmp_path: Path, name: str) -> None:
+    (tmp_path / name).write_text("import recarga\n")
+    done = subprocess.run([sys.executable, tmp_path / name], capture_output=True, text=True)
+    assert f"ImportError: the name of {tmp_path / name} is in the way" in done.stderr
