@@ -284,7 +284,8 @@ def _layout(name: str, sample: str, find_header: _FindHeader) -> tuple[str, int,
         header = find_header(rows) or _header(rows)
         if header is not None:
             same = sum(_fits(row, len(header.cells)) for row in rows if row.line >= header.line)
-            titles = tuple(row.cells for row in rows if row.line < header.line)
+            # A header of numbers, which the file doesn't have, takes the line of the last title.
+            titles = tuple(row.cells for row in rows if row.line <= header.line and row != header)
             best = max(best, (same * (len(header.cells) - 1), separator, header.line, header.cells, titles))
     if not best[0]:
         _fail(

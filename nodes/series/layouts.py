@@ -135,7 +135,7 @@ LAYOUTS = {
     "Renewables.ninja": Layout(title=r"Units: time in UTC", keys={"time_zone": "UTC"}),
 }
 
-PLANT_SIZE = r"(?:\(kWp\)|DC System Size \(kW\)):?\s+(\d+(?:\.\d+)?)"
+PLANT_SIZE = r"(?:\(kWp\)|DC System Size \(kW\)):?\s+(\d+(?:\.\d+)?)(?![.,]?\d)"
 """Pattern of the plant's size in the titles of PVGIS and PVWatts."""
 
 AREAS = {

@@ -1,6 +1,6 @@
 """Reads a series, or refuses the file with advice. All advice is tried first, and printed with what it gives.
 
-No reading is called the likeliest if nothing tells watts from watt-hours, or if no name sets one column or kind of rows
+No reading is called the likeliest if nothing in the file speaks for its unit, or if no name sets one column or kind of rows
 apart. The same goes for a reading with a tiny, huge or lone peak or many gaps, for rows that may have to be added, and
 for columns of times that put the peak at different hours. ``duplicates`` is advised only if ``first`` and ``last`` give
 the same peak, and totals within 1 %.

@@ -116,7 +116,9 @@ def _header_above_times(rows: list[Row]) -> Row | None:
 
     def has_names(row: Row) -> bool:
         has_values = any(is_value(cell) and len(cell) < _METER_ID_CHARS_MIN for cell in row.cells)
-        return _names_intervals(row) or (sum(map(bool, row.cells)) > 1 and not has_time(row) and not has_values)
+        has_unnamed_index = len(row.cells) == 2 and bool(row.cells[1])  # as pandas writes a series
+        is_filled = has_unnamed_index or sum(map(bool, row.cells)) > 1
+        return _names_intervals(row) or (is_filled and not has_time(row) and not has_values)
 
     rows = [row for row in rows[:_FIRST_ROWS] if any(row.cells)]
     timed_runs = (list(run) for is_timed, run in groupby(rows, has_time) if is_timed)

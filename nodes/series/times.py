@@ -245,7 +245,7 @@ def zone_in(header: str) -> str | None:
             time_zone(name)
             return str(name)
     words = re.sub(r"(?<=[a-z])(?=[A-Z])|_", " ", header).upper()
-    if offset := re.search(r"\b(?:UTC|GMT) ?([-+][01]?\d)(?::([0-5]\d))?\b", words):
+    if offset := re.search(r"\b(?:UTC|GMT) ?([-+][01]?\d)(?::([0-5]\d))?\b(?![.,:]\d)", words):
         return f"{offset[1][0]}{offset[1][1:]:0>2}:{offset[2] or '00'}"
     return next((name for pattern, name in ZONES.items() if re.search(rf"\b({pattern})\b", words)), None)
 

@@ -125,11 +125,15 @@ def _power_unit(parts: list[_Part]) -> Stated:
     names: list[str] = []
     unknown: list[str] = []
     has_brackets = any(part.is_strict and not _POWER_UNITS.keys().isdisjoint(part.words) for part in parts)
+    every_word = {word for part in parts for word in part.words}
+    names_price = bool(every_word & PRICE.words) and every_word.isdisjoint(LOAD.words | SOLAR.words)
     for words, is_strict in parts:
         for at, word in enumerate(words):
             is_letter = word == "w" and not is_strict and (has_brackets or at + 1 < len(words))  # as in "Hall W"
             is_wind_speed = word == "ws" and not is_strict
-            is_of_price = "per" in words[:at][-1:]
+            is_of_price = "per" in words[:at][-1:] or (
+                word.endswith("wh") and (names_price or _ends_in_money(words[:at]))
+            )
             if word not in _POWER_UNITS or is_letter or is_wind_speed or is_of_price:
                 continue
             names.append(_POWER_UNITS[word])
@@ -145,6 +149,12 @@ def _power_unit(parts: list[_Part]) -> Stated:
         return Stated(Unit(1 / 3_600, "Ws", is_energy=True), _doubt(unknown, names))
     factor = {"k": 1e3, "M": 1e6}.get(names[-1][0], 1)
     return Stated(Unit(factor, names[-1], is_energy=names[-1].endswith("h")), _doubt(unknown, names))
+
+
+def _ends_in_money(words: list[str]) -> bool:
+    """Whether words end in a currency or in cents. After other words than a price's, CT is a current transformer."""
+    *before, last = words or [""]
+    return last in _CURRENCIES or (last in _CENTS and PRICE.general_words.issuperset(before))
 
 
 def _price_unit(parts: list[_Part]) -> Stated:

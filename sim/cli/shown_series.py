@@ -130,12 +130,13 @@ def show_series(path: Path, changes: list[str], *, json: bool, site_key: str = "
         clock = {0: "%Y-%m-%d %H:%M%z", 1: "%H:%M", 7: "%a %H:%M"}[series.typical_days]
         return "further notice" if at_s == inf else f"{datetime.fromtimestamp(at_s, zone):{clock}}"
 
+    time_names = [series.table.header[at] or f"column {at + 1}" for at in series.columns.time]
     typical = {0: "", 1: "a typical day, ", 7: "a typical week, "}[series.typical_days]
     missing = duration(sum(until_s - from_s for from_s, until_s in gaps))
     lines = {
         "column": _sum_words(series),
         "unit": series.unit.text + (", a running total" if series.file.running_total else ""),
-        "time": f"{' and '.join(series.table.header[at] for at in series.columns.time)}, each interval's {series.file.time_is}",
+        "time": f"{' and '.join(time_names)}, each interval's {series.file.time_is}",
         "zone": "as the times say"
         if series.local_zone is None
         else series.file.time_zone or f"the site's; here {zone}",

@@ -6,7 +6,7 @@ from statistics import median
 
 from nodes.documents.problems import found
 from nodes.series.columns import MISSING
-from nodes.series.layouts import OTHER_MEDIA, POWER_WORDS, SOLAR, SUM_WORDS
+from nodes.series.layouts import LOAD, OTHER_MEDIA, POWER_WORDS, PRICE, SOLAR, SUM_WORDS
 from nodes.series.recognition.draft import Draft
 from nodes.series.registers import only_rises
 from nodes.series.units import Stated, Unit, is_unit, stated_unit, words_of
@@ -22,6 +22,8 @@ _CENTS_PER_KWH_MIN = 3.0
 """Typical price above which the user is asked whether the prices are in cents. Not for ``_SMALL_CURRENCIES``."""
 _SMALL_CURRENCIES = ("SEK", "NOK", "DKK", "CZK", "HUF", "JPY", "INR", "MXN", "ZAR")
 _ENERGY_WORDS = frozenset({"energy", "energie", "energia"})
+_METER_WORDS = LOAD.words | SOLAR.other_words
+"""Words for what a building consumes or imports."""
 _UNSTATED_MAX = {"kW": 2_000, "kWh": 500}
 """Largest plausible number in each unit. Larger whole numbers without a unit are more likely in W or Wh."""
 _PEAK_W_MIN = 1_000
@@ -55,6 +57,8 @@ def find_unit(draft: Draft, value: int) -> None:
     peak_w = max(draft.numbers(value)) if is_own_watts else 0
     if unit is None and not OTHER_MEDIA.isdisjoint(words_of(" ".join(_unit_cells(draft, value)))):
         raise draft.error("its unit is one of gas or water; expected electrical power or energy", value)
+    if unit is None and draft.candidates.has_unit(value, PRICE):
+        raise draft.error("its unit is one of a price; put the file under prices, or name column and unit", value)
     if unit is None:
         doubt = doubt or "is it power or energy? The column names no unit"
         mentioned = _only_unit_in([*draft.titles, *draft.rows[0].cells])
@@ -79,8 +83,8 @@ def _only_unit_in(texts: list[str]) -> Unit | None:
 def _is_guess(draft: Draft, unit: str, value: int, *, is_power: bool) -> bool:
     """Whether the likeliest reading of a column without a unit is no likelier than others.
 
-    A meter's small numbers are nearly always kWh. But large numbers are watts as often as watt-hours, and inverters
-    log power as often as energy. ``is_power`` says whether the file calls the values a power.
+    The small numbers of a column that is named as a meter's are nearly always kWh. But large numbers are watts as often as
+    watt-hours, and other columns have power as often as energy. ``is_power`` says whether the file calls the values a power.
     """
     numbers = draft.numbers(value)
     if not is_power and only_rises(numbers):
@@ -89,7 +93,8 @@ def _is_guess(draft: Draft, unit: str, value: int, *, is_power: bool) -> bool:
     is_kind_named = is_power or is_energy
     if not unit.startswith("k"):
         return not is_kind_named
-    return max(numbers) > _SURELY_KILO_MAX or (draft.quantity is SOLAR and not is_kind_named)
+    is_of_meter = draft.quantity is LOAD and not draft.candidates.words[value].isdisjoint(_METER_WORDS)
+    return max(numbers) > _SURELY_KILO_MAX or not (is_kind_named or is_of_meter)
 
 
 def _by_size(unit: str, numbers: list[float]) -> str:
@@ -126,7 +131,7 @@ def _price_unit(draft: Draft, value: int, stated: Stated) -> None:
         best = stated.unit.text
     elif not doubt or typical < 3:
         best = per_kwh.text
-    elif typical > 45 and stated.unit is None:
+    elif stated.unit is None and (typical > 45 or per_kwh.currency):
         best = per_mwh
     else:
         best = "ct/kWh"

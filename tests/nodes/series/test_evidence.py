@@ -71,7 +71,7 @@ def test_the_other_readings_of_a_large_file_come_from_a_sample_and_the_likeliest
     with pytest.raises(UncertainFileError) as refusal:
         read("\n".join(rows))
     assert "# gives 20,000.000 kWh" in str(refusal.value)
-    assert "unit: kW\n#   gives about 5,000.000 kWh, with a peak of 2.000 kW at 00:00, judged by a sample" in str(
+    assert "unit: kW}\n  # gives about 5,000.000 kWh, with a peak of 2.000 kW at 00:00, judged by a sample" in str(
         refusal.value
     )
 

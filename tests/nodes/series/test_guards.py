@@ -206,8 +206,25 @@ def test_pvgis_with_power_is_read_beside_its_weather(read):
 
 
 def test_a_price_is_no_load(read):
-    with pytest.raises(UncertainFileError, match="power or energy"):
-        read(quarters("time;EUR/kWh", "{a};{v}"))
+    for name in ("EUR/kWh", "spot_price_eur_mwh", "Price (MWh)", "ct_kwh"):
+        with pytest.raises(DocumentError, match="its unit is one of a price"):
+            read(quarters(f"time;{name}", "{a};{v}"))
+
+
+@pytest.mark.parametrize("name", ["Mains CT kWh", "Consumption at peak price (kWh)", "Tariff 1 (kWh)"])
+def test_a_load_is_no_price(read, name):
+    assert read(quarters(f"time;{name}", "{a};{v}")).unit.text == "kWh"
+
+
+@pytest.mark.parametrize("name", ["value", "0"])
+def test_no_unit_is_called_the_likeliest_if_nothing_speaks_for_it(read, name):
+    with pytest.raises(UncertainFileError, match="Choose the reading"):
+        read(quarters(f",{name}", "{a},{v}", [20, 31, 25, 22]))
+
+
+def test_prices_in_euros_are_not_advised_as_cents(read):
+    with pytest.raises(UncertainFileError, match=r"unit: EUR/MWh}\n# gives"):
+        read(quarters("time,prices_EURO", "{a},{v}", [20, 31, 25, 22]), PRICE)
 
 
 def test_a_column_of_names_tells_no_rows_apart(read):
