@@ -45,7 +45,7 @@ class JsonTable(Table):
         return replace(self, header=[*self.header, *there], nested=(*self.nested, *there.values()))
 
     def rows(self) -> Iterator[Row]:
-        """Yield a row for each object: scalars as text; null, lists and mappings as empty cells."""
+        """Yield a row for each object: scalars and lists of texts as text, and all else as empty cells."""
         keys = self.header[: len(self.header) - len(self.nested)]
         for number, item in enumerate(self.objects, 1):
             yield Row(
@@ -85,7 +85,7 @@ def read_records(
         return parse_workbook(content, path, sheet, fits, sheet_key)
     if sheet is not None:
         fail(path, f"{sheet_key}: the file is no workbook, and has no sheets")
-    return parse_json_table(content, path) if is_json(content) else parse_table(content, path)
+    return parse_json_table(content, path, fits) if is_json(content) else parse_table(content, path)
 
 
 def is_json(content: bytes) -> bool:
@@ -107,23 +107,44 @@ def parse_json(content: bytes, name: str) -> tuple[str, Any]:
         fail(name, f"expected at most {MAX_DEPTH} levels of nesting")
 
 
-def parse_json_table(content: bytes, name: str) -> Table:
-    """Parse a list of objects, or an object that holds such a list. Raises ``DocumentError``."""
+def parse_json_table(content: bytes, name: str, fits: Callable[[Table], bool] = bool) -> Table:
+    """Parse a list of objects, or an object that holds such a list. Raises ``DocumentError``.
+
+    Of several lists without a usual name, the only one that ``fits`` is taken.
+    """
     text, data = parse_json(content, name)
-    at: Path = ()
-    if isinstance(data, dict) and not _is_single(data):
-        key = next((key for key in _LIST_KEYS if isinstance(data.get(key), list) or _is_single(data.get(key))), None)
-        if key is None:
-            fail(name, f"expected a list of objects, or a mapping with one as {' or '.join(_LIST_KEYS)}")
-        at = (key,)
-        data = data[key]
-    is_single = _is_single(data)
-    if is_single:
-        data = [data]
-    if not isinstance(data, list) or not all(isinstance(item, dict) for item in data):
-        fail(name, "expected a list of objects", path=at)
-    header = list(dict.fromkeys(key for item in data for key in item))
-    return JsonTable(name, header, 0, "", "utf-8", text.encode(), at, data, is_single)
+    in_utf8 = text.encode()
+
+    def table_at(at: Path) -> Table:
+        rows: Any = value_at(data, at)
+        objects = [rows] if _is_single(rows) else rows
+        if not isinstance(objects, list) or not all(isinstance(item, dict) for item in objects):
+            fail(name, "expected a list of objects", path=at)
+        header = list(dict.fromkeys(key for item in objects for key in item))
+        return JsonTable(name, header, 0, "", "utf-8", in_utf8, at, objects, _is_single(rows))
+
+    if not isinstance(data, dict) or _is_single(data):
+        return table_at(())
+    for key in _LIST_KEYS:
+        if isinstance(data.get(key), list) or _is_single(data.get(key)):
+            return table_at((key,))
+    tables = [table_at(at) for at in lists_in(data)]
+    fitting = list(filter(fits, tables)) if tables[1:] else tables
+    if len(fitting) != 1:
+        usual = " or ".join(_LIST_KEYS)
+        fail(
+            name, f"expected a list of objects, or a mapping with one such list; of several, one must be named {usual}"
+        )
+    return fitting[0]
+
+
+def lists_in(data: object, at: Path = ()) -> Iterator[Path]:
+    """Yield the paths of the lists of objects that lie in nested mappings."""
+    if isinstance(data, list) and data and isinstance(data[0], dict):
+        yield at
+    elif isinstance(data, dict) and len(at) < MAX_DEPTH:
+        for key, value in data.items():
+            yield from lists_in(value, (*at, key))
 
 
 def _is_single(data: object) -> bool:
@@ -133,6 +154,8 @@ def _is_single(data: object) -> bool:
 def _cell(value: object) -> str:
     if isinstance(value, str):
         return value.strip()
+    if isinstance(value, list) and all(isinstance(item, str) for item in value):
+        return "; ".join(value)
     return "" if value is None or value != value or isinstance(value, (dict, list)) else json.dumps(value)  # noqa: PLR0124 (NaN)
 
 

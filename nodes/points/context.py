@@ -15,14 +15,23 @@ class Notes:
 
     def __init__(self) -> None:
         self._about: dict[str, dict[str, None]] = {}
+        self._unknown: list[str] = []
 
     def add(self, note: str, about: str) -> None:
         """Add a note about a point, a tariff or a place."""
         self._about.setdefault(note, {})[about] = None
 
+    def add_unknown(self, place: str) -> None:
+        """Count a cell such as ``unknown`` or ``n/a``, which is read as an empty cell."""
+        self._unknown.append(place)
+
     def texts(self) -> list[str]:
         """Return the notes in the order in which they came up: ``note (about, about and 3 more)``."""
-        return [f"{note} ({named(about)})" for note, about in self._about.items()]
+        texts = [f"{note} ({named(about)})" for note, about in self._about.items()]
+        if self._unknown:
+            note = f"cells that stand for no value are read as empty: {len(self._unknown):,}"
+            texts.append(f"{note} ({named(self._unknown)})")
+        return texts
 
 
 def _now() -> datetime:

@@ -8,9 +8,9 @@ from typing import Literal, NamedTuple, TypeAlias
 
 from nodes.documents import Plain
 from nodes.documents.problems import found
-from nodes.documents.tables import DecimalMark, Table, number
+from nodes.documents.tables import DecimalMark, Table, number, simplified
 from nodes.domain.point import Connector
-from nodes.points.draft import connector_from
+from nodes.points.draft import connector_from, exact
 
 Combo: TypeAlias = Literal[Connector.IEC_62196_T1_COMBO, Connector.IEC_62196_T2_COMBO]
 """The connectors that ``CCS`` alone can mean: CCS1 in North America, CCS2 in Europe."""
@@ -103,7 +103,99 @@ def without_fraction(text: str) -> str:
     return text.removesuffix(".0") if text.removesuffix(".0").isdecimal() else text
 
 
-_POWER = re.compile(r"(\d{1,9}(?:[.,]\d{1,9})?) ?(kw|w)?\b", re.IGNORECASE)
+_NO_VALUE = frozenset(
+    [
+        "unknown",
+        "na",
+        "nan",
+        "none",
+        "null",
+        "nodata",
+        "notavailable",
+        "notspecified",
+        "notprovided",
+        "unspecified",
+        "undefined",
+        "tbd",
+        "naoinformado",
+        "naoinformada",
+        "naodisponivel",
+        "seminformacao",
+        "desconhecido",
+        "desconhecida",
+        "nd",
+        "unbekannt",
+        "keineangabe",
+        "ka",
+        "inconnu",
+        "inconnue",
+        "nonrenseigne",
+        "desconocido",
+        "desconocida",
+        "sindatos",
+        "sconosciuto",
+        "onbekend",
+    ]
+)
+"""What registers write in place of a value, without case, accents, spaces and punctuation."""
+
+
+def is_no_value(text: str) -> bool:
+    """Whether a cell says that its value isn't known: ``unknown``, ``n/a``, ``Não informado``, ``-``."""
+    return simplified(text) in _NO_VALUE or re.fullmatch(r"[-?\u2013\u2014]+", text) is not None
+
+
+_NUMBER = r"(?<![\d.,'])(?:\d+(?:[.,']\d+|[ \u00a0\u202f]\d{3}(?!\d))*|(?<!\w)[.,]\d+)(?![.,']?\d)"
+"""Pattern of a whole number in a text, with all its marks and groups of digits: ``.25``, ``7,400``, ``1 000``.
+
+No match begins or ends within a number. ``Rs.15`` has none, because its dot may end an abbreviation or be a decimal point.
+"""
+_ABBREVIATION_DOT = re.compile(r"(?<=[^\W\d])\.(?=\d+[.,]\d)")
+"""Matches the dot of ``kr.2,50``, which can't be the number's decimal mark."""
+_MAY_HAVE_THOUSANDS = re.compile(r"[1-9]\d{0,2}[.,]\d{3}")
+
+
+def _amount_of(digits: str, *, has_thousands: bool) -> Decimal | None:
+    """Return the value of a match of ``_NUMBER``, or None.
+
+    ``has_thousands`` says whether the unit makes thousands likely. Otherwise ``1,234`` has decimals, and ``50 150`` may be two
+    numbers.
+    """
+    if re.search(r"\s", digits) and not has_thousands:
+        return None
+    if _MAY_HAVE_THOUSANDS.fullmatch(digits):
+        digits = re.sub("[.,]", "" if has_thousands else ".", digits)
+    amount = amount_in(digits)
+    return None if amount is None else exact(amount)
+
+
+_DEGREES = re.compile(r"(?<![\d.])(-?(?:\d*\.)?\d+(?:e-\d+)?)(?!\.?\d)°? ?([NSEW]\b)?")
+_UNREAD_HEMISPHERE = re.compile(r"(?<![A-Za-z])[SWO](?![A-Za-z])")
+"""Matches a letter that may change a number's sign. O is the west in Portuguese, and the east in German."""
+
+
+def degrees_in(text: str) -> tuple[float, float] | None:
+    """Return the two coordinates of ``48.137, 11.575`` or ``12.9 S 38.5 W``, in their order; None for other texts."""
+    plain = text.replace("\u2212", "-").replace("\u2013", "-")
+    rest = _DEGREES.sub(" ", plain)
+    degrees = [-abs(float(digits)) if side in ("S", "W") else float(digits) for digits, side in _DEGREES.findall(plain)]
+    if len(degrees) != 2 or re.search(r"\d", rest) or _UNREAD_HEMISPHERE.search(rest):
+        return None
+    return degrees[0], degrees[1]
+
+
+_POWER = re.compile(rf"(?<![a-wyz])({_NUMBER})(\s?)([a-z]*)")
+_WATTS_IN = {
+    "w": 1,
+    "watt": 1,
+    "watts": 1,
+    "kw": 1_000,
+    "kva": 1_000,
+    "kilowatt": 1_000,
+    "kilowatts": 1_000,
+    "mw": 10**6,
+}
+_OTHER_UNITS = ("v", "vac", "vdc", "volt", "volts", "a", "amp", "amps", "hz", "wh", "kwh", "x")
 MOST_KW = 1_000
 """Largest number without a unit that is read as kilowatts. Larger numbers are watts.
 
@@ -114,14 +206,19 @@ The fastest chargers for cars have 400 kW, and chargers for lorries 1,000 kW.
 def power_in(text: str) -> int | None:
     """Return the highest power in W that a text names, such as ``22 kW`` or ``11;22``.
 
-    Numbers without a unit are kilowatts up to 1,000, and watts above.
+    Numbers without a unit are kilowatts up to 1,000, and watts above. Returns None if a number has two meanings.
     """
-    powers = []
-    for amount, unit in _POWER.findall(text):
-        power = Decimal(amount.replace(",", "."))
-        is_kw = unit.lower() == "kw" or (not unit and power <= MOST_KW)
-        powers.append(round(power * 1000) if is_kw else round(power))
-    return max(powers, default=0) or None
+    powers_w = []
+    for digits, space, word in _POWER.findall(text.lower()):
+        unit_w = _WATTS_IN.get(word)
+        if unit_w is None and word and (not space or word in _OTHER_UNITS):
+            continue
+        amount = _amount_of(digits, has_thousands=unit_w == 1)
+        may_be_megawatt = unit_w == _WATTS_IN["kw"] and re.fullmatch(r"1[.,]\d{3}", digits)
+        if amount is None or may_be_megawatt:
+            return None
+        powers_w.append(round(amount * (unit_w or (1_000 if amount <= MOST_KW else 1))))
+    return max(powers_w, default=0) or None
 
 
 class Price(NamedTuple):
@@ -133,12 +230,17 @@ class Price(NamedTuple):
 
 
 _SYMBOLS = {"€": "EUR", "R$": "BRL", "$": "USD", "£": "GBP", "KR": "SEK"}
-_CURRENCY = r"(R\$|€|\$|£|(?!PER|PAR|PRO|POR|FOR|THE|TTC)[A-Z]{3})"
-_CENTS = r"(CT|CTS|CENTS?|C|P)"
+_CURRENCY = r"(R\$|€|\$|£|(?<![A-Z])(?!PER|PAR|PRO|POR|FOR|THE|TTC|CTS|FEE)[A-Z]{3})"
+_CENTS = r"(CT|CTS|CENTS?|C|P|¢)"
 _PER_KWH = re.compile(
-    rf"{_CURRENCY}? ?(\d{{1,9}}(?:[.,]\d{{1,9}})?) ?(?:{_CURRENCY}|{_CENTS})? ?(?:TTC|HT)? ?(?:/|PER|PAR|PRO|POR|LE|JE|A|THE|O)? ?K ?WH\b"
+    rf"{_CURRENCY}? ?({_NUMBER}) ?(?:{_CURRENCY}|{_CENTS})? ?(?:TTC|HT)? ?(?:/|PER|PAR|PRO|POR|LE|JE|A|THE|O)? ?K ?WH\b"
 )
-_FREE = re.compile(r"(FREE|GRATUITE?|GR[AÁ]TIS|GRATUIT[AO]|KOSTENLOS|KOSTENFREI|NO|0([.,]0+)?)\b(?!.*[1-9])")
+_NEGATIVE = re.compile(r"(?<!\w)[-\u2212][.,]?\d")
+_FREE = re.compile(
+    r"(FREE|GRATUITE?|GR[AÁ]TIS|GRATUIT[AO]|KOSTENLOS|KOSTENFREI|NO$|NO (CHARGE|COST|FEE)S?|0([.,]0+)?)\b(?!.*[1-9])"
+)
+_PRICED_IN_THOUSANDS = ("ARS", "CLP", "COP", "IDR", "KRW", "PYG", "VND")
+"""Currencies in which a kWh may cost ``1.200``."""
 
 
 _DOLLARS = ("USD", "CAD", "AUD", "NZD", "SGD", "HKD", "TWD", "MXN", "ARS", "CLP", "COP", "UYU", "DOP", "BRL")
@@ -161,13 +263,15 @@ def price_in(text: str) -> Price | None:
 
     Returns None if the text names no price per kWh, or also names other charges, because a partial price would mislead.
     """
-    upper = text.strip().upper()
+    upper = _ABBREVIATION_DOT.sub(" ", text.strip().upper())
     if _FREE.match(upper):
         return Price(Decimal(0), None)
     prices = list(_PER_KWH.finditer(upper))
-    if len(prices) != 1 or re.search(r"\d", upper[: prices[0].start()] + upper[prices[0].end() :]):
+    if len(prices) != 1 or re.search(r"\d", _PER_KWH.sub("", upper)) or _NEGATIVE.search(upper):
         return None
     before, digits, behind, cents = prices[0].groups()
     symbol = before or behind
-    amount = Decimal(digits.replace(",", "."))
+    amount = _amount_of(digits, has_thousands=symbol in _PRICED_IN_THOUSANDS or behind in _PRICED_IN_THOUSANDS)
+    if amount is None or (cents and 0 < amount < 1):  # who writes ".25 cents" mostly means 25
+        return None
     return Price(amount / 100 if cents else amount, _SYMBOLS.get(symbol, symbol) if symbol else None)

@@ -4,24 +4,39 @@ Other properties are ignored, as the RFC requires, and so are null values.
 """
 
 from collections.abc import Callable
+from dataclasses import replace
 
 from nodes.documents import Document, Path, Plain, Problem
-from nodes.documents.problems import found
-from nodes.documents.validation import mismatch
-from nodes.points.context import Context
+from nodes.documents.problems import dotted, found
+from nodes.documents.table_json import JsonTable
+from nodes.documents.validation import mismatch, value_at
+from nodes.points.context import Context, Notes
 from nodes.points.draft import SAME_NAMES, Draft, watts
-from nodes.points.free_text import connectors_in
+from nodes.points.free_text import connectors_in, is_no_value
 
 FEATURES_KEY = "features"
 POWER_KEYS = ("max_power_w", "max_power_kw", "power_kw")
 PRICE_KEYS = ("price_per_kwh_minor", "price_per_kwh")
+PLACE_COLUMNS = {"latitude": "geometry.latitude", "longitude": "geometry.longitude"}
+"""The columns that ``with_feature_columns`` makes of a geometry, by field."""
+
+
+def with_feature_columns(features: JsonTable) -> JsonTable:
+    """Return a table of features with a column for each property, and for the feature's id and coordinates."""
+    properties = (feature.get("properties") for feature in features.objects)
+    paths: dict[str, Path] = {"id": ("id",)} if "id" in features.header else {}
+    paths |= {name: ("properties", name) for named in properties if isinstance(named, dict) for name in named}
+    is_multi_point = value_at(features.objects, (0, "geometry", "type")) == "MultiPoint"
+    place: Path = ("geometry", "coordinates", 0) if is_multi_point else ("geometry", "coordinates")
+    paths |= {PLACE_COLUMNS["latitude"]: (*place, 1), PLACE_COLUMNS["longitude"]: (*place, 0)}
+    return replace(features, header=list(paths), nested=tuple(paths.values()))
 
 
 def read_geojson(
     document: Document, defaults: dict[str, Plain], problems: list[Problem], context: Context | None = None
 ) -> list[Draft]:
     """Return a draft per feature; adds problems of invalid features."""
-    del context
+    notes = Notes() if context is None else context.notes
     root = document.data
     assert isinstance(root, dict)
     if root.get("type") != "FeatureCollection":
@@ -35,7 +50,7 @@ def read_geojson(
     for index, feature in enumerate(features):
         at = (FEATURES_KEY, index)
         if isinstance(feature, dict) and feature.get("type") == "Feature":
-            drafts.append(_draft(document, at, feature, defaults))
+            drafts.append(_draft(document, at, feature, defaults, notes))
         elif isinstance(feature, dict):
             problems.append(document.problem((*at, "type"), f"expected 'Feature', found {found(feature.get('type'))}"))
         else:
@@ -43,13 +58,17 @@ def read_geojson(
     return drafts
 
 
-def _draft(document: Document, at: Path, feature: dict[str, Plain], defaults: dict[str, Plain]) -> Draft:
+def _draft(document: Document, at: Path, feature: dict[str, Plain], defaults: dict[str, Plain], notes: Notes) -> Draft:
     given = feature.get("properties")
     draft = Draft(document, (*at, "properties"))
     if not isinstance(given, dict):
         draft.fault("properties", draft.at, f"expected a mapping, found {found(given)}")
         given = {}
     properties: dict[str, Plain] = {name: value for name, value in given.items() if value is not None}
+    for name in ("connector", "currency", *POWER_KEYS, *PRICE_KEYS):
+        if name in properties and is_no_value(str(properties[name])):
+            notes.add_unknown(dotted((*draft.at, name)))
+            del properties[name]
     if "id" in properties or "id" not in feature:
         _copy(draft, properties, "id", draft.give_id)
     else:

@@ -7,7 +7,7 @@ from nodes.domain.point import Connector
 from nodes.points.context import Context
 from nodes.points.draft import Draft
 from nodes.points.free_text import amount_in, connectors_in, price_in
-from nodes.points.stations import MAX_PER_STATION, Plug, Station, drafts_of
+from nodes.points.stations import Plug, Station, drafts_of
 
 CONNECTION_TYPES = {
     1: Connector.IEC_62196_T1,
@@ -104,4 +104,4 @@ def _whole(value: Plain) -> int | None:
 
 def _count(value: Plain) -> int | None:
     count = _whole(value)
-    return min(count, MAX_PER_STATION) if count is not None and count > 0 else None
+    return count if count is not None and count > 0 else None

@@ -12,7 +12,7 @@ from nodes.domain.point import Connector
 from nodes.points.context import Context
 from nodes.points.draft import Draft
 from nodes.points.free_text import FASTEST_FIRST, Price, amount_in, power_in, price_in
-from nodes.points.stations import MAX_PER_STATION, Plug, Station, drafts_of
+from nodes.points.stations import Plug, Station, drafts_of
 
 ELEMENTS_KEY = "elements"
 FEATURES_KEY = "features"
@@ -143,7 +143,7 @@ def _plugs(tags: dict[str, Plain]) -> list[Plug]:
         output = output or tags.get("charging_station:output") or tags.get("maxpower")
         plugs.append(Plug(connector, power_in(str(output or "")), _count(given) or 0))
     plugs.sort(key=lambda plug: (-(plug.power_w or 0), FASTEST_FIRST.index(plug.connector or Connector.IEC_62196_T1)))
-    left = capacity or MAX_PER_STATION
+    left = capacity or sum(plug.count or 1 for plug in plugs)
     for plug in plugs:  # "yes" says that there are some: as many as the capacity has left, or one
         plug.count = min(left, plug.count or ((capacity and max(1, left)) or 1))
         left -= plug.count
@@ -152,4 +152,4 @@ def _plugs(tags: dict[str, Plain]) -> list[Plug]:
 
 def _count(value: Plain) -> int | None:
     text = str(value)
-    return min(int(text), MAX_PER_STATION) if text.isdecimal() and len(text) < len("1000000") else None
+    return int(text) if text.isdecimal() and len(text) < len("1000000") else None

@@ -13,10 +13,20 @@ from nodes.domain.fields import MAX_POWER_W
 from nodes.domain.ids import slug_from
 from nodes.domain.point import Connector
 from nodes.points.columns import SYMBOLS, Column
-from nodes.points.context import Context
+from nodes.points.context import UNUSABLE, Context
 from nodes.points.draft import Draft, exact
-from nodes.points.free_text import Price, combo_at, connectors_in, degrees_mark, power_in, price_in, read_amount
-from nodes.points.stations import MAX_PER_STATION, Plug, Station, drafts_of
+from nodes.points.free_text import (
+    Price,
+    combo_at,
+    connectors_in,
+    degrees_in,
+    degrees_mark,
+    is_no_value,
+    power_in,
+    price_in,
+    read_amount,
+)
+from nodes.points.stations import Plug, Station, drafts_of
 from nodes.points.table_document import TableDocument
 
 COLUMNS_ADVICE = (
@@ -39,8 +49,13 @@ def read_own_table(
     defaults: dict[str, Plain],
     problems: list[Problem],
     context: Context,
+    *,
+    skips_invalid_rows: bool = False,
 ) -> Iterator[Draft]:
-    """Yield a draft per charging point; adds problems of missing columns and cells that can't be read."""
+    """Yield a draft per charging point; adds problems of missing columns and cells that can't be read.
+
+    With ``skips_invalid_rows``, a faulty row is left out with a note, as in a public register.
+    """
     table = document.table
     given = {"power": "max_power_w", "connector": "connector"}
     has_place = "coordinates" in columns
@@ -55,7 +70,8 @@ def read_own_table(
         message = f"found no column for {', '.join(missing)}; there are {', '.join(table.header)}; {COLUMNS_ADVICE}"
         problems.append(table.problem(table.header_line, None, message))
         return
-    reader = _Reader(document, columns, defaults, problems, context)
+    skipped: list[Problem] = []
+    reader = _Reader(document, columns, defaults, skipped if skips_invalid_rows else problems, context)
     seen: dict[str, int] = {}
     for row in table.rows():
         if reader.is_total(row):
@@ -66,7 +82,12 @@ def read_own_table(
         if reader.is_household_socket(row):
             context.notes.add("rows with only a household or industrial socket are left out", table.place(row.line))
             continue
+        reader.note_unknown_cells(row)
         station = reader.station(row)
+        station.is_public = skips_invalid_rows
+        if skips_invalid_rows and station.faulty:
+            context.notes.add(UNUSABLE, f"{table.place(row.line)}: {skipped[-1].message}")
+            continue
         if "id" not in columns:  # several points of a site mostly have its name
             slug = slug_from(str(station.id))
             seen[slug] = seen.get(slug, 0) + 1
@@ -88,7 +109,6 @@ _SOCKET = re.compile(
     re.IGNORECASE,
 )
 _AMOUNT = re.compile(r"[\d.,' ]+")
-_DEGREES = re.compile(r"-?[0-9]+\.[0-9]+|-?[0-9]+")
 
 
 class _Reader:
@@ -142,7 +162,7 @@ class _Reader:
         self._faulty = set[str]()
         name = self._text(row, "name") or self._text(row, "id")
         power_w = self._power_w(row)
-        count = self._number(row, "quantity")
+        count = self._count(row)
         lat, lon = self._coordinates(row)
         connector = self._connector(row, lat, lon)
         return Station(
@@ -151,7 +171,7 @@ class _Reader:
             name,
             lat,
             lon,
-            [Plug(connector, power_w, 1 if count is None else min(int(count), MAX_PER_STATION))],
+            [Plug(connector, power_w, count)],
             address=self._text(row, "address"),
             price=self._price(row),
             currency=self._currency(row),
@@ -168,7 +188,24 @@ class _Reader:
 
     def _text(self, row: Row, name: str) -> str:
         column = self._columns.get(name)
-        return "" if column is None else row.cells[column.index]
+        return "" if column is None or _is_unknown(name, row.cells[column.index]) else row.cells[column.index]
+
+    def note_unknown_cells(self, row: Row) -> None:
+        """Tell the user of a row's cells that stand for no value."""
+        for name, column in self._columns.items():
+            if _is_unknown(name, row.cells[column.index]):
+                self._notes.add_unknown(f"{self._table.header[column.index]} in {self._table.place(row.line)}")
+
+    def _count(self, row: Row) -> int:
+        """Return the number of a row's points, which is 1 unless the row says otherwise."""
+        count = self._number(row, "quantity")
+        if count is None:
+            return 1
+        if count < 0 or count % 1:
+            self._fault(row, "quantity", f"expected a whole number from 0, found {found(self._text(row, 'quantity'))}")
+        elif count == 0:
+            self._notes.add("rows with the quantity 0 are left out", self._table.place(row.line))
+        return int(count)
 
     def _fault(self, row: Row, name: str, message: str) -> None:
         self._faulty.add(_NATIVE.get(name, name))
@@ -189,13 +226,13 @@ class _Reader:
         text = self._text(row, "coordinates")
         if not text or {"latitude", "longitude"} <= self._columns.keys():
             return self._number(row, "latitude"), self._number(row, "longitude")
-        both = _DEGREES.findall(text)
-        if len(both) != 2:
+        both = degrees_in(text)
+        if both is None:
             self._fault(
                 row, "coordinates", f"expected latitude and longitude such as 48.137, 11.575, found {found(text)}"
             )
             return None, None
-        lat, lon = map(float, both)
+        lat, lon = both
         return (lon, lat) if text.upper().startswith("POINT") else (lat, lon)  # as in WKT
 
     def _unit(self) -> int:
@@ -257,7 +294,7 @@ class _Reader:
         """Return the currency that rows name; None if there is none, or several."""
         named = set[str]()
         if (column := self._columns.get("currency")) is not None:
-            named.update(map(_code, self._table.column(column.index)))
+            named.update(_code(text) for text in self._table.column(column.index) if not is_no_value(text))
         if (column := self._columns.get("price")) is not None:
             prices = (_written_price(text) for text in self._table.column(column.index) if not _AMOUNT.fullmatch(text))
             named.update(price.currency for price in prices if price is not None and price.currency)
@@ -280,6 +317,11 @@ class _Reader:
             self._fault(row, "price", f"expected a price per kWh such as 0.39, found {found(text)}")
             return None
         return price
+
+
+def _is_unknown(name: str, text: str) -> bool:
+    """Whether a field's cell stands for no value. Any text is a good name or address."""
+    return name not in ("id", "name", "address") and is_no_value(text)
 
 
 def _code(text: str) -> str:

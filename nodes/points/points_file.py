@@ -11,6 +11,7 @@ import orjson
 
 from nodes.documents import Document, DocumentError, Plain, Problem, check
 from nodes.documents.problems import found, suggestion
+from nodes.documents.table_json import lists_in
 from nodes.documents.validation import split_field
 from nodes.domain.amounts import NO_CURRENCY
 from nodes.domain.fields import MAX_NAME_CHARS
@@ -33,6 +34,8 @@ from nodes.responses.record_json import spec_json
 from nodes.util.names import named
 
 MAX_POINTS = 20_000  # twice what a node was measured with
+_COLUMNS_ADVICE = "name the columns in another points file: {{file: {file}, columns: {{name: …, power_kw: …}}}}"
+_SKIP_ADVICE = "another points file can leave such rows out: {{file: {file}, invalid_rows: skip}}"
 DIGEST_CHARS = 16  # 64 bits: among 20,000 entries, one mistaken match in 10^11 files
 
 
@@ -127,6 +130,7 @@ def _read(source: Source, context: Context) -> PointsFile:
     drafts = _without_few_lacking(drafts, lacking, context)
     entries = _entries(drafts, tariffs, problems, context)
     catalog = tariffs.finish()
+    _add_way_on(problems, document, kind, has_valid_entries=bool(entries))
     problems += _lacking_problems(lacking)
     problems += _duplicates(drafts)
     company = _company(own, problems)
@@ -142,6 +146,21 @@ def _read(source: Source, context: Context) -> PointsFile:
     has_sites = own is not None and isinstance(own.data, dict) and SITES_KEY in own.data
     sites = read_sites(own, tariffs.sites, {entry.slug for entry in entries}, warnings) if own and has_sites else []
     return PointsFile(entries, kind, warnings, source.column_names(), source.ignored_columns(), sites, catalog, company)
+
+
+def _add_way_on(problems: list[Problem], document: Document, kind: str, *, has_valid_entries: bool) -> None:
+    """Add advice to the first problem of a table or of GeoJSON, for users who can't edit the file."""
+    first = min((problem for problem in problems if problem.file == document.path), default=None)
+    if first is None:
+        return
+    if has_valid_entries and kind in ("table", "GeoJSON"):
+        advice = _SKIP_ADVICE
+    elif kind == "GeoJSON" and any(".properties" in problem.path for problem in problems):
+        advice = f"if the properties have other names, {_COLUMNS_ADVICE}"
+    else:
+        return
+    message = f"{first.message}; {advice.format(file=FilePath(document.path).name)}"
+    problems[problems.index(first)] = replace(first, message=message)
 
 
 def _own_document(source: Source) -> Document | None:
@@ -348,7 +367,8 @@ def _drafts(
     if isinstance(document, TableDocument):
         if source.register is not None:
             return source.register.name, read_register(document, source.register, context)
-        return "table", read_own_table(document, source.columns, defaults, problems, context)
+        skips = source.skips_invalid_rows
+        return "table", read_own_table(document, source.columns, defaults, problems, context, skips_invalid_rows=skips)
     if is_open_charge_map(root):
         return "Open Charge Map", read_open_charge_map(document, context)
     if isinstance(root, list):
@@ -368,6 +388,8 @@ def _drafts(
         return "OCPI", read_ocpi(document, defaults, problems, context)
     near = next((near for key in root if (near := suggestion(key, (POINTS_KEY, FEATURES_KEY, *LOCATION_KEYS)))), "")
     message = f"expected 'points', or the 'features' of GeoJSON, or the 'locations' or 'data' of OCPI{near}"
+    if not near and any(lists_in(root)):
+        message += f"; or read its list as a table: {_COLUMNS_ADVICE.format(file=FilePath(document.path).name)}"
     raise document.error((), message)
 
 

@@ -1,6 +1,5 @@
 """Reads public registers of charging stations: France (IRVE), Germany (Ladesäulenregister), and the USA and Canada (AFDC)."""
 
-import re
 from collections.abc import Callable, Iterator
 from typing import NamedTuple
 
@@ -8,7 +7,16 @@ from nodes.documents.tables import DecimalMark, Row, Table
 from nodes.domain.point import Connector
 from nodes.points.context import UNUSABLE, Context
 from nodes.points.draft import Draft
-from nodes.points.free_text import MOST_KW, amount_in, connectors_in, degrees_mark, power_in, price_in, without_fraction
+from nodes.points.free_text import (
+    MOST_KW,
+    amount_in,
+    connectors_in,
+    degrees_in,
+    degrees_mark,
+    power_in,
+    price_in,
+    without_fraction,
+)
 from nodes.points.stations import Plug, Station, drafts_of
 from nodes.points.table_document import TableDocument
 
@@ -92,8 +100,7 @@ _YES = ("true", "1", "vrai", "oui", "yes")
 
 def _french(cells: Cells) -> Station:
     """Read a row of https://schema.data.gouv.fr/etalab/schema-irve-statique: a charging point."""
-    place = re.findall(r"-?\d+(?:\.\d+)?", cells.text("coordonneesXY"))
-    lon, lat = map(float, place) if len(place) == 2 else (None, None)
+    lon, lat = degrees_in(cells.text("coordonneesXY")) or (None, None)
     has = [connector for column, connector in _FRENCH_SOCKETS.items() if cells.text(column).lower() in _YES]
     power_w = _watts(cells.number("puissance_nominale"))
     is_free = cells.text("gratuit").lower() in _YES

@@ -1,19 +1,21 @@
 """Opens a points file: YAML, JSON, a table, or a small YAML file that names another file and adds to it."""
 
 import os
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path as FilePath
 from typing import Annotated, Literal
 
 from pydantic import BaseModel, ConfigDict, Field
 
 from nodes.documents import Document, DocumentError, Plain, Problem, read_document
-from nodes.documents.table_json import read_records
-from nodes.documents.tables import Table, read_table
+from nodes.documents.table_json import JsonTable, is_json, lists_in, read_records
+from nodes.documents.tables import Table, read_content, read_table
+from nodes.documents.validation import value_at
 from nodes.documents.workbooks import is_workbook
 from nodes.point_search.places import Near
 from nodes.points.columns import Column, columns_of, fields_of
 from nodes.points.draft import defaults_of
+from nodes.points.geojson import FEATURES_KEY, PLACE_COLUMNS, with_feature_columns
 from nodes.points.ocpi import is_location
 from nodes.points.registers import Register, register_of
 from nodes.points.table_document import TableDocument
@@ -26,6 +28,8 @@ _WORKBOOK_SUFFIXES = (".xlsx", ".xlsm", ".xlsb", ".xls", ".ods")
 _SHEET_KEY = "the key sheet of a points file that names this one"
 _DOCUMENT_SUFFIXES = (".json", ".geojson", ".yaml", ".yml")
 
+_KEYS_OF_FORMATS = {FILE_KEY, "points", FEATURES_KEY, "elements", "evses"}
+"""Keys of the formats that have readers of their own: Recarga's, GeoJSON, OpenStreetMap and an OCPI Location."""
 _PLACES = ({"latitude", "longitude"}, {"coordinates"})
 
 Option = Literal[
@@ -58,6 +62,8 @@ class SourceModel(_Strict):
     near: NearModel | None = None
     columns: dict[Option, str] = {}
     """The column's name for each field whose column isn't recognised automatically."""
+    invalid_rows: Literal["error", "skip"] = "error"
+    """Whether a table's invalid rows are errors, or are left out with a warning."""
     sites: list[object] = []
     tariffs: object = None
     groups: object = None
@@ -77,6 +83,7 @@ class Source:
     """The column of each field. Only for an operator's own table."""
     register: Register | None = None
     """The public register that the table comes from, if any."""
+    skips_invalid_rows: bool = False
 
     def defaults(self, problems: list[Problem]) -> dict[str, Plain]:
         """Return the defaults that the naming file adds."""
@@ -111,13 +118,23 @@ def open_points_file(path: str | os.PathLike[str]) -> Source:
     named = _open(name) if given.sheet is None else TableDocument(read_records(name, given.sheet))
     if isinstance(named.data, dict) and FILE_KEY in named.data and "points" not in named.data:
         raise document.error((FILE_KEY,), "expected a file with points, found one that names another file")
-    if given.columns and not isinstance(named, TableDocument):
-        raise document.error(("columns",), f"{given.file} is no table", on_key=True)
     near = None if given.near is None else Near(given.near.lat, given.near.lon, given.near.radius_m)
+    columns = {str(option): name for option, name in given.columns.items()}
+    skips = given.invalid_rows == "skip"
     if isinstance(named, TableDocument):
-        columns = {str(option): name for option, name in given.columns.items()}
-        return _table(TableDocument(named.table, document), document, near, columns)
-    return Source(named.with_data(named.data, document), document, near)
+        table = named.table
+    elif not (columns or skips):
+        return Source(named.with_data(named.data, document), document, near)
+    elif is_json(read_content(name)):
+        table = read_records(name, None, has_places)
+    else:
+        raise document.error(("columns" if columns else "invalid_rows",), f"{given.file} is no table", on_key=True)
+    if isinstance(table, JsonTable):
+        if table.at == (FEATURES_KEY,):
+            table = with_feature_columns(table)
+            columns = columns if "coordinates" in columns else PLACE_COLUMNS | columns
+        table = table.with_nested(columns.values())
+    return replace(_table(TableDocument(table, document), document, near, columns), skips_invalid_rows=skips)
 
 
 def _table(document: TableDocument, adds: Document | None, near: Near | None, columns: dict[str, str]) -> Source:
@@ -149,7 +166,7 @@ def _open(name: str) -> Document:
     try:
         document = read_document(name)
         if _are_rows(document.data):
-            return TableDocument(read_records(name))
+            return TableDocument(read_records(name, None, has_places))
     except DocumentError:
         if must_be_document:
             raise
@@ -175,8 +192,9 @@ def has_places(table: Table) -> bool:
 
 
 def _are_rows(data: Plain) -> bool:
-    """Whether this is a list of flat objects with a place, as data frames are saved."""
-    first = data[0] if isinstance(data, list) and data else None
-    if not isinstance(first, dict) or is_location(first):
+    """Whether this is a list of flat objects with a place, as data frames are saved, or a mapping that holds such a list."""
+    if isinstance(data, dict) and not _KEYS_OF_FORMATS.isdisjoint(data):
         return False
-    return any(fields_of(list(first)) >= place for place in _PLACES)
+    firsts = (value_at(data, (*at, 0)) for at in lists_in(data) if _KEYS_OF_FORMATS.isdisjoint(at))
+    rows = (first for first in firsts if isinstance(first, dict) and not is_location(first))
+    return any(fields_of(list(row)) >= place for row in rows for place in _PLACES)

@@ -77,6 +77,9 @@ def drafts_of(document: Document, station: Station, context: Context) -> Iterato
         return
     number = 0
     for plug in station.plugs:
+        if plug.count > MAX_PER_STATION:
+            note = f"only {MAX_PER_STATION:,} points of a station are read; give the others in further entries"
+            context.notes.add(note, f"{_text(station.id)} has {plug.count:,}")
         for _ in range(min(plug.count, MAX_PER_STATION)):
             number += 1
             yield _draft(document, station, plug, number, context)

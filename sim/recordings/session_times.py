@@ -200,7 +200,8 @@ class SessionTimes:
 
     def _time(self, row: Row, meaning: Meaning, text: str, usual_zone: tzinfo | None = None) -> datetime:
         if ":" not in text and not _TIME_AS_NUMBER.fullmatch(text):
-            raise Flaw(meaning, f"expected a date with the time of day, found {found(text)}")
+            advice = f"; fleet.replay.columns.{meaning} names another column" if text.isdecimal() else ""
+            raise Flaw(meaning, f"expected a date with the time of day, found {found(text)}{advice}")
         if text[4:5] != "-":
             if TIME_OF_DAY.fullmatch(text):
                 advice = f"name its column too, with fleet.replay.columns.{meaning}: [DATE, TIME]"
@@ -278,6 +279,8 @@ class SessionTimes:
             raise Flaw(meaning, f"expected a duration such as 1:30:00: {error}") from error
         if unit_s is None:
             message = f"{found(text)} has no unit; name the column {meaning}_min, {meaning}_s or {meaning}_h"
+            if meaning == "duration" and "departure" in self._cells.indices:  # the other rows do without the duration
+                raise Flaw(meaning, message)
             raise self._table.error(self._table.header_line, self._cells.column(meaning), message)
         return value * unit_s
 

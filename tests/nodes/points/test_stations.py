@@ -364,7 +364,7 @@ def test_connectors_are_found_in_texts(text: str, connectors: list[Connector]) -
         ("0,39 €/kWh", ("0.39", "EUR")),
         ("$0.45 per kWh", ("0.45", "USD")),
         ("0,45 per kWh", ("0.45", None)),
-        ("R$ 1,80/kWh", ("1.80", "BRL")),
+        ("R$ 1,80/kWh", ("1.8", "BRL")),
         ("49 ct/kWh", ("0.49", None)),
         ("Free", ("0", None)),
         ("0.39 EUR/kWh + 0.10 EUR/min", None),
