@@ -8,6 +8,7 @@ from http import HTTPStatus
 from sim.measure.columns import Outcome
 from sim.outside.mqtt import METHOD
 from sim.outside.record import CANCELLED_TWICE, Call, Kind, Point, Race, Reading
+from sim.outside.sequences.booking_ids import sharing_an_id
 from sim.wording import count
 
 
@@ -64,6 +65,7 @@ def violations_of(races: Sequence[Race]) -> list[Violation]:
         found += _of_grants(race)
         if race.kind in _FINDERS:
             found += _FINDERS[race.kind](race)
+    found += _of_shared_ids(races)
 
     # If a server has no check at all, its crowds show nothing more.
     unchecked = {violation.calls[-1].function for violation in found if violation.check is Check.CHECKED}
@@ -175,6 +177,21 @@ def _of_lost_booking(race: Race, holders: list[Call], taken: str) -> Violation:
         calls += calls[0].cancellations.values()
     summary = f"Lost booking: after {before}, a point {taken} was granted again."
     return Violation(Check.KEPT, summary, race, [*calls, *holders])
+
+
+def _of_shared_ids(races: Sequence[Race]) -> Iterator[Violation]:
+    """Yield a violation for each two live bookings with one id.
+
+    Sequences, pairs and kills are left out, because their bookings may end without a cancellation.
+    """
+    plain = (race for race in races if race.kind not in (Kind.SEQUENCE, Kind.PAIR, Kind.CRASH))
+    race_of = {won: race for race in plain for won in race.winners if won.function == "reserve"}
+    for first, second in sharing_an_id(race_of):
+        summary = (
+            "Same id: two drivers held bookings at the same time, and the server had given both the same id. "
+            "Their cancellations are the same request, so one driver can cancel the other's booking."
+        )
+        yield Violation(Check.KEPT, summary, race_of[second], [first, second])
 
 
 def _of_spread(race: Race) -> Iterator[Violation]:

@@ -37,7 +37,7 @@ async def play_crash(
     spare = [] if lists_tell else (await _free_points(victim.url, 1, bench))[:1]
     calls = await _planned(victim.url, trips, bench, spare, kills_left)
     before = Race(Kind.PROBE, victim.url)
-    earlier = await check_holding(before, _earlier_points(victim.url, calls, bench), bench, within_s=0)
+    earlier = await check_holding(before, _earlier_points(victim.url, bench), bench, within_s=0)
     earlier = [point for point in earlier if all(seen.is_right for seen in before.in_the_end if seen.point is point)]
     if not calls and not earlier:
         return None
@@ -63,14 +63,9 @@ async def play_crash(
     return race
 
 
-def _earlier_points(owner: str, planned: list[Call], bench: Bench) -> list[Point]:
-    """Return the points with the run's newest bookings at a server.
-
-    Drivers who will book again are left out, because a new booking may replace a driver's earlier booking.
-    """
-    booking_again = {call.driver for call in planned if bench.servers.adapter.login}
-    held = (point for point in bench.servers.points if point.owner == owner and point.holders())
-    points = [point for point in held if booking_again.isdisjoint(call.driver for call in point.holders())]
+def _earlier_points(owner: str, bench: Bench) -> list[Point]:
+    """Return the points with the run's newest bookings at a server."""
+    points = [point for point in bench.servers.points if point.owner == owner and point.holders()]
     return sorted(points, key=lambda point: point.holders()[-1].done_s)[-_EARLIER_POINTS_MAX:]
 
 

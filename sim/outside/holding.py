@@ -21,7 +21,7 @@ async def check_holding(race: Race, points: Sequence[Point], bench: Bench, withi
     if bench.servers.lists_tell:
         await _watch_lists(race, points, bench, within_s)
     holding = [reading.point for reading in race.in_the_end if reading.is_right]
-    # A server may refuse a driver's second booking, or let it replace the first.
+    # A holder's letter would name two drivers in a report.
     busy = {call.driver for point in points for call in point.holders()}
     for point in points:
         if point.holders() and point not in holding:

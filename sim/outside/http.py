@@ -95,6 +95,11 @@ class Exchange(Response):
         return f"{self.method} {self.target}{self.path.partition('?')[0]}"
 
     @property
+    def whole_request(self) -> tuple[object, ...]:
+        """All that the server has got: method, address, body and headers, with the cookies."""
+        return self.method, self.target, self.path, self.body, *self.sent_headers.items()
+
+    @property
     def answer(self) -> str:
         """The status and the start of the body, on one line and without control characters."""
         excerpt = "".join(char if char.isprintable() else " " for char in self.text[:_EXCERPT_CHARS])

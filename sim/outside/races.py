@@ -87,8 +87,12 @@ class Racer:
     async def spread(self, owner: str, size: int) -> None:
         """Let up to ``size`` drivers book different points at the same moment, and check that all bookings hold."""
         points = await self._supply.take(owner, size)
-        if len(points) < 2:
-            return
+        if len(points) > 1:
+            await self.spread_over(points)
+
+    async def spread_over(self, points: Sequence[Point]) -> Race:
+        """Let a driver book each of an owner's points at the same moment, and check that all bookings hold."""
+        owner = points[0].owner
         race = self.begin(Kind.SPREAD, owner, points)
         if await self.are_listed(race):
             calls = [Call("reserve", owner, [point], letter(number)) for number, point in enumerate(points)]
@@ -103,6 +107,7 @@ class Racer:
                 await check_holding(race, [point for point in points if point.id not in freed_ids], self._bench, sync_s)
             await self.release(race.winners)
         race.is_finished = True
+        return race
 
     async def play_crowd(self, race: Race, calls: list[Call]) -> None:
         """Send the calls of a race at the same moment, and check the resulting state of the points."""

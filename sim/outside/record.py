@@ -142,6 +142,8 @@ class Call:
     grant: "Call | None" = None
     """The booking or move whose id this cancellation or move sends; by default the booking's newest."""
     is_repeated: bool = False
+    sent_hash: int | None = None
+    """A hash of the call's requests before their secrets were hidden. Equal hashes mean requests that a server can't tell apart."""
 
     def follow_up(self, function: str, window: Window | None = None, *, is_repeated: bool = False) -> "Call":
         """Return a call with which this booking's driver cancels, moves or repeats the booking."""

@@ -12,7 +12,7 @@ from pathlib import Path
 
 from sim.outside.checks import Check, violations_of
 from sim.outside.crashes import play_crash
-from sim.outside.further import FurtherCrowds
+from sim.outside.further import CROWDS_PER_SPREAD, FurtherCrowds
 from sim.outside.gaps import Phase, gaps_of
 from sim.outside.hangs import check_alone, stall_after
 from sim.outside.http import NoDecision
@@ -39,8 +39,6 @@ _SEQUENCES_SHARE = 0.25
 _PAIRS_SHARE = 0.25
 """The share of the races' time, and of the time budget, that races of two steps get."""
 _SPREADS_S = 2.0
-_CROWDS_PER_SPREAD = 16
-"""Number of crowds at one point for each crowd over different points."""
 _SHRINK_S = 6.0
 _RELEASE_S = 4.0
 _SHRINK_TRIES = 8
@@ -233,7 +231,7 @@ class _Run:
     def _spread_crowds(self) -> Iterator[Play]:
         """Yield crowds over different points. Where points run out, each owner has one small crowd, if any."""
         supply = self._bench.supply
-        rounds = 1 if supply.runs_out else 1 + self._settings.points // _CROWDS_PER_SPREAD
+        rounds = 1 if supply.runs_out else 1 + self._settings.points // CROWDS_PER_SPREAD
         size = 2 if supply.runs_out else self._settings.crowd
         for owner in self._bench.owners * rounds:
             if supply.has_spare(owner, size + 1):

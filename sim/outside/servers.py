@@ -74,6 +74,21 @@ def _says_no(call: Call) -> bool:
     return call.function != "create" and (call.result is False or (call.result is None and is_booking))
 
 
+def _is_held(won: Call) -> bool:
+    """Whether a granted booking still has an uncancelled point."""
+    return not all(map(won.was_cancelled, won.points))
+
+
+def _has_made_list(call: Call) -> bool:
+    """Whether the adapter has made a list of a refusal, such as a 404 for no points. The error's own body is no list."""
+    if call.function not in ("taken", "points") or call.last.status == HTTPStatus.UNAUTHORIZED:
+        return False
+    with suppress(ValueError):
+        if call.result and call.result == call.last.json():
+            return False
+    return isinstance(call.result, dict | list | tuple | range | set)
+
+
 def _failed_exchanges(call: Call) -> str:
     """Return a line for each refused request of a call, and for the last request, which often only shows the effect."""
     return "\n".join(str(exchange) for exchange in call.exchanges if exchange.is_refusal or exchange is call.last)
@@ -120,6 +135,8 @@ class Servers:
         """Allows one sign-in at a time: many servers lose a user when two register at once."""
         self._held: dict[str, list[Call]] = {}
         """The granted bookings, by driver's name."""
+        self._accounts: dict[str, str] = {}
+        """The name under which each driver signs in, by the driver's letter."""
         self._moved: dict[Call, Call] = {}
         """The last move that has given each booking a new id."""
 
@@ -158,7 +175,14 @@ class Servers:
         """
         for number in range(drivers if self.adapter.login else 0):
             for target in self.targets:
-                await self._client(target, f"{self.prefix}-{letter(number)}")
+                await self._client(target, self._account_of(letter(number)))
+
+    def _account_of(self, driver: str) -> str:
+        """Return a driver's account, which holds no booking. A server may let an account's new booking replace the old one."""
+        name = self._accounts.setdefault(driver, f"{self.prefix}-{driver}")
+        if any(map(_is_held, self._held.get(name, ()))):
+            name = self._accounts[driver] = f"{self.new_name()}-{driver}"
+        return name
 
     def on_restart(self, target: str) -> None:
         """Have all drivers sign in again at a restarted server. From now on, a point missing in a list may be lost."""
@@ -192,13 +216,13 @@ class Servers:
         """Return the name of a call's driver at the server.
 
         Each booking gets a new name, because a server may limit the bookings per driver. Signing in takes time, so
-        accounts are used again until such a limit shows.
+        accounts without a booking are used again until such a limit shows.
         """
         first = call.points[0]
         if call.name:
             return call.name
         if self._reuses_accounts:
-            return f"{self.prefix}-{call.driver}"
+            return self._account_of(call.driver)
         if first.is_fresh and len(first.bookings) < self.settings.crowd:
             return f"{first.name}-{call.driver}{len(first.bookings)}"
         return f"{self.new_name()}-{call.driver}"
@@ -287,8 +311,7 @@ class Servers:
 
     def held(self) -> list[Call]:
         """Return the granted bookings that still have an uncancelled point."""
-        won = (call for calls in self._held.values() for call in calls)
-        return [call for call in won if not all(map(call.was_cancelled, call.points))]
+        return [call for calls in self._held.values() for call in calls if _is_held(call)]
 
     async def release(self, bookings: Iterable[Call], within_s: float | None = None) -> None:
         """Cancel bookings one after the other, until a server doesn't answer."""
@@ -339,7 +362,7 @@ class Servers:
             await barrier.wait()
             return await send(call)
 
-        if self.has_quota:  # a sign-in during the race would keep the calls apart
+        if self.adapter.login is not None:  # a sign-in during the race would keep the calls apart
             for call in calls:
                 call.name = self._name_for(call)
                 with suppress(NoDecision):
@@ -414,6 +437,7 @@ class Servers:
             failure = error
         finally:
             call.done_s = time.perf_counter()
+            call.sent_hash = hash(tuple(exchange.whole_request for exchange in call.exchanges))
             for exchange in call.exchanges:
                 exchange.hide(self.secrets)
 
@@ -425,7 +449,7 @@ class Servers:
             call.is_unanswered = is_silent and not call.last.is_own_fault
         elif http.is_refusal(call.last):
             # ``response.json()["id"]`` fails on a refusal, which is an answer all the same.
-            call.outcome = Outcome.REFUSED
+            call.outcome = Outcome.ACCEPTED if _has_made_list(call) else Outcome.REFUSED
         elif call.last.is_redirect and not http.accepts_redirects:
             # A redirect may lead to a page for signing in, so it proves no grant. A later redirect may follow a grant.
             if failure is None and _says_no(call) and call.last is call.write:

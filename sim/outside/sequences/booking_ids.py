@@ -5,11 +5,17 @@ cancellation's request contains.
 """
 
 import re
+from collections import defaultdict
+from collections.abc import Iterable, Iterator
+from itertools import pairwise
+from operator import attrgetter
 from typing import Any
 
 from sim.outside.record import Call, Point
 
 _WORD = re.compile(r"[\w-]+")
+_SMALL_NUMBER = re.compile(r"\d{1,6}")
+"""Matches a row's number. The numbers of drivers and times have more digits."""
 _Fields = set[tuple[str, str]]
 """The path and the text of each field."""
 
@@ -26,6 +32,28 @@ def cancellations_name_bookings(probed: Point) -> bool:
     # If all requests are equal, a field that the driver has sent with the booking may be just the point.
     id_fields = _sent_fields if len(requests) > 1 else _issued_fields
     return len(requests) >= probed.room and all(map(id_fields, calls))
+
+
+def sharing_an_id(reservations: Iterable[Call]) -> Iterator[tuple[Call, Call]]:
+    """Yield pairs of granted reservations that were held at the same time, and that have the same request as cancellation.
+
+    Whatever tells two reservations apart, such as the point or the driver's cookie, makes their cancellations differ.
+    """
+    alike: dict[int | None, list[Call]] = defaultdict(list)
+    ids_at: dict[Point, set[frozenset[tuple[str, str]]]] = defaultdict(set)
+    for won in reservations:
+        for point, cancellation in won.cancellations.items():
+            if cancellation.grant is won and (issued := _issued_fields(cancellation)):
+                alike[cancellation.sent_hash].append(won)
+                ids_at[point].add(frozenset(issued))
+    for group in alike.values():
+        for first, second in pairwise(sorted(group, key=attrgetter("done_s"))):
+            point = first.points[0]
+            held_until_s = min(first.given_up_s, first.cancellations[point].sent_s)
+            # A value that all reservations of a point have may be the server's name for that point.
+            may_name_point = point.id == second.points[0].id and len(ids_at[point]) == 1
+            if first.name != second.name and second.done_s < held_until_s and not may_name_point:
+                yield first, second
 
 
 def certainly_names(cancellation: Call, grant: Call) -> bool:
@@ -45,10 +73,19 @@ def may_name(cancellation: Call, grant: Call) -> bool:
 
 
 def _issued_fields(cancellation: Call) -> _Fields:
-    """Return the fields of a cancellation's id that the server has made up."""
-    assert cancellation.booking is not None
+    """Return the fields of a cancellation's id that the server may have made up.
+
+    A field that the booking has sent is the driver's. But a small number may be in the booking by chance, as in ``"seats": 1``,
+    unless that number is a whole part of the point's id, as in ``room-1``.
+    """
+    booking = cancellation.booking
+    assert booking is not None
     sent = _sent_fields(cancellation)
-    return sent - _found_in(cancellation.booking, sent)
+    of_point = re.split(r"[\W_]+", str(booking.points[0].id))
+    echoed = {
+        (path, text) for path, text in _found_in(booking, sent) if text in of_point or not _SMALL_NUMBER.fullmatch(text)
+    }
+    return sent - echoed
 
 
 def _sent_fields(cancellation: Call) -> _Fields:

@@ -3,7 +3,9 @@
 A missing lock lasts some turns of the event loop and no time, so the fault strikes on a host of any speed.
 """
 
+from collections import Counter
 from dataclasses import dataclass
+from itertools import chain
 from math import inf
 from pathlib import Path
 from random import Random
@@ -11,30 +13,33 @@ from random import Random
 from tests.sim.outside.halls import Halls, pause
 
 SWITCHES = {
-    "ids": ("rising", "reused", "random"),
+    "ids": ("rising", "reused", "random", "per-point"),
     "deletion": ("hard", "soft"),
     "cancellation": ("strict", "idempotent"),
     "move": (None, "in-place", "new-id"),
-    "quota": (None, "one-at-a-time", "once-per-point", "one-in-all", "five-in-all"),
+    "quota": (None, "one-at-a-time", "once-per-point", "one-in-all", "five-in-all", "replaces"),
+    "empty_list": (200, 404),
+    "sends_seats": (False, True),
 }
 _ADAPTER = """
 async def ask(http, route, **fields):
     return (await http.post("/" + route, json=fields)).json()["id"]
 
 async def reserve(http, point, driver{window}):
-    return (await ask(http, "book", hall=point, who=driver{times})){kept}
+    return (await ask(http, "book", hall=point, who=driver{seats}{times})){kept}
 """
 _CANCEL = """
 async def cancel(http, point, booking):
-    await ask(http, "cancel", id=booking{sent})
+    await ask(http, "cancel", id=booking{sent}{place})
 """
 _MOVE = """
 async def move(http, point, booking, start, end):
-    return (await ask(http, "move", id=booking{sent}{times})){kept}
+    return (await ask(http, "move", id=booking{sent}{place}{times})){kept}
 """
 _TAKEN = """
 async def taken(http):
-    return await ask(http, "list_taken")
+    response = await http.post("/list_taken", json={{}})
+    return {{}} if response.status == 404 and "no halls" in response.text else response.json()["id"]
 """
 _CREATE = """
 async def create(http, name):
@@ -59,6 +64,10 @@ class Design:
     cancellation: str = "strict"
     move: str | None = None
     quota: str | None = None
+    empty_list: int = 200
+    """The status of a list without points."""
+    sends_seats: bool = False
+    """Whether each booking has the number 1 in a further field, which equals the first id."""
     places: int = 1
     fixed_points: int = 0
     keeps_records: bool = False
@@ -80,6 +89,8 @@ class Design:
         code = "".join(parts).format(
             window=", start, end" if self.move else "",
             times=", start=start, end=end" if self.move else "",
+            seats=", seats=1" if self.sends_seats else "",
+            place=", hall=point" if self.ids == "per-point" else "",
             kept="" if self.keeps_records else "['id']",
             sent="['id']" if self.keeps_records else "",
         )
@@ -93,25 +104,40 @@ class _StatusError(Exception):
 class DesignedHalls(Halls):
     """The server of a design."""
 
-    def __init__(self, design, fault=(None, None)):
+    def __init__(self, design, fault=(None, None), shares_ids_after=inf):
+        """After ``shares_ids_after`` grants, a booking gets the id of the last booking, if that is another hall's."""
         super().__init__(design)
         self._faulty_step, self._defect = fault
         self._granted = []
         self._cancelled = set()
         self._deleted_ids = set()
         self._rng = Random(1)
+        self._shares_ids_after = shares_ids_after
+        self._shown_ids = {}
+        """The id that drivers know, by the booking's key."""
+        self._counts = Counter()
+        self.shared_ids = 0
 
     async def answer(self, route, fields):
         write = {"book": self._book, "cancel": self._cancel, "move": self._move}.get(route)
         try:
             if self.bookings:  # an empty list works even where the server fails at showing a booking
                 self._fail_if_broken(route)
+            if route == "list_taken" and not self.places:
+                return self.shape.empty_list, {"id": {}, "note": "no halls"}
             if write is None:
                 return await super().answer(route, fields)
             await pause(turns=1)
-            return 200, {"id": await write(fields)}
+            booking = await write(fields | {"id": self._key_of(fields)} if "id" in fields else fields)
+            return 200, {"id": booking and booking | {"id": self._shown_ids[booking["id"]]}}
         except _StatusError as error:
             return error.args[0], {}
+
+    def _key_of(self, fields):
+        """Return the key of the oldest booking that a request may mean, preferring live bookings."""
+        keys = chain(self.bookings, self._deleted_ids)
+        named = (key for key in keys if self._shown_ids[key] == fields["id"])
+        return next((key for key in named if fields.get("hall") in (None, self._hall_of[key])), None)
 
     def login(self, _):
         return True
@@ -123,7 +149,10 @@ class DesignedHalls(Halls):
             self._fail_if_broken("rebook")
         await self._pause_if_unlocked("book")
         self._granted.append(fields)
-        return self._store(fields, self._new_id())
+        if self.shape.quota == "replaces":
+            for former in [booking for booking in self.bookings.values() if booking["who"] == fields["who"]]:
+                self._delete(former)
+        return self._store(fields, self._new_key(fields["hall"]))
 
     async def _cancel(self, fields):
         if fields["id"] not in self.bookings and self.shape.cancellation == "idempotent":
@@ -143,20 +172,32 @@ class DesignedHalls(Halls):
         if self.shape.move == "in-place":
             return self._store(moved, moved["id"])
         self._delete(moved)
-        return self._store(moved | {"replaces": moved["id"]}, self._new_id())
+        return self._store(moved | {"replaces": self._shown_ids[moved["id"]]}, self._new_key(moved["hall"]))
 
     def _is_over_quota(self, fields):
         counted = self.bookings.values() if self.shape.quota == "one-at-a-time" else self._granted
         halls = [booking["hall"] for booking in counted if booking["who"] == fields["who"]]
         if self.shape.quota == "once-per-point":
             return fields["hall"] in halls
-        limits = {None: inf, "one-at-a-time": 1, "one-in-all": 1, "five-in-all": 5}
+        limits = {None: inf, "replaces": inf, "one-at-a-time": 1, "one-in-all": 1, "five-in-all": 5}
         return len(halls) >= limits[self.shape.quota]
+
+    def _new_key(self, hall):
+        key = self._new_id()
+        last = next(reversed(self.bookings.values()), None)
+        self._counts[hall] += 1
+        self._hall_of[key] = hall
+        self._shown_ids[key] = self._counts[hall] if self.shape.ids == "per-point" else key
+        if len(self._granted) > self._shares_ids_after and last and last["hall"] != hall:
+            self._shown_ids[key] = self._shown_ids[last["id"]]
+            self.shared_ids += 1
+            self._shares_ids_after = inf
+        return key
 
     def _new_id(self):
         if self.shape.ids == "reused":
             return max([0, *self.bookings, *self._deleted_ids]) + 1
-        return next(self._numbers) if self.shape.ids == "rising" else self._rng.randbytes(8).hex()
+        return next(self._numbers) if self.shape.ids != "random" else self._rng.randbytes(8).hex()
 
     def _find(self, fields):
         if fields["id"] not in self.bookings:

@@ -1,16 +1,17 @@
 """A server of any ordinary design passes, and none passes with a lock removed or a step broken.
 
-``SERVER_DESIGNS`` is the number of drawn designs; 180 plays all. ``SERVER_DESIGN_SEED`` draws other points and adapters.
+``SERVER_DESIGNS`` is the number of drawn designs; 1152 plays all. ``SERVER_DESIGN_SEED`` draws other points and adapters.
 """
 
 import os
-from itertools import product
+from itertools import islice, product
 from random import Random
 
 import pytest
 
 from sim.errors import TargetError
 from sim.outside.checks import Check
+from sim.outside.further import CROWDS_PER_SPREAD, FurtherCrowds
 from tests.sim.outside.designs import SWITCHES, Design, DesignedHalls
 
 pytestmark = pytest.mark.slow
@@ -25,11 +26,13 @@ def drawn_designs():
         for choice in product(*SWITCHES.values())
     ]
     rng.shuffle(designs)
-    return designs[: int(os.environ.get("SERVER_DESIGNS", "3"))]
+    return designs[: int(os.environ.get("SERVER_DESIGNS", "2"))]
 
 
 DESIGNS = [
     Design("reused", keeps_records=True),
+    Design("reused", empty_list=404, sends_seats=True),
+    Design("per-point", quota="replaces", places=2),
     Design("random", "soft", quota="one-in-all", fixed_points=12),
     Design("reused", cancellation="idempotent", move="new-id", quota="five-in-all", places=2),
     Design(cancellation="idempotent", move="new-id", quota="once-per-point", fixed_points=12, keeps_records=True),
@@ -63,13 +66,36 @@ async def test_a_correct_server_passes_and_keeps_no_booking(run, design, churn_s
     assert all("each account" in warning for warning in report.warnings)
 
 
-async def test_crowds_get_new_accounts_once_bookings_that_stay_have_used_up_a_quota(run):
-    halls = DesignedHalls(Design(quota="one-at-a-time", has_cancel=False))
+@pytest.mark.parametrize("quota", ["one-at-a-time", "replaces"])
+async def test_a_driver_whose_booking_stays_gets_a_new_account(run, quota):
+    halls = DesignedHalls(Design(quota=quota, has_cancel=False))
     report = await run(halls, crowd=2, points=8)
     assert report.verdict == "PASS", report.sentence
     assert report.races[0].played == 8
     assert {booking["hall"] for booking in halls.bookings.values()} == set(halls.places)
-    assert "limit each account" in report.warnings[0]
+
+
+@pytest.mark.parametrize("design", [design for design in DESIGNS if design.ids != "per-point"], ids=str)
+async def test_a_server_that_gives_one_id_to_two_live_bookings_fails(run, design):
+    halls = DesignedHalls(design, shares_ids_after=0)
+    report = await run(halls, seed=SEED)
+    assert (halls.shared_ids, report.verdict) == (1, "FAIL"), report.sentence
+
+
+@pytest.mark.parametrize("fixed_points", [0, 12])
+async def test_an_id_that_is_shared_once_and_late_in_the_budget_fails(run, monkeypatch, fixed_points):
+    """The fault begins with the further races, which end after their second crowd over different points."""
+    halls = DesignedHalls(Design(quota="replaces", fixed_points=fixed_points))
+    further_races = FurtherCrowds.races
+
+    def races(further, ways):
+        halls._shares_ids_after = 0
+        return islice(further_races(further, ways), 2 * (CROWDS_PER_SPREAD + 1))
+
+    monkeypatch.setattr(FurtherCrowds, "races", races)
+    monkeypatch.setattr("sim.outside.run._PAIRS_SHARE", 0)
+    report = await run(halls, budget_s=30)
+    assert verdicts(report)[Check.KEPT] == "FAIL", report.sentence
 
 
 @pytest.mark.parametrize(("design", "step"), MISSING_LOCKS, ids=str)
