@@ -4,8 +4,9 @@ import atexit
 import gc
 import os
 import sys
-from collections.abc import Generator
+from collections.abc import Callable, Generator
 from contextlib import contextmanager
+from math import inf
 from typing import Annotated, Any
 
 import orjson
@@ -111,3 +112,21 @@ def checked_node_id(text: str, option: str) -> str:
     if not is_node_id(text):
         raise ConfigError(f"{option}: expected 1 to 32 of a-z, 0-9 and - (not at an end), got {redacted(text)[:60]!r}")
     return text
+
+
+def seconds_parser(least: float = -inf, most: float = inf, *, is_whole: bool = False) -> Callable[[str], float]:
+    """Return the parser of an option that takes a number of seconds or a duration, such as ``1h30m``."""
+
+    def seconds(text: str) -> float:
+        from nodes.util.durations import typed_seconds
+
+        value = typed_seconds(str(text))
+        if value is None or (is_whole and not value.is_integer()):
+            expected = "whole seconds" if is_whole else "seconds"
+            raise typer.BadParameter(f"expected {expected} or a duration such as 1h30m, got {text!r:.60}")
+        if not least <= value <= most:
+            bound = f"at least {least:,}" if value < least else f"at most {most:,}"
+            raise typer.BadParameter(f"expected {bound} s, got {text!r:.60}")
+        return int(value) if is_whole else value
+
+    return seconds

@@ -12,7 +12,13 @@ from starlette.exceptions import HTTPException
 from starlette.types import ASGIApp, Receive, Scope, Send
 
 from nodes.api.request_handler import respond
-from nodes.domain.ids import POINT_ID_PATTERN, RESERVATION_ID_PATTERN, SESSION_ID_PATTERN, TRIP_ID_PATTERN
+from nodes.domain.ids import (
+    POINT_ID_PATTERN,
+    POINT_IDS_PATTERN,
+    RESERVATION_ID_PATTERN,
+    SESSION_ID_PATTERN,
+    TRIP_ID_PATTERN,
+)
 from nodes.errors import RecargaError
 from nodes.responses.problems import (
     BAD_REQUEST,
@@ -33,6 +39,7 @@ _BY_STATUS: dict[int, ProblemType] = {404: NOT_FOUND, 405: METHOD_NOT_ALLOWED, 4
 _ERRORS_MAX = 20
 _EXPECTED_IDS = {
     POINT_ID_PATTERN: "a point's id with its node, such as server1.p02; GET /v1/points lists the ids",
+    POINT_IDS_PATTERN: "points' ids with their nodes, such as server1.p01,server1.p02",
     RESERVATION_ID_PATTERN: "a reservation's id, such as server1.p02.r2-17",
     SESSION_ID_PATTERN: "a session's id, such as server1.p02.s2-18",
     TRIP_ID_PATTERN: "a trip's id, such as server1.trip.t2-5",

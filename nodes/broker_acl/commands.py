@@ -7,6 +7,7 @@ from typing import Annotated
 
 import typer
 
+from nodes.command_line import seconds_parser
 from nodes.errors import ConfigError
 
 
@@ -35,7 +36,10 @@ def access(
         list[str] | None, typer.Option(help="NAME=ROLE: keep a valid token with this role in <name>/token.")
     ] = None,
     cluster: Annotated[str, typer.Option(envvar="RECARGA_CLUSTER", help="The network's name.")] = "recarga",
-    every_s: Annotated[float, typer.Option(min=0.1, help="Seconds between two queries of each node.")] = 1.0,
+    every_s: Annotated[
+        float,
+        typer.Option(metavar="SECONDS", parser=seconds_parser(0.1), help="Seconds between two queries of each node."),
+    ] = 1.0,
     once: Annotated[bool, typer.Option("--once", help="Write the files and exit.")] = False,
     secret: Annotated[
         list[str] | None,

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Annotated
 import typer
 
 from nodes.auth.permissions import LegacyApi
-from nodes.command_line import Json, checked_node_id, errors, say
+from nodes.command_line import Json, checked_node_id, errors, say, seconds_parser
 from nodes.config import Limits, Metering, NodeConfig, Strategy
 from nodes.domain.ocpi import origin_of
 from nodes.errors import ConfigError
@@ -180,8 +180,7 @@ def node(
         typer.Option(
             envvar="RECARGA_BILL_WAIT",
             metavar="SECONDS",
-            min=1,
-            max=31_622_400,
+            parser=seconds_parser(1, 31_622_400, is_whole=True),
             help="How long a bill waits for a station to report the end of a charge (docs/guides/manage_bills.md).",
         ),
     ] = Limits().bill_wait_s,
@@ -205,7 +204,7 @@ def node(
         typer.Option(
             envvar="RECARGA_OFFLINE_ALERT",
             metavar="SECONDS",
-            min=1,
+            parser=seconds_parser(1, is_whole=True),
             help="How long a station is disconnected before an alert opens.",
         ),
     ] = Limits().alert_offline_s,

@@ -5,6 +5,7 @@ Options, forms, scenarios and limits all read this grammar. Each caller has its 
 
 import re
 from fractions import Fraction
+from math import isnan
 
 SECONDS_IN = {
     "us": Fraction(1, 1_000_000),
@@ -33,3 +34,13 @@ def seconds_of(text: str) -> Fraction | None:
     parts = re.findall(rf"({_NUMBER}) *({_UNIT})?", typed)
     # Only the minutes of 1h30 lack their unit.
     return sum((Fraction(number.replace(",", ".")) * SECONDS_IN[unit or "m"] for number, unit in parts), Fraction())
+
+
+def typed_seconds(text: str) -> float | None:
+    """Return the seconds of a duration or of a bare number of seconds, or None if the text is neither."""
+    try:
+        number = float(text)
+    except ValueError:
+        seconds = seconds_of(text)
+        return None if seconds is None else float(seconds)
+    return None if isnan(number) else number

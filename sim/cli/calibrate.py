@@ -6,6 +6,7 @@ from typing import Annotated
 
 import typer
 
+from nodes.command_line import seconds_parser
 from sim.cli.terminal import (
     BadOption,
     CommandError,
@@ -28,8 +29,8 @@ def calibrate(
     seconds: Annotated[
         int,
         typer.Option(
-            min=1,
-            max=3_600,
+            metavar="SECONDS",
+            parser=seconds_parser(1, 3_600, is_whole=True),
             help="Duration of the measured load, in seconds. A shorter load gives a less exact profile.",
         ),
     ] = 50,

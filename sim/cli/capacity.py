@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING, Annotated, Literal
 
 import typer
 
+from nodes.command_line import seconds_parser
 from sim.cli.run_options import CLUSTER, Mode, RemoteOptions, chosen_mode
 from sim.cli.terminal import (
     BadOption,
@@ -59,7 +60,12 @@ def capacity(
     out: Annotated[
         Path | None, typer.Option(help="Folder for the results, new or empty. Default: runs/<name>-capacity-<utc>.")
     ] = None,
-    step_s: Annotated[float, typer.Option(help="Seconds for which each arrival rate is measured.")] = 5.0,
+    step_s: Annotated[
+        float,
+        typer.Option(
+            metavar="SECONDS", parser=seconds_parser(), help="Seconds for which each arrival rate is measured."
+        ),
+    ] = 5.0,
     start_rate: Annotated[
         float | None, typer.Option(help="Arrival rate of the first step, in vehicles a second. Default: 25 per node.")
     ] = None,

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Annotated
 
 import typer
 
+from nodes.command_line import seconds_parser
 from sim.cli.terminal import BadOption, CommandError, foreseen
 from sim.scenario.quirks import Quirk
 
@@ -55,7 +56,12 @@ def charger(
     energy: Annotated[
         int | None, typer.Option(min=1, max=200_000, help="Energy of a charge in Wh. Default: 5 to 30 kWh.")
     ] = None,
-    interval: Annotated[int, typer.Option(min=0, max=86_400, help="Seconds between two meter values.")] = 60,
+    interval: Annotated[
+        int,
+        typer.Option(
+            metavar="SECONDS", parser=seconds_parser(0, 86_400, is_whole=True), help="Seconds between two meter values."
+        ),
+    ] = 60,
     speed: Annotated[
         float,
         typer.Option(

@@ -9,6 +9,7 @@ from typing import Annotated
 
 import typer
 
+from nodes.command_line import seconds_parser
 from sim.cli.terminal import BadOption, CommandError, JsonOption, console, foreseen, say, stopping_in_order
 from sim.cli.workers import EngineOption, check_engine
 from sim.processes.dask import LOCAL
@@ -72,7 +73,9 @@ def explore(
             "--shrink/--no-shrink", help="Reduce a failing seed's scenario to a smaller scenario with the same failure."
         ),
     ] = True,
-    shrink_s: Annotated[float, typer.Option(min=1, help="Time limit for shrinking, in seconds.")] = 300,
+    shrink_s: Annotated[
+        float, typer.Option(metavar="SECONDS", parser=seconds_parser(1), help="Time limit for shrinking, in seconds.")
+    ] = 300,
     twice: Annotated[
         bool,
         typer.Option(

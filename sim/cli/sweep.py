@@ -7,6 +7,7 @@ from typing import Annotated, Literal
 
 import typer
 
+from nodes.util.durations import typed_seconds
 from sim.cli.terminal import BadOption, JsonOption, foreseen, warn_of_variables
 
 
@@ -134,10 +135,7 @@ def sweep(
 def _warm_up(text: str) -> float | str:
     if text in ("mser5", "none"):
         return text
-    try:
-        seconds = float(text)
-    except ValueError:
-        seconds = -1.0
-    if not 0 <= seconds < float("inf"):
-        raise BadOption(f"--warm-up {text}: expected mser5, none, or seconds from 0")
+    seconds = typed_seconds(text)
+    if seconds is None or not 0 <= seconds < float("inf"):
+        raise BadOption(f"--warm-up {text}: expected mser5, none, seconds from 0, or a duration such as 10m")
     return seconds

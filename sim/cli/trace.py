@@ -8,6 +8,7 @@ from typing import Annotated, BinaryIO, cast
 
 import typer
 
+from nodes.command_line import seconds_parser
 from sim.cli.terminal import BadOption, CommandError, JsonOption, foreseen, say, warn
 
 _REQUESTS_MANY = 500_000
@@ -27,11 +28,19 @@ def trace(
     ] = None,
     from_s: Annotated[
         float,
-        typer.Option(help="Start of the traced period, in seconds of the run. Requests sent earlier are left out."),
+        typer.Option(
+            metavar="SECONDS",
+            parser=seconds_parser(),
+            help="Start of the traced period, in seconds of the run. Requests sent earlier are left out.",
+        ),
     ] = 0.0,
     to_s: Annotated[
         float | None,
-        typer.Option(help="End of the traced period, in seconds of the run. Requests sent later are left out."),
+        typer.Option(
+            metavar="SECONDS",
+            parser=seconds_parser(),
+            help="End of the traced period, in seconds of the run. Requests sent later are left out.",
+        ),
     ] = None,
     json: JsonOption = False,
 ) -> None:

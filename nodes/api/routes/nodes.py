@@ -23,7 +23,7 @@ from nodes.cluster.event_stream import EVENTS_MISSED, Interest, NextItem, Stream
 from nodes.config import Limits
 from nodes.core import Core
 from nodes.domain.cluster import NodeState
-from nodes.domain.ids import POINT_ID_PATTERN
+from nodes.domain.ids import POINT_IDS_PATTERN
 from nodes.domain.partners.contract import home_of
 from nodes.errors import StoreUnreadable
 from nodes.requests.principal import Role
@@ -57,8 +57,6 @@ _CHECK_INTERVAL_S = 1.0
 """How often a stream's token is checked again: as often as the key file."""
 _POINTS_MAX = 250
 """Maximum number of points that a stream can name. With ids of 30 characters, so many points fill a query."""
-_POINT_ID = POINT_ID_PATTERN.strip("^$")
-_POINT_IDS = f"^({_POINT_ID}(,{_POINT_ID})*)?$"
 
 
 def network_router(handler: RequestHandler) -> APIRouter:
@@ -119,7 +117,7 @@ def network_router(handler: RequestHandler) -> APIRouter:
         points: Annotated[
             str | None,
             Query(
-                pattern=_POINT_IDS,
+                pattern=POINT_IDS_PATTERN,
                 description=f"up to {_POINTS_MAX} point ids, separated by commas: stream only these points' events, and "
                 "the nodes' states",
             ),

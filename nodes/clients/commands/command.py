@@ -31,6 +31,7 @@ from nodes.clients.input import parse_thousandths, resolve_driver
 from nodes.clients.output import LANGUAGES, Localizer, json_line, language_of_user, plain
 from nodes.clients.times import now_ms
 from nodes.redaction import redacted
+from nodes.util.durations import seconds_of
 
 if TYPE_CHECKING:
     from nodes.clients.api import Network
@@ -106,7 +107,7 @@ JsonOption = Annotated[bool, typer.Option("--json", help="Print the API's JSON o
 
 def _parse_deadline(text: str) -> float:
     try:
-        seconds = parse_thousandths(text) / 1000
+        seconds = float(seconds_of(text) or parse_thousandths(text) / 1000)
     except BadInput as error:
         raise typer.BadParameter(str(error)) from None
     if not 1 <= seconds <= 600:

@@ -65,6 +65,7 @@ async def test_json_without_its_content_type_is_told_the_header(client, headers)
 async def test_ids_without_their_node_and_offsets_without_their_plus_get_advice(client):
     for reply in (await client.reserve(point_id="p02"), await client.get("/v1/points/p02")):
         assert (reply.status, "with its node, such as server1.p02" in reply.body["detail"]) == (422, True)
+    assert "ids with their nodes" in (await client.get("/v1/events?points=p01")).body["detail"]
 
     async def search(time):
         url = f"{client.url}/v1/points?free_from={time}&free_until=2031-01-01T00:00:00Z"

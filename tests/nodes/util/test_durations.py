@@ -4,9 +4,11 @@ from datetime import timedelta
 from random import Random
 
 import pytest
+import typer
 
 from nodes.auth.commands import _seconds
 from nodes.clients.times import parse_duration_s
+from nodes.command_line import seconds_parser
 from nodes.history.archiver import parse_keep_history
 from nodes.util.durations import seconds_of
 from sim.scenario.durations import with_plain_durations
@@ -16,6 +18,7 @@ _ARGUMENTS = {"w": "weeks", "d": "days", "h": "hours", "m": "minutes", "min": "m
 _READERS = (
     parse_duration_s,
     _seconds,
+    seconds_parser(is_whole=True),
     lambda text: parse_keep_history(text, may_be_short=True),
     lambda text: with_plain_durations({"for_s": text})["for_s"],
     lambda text: parse_limit(f"p99 < {text.lower()}").right.value / 1000,
@@ -41,3 +44,11 @@ def test_every_reader_takes_every_spelling(text):
 @pytest.mark.parametrize("text", ["", "5", "1h5", "1,500s", "1 30m", "-5m", "5 mo", "1e3s", "٥m", "1s" * 5])  # noqa: RUF001
 def test_an_unclear_text_is_no_duration(text):
     assert seconds_of(text) is None
+
+
+def test_an_option_in_seconds_takes_bare_numbers_within_its_bounds():
+    parse = seconds_parser(1, 60, is_whole=True)
+    assert [parse(text) for text in ("1", "60", "1m", 30)] == [1, 60, 60, 30]
+    for text, message in {"0": "at least 1 s", "61s": "at most 60 s", "1.5": "whole", "nan": "1h30m"}.items():
+        with pytest.raises(typer.BadParameter, match=message):
+            parse(text)

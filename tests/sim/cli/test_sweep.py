@@ -119,7 +119,7 @@ def test_ctrl_c_ends_a_sweep_and_says_how_to_go_on(tmp_path: Path) -> None:
         (("--set", "fleet.speed=1,2"), "fleet.speed"),
         (("--set", "fleet.rate_per_h"), "expected path.to.key"),
         (("--measure", "luck"), "there is no such figure"),
-        (("--warm-up", "soon"), "expected mser5, none, or seconds"),
+        (("--warm-up", "soon"), "expected mser5, none, seconds from 0, or a duration"),
         (("--warm-up", "600"), "expected less than time.duration_s, which is 600 s"),
         (("--mode", "model", "--set", "virtual.latency_ms=1,100"), "virtual.latency_ms: has no effect without nodes"),
         (("--mode", "model", "--set", "client.retries_max=1,2"), "client.retries_max: has no effect without nodes"),
