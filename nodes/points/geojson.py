@@ -26,7 +26,7 @@ def with_feature_columns(features: JsonTable) -> JsonTable:
     properties = (feature.get("properties") for feature in features.objects)
     paths: dict[str, Path] = {"id": ("id",)} if "id" in features.header else {}
     paths |= {name: ("properties", name) for named in properties if isinstance(named, dict) for name in named}
-    is_multi_point = value_at(features.objects, (0, "geometry", "type")) == "MultiPoint"
+    is_multi_point = all(value_at(feature, ("geometry", "type")) == "MultiPoint" for feature in features.objects)
     place: Path = ("geometry", "coordinates", 0) if is_multi_point else ("geometry", "coordinates")
     paths |= {PLACE_COLUMNS["latitude"]: (*place, 1), PLACE_COLUMNS["longitude"]: (*place, 0)}
     return replace(features, header=list(paths), nested=tuple(paths.values()))
