@@ -111,11 +111,12 @@ def trust(
         jwks, revocations = read_key_file(file)
         known = {jwk["kid"] for jwk in jwks}
         halves = _public_halves(other)
-        for key in read_keys(dumps({"keys": halves}), str(other)).keys if node else ():
-            if not key.is_limited_to(node or ()):
-                raise ConfigError(
-                    f"{other}: the key {key.kid!r} can act at your nodes, too; ask for one that is limited"
-                )
+        if node:
+            for key in read_keys(dumps({"keys": halves}), str(other)).keys:
+                if not key.is_limited_to(node):
+                    raise ConfigError(
+                        f"{other}: the key {key.kid!r} can act at your nodes, too; ask for one that is limited"
+                    )
         new_ones = [half for half in halves if half["kid"] not in known]
         write_key_file(file, [*jwks, *new_ones], revocations, is_new=False)
 

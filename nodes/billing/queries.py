@@ -197,9 +197,10 @@ def list_charges(connection: Connection, query: ChargeQuery) -> tuple[list[Charg
             in_force = list_bills(connection, replace(query.bills, is_current=True))
             charges += (charge_of(bill) for bill, _ in in_force)
             # A credit fits the same filters as the bill that it cancels, so both drop out of the sums.
-            for sums in sum_bills(connection, query.bills) if query.has_totals else ():
-                if count := sums.bills - sums.credits:
-                    totals.append(ChargeTotals(sums.currency, count, sums.energy_wh, sums.incl_minor, 0, 0))
+            if query.has_totals:
+                for sums in sum_bills(connection, query.bills):
+                    if count := sums.bills - sums.credits:
+                        totals.append(ChargeTotals(sums.currency, count, sums.energy_wh, sums.incl_minor, 0, 0))
     return charges, totals
 
 

@@ -255,8 +255,10 @@ class Eraser:
             actor.forget_ended()
 
     async def _rewrite(self, person: Person) -> None:
+        if person.name is None and not person.cards:
+            return
         limits = self._node_actor.config.limits
-        for table in REWRITTEN if person.name is not None or person.cards else ():
+        for table in REWRITTEN:
             after = None
             while True:
                 # A correction copies a bill: it must do so before this step, or after it.

@@ -153,9 +153,11 @@ class PartyCards:
 
     async def _of_same_group(self, presentation: CardPresentation, consent: Pass) -> Pass | None:
         """Return the pass of a session here whose token is in the same group as an accepted card."""
-        for other in await self._passes_of_sessions(presentation) if consent.group_id else ():
+        if not consent.group_id:
+            return None
+        for other in await self._passes_of_sessions(presentation):
             is_same_provider = (other.partner, other.owner) == (consent.partner, consent.owner)
-            if is_same_provider and (other.group_id or "").upper() == (consent.group_id or "").upper():
+            if is_same_provider and (other.group_id or "").upper() == consent.group_id.upper():
                 return other
         return None
 

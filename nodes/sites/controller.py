@@ -276,11 +276,12 @@ class SiteController:
             can_wait = not is_in_use and isinstance(link, StationLink) and link.is_patient
             if link.due_ms is not None and slot.is_online and not can_wait:
                 times_ms.append(link.due_ms)
-            for grant in slot.allotment.grants if is_in_use else ():
-                if grant.until_ms is not None:
-                    times_ms += grant.until_ms - RENEW_MS, grant.until_ms + safety.margin_ms()
-                    if slot.supply_w is not None:
-                        times_ms.append(grant.until_ms - safety.CLOCK_ERROR_MS)
+            if is_in_use:
+                for grant in slot.allotment.grants:
+                    if grant.until_ms is not None:
+                        times_ms += grant.until_ms - RENEW_MS, grant.until_ms + safety.margin_ms()
+                        if slot.supply_w is not None:
+                            times_ms.append(grant.until_ms - safety.CLOCK_ERROR_MS)
         if is_in_use:
             period_ms = self.limits.site.period_s * 1000
             times_ms.append(now_ms - now_ms % period_ms + period_ms)

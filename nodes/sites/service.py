@@ -215,10 +215,11 @@ class PowerControl:
         site = _if_limited(self._sites.get(site_id))
         controller = self.controllers.get(site_id)
         wired = {} if site is None else self._sites.limits(site_id).points
-        for point_id in [slot for slot in controller.slots if slot not in wired] if controller else ():
-            self._remove(point_id)
-            if _if_limited(self._sites.site_of(point_id)) is None:  # otherwise its new site is next
-                self._leave(point_id)
+        if controller:
+            for point_id in [slot for slot in controller.slots if slot not in wired]:
+                self._remove(point_id)
+                if _if_limited(self._sites.site_of(point_id)) is None:  # otherwise its new site is next
+                    self._leave(point_id)
         if site is None:
             if controller is not None:
                 self.controllers.pop(site_id).stop()

@@ -206,9 +206,10 @@ class StationHistory:
         )
         events = {station_event.id: self._repeated.get(station_event.id, station_event) for station_event in stored}
         for name in self._registry.unknown if station_id is None else (station_id,):
-            for station_event in self._stations[name].unstored.values() if name in self._stations else ():
-                if (not kinds or station_event.kind in kinds) and (before is None or station_event.id < before):
-                    events[station_event.id] = station_event
+            if name in self._stations:
+                for station_event in self._stations[name].unstored.values():
+                    if (not kinds or station_event.kind in kinds) and (before is None or station_event.id < before):
+                        events[station_event.id] = station_event
         return [events[key] for key in sorted(events, reverse=True)[:limit]]
 
     async def uptimes(self, station_id: str) -> dict[str, Uptime]:

@@ -172,9 +172,10 @@ class Matcher:
         Some stations that use the node's ids forget the ids of refused charges.
         """
         used: dict[str, str | None] = {}
-        for point in self._connectors.points() if self._knows_ids else ():
-            for session in filter(None, (point.session, *point.open_sessions.values())):
-                used[session.id] = None if session.reason == NOT_RESERVED else session.transaction_id
+        if self._knows_ids:
+            for point in self._connectors.points():
+                for session in filter(None, (point.session, *point.open_sessions.values())):
+                    used[session.id] = None if session.reason == NOT_RESERVED else session.transaction_id
         return used | dict(self._sample_ids.values())
 
     async def _of_start(self, start: TransactionReport) -> Match:

@@ -63,9 +63,10 @@ class Entries:
             self._timers.set(entry.id, entry.wait_until_ms)
         for site_id in sorted({entry.site_id for entry in self.line.entries.values() if entry.site_id}):
             self.on_site_changed(site_id)  # a stop may have interrupted the site's deletion
-        for point in self._node_actor.points() if self.line.entries else ():
-            if self.line.waiting_for(point.spec.site_id, [point.id]):
-                self._node_actor.actors[point.id].reprice()
+        if self.line.entries:
+            for point in self._node_actor.points():
+                if self.line.waiting_for(point.spec.site_id, [point.id]):
+                    self._node_actor.actors[point.id].reprice()
 
     def halt(self) -> None:
         """Let no more entries expire or be cancelled."""

@@ -142,10 +142,12 @@ class _Replay:
             while changes and changes[0][0] < event.ver:
                 self._change_entry(*changes.popleft()[-2:])
             self._apply(event, following)
-        for *_, has_ended, entry in changes if events else ():
-            self._change_entry(has_ended, entry)
-        for entry in list(self._model.entries.values()) if self._ended_ms is not None else ():
-            self._close(self._model.pairs_of(entry), self._ended_ms or 0)
+        if events:
+            for *_, has_ended, entry in changes:
+                self._change_entry(has_ended, entry)
+        if self._ended_ms is not None:
+            for entry in list(self._model.entries.values()):
+                self._close(self._model.pairs_of(entry), self._ended_ms)
 
     def _changes(self) -> Iterator[tuple[int, tuple[int, int], bool, EntryRow]]:
         """Yield each beginning and end: after which event, the entry's age, and whether it is the end."""

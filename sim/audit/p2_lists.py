@@ -41,8 +41,10 @@ def check_lists(audit_input: AuditInput, findings: Findings) -> None:
         read for read in audit_input.acknowledged("read") if read.asked.get("what") in ("reservations", "sessions")
     )
     lists = [page for page in pages if page.told["is_whole"]]
+    if not lists:
+        return
     booked: defaultdict[tuple[str, str], dict[str, _Booking]] = defaultdict(dict)
-    for booking in _acknowledged(audit_input) if lists else ():
+    for booking in _acknowledged(audit_input):
         row = audit_input.reservations.get(booking.id) or audit_input.sessions.get(booking.id)
         if row is not None:
             booked[booking.list_name, row.driver_id].setdefault(booking.id, booking)

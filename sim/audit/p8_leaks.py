@@ -203,11 +203,11 @@ def check_leaks(audit_input: AuditInput, findings: Findings) -> None:
 def _check_timers(audit_input: AuditInput, findings: Findings) -> None:
     """Check, in a virtual run, that a node without faults makes time-driven changes when they are due."""
     metadata = audit_input.metadata
+    if metadata.mode != "virtual":
+        return
     downtimes = Downtimes(audit_input.history)
     clocks = audit_input.clocks
-    for node_id in (
-        sorted(metadata.clocks_ms.keys() & audit_input.databases.keys()) if metadata.mode == "virtual" else ()
-    ):
+    for node_id in sorted(metadata.clocks_ms.keys() & audit_input.databases.keys()):
         confirmed_ms: dict[str, int] = {}  # a stop in doubt doesn't end by time
         for event in audit_input.databases[node_id].own_events():
             name = event.data.get("reservation_id", "")

@@ -87,9 +87,11 @@ def _about_crowds(files: RunFiles) -> Iterator[Note]:
 def _about_diluted_limits(files: RunFiles) -> Iterator[Note]:
     """Yield a warning for each limit that the crowds' requests to reserve miss, but that holds with the cancellations."""
     scenario = files.scenario
+    if scenario.has_vehicles or not scenario.has_crowds:
+        return
     of_all = Measured(files.recording, load_s=scenario.time.duration_s)
     of_reserving = Measured(files.recording, load_s=scenario.time.duration_s, usual_kind="reserve")
-    for limit in scenario.slo if scenario.has_crowds and not scenario.has_vehicles else ():
+    for limit in scenario.slo:
         if (judge_limit(limit, of_all).verdict, judge_limit(limit, of_reserving).verdict) == (PASS, FAIL):
             text = (
                 f"{limit.limit} holds only because the winners' cancellations count as requests too. To judge the "
@@ -101,7 +103,9 @@ def _about_diluted_limits(files: RunFiles) -> Iterator[Note]:
 def _about_waiting_clients(files: RunFiles) -> Iterator[Note]:
     """Yield a warning for each client that acts at a rate, but acted less often than chance explains."""
     end = files.recording.end
-    for key, played in end.actions.items() if end else ():
+    if end is None:
+        return
+    for key, played in end.actions.items():
         mean = attrgetter(key)(files.scenario) * files.scenario.time.duration_s / 3600
         if played < mean - 2 * sqrt(mean) or not played:
             text = (

@@ -59,10 +59,12 @@ def _about_early_end(files: RunFiles) -> Iterator[Note]:
 
 def _about_missed_moments(files: RunFiles) -> Iterator[Note]:
     """Yield one warning about the listed faults that missed their moment, or waited for it beyond ``time.duration_s``."""
+    if files.recording.begin.mode != "virtual":
+        return
     scenario = files.scenario
     aimed = {(str(fault.kind), fault.on_node, fault.at_s): at for at, fault in enumerate(scenario.faults) if fault.aim}
     found = []
-    for fault in files.recording.faults.without_requests() if files.recording.begin.mode == "virtual" else ():
+    for fault in files.recording.faults.without_requests():
         number = aimed.get((fault.kind, fault.node, fault.parameters.get("at_s", -1)))
         is_late = fault.broken.at_s > scenario.time.duration_s
         if number is not None and (fault.missed_moment or is_late):
