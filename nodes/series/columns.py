@@ -137,7 +137,10 @@ class Numbers:
             hint = "" if re.search(r"\d", text) else "; if that stands for no value, list it in missing beside file"
             if re.search(r"\d ?[kKM]?W", text):
                 hint = "; export the column with one unit for all numbers"
-            raise self._table.error(row.line, self._column, f"{error}{hint}") from None
+            elif re.search(r"[kM]Wh", text):
+                hint = "; move the unit from the cells to the column's name"
+            message = str(error).replace(found(_bare(text)), found(text))
+            raise self._table.error(row.line, self._column, f"{message}{hint}") from None
         if not isfinite(value):
             raise self._table.error(row.line, self._column, f"expected a number, found {found(text)}")
         return value
@@ -179,7 +182,11 @@ class Candidates:
         named_as_times = [at for at in filled if self.words[at] & _TIME_WORDS]
         self._times = with_times or named_as_times or filled[:1]
         others = [at for at in filled if at not in self._times and at not in given_times]
-        self.numbers = narrowed(others, lambda at: any(_NUMBER.fullmatch(_bare(cell)) for cell in self.cells[at][:3]))
+        self.numbers = narrowed(
+            others,
+            lambda at: any(_NUMBER.fullmatch(_bare(cell)) for cell in self.cells[at][:3]),
+            lambda at: not self._is_index(at),
+        )
         """The columns that have numbers."""
 
     def values(self, quantity: Quantity, layout: Layout, hints: Iterable[str], *, has_unit: bool) -> list[int]:
@@ -314,6 +321,12 @@ class Candidates:
     def varies(self, at: int) -> bool:
         """Whether a column has at least two different values."""
         return any(cell != self.cells[at][0] for cell in self.cells[at])
+
+    def _is_index(self, at: int) -> bool:
+        """Whether a column is the numbering of the rows that a data frame writes first, without a name."""
+        cells = self.cells[at]
+        is_numbering = all(map(str.isdecimal, cells)) and len(set(cells)) == len(cells)
+        return at == 0 and self.is_named(at, "(unnamed0|index)?") and is_numbering
 
     def _is_repeated(self, at: int) -> bool:
         """Whether several rows all have the same cell, such as the end of the whole export."""

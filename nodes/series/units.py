@@ -12,7 +12,7 @@ from nodes.series.layouts import FEE_WORDS, FILLERS, LOAD, PRICE, SOLAR, SUM_WOR
 
 _LETTER = r"[^\W\d_]"
 _WATTS = re.compile(
-    rf"(?:(?<!{_LETTER})|(?<=[a-z])(?=[A-Z]|kW)|(?<=power))"
+    rf"(?:(?<!{_LETTER})|(?<=[a-z])(?=[A-Z]|kW)|(?<=[A-Z])(?=[kM]Wh)|(?<=power))"
     r"(?i:(?:(?P<prefix>k|m|kilo|mega)\s?)?w(?:atts?)?(?P<hours>[\s·*-]?(?:hs?|hours?|stunden?))?)"
     rf"(?:(?!{_LETTER})|(?<=[hH])(?=[A-Z]))"
 )
@@ -131,9 +131,9 @@ def _power_unit(parts: list[_Part]) -> Stated:
         for at, word in enumerate(words):
             is_letter = word == "w" and not is_strict and (has_brackets or at + 1 < len(words))  # as in "Hall W"
             is_wind_speed = word == "ws" and not is_strict
-            is_of_price = "per" in words[:at][-1:] or (
-                word.endswith("wh") and (names_price or _ends_in_money(words[:at]))
-            )
+            follows_money = _ends_in_money(words[:at])
+            is_priced = (names_price or follows_money) if word.endswith("wh") else (names_price and follows_money)
+            is_of_price = is_priced or "per" in words[:at][-1:]
             if word not in _POWER_UNITS or is_letter or is_wind_speed or is_of_price:
                 continue
             names.append(_POWER_UNITS[word])
@@ -152,9 +152,10 @@ def _power_unit(parts: list[_Part]) -> Stated:
 
 
 def _ends_in_money(words: list[str]) -> bool:
-    """Whether words end in a currency or in cents. After other words than a price's, CT is a current transformer."""
+    """Whether words end in a currency, cents or pence. After other words than a price's, CT is a current transformer."""
     *before, last = words or [""]
-    return last in _CURRENCIES or (last in _CENTS and PRICE.general_words.issuperset(before))
+    is_small_coin = last in _CENTS or (last == "p" and bool(before))
+    return last in _CURRENCIES or (is_small_coin and PRICE.general_words.issuperset(before[-1:]))
 
 
 def _price_unit(parts: list[_Part]) -> Stated:

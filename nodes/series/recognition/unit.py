@@ -114,6 +114,9 @@ def _price_unit(draft: Draft, value: int, stated: Stated) -> None:
     if stated.unit is not None and not stated.doubt:
         draft.fill("unit", stated.unit.text)
         return
+    words = draft.candidates.words[value]
+    if draft.candidates.has_unit(value, LOAD) and not words.isdisjoint(LOAD.words | SOLAR.words | POWER_WORDS):
+        raise draft.error("its unit is one of power or energy; put the file under load or solar", value)
     typical = median(map(abs, draft.numbers(value)))
     cells = [draft.table.header[value], *_unit_cells(draft, value)]
     per_kwh = stated_unit([*cells, "per kWh"], is_price=True).unit

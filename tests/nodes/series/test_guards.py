@@ -206,12 +206,12 @@ def test_pvgis_with_power_is_read_beside_its_weather(read):
 
 
 def test_a_price_is_no_load(read):
-    for name in ("EUR/kWh", "spot_price_eur_mwh", "Price (MWh)", "ct_kwh"):
+    for name in ("EUR/kWh", "spot_price_eur_mwh", "Price (MWh)", "ct_kwh", "unit_rate_p_kwh", "SpotPriceEURMWh"):
         with pytest.raises(DocumentError, match="its unit is one of a price"):
             read(quarters(f"time;{name}", "{a};{v}"))
 
 
-@pytest.mark.parametrize("name", ["Mains CT kWh", "Consumption at peak price (kWh)", "Tariff 1 (kWh)"])
+@pytest.mark.parametrize("name", ["Mains CT kWh", "Consumption at peak price (kWh)", "Tariff 1 (kWh)", "P_kWh"])
 def test_a_load_is_no_price(read, name):
     assert read(quarters(f"time;{name}", "{a};{v}")).unit.text == "kWh"
 
@@ -220,6 +220,25 @@ def test_a_load_is_no_price(read, name):
 def test_no_unit_is_called_the_likeliest_if_nothing_speaks_for_it(read, name):
     with pytest.raises(UncertainFileError, match="Choose the reading"):
         read(quarters(f",{name}", "{a},{v}", [20, 31, 25, 22]))
+
+
+def test_a_load_under_prices_gets_no_unit_of_a_price(read):
+    with pytest.raises(DocumentError, match="put the file under load or solar"):
+        read(quarters("time;load_kwh", "{a};{v}"), PRICE)
+
+
+def test_a_power_after_a_letter_for_pence_is_a_load(read):
+    assert read(quarters("time;Value P kW", "{a};{v}")).unit.text == "kW"
+
+
+def test_a_data_frames_index_is_never_offered(choose):
+    rows = "".join(f"{hour},2026-06-01 0{hour}:00+00:00,4.5\n" for hour in range(4))
+    assert {series.file.column for series in choose(f",time,building_a\n{rows}")} == {"building_a"}
+
+
+def test_a_unit_in_the_cells_is_quoted_whole(read):
+    with pytest.raises(DocumentError, match="found '0,39 €/kWh'; move the unit"):
+        read("time;price (EUR/kWh)\n2026-06-01 00:00;0,39 €/kWh", PRICE)
 
 
 def test_prices_in_euros_are_not_advised_as_cents(read):
