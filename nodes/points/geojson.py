@@ -69,6 +69,8 @@ def _draft(document: Document, at: Path, feature: dict[str, Plain], defaults: di
         if name in properties and is_no_value(str(properties[name])):
             notes.add_unknown(dotted((*draft.at, name)))
             del properties[name]
+    if properties.get("quantity", 1) != 1:
+        notes.add("a feature is one point, unless another points file names quantity in columns", dotted(at))
     if "id" in properties or "id" not in feature:
         _copy(draft, properties, "id", draft.give_id)
     else:

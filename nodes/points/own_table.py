@@ -254,15 +254,16 @@ class _Reader:
         text = self._text(row, "power")
         if not text:
             return None
-        try:
-            amount = read_amount(text, self._marks["power"])
-        except ValueError as error:
-            power_w = power_in(text) if simplified(text).endswith(("w", "kva")) else None
-            if power_w is None:
-                self._fault(row, "power", str(error))
+        if simplified(text).endswith(("w", "kva")) and (power_w := power_in(text)):
             return power_w
-        power_w = round(amount * self._unit_w)
-        if power_w > MAX_POWER_W and self._unit_w > 1:
+        # Only the column's decimal mark tells what 1,000 kW means.
+        digits, unit_w = (text[:-2].rstrip(), 1_000) if text.lower().endswith("kw") else (text, self._unit_w)
+        try:
+            power_w = round(read_amount(digits, self._marks["power"]) * unit_w)
+        except ValueError as error:
+            self._fault(row, "power", str(error).replace(found(digits), found(text)))
+            return None
+        if power_w > MAX_POWER_W and unit_w > 1:
             self._fault(row, "power", f"expected kilowatts, found {text}; a column of watts is named power_w")
         return power_w
 

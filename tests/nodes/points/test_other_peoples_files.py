@@ -94,3 +94,14 @@ def test_a_quantity_is_never_changed_in_silence(read):
     ]
     with pytest.raises(DocumentError, match=r"expected a whole number from 0, found '2\.5'"):
         read("a.csv", f"{HEADER}a,1,2,,,,,2.5\n")
+
+
+def test_a_features_quantity_is_not_ignored_in_silence(read):
+    content = features({"id": "a", "name": "a", "quantity": 3})
+    assert "names quantity in columns" in read("a.geojson", content).warnings[0]
+    assert len(read("a.geojson", content, columns={"quantity": "quantity"}).entries) == 3
+
+
+@pytest.mark.parametrize("rows", ['a,1.5,2.5,,"1,000 kW",,,', 'a,"1,5","2,5",,1.000 kW,,,'])
+def test_the_tables_decimal_mark_tells_a_megawatt(read, rows):
+    assert read("a.csv", f"{HEADER}{rows}\n").entries[0].spec.max_power_w == 1_000_000
