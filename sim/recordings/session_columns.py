@@ -75,7 +75,7 @@ ACN = SessionFormat(
     },
 )
 _DURATION_UNITS = (
-    *("", "hh mm ss", "h", "hours", "hrs", "min", "mins", "minutes", "s", "sec", "seconds"),
+    *("", "hh mm ss", "days", "h", "hours", "hrs", "min", "mins", "minutes", "s", "sec", "seconds"),
     *("std", "stunden", "minuten", "horas", "minutos", "heures"),
 )
 _START = "start started begin beginn ladebeginn startzeit startzeitpunkt ankunft inicio chegada debut demarrage arrivee"

@@ -56,6 +56,7 @@ _WITH_UNITS = re.compile(
 """Pattern of a duration with units: ``1h30m0s``, ``1 h 30 min``, ``PT1H30M``."""
 _SECONDS = (86_400, 3_600, 60, 1)
 _UNITS_S = (
+    ("days", 86_400),
     *((unit, 3_600) for unit in ("hours", "hour", "hrs", "hr", "stunden", "std", "horas", "hora", "heures")),
     *((unit, 60) for unit in ("minutes", "minute", "mins", "min", "minuten", "minutos")),
     *((unit, 1) for unit in ("seconds", "secs", "sec", "sekunden", "sek", "segundos")),
@@ -279,6 +280,8 @@ class SessionTimes:
             raise Flaw(meaning, f"expected a duration such as 1:30:00: {error}") from error
         if unit_s is None:
             message = f"{found(text)} has no unit; name the column {meaning}_min, {meaning}_s or {meaning}_h"
+            if value < 1:
+                message += f"; a spreadsheet's durations need {meaning}_days"
             if meaning == "duration" and "departure" in self._cells.indices:  # the other rows do without the duration
                 raise Flaw(meaning, message)
             raise self._table.error(self._table.header_line, self._cells.column(meaning), message)

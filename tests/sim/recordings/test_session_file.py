@@ -108,6 +108,12 @@ def test_what_is_ambiguous_or_wrong_is_named(
     assert refusal(tmp_path, content, **more).startswith(message)
 
 
+def test_a_spreadsheets_duration_is_read_after_the_advice(tmp_path: Path) -> None:
+    content = USUAL.replace("240", "0.125")
+    assert refusal(tmp_path, content.replace(" (min)", "")).endswith("need duration_days")
+    assert read(tmp_path, content.replace(" (min)", "_days")) == read(tmp_path, USUAL.replace("240", "180"))
+
+
 def test_the_order_of_day_and_month_can_be_given(tmp_path: Path) -> None:
     content = USUAL.replace("2026-03-02T11:00Z", "3/2/2026 11:00 UTC")
     assert [read(tmp_path, content, date_order=order)[0].arrival.month for order in ("dmy", "mdy")] == [2, 3]
