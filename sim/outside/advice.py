@@ -2,7 +2,7 @@
 
 from typing import NamedTuple
 
-from sim.outside.checks import Check, Violation
+from sim.outside.checks import SAME_ID, Check, Violation
 
 
 class Advice(NamedTuple):
@@ -90,10 +90,16 @@ _OF_PAIRS = Advice(
     "The other request changes the point between the two steps. A lock or a unique key may cover only some requests.",
     "Let every request that changes a point take the same lock on that point, before its first read and until its commit.",
 )
+_OF_SAME_ID = Advice(
+    "The id comes from the clock, or from a count of bookings that two requests read at the same time.",
+    "Let the database choose each booking's id, or take a random UUID.",
+)
 
 
 def advice_for(violation: Violation) -> Advice:
     """Return the advice for a violation. A unique constraint doesn't keep time windows from overlapping."""
+    if violation.summary == SAME_ID:
+        return _OF_SAME_ID
     has_change = any(call.booking is not None for call in violation.race.pair)
     if has_change and violation.check is not Check.REPEATED:
         return _OF_PAIRS

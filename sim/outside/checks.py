@@ -11,6 +11,11 @@ from sim.outside.record import CANCELLED_TWICE, Call, Kind, Point, Race, Reading
 from sim.outside.sequences.booking_ids import sharing_an_id
 from sim.wording import count
 
+SAME_ID = (
+    "Same id: two drivers held bookings at the same time, and the server had given both the same id. "
+    "Their cancellations are the same request, so one driver can cancel the other's booking."
+)
+
 
 class Check(StrEnum):
     """The promises that can be checked from responses alone, the gravest first."""
@@ -186,12 +191,9 @@ def _of_shared_ids(races: Sequence[Race]) -> Iterator[Violation]:
     """
     plain = (race for race in races if race.kind not in (Kind.SEQUENCE, Kind.PAIR, Kind.CRASH))
     race_of = {won: race for race in plain for won in race.winners if won.function == "reserve"}
-    for first, second in sharing_an_id(race_of):
-        summary = (
-            "Same id: two drivers held bookings at the same time, and the server had given both the same id. "
-            "Their cancellations are the same request, so one driver can cancel the other's booking."
-        )
-        yield Violation(Check.KEPT, summary, race_of[second], [first, second])
+    # Each race letters its drivers anew, so a pair with two letters makes the clearer example.
+    for first, second in sorted(sharing_an_id(race_of), key=lambda pair: pair[0].driver == pair[1].driver):
+        yield Violation(Check.KEPT, SAME_ID, race_of[second], [first, second])
 
 
 def _of_spread(race: Race) -> Iterator[Violation]:

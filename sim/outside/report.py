@@ -16,7 +16,7 @@ from sim.experiments.page import page_environment, style_of_pages
 from sim.files import replace_file
 from sim.measure.run_metadata import FAIL, INVALID, NO_DATA, PASS
 from sim.outside.advice import advice_for
-from sim.outside.checks import Check, is_decided, tested_by, violations_of, warnings_of
+from sim.outside.checks import SAME_ID, Check, is_decided, tested_by, violations_of, warnings_of
 from sim.outside.commands import curl_lines
 from sim.outside.confidence import RaceCount, confidence_words, race_counts
 from sim.outside.evidence import diagram_of
@@ -132,7 +132,8 @@ def build_report(name: str, command: str, bench: Bench, races: Sequence[Race], g
     overlap = f" {overlapping:,} of {count(bookings, 'booking')} overlapped with another for the same point."
     if violations:
         verdict = FAIL
-        sentence = violations[0].summary + (overlap if bookings and not violations[0].race.pair else "")
+        is_about_one_point = not violations[0].race.pair and violations[0].summary != SAME_ID
+        sentence = violations[0].summary + (overlap if bookings and is_about_one_point else "")
     elif decided and gaps:
         verdict = INVALID
         sentence = f"No violation in {count(len(decided), 'race')}, but the test is incomplete. {' '.join(gaps)}"

@@ -35,6 +35,7 @@ _SHOWN_S = 1.0
 _SHARED_S = 5.0
 """Longest wait for a grant to reach an owner that takes any name."""
 _OPEN_FILES = 10_000
+_LISTS_FREE_POINTS = "taken must also return each free point, with False or 0"
 _SEPARATE_BOOKS = (
     "{} and {} keep separate books: each takes any name as a point of its own. If they are meant to share their points, "
     "they grant every point twice"
@@ -186,7 +187,7 @@ class _Trial:
         if not self._bench.tried:
             problem = f"points has returned no free point with 1 to {PLACES_MAX} places"
             if self._adapter.has_lists:
-                problem += " that taken lists, too"
+                problem += f" that is also in the list; {_LISTS_FREE_POINTS}"
             raise TargetError(f"{self._adapter.file}: {problem}")
         pairs = [pair for pair in permutations(targets, 2) if pair[0] in self._bench.tried]
         await self._each(self._try_pair(*pair) for pair in pairs)
@@ -247,7 +248,8 @@ class _Trial:
             reading = await self._servers.watch(target, point) if self._adapter.has_lists else None
             if reading is None or reading.is_right:
                 return await self._reserve(point, target)
-            found = "lacks it" if reading.shown is None else "lists it as taken"
+            advice = "" if self._seed else f" ({_LISTS_FREE_POINTS})"
+            found = f"lacks it{advice}" if reading.shown is None else "lists it as taken"
             expected[_decided(reading.call)] = f"the new point {point.id!r} as free in the list, which {found}"
         call = _telling(expected)
         raise self._error(call, expected[call])

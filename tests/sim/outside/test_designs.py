@@ -80,6 +80,8 @@ async def test_a_server_that_gives_one_id_to_two_live_bookings_fails(run, design
     halls = DesignedHalls(design, shares_ids_after=0)
     report = await run(halls, seed=SEED)
     assert (halls.shared_ids, report.verdict) == (1, "FAIL"), report.sentence
+    if report.sentence.startswith("Same id"):
+        assert "The id comes from" in report.violations[0].cause
 
 
 @pytest.mark.parametrize("fixed_points", [0, 12])
