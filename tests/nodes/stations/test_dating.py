@@ -118,3 +118,28 @@ def test_one_status_after_a_boot_tells_a_slow_clock_from_a_backlog(tmp_path, ver
         assert list(await alerts(place)) == ["station_clock_wrong" if is_watched else "doubtful_bill"]
 
     play(tmp_path, story)
+
+
+@pytest.mark.parametrize(
+    ("start_ago_s", "end_ago_s", "duration_s"),
+    [
+        pytest.param(-40, -10, 570, id="the end is 30 s late"),
+        pytest.param(-40, 60, 500, id="the end is 100 s late"),
+        pytest.param(-40, -40, 600, id="the end is in time"),
+        pytest.param(-40, 0, 600, id="the clock was set"),
+        pytest.param(-1, 60, 540, id="the clock is right"),
+    ],
+)
+def test_a_late_end_is_dated_without_the_clocks_lead(
+    tmp_path: Path, version: Version, start_ago_s: int, end_ago_s: int, duration_s: int
+) -> None:
+    async def story(place: VirtualSite) -> None:
+        box = await online(place, version)
+        await box.authorize("ANA1")
+        await box.begin(ago_s=start_ago_s)
+        await asyncio.sleep(600)
+        await box.end(2_000, ago_s=end_ago_s)
+        ((started_ms, ended_ms),) = await bills(place, "started_ms", "ended_ms")
+        assert (ended_ms - started_ms) / 1000 == pytest.approx(duration_s, abs=0.5)
+
+    play(tmp_path, story)
