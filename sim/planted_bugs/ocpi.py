@@ -34,11 +34,11 @@ _OFFLINE_CARDS = _BUSY_CARDS | _LONG_OUTAGES
 _FAILING_PROVIDER = {"fails_one_provider": 120}
 
 
-@planted_bug("nodes.ocpi.outbox:Outbox._post_cdr", "P16", budget_seeds=20, scenario=_PARTY)
+@planted_bug("nodes.ocpi.outbox:Outbox._post_cdr", "P16", budget_seeds=20, scenario=_PARTY, parties={"providers": 1})
 async def cursor_moved_early(original: Callable[..., Awaitable[Reply]], outbox: Outbox, stored: StoredCdr) -> Reply:
     """The cursor passes a CDR before the party has answered, so a failed CDR is never repeated.
 
-    Reported as ``cdr-not-sent``.
+    With several providers, a failed CDR is set aside and repeated all the same. Reported as ``cdr-not-sent``.
     """
     outbox._parties.change(outbox._name, confirmed=stored.entry.sequence)
     return await original(outbox, stored)

@@ -87,6 +87,8 @@ class PlantedBug:
     """The ``faults_per_hour`` of the outside parties that have none in the scenario, for a bug that needs a rare fault."""
     faults: tuple[Json, ...] = field(default=(), hash=False)
     """The ``faults`` of a scenario that has none, for a bug that needs a fault that few seeds draw."""
+    parties: Json = field(default_factory=dict, hash=False)
+    """Members that override those of each outside party, for a bug that some kinds of party hide."""
 
     @property
     def needs_load(self) -> bool:
@@ -100,9 +102,11 @@ class PlantedBug:
         if self.lies and (companies := (data.get("network") or {}).get("companies")):
             liars = [{"lies": list(self.lies)} | company for company in companies]
             data = data | {"network": data["network"] | {"companies": liars}}
-        if self.party_faults and (parties := (data.get("network") or {}).get("parties")):
-            faulty = [{"faults_per_hour": self.party_faults} | party for party in parties]
-            data = data | {"network": data["network"] | {"parties": faulty}}
+        if parties := (data.get("network") or {}).get("parties"):
+            faults = {"faults_per_hour": self.party_faults} if self.party_faults else {}
+            data = data | {
+                "network": data["network"] | {"parties": [faults | party | self.parties for party in parties]}
+            }
         if self.faults:
             data = {"faults": list(self.faults)} | data
         return data | {name: {**members, **(data.get(name) or {})} for name, members in self.settings.items()}
@@ -124,6 +128,7 @@ def planted_bug(
     lies: tuple[str, ...] = (),
     party_faults: Json | None = None,
     faults: tuple[Json, ...] = (),
+    parties: Json | None = None,
 ) -> Callable[[Replacement], PlantedBug]:
     """Declare the decorated function as a bug that replaces the function at ``address``.
 
@@ -148,6 +153,7 @@ def planted_bug(
             lies=lies,
             party_faults=party_faults or {},
             faults=faults,
+            parties=parties or {},
         )
 
     return declare

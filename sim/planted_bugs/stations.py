@@ -292,7 +292,7 @@ async def cache_cleared_before_delivery(original: Any, withdrawals: Any, link: A
 @planted_bug(
     "nodes.stations.doubts:PowerTotal.add",
     "P11",
-    budget_seeds=10,
+    budget_seeds=50,
     needs_stations=True,
     stations={"quirks": ["kwh-as-wh"], "quirk_share": 1},
 )

@@ -138,7 +138,7 @@ def test_a_start_by_app_that_was_not_called_off_must_be_billed_to_its_party(run)
     ("name", "check"), [("cursor-moved-early", "cdr-not-sent"), ("blocked-accepted", "no-consent")]
 )
 def test_a_planted_bug_is_found(name, check):
-    data = find(name).provoked_in(load_scenario(SCENARIO, [*_SETTINGS, "network.parties.0.providers=1"]).resolved)
+    data = find(name).provoked_in(load_scenario(SCENARIO, _SETTINGS).resolved)
     with Workers(1, Interpreter(planted=name)) as workers:
         ((_, outcome),) = workers.play([Task(1, data, swarm=False)])
     assert ("P16", check) in outcome.signatures
