@@ -174,10 +174,11 @@ class SiteWorld:
                 connector.transaction is not None and not connector.transaction.is_refused
             ):
                 willing.append(point)
-        node = self._hosts[self._node_id].node
-        if not willing or node is None:
+        host = self._hosts[self._node_id]
+        if not willing or (node := host.node) is None:
             return []
-        alerts = node.alerts.conditions.present({}, node.clock.now_ms())
+        # Reading the node's clock may notice a step, which starts a write.
+        alerts = host.call(lambda: list(node.alerts.conditions.present({}, node.clock.now_ms())))
         return [] if any(alert.kind in _ALERTS and alert.subject in self._connectors for alert in alerts) else willing
 
     def _note_wrong_clock(self) -> None:

@@ -87,6 +87,15 @@ async def test_a_killed_node_disconnects_and_keeps_its_data(small: SmallWorld) -
 
 
 @played
+async def test_a_task_that_a_call_has_started_dies_with_the_process(small: SmallWorld) -> None:
+    host, _ = first(small)
+    task = host.call(lambda: asyncio.ensure_future(asyncio.sleep(1, "woken")))
+    host.kill()
+    await asyncio.sleep(2)
+    assert not task.done() or task.cancelled()
+
+
+@played
 async def test_killing_or_starting_twice_has_no_further_effect(small: SmallWorld) -> None:
     """Faults may overlap."""
     host, _ = first(small)
