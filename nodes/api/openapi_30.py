@@ -15,12 +15,14 @@ _LEFT_OUT = ("propertyNames", "patternProperties")
 def as_openapi_30(document: Json) -> Json:
     """Return a copy of a document in version 3.0."""
     schemas = {name: _schema(schema) for name, schema in document["components"]["schemas"].items()}
-    return document | {
+    converted = document | {
         "openapi": "3.0.3",
-        "info": document["info"] | {"license": {"name": document["info"]["license"]["name"]}},
         "paths": _with_converted_schemas(document["paths"]),
         "components": document["components"] | {"schemas": schemas},
     }
+    if licence := document.get("info", {}).get("license"):  # 3.0 doesn't know a licence's ``identifier``
+        converted["info"] = document["info"] | {"license": {"name": licence["name"]}}
+    return converted
 
 
 def _with_converted_schemas(value: Any) -> Any:
