@@ -37,6 +37,7 @@ _NOT_IN_THE_CODE = {
     # composed by the code
     "use_the_terminal_client.md": {"early_start", "late_stop", "min_window", "max_window", "max_reserved"},
     "report.md": {"latency_ms_p99"},
+    "session_files.md": {"duration_days"},
     "commands.md": {"AFTER", "BEFORE", "NAMES"},
     "failures.md": {"recarga_task_failures_total"},
     "security.md": {"recarga_refused_total"},

@@ -73,7 +73,7 @@ def test_up_names_a_port_that_is_in_use_before_it_builds_anything() -> None:
     """``true`` stands in for Compose, and so says that no server of the project is running."""
     with socket.create_server(("127.0.0.1", 0)) as other:
         port = other.getsockname()[1]
-        command = ["make", "up", "COMPOSE=true", f"TRIO_PORTS=server2:{port}", "DOCKER_HOST="]
+        command = ["make", "--no-print-directory", "up", "COMPOSE=true", f"TRIO_PORTS=server2:{port}", "DOCKER_HOST="]
         made = subprocess.run(command, cwd=ROOT, capture_output=True, text=True)
     assert (made.returncode, made.stdout) == (2, "")
     assert f"Port {port} is in use, and server2 needs it. If 'recarga up' is running" in made.stderr

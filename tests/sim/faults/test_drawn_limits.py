@@ -11,7 +11,8 @@ DRAWN_ELSEWHERE = "small_network_nodes bill_wait_s history_step_rows archive_eve
 EXEMPT = {
     "Simulated nodes have no sockets, and their requests are small.": (
         "body_bytes_max head_bytes_max headers_max pipelined_max head_timeout_s body_timeout_s stalled_timeout_s "
-        "connections_max connections_per_address_max guest_body_bytes_max query_bytes_max trusted_proxies"
+        "connections_max connections_per_address_max guest_body_bytes_max query_bytes_max trusted_proxies "
+        "allowed_origins"
     ),
     "Simulated nodes have no keys, and so limit no rates.": (
         "tokens_remembered_max rate_driver rate_reader rate_operator rate_guest rate_names_max"
