@@ -57,6 +57,14 @@ async def misdated_alerts(place):
     return [alert["text"] for alert in await place.node.alerts.read() if alert["kind"] == "bills_misdated"]
 
 
+def note_freeze(place, frozen_s):
+    """Make the node's clock see that much process time and machine time pass without a reading."""
+    clock = place.node.clock
+    clock.now_ms()
+    clock._read_s -= frozen_s
+    place.clock.jump(1000 * frozen_s)
+
+
 async def leap_and_wait(place, by_ms):
     """Step the clock, and wait until the node accepts starts at stations again."""
     place.clock.jump(by_ms)

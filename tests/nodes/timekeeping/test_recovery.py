@@ -15,7 +15,7 @@ from tests.nodes.billing.charges import bills
 from tests.nodes.running import ok, running_node
 from tests.nodes.stations.virtual_site import POINT, START_MS, play
 from tests.nodes.store.older_databases import write_older
-from tests.nodes.timekeeping.machine import HOUR_MS, MINUTE_MS, PLAIN, by_the_minute, price_minor
+from tests.nodes.timekeeping.machine import HOUR_MS, MINUTE_MS, PLAIN, by_the_minute, note_freeze, price_minor
 
 pytestmark = pytest.mark.slow
 
@@ -81,6 +81,20 @@ def test_a_leap_just_before_a_crash_counts_once(tmp_path, lost, before_h, during
         [(billed_minor, ended_ms)] = await bills(place, "incl_minor", "ended_ms")
         assert price_minor(18.5, 2_000) <= billed_minor <= price_minor(20, 2_000)  # the mark is up to a minute old
         assert ended_ms == pytest.approx(place.clock.now_ms(), abs=2_000)
+
+    play(tmp_path, story)
+
+
+def test_a_freeze_just_before_a_restart_is_no_time_off(tmp_path):
+    async def story(place):
+        await by_the_minute(place)
+        note_freeze(place, 600)
+        session = await place.ask(PlugIn("bia"), PLAIN)
+        await place.restart()
+        assert (place.node.clock.leapt_ms, place.node.clock.amnesty.held_before_ms) == (0, 0)
+        await asyncio.sleep(1_200)
+        await place.ask(Stop(session["id"], 2_000), PLAIN)
+        assert await bills(place, "incl_minor") == [(price_minor(20, 2_000),)]
 
     play(tmp_path, story)
 

@@ -7,15 +7,7 @@ import pytest
 from nodes.domain.commands import PlugIn, StartReservation
 from nodes.errors import NodeBusy
 from tests.nodes.stations.virtual_site import play
-from tests.nodes.timekeeping.machine import PLAIN, booked, by_the_minute
-
-
-def note_freeze(place, frozen_s):
-    """Make the node's clock see that much process time and machine time pass without a reading."""
-    clock = place.node.clock
-    clock.now_ms()
-    clock._read_s -= frozen_s
-    place.clock.jump(1000 * frozen_s)
+from tests.nodes.timekeeping.machine import PLAIN, booked, by_the_minute, note_freeze
 
 
 def note_pause(place, paused_s):
