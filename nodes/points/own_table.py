@@ -232,8 +232,10 @@ class _Reader:
                 row, "coordinates", f"expected latitude and longitude such as 48.137, 11.575, found {found(text)}"
             )
             return None, None
-        lat, lon = both
-        return (lon, lat) if text.upper().startswith("POINT") else (lat, lon)  # as in WKT
+        first, second = both
+        is_wkt = text.upper().startswith("POINT")
+        ends_in_latitude = text.rstrip(")] ").endswith(("N", "S"))
+        return (second, first) if is_wkt or ends_in_latitude else (first, second)
 
     def _unit(self) -> int:
         """Return watts per unit for a power column that names no unit: kilowatts if all values are below 1,000."""

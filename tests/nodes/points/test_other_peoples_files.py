@@ -105,3 +105,8 @@ def test_a_features_quantity_is_not_ignored_in_silence(read):
 @pytest.mark.parametrize("rows", ['a,1.5,2.5,,"1,000 kW",,,', 'a,"1,5","2,5",,1.000 kW,,,'])
 def test_the_tables_decimal_mark_tells_a_megawatt(read, rows):
     assert read("a.csv", f"{HEADER}{rows}\n").entries[0].spec.max_power_w == 1_000_000
+
+
+@pytest.mark.parametrize("place", ["12.9 S 38.5 W", "(38.5° W 12.9° S)", "POINT (-38.5 -12.9)"])
+def test_hemispheres_tell_the_order_of_coordinates(read, place):
+    assert facts(read("a.csv", f"id,coordinates\na,{place}\n")) == [("a", 11_000, -12.9, -38.5)]
