@@ -131,7 +131,9 @@ class Commands:
 
     def _point_of(self, asked: StartSession) -> str | None:
         location = self._publication.locations.get(asked.location_id.upper())
-        evses = [evse for evse in (location.evses if location else ()) if self._publication.is_published(evse.point_id)]
+        if location is None:
+            return None
+        evses = [evse for evse in location.evses if self._publication.is_published(evse.point_id)]
         if asked.evse_uid:
             evses = [evse for evse in evses if evse.uid.upper() == asked.evse_uid.upper()]
         return evses[0].point_id if len(evses) == 1 else None

@@ -39,7 +39,7 @@ def is_openstreetmap(root: dict[str, Plain]) -> bool:
     if isinstance(root.get(ELEMENTS_KEY), list):
         return True
     features = root.get(FEATURES_KEY)
-    return any(_is_station(_tags(feature)) for feature in (features if isinstance(features, list) else []))
+    return isinstance(features, list) and any(_is_station(_tags(feature)) for feature in features)
 
 
 def _tags(element: Plain) -> dict[str, Plain]:

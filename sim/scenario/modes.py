@@ -314,8 +314,10 @@ def _moment_problems(loaded: LoadedScenario) -> Iterator[Problem]:
 
 def _standby_problems(loaded: LoadedScenario) -> Iterator[Problem]:
     """Yield the problems of faults that a local run with standbys can't play."""
+    if not loaded.scenario.has_standbys:
+        return
     has_failed_over = False
-    for at, fault in enumerate(loaded.scenario.faults if loaded.scenario.has_standbys else ()):
+    for at, fault in enumerate(loaded.scenario.faults):
         if fault.kind in ("partition", "one_way"):
             message = f"{fault.kind} together with takeovers or a failover {_ONLY_VIRTUAL}"
             yield loaded.problem(("faults", at, "kind"), message)

@@ -54,7 +54,9 @@ def sites_of_stations(city: City) -> list[PowerSite]:
 
 def add_meters(city: City, scenario: Scenario) -> None:
     """Enter the buildings' meters in the sites' definitions, before the nodes read them."""
-    for site in sites_of_stations(city) if scenario.virtual.meter_values_per_hour else ():
+    if not scenario.virtual.meter_values_per_hour:
+        return
+    for site in sites_of_stations(city):
         assert site.definition is not None
         reserved_w = sum(point["reserved_w"] for point in site.definition["points"])
         firm_w = max(reserved_w, int(_FIRM_SHARE * _rated_w(site)), 1_000)
