@@ -58,6 +58,10 @@ from nodes.stations.routes.stations import StationPath
 BillPath = Annotated[str, Path(alias="id", pattern=BILL_ID_PATTERN, examples=["server1.b1"])]
 _LANGUAGE = re.compile(r"[A-Za-z]{2,3}(-[A-Za-z0-9]{2,8}){0,2}")
 
+_ISSUED = success(IssuedAnswer, 201, point=False)
+_PREVIEWED = success(DraftAnswer | IssuedAnswer, description="A preview, which is always a `DraftAnswer`", point=False)
+"""The response to a preview. It names both models, because a Java client reads every success by the lowest status's schema."""
+
 
 def bills_router(handler: RequestHandler, billing: Billing) -> APIRouter:
     """Return the routes."""
@@ -98,7 +102,7 @@ def bills_router(handler: RequestHandler, billing: Billing) -> APIRouter:
         "correctBill",
         "Correct or refund a bill",
         OPERATORS,
-        success(IssuedAnswer, 201, point=False) | success(DraftAnswer, point=False),
+        _ISSUED | _PREVIEWED,
         "unknown-bill",
         "bill-replaced",
     )
@@ -117,7 +121,7 @@ def bills_router(handler: RequestHandler, billing: Billing) -> APIRouter:
         "assignUnassigned",
         "Bill a station's energy report that fits no charge",
         OPERATORS,
-        success(IssuedAnswer, 201, point=False) | success(DraftAnswer, point=False),
+        _ISSUED | _PREVIEWED,
         "unknown-station",
         "not-assignable",
     )

@@ -54,6 +54,16 @@ def test_all_json_has_a_type():
     assert all(content["schema"] for content in contents)
 
 
+def test_the_lowest_status_describes_every_success_but_a_waiting_entry():
+    """A Java client knows one model for each operation. The guide names the exception."""
+    unreadable = set()
+    for operation in (part for part in mappings(DOCUMENT["paths"]) if "responses" in part):
+        successes = [response for status, response in sorted(operation["responses"].items()) if status < "300"]
+        models = [{part["$ref"] for part in mappings(success) if "$ref" in part} for success in successes]
+        unreadable |= {(operation["operationId"], model) for later in models[1:] for model in later - models[0]}
+    assert unreadable == {("reserve", "#/components/schemas/EntryAnswer")}
+
+
 def installed(program):
     """Return the real path of a program, or skip the test."""
     return Path(shutil.which(program) or pytest.skip(f"{program} is not on the PATH")).resolve()
