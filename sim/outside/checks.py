@@ -8,12 +8,12 @@ from http import HTTPStatus
 from sim.measure.columns import Outcome
 from sim.outside.mqtt import METHOD
 from sim.outside.record import CANCELLED_TWICE, Call, Kind, Point, Race, Reading
-from sim.outside.sequences.booking_ids import sharing_an_id
+from sim.outside.sequences.booking_ids import plain_reservations, sharing_an_id
 from sim.wording import count
 
 SAME_ID = (
     "Same id: two drivers held bookings at the same time, and the server had given both the same id. "
-    "Their cancellations are the same request, so one driver can cancel the other's booking."
+    "The server doesn't tell their cancellations apart, so one driver can cancel the other's booking."
 )
 
 
@@ -185,14 +185,11 @@ def _of_lost_booking(race: Race, holders: list[Call], taken: str) -> Violation:
 
 
 def _of_shared_ids(races: Sequence[Race]) -> Iterator[Violation]:
-    """Yield a violation for each two live bookings with one id.
-
-    Sequences, pairs and kills are left out, because their bookings may end without a cancellation.
-    """
-    plain = (race for race in races if race.kind not in (Kind.SEQUENCE, Kind.PAIR, Kind.CRASH))
-    race_of = {won: race for race in plain for won in race.winners if won.function == "reserve"}
+    """Yield a violation for each two live bookings with one id."""
+    race_of = plain_reservations(races)
+    pairs = sharing_an_id(race_of, ignores_accounts=any(race.ignores_accounts for race in races))
     # Each race letters its drivers anew, so a pair with two letters makes the clearer example.
-    for first, second in sorted(sharing_an_id(race_of), key=lambda pair: pair[0].driver == pair[1].driver):
+    for first, second in sorted(pairs, key=lambda pair: pair[0].driver == pair[1].driver):
         yield Violation(Check.KEPT, SAME_ID, race_of[second], [first, second])
 
 

@@ -71,7 +71,9 @@ def _asked_words(call: Call) -> str:
 def _list_words(violation: Violation, call: Call) -> str:
     points = [point for point in violation.points if point.id in (call.result or ())]
     own = [point for point in points if point.owner == call.target] or points
-    return "a list with " + ", ".join(f"{point.name} {_state_word(call, point)}" for point in own)
+    is_made_of_refusal = bool(call.exchanges) and call.last.is_refusal
+    what = f"{call.last.status}, of which the adapter makes a list" if is_made_of_refusal else "a list"
+    return f"{what} with " + ", ".join(f"{point.name} {_state_word(call, point)}" for point in own)
 
 
 def _state_word(call: Call, point: Point) -> str:

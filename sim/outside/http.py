@@ -94,10 +94,10 @@ class Exchange(Response):
             return f"{self.path.removeprefix('/')} to {self.target}"
         return f"{self.method} {self.target}{self.path.partition('?')[0]}"
 
-    @property
-    def whole_request(self) -> tuple[object, ...]:
-        """All that the server has got: method, address, body and headers, with the cookies."""
-        return self.method, self.target, self.path, self.body, *self.sent_headers.items()
+    def whole_request(self, without: Collection[str] = ()) -> tuple[object, ...]:
+        """Return all that the server has got: method, address, body, and the headers that aren't in ``without``."""
+        headers = ((name, value) for name, value in self.sent_headers.items() if name not in without)
+        return self.method, self.target, self.path, self.body, *headers
 
     @property
     def answer(self) -> str:

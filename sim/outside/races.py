@@ -240,9 +240,9 @@ class Racer:
             return
         for point in race.points:
             if any(won.was_cancelled(point) for won in cancelled) and point.most_holders() < point.room:
-                race.rebookings.append(await self._rebook(point))
+                race.rebookings.append(await self.rebook(point))
 
-    async def _rebook(self, point: Point) -> Call:
+    async def rebook(self, point: Point) -> Call:
         """Book a point that should be free within ``sync_s``, and cancel the booking. Returns the last try."""
         variant = next((call.variant for call in reversed(point.bookings) if call.is_accepted), 0)
         call = await self._servers.book(Call("reserve", point.owner, [point], letter(point.room + 1), variant))

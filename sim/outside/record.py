@@ -144,6 +144,8 @@ class Call:
     is_repeated: bool = False
     sent_hash: int | None = None
     """A hash of the call's requests before their secrets were hidden. Equal hashes mean requests that a server can't tell apart."""
+    anonymous_hash: int | None = None
+    """The same hash without the cookies and headers that the driver sends with every request."""
 
     def follow_up(self, function: str, window: Window | None = None, *, is_repeated: bool = False) -> "Call":
         """Return a call with which this booking's driver cancels, moves or repeats the booking."""
@@ -336,6 +338,8 @@ class Race:
     restart_error: str = ""
     """The reason why the owner didn't start again; empty if the restart worked."""
     is_finished: bool = False
+    ignores_accounts: bool = False
+    """Whether this probe has shown that a driver can cancel another driver's booking by its id."""
 
     @property
     def winners(self) -> list[Call]:

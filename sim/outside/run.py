@@ -22,6 +22,7 @@ from sim.outside.report import RaceReport, build_report, write_history
 from sim.outside.sequences.playing import Sequencer
 from sim.outside.sequences.racing import PairRacer
 from sim.outside.servers import together
+from sim.outside.shared_ids import book_after_cancelling, try_accounts
 from sim.outside.trial import Bench, tried_servers
 from sim.outside.trips import POINTS_PER_RACE, TripRacer
 from sim.scenario.schema import Scenario
@@ -129,6 +130,7 @@ class _Run:
                 self._set_points_aside(self._phases[self._phases.index(phase) + 1 :])
                 await play_phase()
         await self._spend_budget()
+        await self._booking_ids()
         if self._pair_racer is not None and not self._is_over:
             bench.untested += self._pair_racer.untested()
         if self._stall is not None:
@@ -220,6 +222,16 @@ class _Run:
             budget_s *= 1 - _PAIRS_SHARE
         if not self._is_over:
             await self._play(FurtherCrowds(self.racer, self._bench).races(self._ways()), budget_s, self._at_once)
+
+    async def _booking_ids(self) -> None:
+        if self._adapter.cancel is None or self._is_over or violations_of(self.racer.races):
+            return
+        bench = self._bench
+        await self._play(
+            (partial(book_after_cancelling, self.racer, bench, owner) for owner in bench.owners), _SPREADS_S
+        )
+        if self._stall is None and not violations_of(self.racer.races):
+            await try_accounts(self.racer, bench)
 
     async def _spreads(self) -> None:
         if self._is_over:

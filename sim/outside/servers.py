@@ -437,7 +437,9 @@ class Servers:
             failure = error
         finally:
             call.done_s = time.perf_counter()
-            call.sent_hash = hash(tuple(exchange.whole_request for exchange in call.exchanges))
+            call.sent_hash = hash(tuple(exchange.whole_request() for exchange in call.exchanges))
+            of_account = ("Cookie", *http.headers)
+            call.anonymous_hash = hash(tuple(exchange.whole_request(of_account) for exchange in call.exchanges))
             for exchange in call.exchanges:
                 exchange.hide(self.secrets)
 

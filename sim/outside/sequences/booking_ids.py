@@ -11,7 +11,7 @@ from itertools import pairwise
 from operator import attrgetter
 from typing import Any
 
-from sim.outside.record import Call, Point
+from sim.outside.record import Call, Kind, Point, Race
 
 _WORD = re.compile(r"[\w-]+")
 _SMALL_NUMBER = re.compile(r"\d{1,6}")
@@ -34,17 +34,28 @@ def cancellations_name_bookings(probed: Point) -> bool:
     return len(requests) >= probed.room and all(map(id_fields, calls))
 
 
-def sharing_an_id(reservations: Iterable[Call]) -> Iterator[tuple[Call, Call]]:
+def plain_reservations(races: Iterable[Race]) -> dict[Call, Race]:
+    """Return the granted reservations, each with its race.
+
+    Sequences, pairs and kills are left out, because their bookings may end without a cancellation.
+    """
+    plain = (race for race in races if race.kind not in (Kind.SEQUENCE, Kind.PAIR, Kind.CRASH))
+    return {won: race for race in plain for won in race.winners if won.function == "reserve"}
+
+
+def sharing_an_id(reservations: Iterable[Call], *, ignores_accounts: bool = False) -> Iterator[tuple[Call, Call]]:
     """Yield pairs of granted reservations that were held at the same time, and that have the same request as cancellation.
 
     Whatever tells two reservations apart, such as the point or the driver's cookie, makes their cancellations differ.
+    With ``ignores_accounts``, the drivers' cookies and tokens tell nothing apart.
     """
     alike: dict[int | None, list[Call]] = defaultdict(list)
     ids_at: dict[Point, set[frozenset[tuple[str, str]]]] = defaultdict(set)
     for won in reservations:
         for point, cancellation in won.cancellations.items():
             if cancellation.grant is won and (issued := _issued_fields(cancellation)):
-                alike[cancellation.sent_hash].append(won)
+                request_hash = cancellation.anonymous_hash if ignores_accounts else cancellation.sent_hash
+                alike[request_hash].append(won)
                 ids_at[point].add(frozenset(issued))
     for group in alike.values():
         for first, second in pairwise(sorted(group, key=attrgetter("done_s"))):

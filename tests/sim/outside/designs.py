@@ -3,6 +3,7 @@
 A missing lock lasts some turns of the event loop and no time, so the fault strikes on a host of any speed.
 """
 
+import json
 from collections import Counter
 from dataclasses import dataclass
 from itertools import chain
@@ -52,6 +53,7 @@ async def points(http):
 _LOGIN = """
 async def login(http, driver):
     await ask(http, "login")
+    http.headers["Authorization"] = driver
 """
 
 
@@ -60,6 +62,7 @@ class Design:
     """The choices of a server and its adapter. A server with moves books windows, and any other has a list."""
 
     ids: str = "rising"
+    """One of the switches, or ``per-account``. That choice isn't drawn, because repeated cancellations may get no verdict."""
     deletion: str = "hard"
     cancellation: str = "strict"
     move: str | None = None
@@ -84,7 +87,7 @@ class Design:
         parts = [_ADAPTER, _MOVE if self.move else _TAKEN, _POINTS if self.fixed_points else _CREATE]
         if self.has_cancel:
             parts.append(_CANCEL)
-        if self.quota:
+        if self.quota or self.ids == "per-account":
             parts.append(_LOGIN)
         code = "".join(parts).format(
             window=", start, end" if self.move else "",
@@ -116,7 +119,14 @@ class DesignedHalls(Halls):
         self._shown_ids = {}
         """The id that drivers know, by the booking's key."""
         self._counts = Counter()
+        self._driver_of = {}
         self.shared_ids = 0
+
+    def request(self, method, url, data, headers, **options):
+        """Pass the account on as a field, if the server needs the account."""
+        if self.shape.ids == "per-account":
+            data = json.dumps(json.loads(data or "{}") | {"who": headers.get("Authorization")})
+        return super().request(method, url, data, **options)
 
     async def answer(self, route, fields):
         write = {"book": self._book, "cancel": self._cancel, "move": self._move}.get(route)
@@ -137,7 +147,8 @@ class DesignedHalls(Halls):
         """Return the key of the oldest booking that a request may mean, preferring live bookings."""
         keys = chain(self.bookings, self._deleted_ids)
         named = (key for key in keys if self._shown_ids[key] == fields["id"])
-        return next((key for key in named if fields.get("hall") in (None, self._hall_of[key])), None)
+        own = (key for key in named if fields.get("who") in (None, self._driver_of[key]))
+        return next((key for key in own if fields.get("hall") in (None, self._hall_of[key])), None)
 
     def login(self, _):
         return True
@@ -152,7 +163,7 @@ class DesignedHalls(Halls):
         if self.shape.quota == "replaces":
             for former in [booking for booking in self.bookings.values() if booking["who"] == fields["who"]]:
                 self._delete(former)
-        return self._store(fields, self._new_key(fields["hall"]))
+        return self._store(fields, self._new_key(fields))
 
     async def _cancel(self, fields):
         if fields["id"] not in self.bookings and self.shape.cancellation == "idempotent":
@@ -172,7 +183,7 @@ class DesignedHalls(Halls):
         if self.shape.move == "in-place":
             return self._store(moved, moved["id"])
         self._delete(moved)
-        return self._store(moved | {"replaces": self._shown_ids[moved["id"]]}, self._new_key(moved["hall"]))
+        return self._store(moved | {"replaces": self._shown_ids[moved["id"]]}, self._new_key(moved))
 
     def _is_over_quota(self, fields):
         counted = self.bookings.values() if self.shape.quota == "one-at-a-time" else self._granted
@@ -182,12 +193,15 @@ class DesignedHalls(Halls):
         limits = {None: inf, "replaces": inf, "one-at-a-time": 1, "one-in-all": 1, "five-in-all": 5}
         return len(halls) >= limits[self.shape.quota]
 
-    def _new_key(self, hall):
+    def _new_key(self, booking):
+        hall = booking["hall"]
+        scope = booking["who"] if self.shape.ids == "per-account" else hall
         key = self._new_id()
         last = next(reversed(self.bookings.values()), None)
-        self._counts[hall] += 1
+        self._counts[scope] += 1
+        self._driver_of[key] = booking["who"]
         self._hall_of[key] = hall
-        self._shown_ids[key] = self._counts[hall] if self.shape.ids == "per-point" else key
+        self._shown_ids[key] = self._counts[scope] if self.shape.ids.startswith("per-") else key
         if len(self._granted) > self._shares_ids_after and last and last["hall"] != hall:
             self._shown_ids[key] = self._shown_ids[last["id"]]
             self.shared_ids += 1

@@ -10,7 +10,7 @@ from random import Random
 import pytest
 
 from sim.errors import TargetError
-from sim.outside.checks import Check
+from sim.outside.checks import SAME_ID, Check
 from sim.outside.further import CROWDS_PER_SPREAD, FurtherCrowds
 from tests.sim.outside.designs import SWITCHES, Design, DesignedHalls
 
@@ -82,6 +82,30 @@ async def test_a_server_that_gives_one_id_to_two_live_bookings_fails(run, design
     assert (halls.shared_ids, report.verdict) == (1, "FAIL"), report.sentence
     if report.sentence.startswith("Same id"):
         assert "The id comes from" in report.violations[0].cause
+
+
+@pytest.mark.parametrize("cancellation", SWITCHES["cancellation"])
+async def test_ids_that_count_within_each_account_pass_with_a_warning(run, cancellation):
+    halls = DesignedHalls(Design("per-account", cancellation=cancellation, quota="one-in-all"))
+    report = await run(halls, seed=SEED)
+    assert report.verdict == "PASS", report.sentence
+    assert any("looks an id up within each account" in warning for warning in report.warnings)
+    assert not halls.bookings
+
+
+@pytest.mark.parametrize("quota", [None, "replaces"], ids=["without accounts", "with tokens that the server ignores"])
+@pytest.mark.parametrize("fixed_points", [0, 12])
+async def test_ids_that_count_the_live_bookings_fail(run, quota, fixed_points):
+    class CountingHalls(DesignedHalls):
+        def _new_key(self, booking):
+            key = super()._new_key(booking)
+            self._shown_ids[key] = len(self.bookings) + 1
+            return key
+
+    halls = CountingHalls(Design(quota=quota, fixed_points=fixed_points))
+    report = await run(halls, seed=SEED)
+    assert (report.verdict, report.sentence) == ("FAIL", SAME_ID)
+    assert not halls.bookings
 
 
 @pytest.mark.parametrize("fixed_points", [0, 12])
