@@ -185,6 +185,7 @@ def degrees_in(text: str) -> tuple[float, float] | None:
 
 
 _POWER = re.compile(rf"(?<![a-wyz])({_NUMBER})(\s?)([a-z]*)")
+_EXPONENT = re.compile(r"\de[+-]?\d")
 _WATTS_IN = {
     "w": 1,
     "watt": 1,
@@ -206,8 +207,11 @@ The fastest chargers for cars have 400 kW, and chargers for lorries 1,000 kW.
 def power_in(text: str) -> int | None:
     """Return the highest power in W that a text names, such as ``22 kW`` or ``11;22``.
 
-    Numbers without a unit are kilowatts up to 1,000, and watts above. Returns None if a number has two meanings.
+    Numbers without a unit are kilowatts up to 1,000, and watts above. Returns None if a number has two meanings, or
+    an exponent.
     """
+    if _EXPONENT.search(text.lower()):
+        return None
     powers_w = []
     for digits, space, word in _POWER.findall(text.lower()):
         unit_w = _WATTS_IN.get(word)

@@ -66,8 +66,8 @@ def read_openstreetmap(document: Document, context: Context) -> Iterator[Draft]:
         tags = _tags(element)
         if not isinstance(element, dict) or not _is_station(tags):
             continue
-        name = _id(element, tags)
         place = _place(element)
+        name = _id(element, tags) or (f"{key} {index}" if place is None else f"at {place[0]} {place[1]}")
         plugs = _plugs(tags)
         if place is None:
             context.notes.add("stations without coordinates are left out", name)
@@ -98,9 +98,11 @@ def _station(at: Path, name: str, tags: dict[str, Plain], place: tuple[Plain, Pl
     )
 
 
-def _id(element: dict[str, Plain], tags: dict[str, Plain]) -> str:
-    """Return ``node/123``, as OpenStreetMap names its elements."""
-    given = element.get("id") or tags.get("@id") or tags.get("id")
+def _id(element: dict[str, Plain], tags: dict[str, Plain]) -> str | None:
+    """Return ``node/123``, as OpenStreetMap names its elements. None: the export has dropped the id."""
+    given = element.get("id") or tags.get("@id") or tags.get("id") or tags.get("osm_id")
+    if given is None:
+        return None
     kind = element.get("type")
     return f"{kind}/{given}" if kind in ("node", "way", "relation") else str(given)
 

@@ -7,6 +7,7 @@ from contextlib import suppress
 from nodes.documents import Path, Plain, Problem
 from nodes.documents.problems import found
 from nodes.documents.table_cells import is_total
+from nodes.documents.table_json import JsonTable
 from nodes.documents.tables import Row, Table, simplified
 from nodes.domain.amounts import minor_digits
 from nodes.domain.fields import MAX_POWER_W
@@ -68,6 +69,8 @@ def read_own_table(
         missing.insert(0, "id or name")
     if missing:
         message = f"found no column for {', '.join(missing)}; there are {', '.join(table.header)}; {COLUMNS_ADVICE}"
+        if isinstance(table, JsonTable):
+            message += "; a nested member is named like location.lat"
         problems.append(table.problem(table.header_line, None, message))
         return
     skipped: list[Problem] = []

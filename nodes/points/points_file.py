@@ -130,9 +130,9 @@ def _read(source: Source, context: Context) -> PointsFile:
     drafts = _without_few_lacking(drafts, lacking, context)
     entries = _entries(drafts, tariffs, problems, context)
     catalog = tariffs.finish()
+    problems += _duplicates(drafts)
     _add_way_on(problems, document, kind, has_valid_entries=bool(entries))
     problems += _lacking_problems(lacking)
-    problems += _duplicates(drafts)
     company = _company(own, problems)
     if problems:
         raise DocumentError(problems)
@@ -149,7 +149,7 @@ def _read(source: Source, context: Context) -> PointsFile:
 
 
 def _add_way_on(problems: list[Problem], document: Document, kind: str, *, has_valid_entries: bool) -> None:
-    """Add advice to the first problem of a table or of GeoJSON, for users who can't edit the file."""
+    """Add advice to the first problem of a table, of GeoJSON or of a JSON list, for users who can't edit the file."""
     first = min((problem for problem in problems if problem.file == document.path), default=None)
     if first is None:
         return
@@ -157,10 +157,23 @@ def _add_way_on(problems: list[Problem], document: Document, kind: str, *, has_v
         advice = _SKIP_ADVICE
     elif kind == "GeoJSON" and any(".properties" in problem.path for problem in problems):
         advice = f"if the properties have other names, {_COLUMNS_ADVICE}"
+    elif not has_valid_entries and first.path.endswith(".evses") and _is_json(document):
+        advice = f"if the list is not OCPI's, {_COLUMNS_ADVICE}"
     else:
         return
     message = f"{first.message}; {advice.format(file=FilePath(document.path).name)}"
     problems[problems.index(first)] = replace(first, message=message)
+
+
+def _table_advice(document: Document) -> str:
+    """Return the advice to read a JSON file's list as a table. YAML can't be read so, and gets no advice."""
+    if not _is_json(document):
+        return ""
+    return f"; or read its list as a table: {_COLUMNS_ADVICE.format(file=FilePath(document.path).name)}"
+
+
+def _is_json(document: Document) -> bool:
+    return FilePath(document.path).suffix.lower() not in (".yaml", ".yml")
 
 
 def _own_document(source: Source) -> Document | None:
@@ -374,7 +387,9 @@ def _drafts(
     if isinstance(root, list):
         first = root[0] if root else None
         if isinstance(first, dict) and "evses" not in first and {"connector", "max_power_w"} & first.keys():
-            raise document.error((), "expected a mapping with the key 'points', found a list of points")
+            raise document.error(
+                (), f"expected a mapping with the key 'points', found a list of points{_table_advice(document)}"
+            )
         return "OCPI", read_ocpi(document, defaults, problems, context)
     if not isinstance(root, dict):
         raise document.error((), f"expected a mapping with the key 'points', found {found(root)}")
@@ -389,7 +404,7 @@ def _drafts(
     near = next((near for key in root if (near := suggestion(key, (POINTS_KEY, FEATURES_KEY, *LOCATION_KEYS)))), "")
     message = f"expected 'points', or the 'features' of GeoJSON, or the 'locations' or 'data' of OCPI{near}"
     if not near and any(lists_in(root)):
-        message += f"; or read its list as a table: {_COLUMNS_ADVICE.format(file=FilePath(document.path).name)}"
+        message += _table_advice(document)
     raise document.error((), message)
 
 

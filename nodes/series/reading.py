@@ -357,6 +357,9 @@ def _one_per_time(
             if is_strict or not times.is_near_change(entry.from_s):
                 advice = "check rows, time_zone and time_column, or keep one of them with duplicates: first or last"
                 when = time_words(entry.from_s, times.zone)
+                if times.typical_days:
+                    when = "this time of day"
+                    advice = f"if the rows are several days, add their dates; otherwise {advice}"
                 message = f"{times.table.place(other.line)} has another value for {when}; {advice}"
                 raise ContradictionError([times.table.problem(entry.line, columns.value, message)])
             times.irregular_lines.append(entry.line)

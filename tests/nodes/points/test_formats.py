@@ -59,7 +59,10 @@ def test_ids_of_other_formats_that_become_one_are_both_named(file: File) -> None
     collection = feature(id="BR*1")
     collection["features"] += feature(id="BR/1")["features"]
     assert file.messages(collection) == [
-        "features[1].properties.id: duplicate id 'br-1', which 'BR/1' becomes, also at line 15"
+        (
+            "features[1].properties.id: duplicate id 'br-1', which 'BR/1' becomes, also at line 15; "
+            "another points file can leave such rows out: {file: p.json, invalid_rows: skip}"
+        )
     ]
 
 

@@ -110,3 +110,32 @@ def test_the_tables_decimal_mark_tells_a_megawatt(read, rows):
 @pytest.mark.parametrize("place", ["12.9 S 38.5 W", "(38.5° W 12.9° S)", "POINT (-38.5 -12.9)"])
 def test_hemispheres_tell_the_order_of_coordinates(read, place):
     assert facts(read("a.csv", f"id,coordinates\na,{place}\n")) == [("a", 11_000, -12.9, -38.5)]
+
+
+def test_an_exponent_is_never_taken_for_the_power(read):
+    assert facts(read("a.csv", "id,lat,lon,power\na,1,2,1.5e+02 kW\n")) == [("a", 150_000, 1, 2)]
+    with pytest.raises(DocumentError, match=r"found '1e\+05 W'"):
+        read("a.csv", "id,lat,lon,power\na,1,2,1e+05 W\n")
+
+
+def test_stations_of_openstreetmap_without_ids_are_named_by_their_places(read):
+    stations = features({"amenity": "charging_station"})
+    stations["features"] += features({"amenity": "charging_station"}, coordinates=(12, 49))["features"]
+    assert [entry.slug for entry in read("a.geojson", stations).entries] == ["at-48-1-11-5", "at-49-0-12-0"]
+
+
+@pytest.mark.parametrize("further", [{}, {"connector": "Type 2"}])
+def test_a_bare_list_with_nested_coordinates_is_read_after_the_advice(read, further):
+    rows = [{"id": "a", "at": {"y": 48.1, "x": 11.5}, **further}]
+    with pytest.raises(DocumentError, match="name the columns"):
+        read("a.json", rows)
+    with pytest.raises(DocumentError, match="a nested member is named like"):
+        read("a.json", rows, columns={"name": "id"})
+    assert facts(read("a.json", rows, columns={"latitude": "at.y", "longitude": "at.x"})) == [("a", 11_000, 48.1, 11.5)]
+
+
+def test_repeated_ids_are_refused_until_they_are_skipped(read):
+    content = "id,lat,lon\na,1,2\na,1,2\nb,3,4\n"
+    with pytest.raises(DocumentError, match=r"duplicate id .* invalid_rows: skip"):
+        read("a.csv", content)
+    assert [entry.slug for entry in read("a.csv", content, invalid_rows="skip").entries] == ["a", "b"]

@@ -124,7 +124,8 @@ def test_a_power_that_the_connector_cannot_have_is_named(folder: Path) -> None:
         ("id,gps,kw,plug\na,here,22,CCS2\n", "p.csv:2:2: gps: expected latitude and longitude such as 48.137, 11.575, found 'here'"),
         ("id,lat,lon,kw,plug\na,91.5,2.5,22,CCS2\n", "p.csv:2:2: lat: expected at most 90, found 91.5"),
         ("id,lat,lon,kw,plug\na,x,2.5,22,CCS2\n", "p.csv:2:2: lat: expected a number, found 'x'"),
-        ("id,lat,lon,kw,plug\na,1,2,22,CCS2\na,1,2,22,CCS2\n", "p.csv:3:1: id: duplicate id 'a', also at line 2"),
+        ("id,lat,lon,kw,plug\na,1,2,22,CCS2\na,1,2,22,CCS2\n", ("p.csv:3:1: id: duplicate id 'a', also at line 2; "
+        "another points file can leave such rows out: {file: p.csv, invalid_rows: skip}")),
         ("id,lat,kw,plug\na,1,22,CCS2\n", "p.csv:1:1: (document): found no column for longitude; there are id, lat, kw, plug; name the right ones, or give defaults, in a file that names this one (docs/reference/points_files.md#files-that-somebody-else-writes)"),
     ],
 )  # fmt: skip

@@ -311,3 +311,8 @@ def test_of_several_sheets_the_one_with_times_is_read_or_sheet_chooses(tmp_path)
     with pytest.raises(DocumentError, match="'Hall', 'Yard' all have such a table; choose one with sheet"):
         read_series(path, BERLIN, LOAD)
     assert read_series(SeriesFile(file=path, sheet="Yard"), BERLIN, LOAD).entries[0].value == 3_000
+
+
+def test_several_days_without_dates_are_asked_for_their_dates(read):
+    with pytest.raises(DocumentError, match="this time of day; if the rows are several days, add their dates"):
+        read("time,kW\n0:00,1\n12:00,2\n0:00,7\n12:00,9\n", LOAD)
