@@ -232,9 +232,8 @@ class Promise(BaseModel):
 
     @property
     def excused_words(self) -> str:
-        """The clause that follows the promise's evidence, such as ``, 3 findings excused (held)``; empty without any."""
-        findings = count(sum(self.excused.values()), "finding")
-        return f", {findings} excused ({', '.join(self.excused)})" if self.excused else ""
+        """The clause that follows the promise's evidence, such as ``, 3 excused (held)``; empty without any."""
+        return f", {sum(self.excused.values()):,} excused ({', '.join(self.excused)})" if self.excused else ""
 
     @property
     def damage(self) -> str:
