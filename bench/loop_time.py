@@ -16,7 +16,7 @@ from bench.node import node
 from bench.release import unpack
 from bench.result import Options, Result, Row
 
-RELEASE = "ebe5c6c5"
+RELEASE = "6695c139"
 CONNECTIONS = (32, 256)
 
 
