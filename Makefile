@@ -79,7 +79,7 @@ test-web: $(VENV)/.dev ## run the slow and long tests of the web client
 	$(BIN)/python -m pytest -m '$(NOT_QUICK)' $(WEB_TESTS) $(PARALLEL) $(PYTEST_ARGS)
 
 test-rest: $(VENV)/.dev ## run the slow and long tests that are in neither 'make test-web' nor 'make test-containers'
-	$(BIN)/python -m pytest -m '$(NOT_QUICK)' $(addprefix --ignore=,tests/deploy $(WEB_TESTS)) $(PARALLEL) $(PYTEST_ARGS)
+	$(BIN)/python -m pytest -m '$(NOT_QUICK)' $(addprefix --ignore=,tests/deploy $(WEB_TESTS)) -o tmp_path_retention_policy=failed $(PARALLEL) $(PYTEST_ARGS)
 
 test-nightly: $(VENV)/.dev ## run the tests that CI leaves out: load tests, further seeds and further cases; some need Docker
 	$(BIN)/python -m pytest -m nightly --ignore=tests/deploy $(PARALLEL) $(PYTEST_ARGS)

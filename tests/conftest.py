@@ -68,8 +68,8 @@ def pytest_configure(config: pytest.Config) -> None:
     config.addinivalue_line("markers", "browser: may open pages in Chromium; set by tests/conftest.py")
     if signal.getsignal(signal.SIGINT) is signal.SIG_IGN:
         signal.signal(signal.SIGINT, signal.default_int_handler)
-    # The quick tests write over a gigabyte of small databases, and remove each at once.
-    if config.getoption("markexpr") == QUICK and _has_memory_folder():
+    # The tests write gigabytes of small databases. They fit into memory if each is removed at once.
+    if config.getini("tmp_path_retention_policy") == "failed" and _has_memory_folder():
         os.environ.setdefault("PYTEST_DEBUG_TEMPROOT", str(_MEMORY_FOLDER))
 
 

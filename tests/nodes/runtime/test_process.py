@@ -48,6 +48,7 @@ def forked_node(folder: Path, *more: str) -> Iterator[tuple[Forked, str]]:
 
 
 @pytest.mark.slow
+@pytest.mark.fresh_python
 async def test_it_says_where_it_is_and_stops_in_order(tmp_path: Path) -> None:
     """SIGTERM: finish, flush, leave, with exit code 0 and nothing to recover."""
     async with node_process(tmp_path) as (process, url):

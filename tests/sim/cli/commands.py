@@ -16,6 +16,7 @@ import pytest
 from sim.cli import app
 from sim.worlds.process import free_port, reserve_port
 from tests.cli_runner import CliRunner
+from tests.costs.forking import SERVER_NAME
 
 PATIENCE_S = 240.0
 """After this a process counts as hanging; a busy machine stays far below."""
@@ -112,12 +113,14 @@ def command(folder: Path, *arguments: str | Path) -> Iterator[Command]:
 
 
 def processes() -> dict[int, tuple[int, str]]:
-    """Return the parent and the state of every process."""
+    """Return the parent and the state of every process but the tests' fork servers."""
     found: dict[int, tuple[int, str]] = {}
     for path in Path("/proc").glob("[0-9]*/stat"):
         with suppress(OSError):
-            state, parent = path.read_text().rpartition(") ")[2].split()[:2]
-            found[int(path.parent.name)] = (int(parent), state)
+            name, _, fields = path.read_text().rpartition(") ")
+            state, parent = fields.split()[:2]
+            if not name.endswith(SERVER_NAME):
+                found[int(path.parent.name)] = (int(parent), state)
     return found
 
 

@@ -48,6 +48,7 @@ def test_a_run_whose_generator_fell_behind_is_invalid(tmp_path: Path) -> None:
     assert (shown["verdict"], shown["run"]["seed"]) == ("INVALID", 9)
 
 
+@pytest.mark.fresh_python
 def test_sigterm_while_vehicles_drive(long_run: Command, tmp_path: Path) -> None:
     """As after Ctrl-C: exit code 1, the node stopped in order, nothing left running; the report is INVALID."""
     long_run.wait_for_line('"phase":"driving"')

@@ -46,7 +46,6 @@ def _local_run(folder: Path, scenario: str, *changes: str) -> Iterator["subproce
             stderr=subprocess.STDOUT,
             text=True,
             start_new_session=True,
-            preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL),  # noqa: PLW1509 - ignored in background jobs
         ) as process:
             try:
                 yield process
