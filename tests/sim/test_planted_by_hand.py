@@ -18,7 +18,10 @@ from tests.sim.planting import Case, Played, Runs, audit_again
 pytestmark = [pytest.mark.system, pytest.mark.long]
 
 OVERLAP = Case("hot", "overlap-by-one-ms")
-EARLY_REPLY = Case("faults", "reply-before-fsync")
+EARLY_REPLY = Case(
+    "faults", "reply-before-fsync", ("fleet.classes.0.no_show_share=1", "fleet.classes.0.cancel_share=0")
+)
+"""Nobody charges: with this bug, billing may fail on a session that isn't stored yet, which would end the run first."""
 FORGETFUL = Case("faults", "retry-forgotten")
 STALE_READ = Case("hot", "read-from-old-copy")
 KEPT_NO_SHOW = Case("hot", "no-show-kept")
