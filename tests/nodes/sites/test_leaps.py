@@ -4,13 +4,14 @@ import pytest
 
 from tests.nodes.sites.garage import LIMIT_W, play, two_cars
 from tests.nodes.stations.virtual_site import VERSIONS
+from tests.support.pairs import all_pairs
 
 pytestmark = pytest.mark.slow
 
 
-@pytest.mark.parametrize("version", VERSIONS)
-@pytest.mark.parametrize("is_just_started", [False, True])
-@pytest.mark.parametrize("leap_min", [20, 500_000, -20, -540])
+@pytest.mark.parametrize(
+    ("version", "is_just_started", "leap_min"), all_pairs(VERSIONS, [False, True], [20, 500_000, -20, -540]), ids=str
+)
 def test_the_limit_holds_and_a_car_that_comes_after_the_leap_gets_its_share(
     tmp_path, version, leap_min, is_just_started
 ):

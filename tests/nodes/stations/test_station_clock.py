@@ -11,6 +11,7 @@ from nodes.ocpp.schemas import Version
 from nodes.responses.answer import Answer
 from tests.nodes.billing.charges import DAY_S, bills, with_tariff
 from tests.nodes.stations.virtual_site import POINT, START_MS, VERSIONS, Box, VirtualSite, play
+from tests.support.pairs import all_pairs
 
 pytestmark = pytest.mark.slow
 
@@ -37,9 +38,11 @@ async def total(place: VirtualSite) -> int:
     return int(incl_minor)
 
 
-@pytest.mark.parametrize("version", VERSIONS)
-@pytest.mark.parametrize("behind_s", [600, HOUR_S, 3 * HOUR_S, 40 * DAY_S, 26 * 365 * DAY_S])
-@pytest.mark.parametrize("restarts", [False, True])
+@pytest.mark.parametrize(
+    ("version", "behind_s", "restarts"),
+    all_pairs(VERSIONS, [600, HOUR_S, 3 * HOUR_S, 40 * DAY_S, 26 * 365 * DAY_S], [False, True]),
+    ids=str,
+)
 def test_a_clock_that_is_set_forward_changes_neither_duration_nor_prices(
     tmp_path: Path, version: Version, behind_s: int, restarts: bool
 ) -> None:

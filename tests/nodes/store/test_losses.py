@@ -17,6 +17,7 @@ from nodes.store.backup import back_up, restore
 from nodes.store.check import check_database
 from nodes.store.database import SqliteDatabase
 from nodes.store.models import Row
+from nodes.store.schema_version import SCHEMA_VERSION
 from tests.nodes.running import Client, ok, running_node
 from tests.nodes.store.older_databases import DUMPS, definitions, write_older
 
@@ -177,7 +178,7 @@ async def test_the_alert_has_the_backups_time_and_lasts_until_it_is_dismissed(tm
     assert await idle(data) == []
 
 
-@pytest.mark.parametrize("version", [1, 9, max(DUMPS)])
+@pytest.mark.parametrize("version", [1, 9, max(set(DUMPS) - {SCHEMA_VERSION})])
 async def test_an_upgrade_is_undone_without_the_option_and_with_an_alert(tmp_path: Path, version: int) -> None:
     write_older(tmp_path, version)
     copy = backup(tmp_path)

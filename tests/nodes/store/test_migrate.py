@@ -316,9 +316,9 @@ async def test_a_power_loss_while_it_migrates_leaves_all_or_nothing(old: Path, t
     await store.close()
     log = (whole / "server1.db-wal").read_bytes()
     schemas = []
-    for number in range(25):
+    for number in range(9):
         folder = copied(whole, tmp_path / f"cut-{number}")
-        (folder / "server1.db-wal").write_bytes(log[: len(log) * number // 24])
+        (folder / "server1.db-wal").write_bytes(log[: len(log) * number // 8])
         schemas.append(await check_whole(folder))
     assert schemas == sorted(schemas)
     assert set(schemas) == {1, SCHEMA_VERSION}

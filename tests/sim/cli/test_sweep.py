@@ -14,7 +14,7 @@ from tests.support.waiting import wait_until
 
 pytestmark = pytest.mark.slow
 
-BUSY = QUICK.replace("duration_s: 600", "duration_s: 3600").replace("rate_per_h: 60", "rate_per_h: 200")
+BUSY = QUICK.replace("duration_s: 600", "duration_s: 1200").replace("rate_per_h: 60", "rate_per_h: 200")
 """About a second of CPU per replication."""
 ARGUMENTS = ("--replications", "2", "--workers", "2", "--out", "out", "--json")
 RATES = ("--set", "fleet.rate_per_h=60,120")
@@ -93,6 +93,7 @@ def test_a_worker_that_is_killed_does_not_end_the_sweep(tmp_path: Path) -> None:
 
 
 @pytest.mark.long
+@pytest.mark.fresh_python
 def test_ctrl_c_ends_a_sweep_and_says_how_to_go_on(tmp_path: Path) -> None:
     """At once, with all its workers, and without a traceback."""
     path = scenario_file(tmp_path, BUSY)

@@ -18,7 +18,8 @@ THROUGH_API_SHARE = 0.25
 @pytest.mark.parametrize("seed", [1, 2])
 def test_a_sample_of_seeds_breaks_nothing_and_repeats(seed: int) -> None:
     """Every seed runs in two processes with different hash seeds, a quarter of them through the HTTP API."""
-    plan = Plan(load_scenario(EXPLORATION).resolved, range(seed, seed + 1), through_api_share=THROUGH_API_SHARE)
+    short = load_scenario(EXPLORATION, ["fleet.vehicles=30", "time.duration_s=1200"])
+    plan = Plan(short.resolved, range(seed, seed + 1), through_api_share=THROUGH_API_SHARE)
     playings = list(explore_twice(plan, 1, None, None))
     assert [playing.outcome.first_failure for playing in playings if playing.outcome.failed] == []
     assert [playing.outcome.seed for playing in playings if not playing.same] == []

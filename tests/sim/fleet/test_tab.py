@@ -16,6 +16,7 @@ pytestmark = pytest.mark.slow
 def test_tabs_list_their_drivers_bookings_and_the_audit_misses_a_lost_one(tmp_path, through_api):
     changes = {
         "network.nodes": 4,
+        "network.points_per_node": 20,
         "time.duration_s": 60,
         "fleet.rate_per_h": 1000,
         "client.tab_share": 1,

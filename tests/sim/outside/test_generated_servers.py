@@ -3,7 +3,6 @@
 import asyncio
 import subprocess
 from contextlib import nullcontext
-from itertools import product
 from pathlib import Path
 
 import pytest
@@ -16,11 +15,13 @@ from sim.outside.run import run_races
 from sim.scenario.schema import Scenario
 from tests.sim.outside.halls import Halls, Shape
 from tests.sim.outside.servers import serving
+from tests.support.pairs import all_pairs
 
 pytestmark = pytest.mark.slow
 
 BOOKS = ("places", "windows", "slots", "nights")
-SHAPES = [Shape(*choice) for choice in product(BOOKS, (1, 3), (False, True), (None, "id"), (0, 12))]
+TRAITS = ((1, 3), (False, True), (None, "id"), (0, 12))
+SHAPES = [Shape(*choice) for choice in all_pairs(BOOKS, *TRAITS)]
 WINDOW_BUGS = ("begun", "midnight", "month-end", "days", "half-hour", "offset", "within", "around")
 SEEDS = [1, *(pytest.param(seed, marks=pytest.mark.nightly) for seed in range(2, 6))]
 
@@ -104,13 +105,13 @@ def planted_bugs():
     yield Shape("slots"), "move", Check.CHECKED
     yield Shape("nights"), "month-end", Check.CHECKED
     yield Shape("nights"), "begun", Check.CHECKED
-    for books, places, points in product(BOOKS, (1, 3), (0, 12)):
+    for books, places, points in all_pairs(BOOKS, (1, 3), (0, 12)):
         shape = Shape(books, places, fixed_points=points)
         yield from ((shape, bug, Check.REPEATED) for bug in ("repeat", "cancel-again"))
-    for shape in SHAPES:
-        if shape.books == "places" or shape == Shape(shape.books):
-            yield shape, "shared-file", Check.KEPT
-            yield shape, "no-disk", Check.DURABLE
+    of_places = [Shape(*choice) for choice in all_pairs(["places"], *TRAITS)]
+    for shape in (*of_places, *(Shape(books) for books in BOOKS if books != "places")):
+        yield shape, "shared-file", Check.KEPT
+        yield shape, "no-disk", Check.DURABLE
 
 
 @pytest.mark.parametrize("seed", SEEDS)

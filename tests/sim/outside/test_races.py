@@ -208,7 +208,7 @@ def test_capacity_names_a_limit_that_it_leaves_out() -> None:
 @pytest.mark.nightly_for("locked_server")
 def test_the_examples_do_what_the_lesson_says(tmp_path: Path, name: str, workers: int, code: int) -> None:
     with example(name, tmp_path, workers) as urls:
-        assert recarga("run", "seed_race", *targets(urls)).code == code
+        assert recarga("run", "seed_race", *targets(urls), "--set=race.budget_s=1").code == code
 
 
 def test_the_trial_shows_a_cancel_with_a_wrong_path() -> None:

@@ -102,6 +102,8 @@ def test_a_run_replays_after_its_file_has_changed(tmp_path):
 )
 def test_a_behaviours_mistake_gets_the_users_line(tmp_path, monkeypatch, body, message):
     monkeypatch.setattr("sim.own_code.processes._STEPS_PER_INSTANT_MAX", 1_000)
+    if body.endswith("while True: pass"):
+        monkeypatch.setattr("sim.own_code.mistakes._STEP_CPU_S_MAX", 0.5)
     write(tmp_path, f"import random, time\ndef mine(car):\n    {body}\n", BEHAVIOUR)
     said = recarga("run", "mine.yaml", "--out", "run")
     assert said.code in (1, 2)

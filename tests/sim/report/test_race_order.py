@@ -45,6 +45,8 @@ def test_a_race_is_drawn_in_the_order_in_which_it_happened(tmp_path, seed):
     rng = Random(seed)
     crowd = {"drivers": rng.choice([3, 20, 250]), "every_s": 2, "windows": rng.choice(["same", "overlapping"])}
     strategy = rng.choice(["mailbox", "mailbox", "mailbox", "row_lock", "optimistic", "none"])
+    if strategy in ("optimistic", "none"):  # retries and double bookings grow with the square of the crowd
+        crowd["drivers"] = min(crowd["drivers"], 20)
     network = {"nodes": rng.randint(1, 3), "points_per_node": 1, "strategy": strategy}
     virtual = rng.choice([{}, {}, {"cpu": "none"}]) | rng.choice([{}, {"latency_ms": 1}, {"fsync_ms": 20}])
     diagrams = play(tmp_path, crowd, seed=seed, network=network, virtual=virtual).diagrams

@@ -267,14 +267,14 @@ def test_shipped_scenarios_do_not_warn_about_their_settings(tmp_path: Path, name
 
 
 @both_modes
-@pytest.mark.long_for("virtual")
 def test_warnings_about_a_replayed_file_are_at_the_head_of_the_report(tmp_path: Path, mode: Mode) -> None:
     file = tmp_path / "<b>.csv"
-    rows = "".join(f"s{n},2026-06-01,17:0{n},06:30,30\n" for n in range(3))
-    file.write_text(f"station,date,start time,end time,kWh\n{rows}s9,2026-06-01,17:30,18:00,\n")
+    rows = "".join(f"s{n},2026-06-01,23:5{n},00:05,1\n" for n in range(3))
+    file.write_text(f"station,date,start time,end time,kWh\n{rows}s9,2026-06-01,23:55,23:59,\n")
     replay = {"path": str(file), "time_zone": "Europe/Lisbon", "invalid_rows": "skip"}
+    time = {"start": "2026-06-01T23:45:00+01:00", "duration_s": 900}
     with pytest.warns(UserWarning, match="next day|left out"):
-        report = played(tmp_path, {"name": "replay", "time": yard({})["time"], "fleet": {"replay": replay}}, mode)
+        report = played(tmp_path, {"name": "replay", "time": time, "fleet": {"replay": replay}}, mode)
     assert warned(report) == {"fleet.replay.path": None}
     head = (tmp_path / "run/report.html").read_text().partition("Were the drivers")[0]
     assert "&lt;b&gt;.csv: an end at an earlier time of day" in head

@@ -19,7 +19,7 @@ BUG = ("--planted", "fairness-switched-off")
 
 def run(folder: Path, *options: str) -> tuple[int, dict[str, Any]]:
     """Run the scenario in a process of its own, because a planted bug stays. Return the exit code and the report."""
-    argv = [Path(sys.executable).with_name("recarga"), "run", "greedy_caller", "--out", folder, *options]
+    argv = [sys.executable, "-m", "sim", "run", "greedy_caller", "--out", folder, *options]
     done = subprocess.run(argv, capture_output=True, text=True, check=False)
     assert done.returncode in (0, 99), done.stderr
     return done.returncode, json.loads((folder / "report.json").read_text())
@@ -32,7 +32,11 @@ def greedy_responses(folder: Path) -> Counter[int]:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("options", [(), ("--through-api", "--set=fleet.greedy_burst_size=40")], ids=["direct", "api"])
+@pytest.mark.parametrize(
+    "options",
+    [(), ("--through-api", "--set=fleet.greedy_burst_size=40", "--set=fleet.vehicles=60")],
+    ids=["direct", "api"],
+)
 @pytest.mark.nightly_for("direct")
 def test_the_drivers_limits_hold_while_the_greedy_caller_is_served(tmp_path, options):
     code, report = run(tmp_path, *options)

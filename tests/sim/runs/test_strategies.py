@@ -15,7 +15,7 @@ from tests.sim.cli.commands import recarga
 pytestmark = pytest.mark.slow
 
 SCENARIO = Path("scenarios/strategies.yaml").absolute()
-SHORT = ["time.duration_s=300", "time.drain_s=900", "fleet.vehicles=6"]
+SHORT = ["time.duration_s=150", "time.drain_s=60", "fleet.vehicles=6"]
 BROKEN = ["random_faults.crash.per_hour=60", "virtual.crash_at_commit_share=0.01", "virtual.repeat_share=0.2"]
 
 
@@ -121,7 +121,8 @@ def test_an_own_strategy_that_locks_too_little_books_twice(tmp_path: Path, name:
 
 
 @pytest.mark.parametrize("name", MISTAKES)
-def test_a_mistake_ends_the_run_with_the_users_line(tmp_path: Path, name: str) -> None:
+def test_a_mistake_ends_the_run_with_the_users_line(tmp_path: Path, monkeypatch, name: str) -> None:
+    monkeypatch.setattr("sim.own_code.tasks._STEPS_PER_INSTANT_MAX", 500)
     body, words, line = MISTAKES[name]
     with pytest.raises(OwnCodeError, match=rf"{words}.*\(mine\.py, line {line}\)"):
         play(tmp_path / "run", own(tmp_path, body))

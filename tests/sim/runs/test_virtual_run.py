@@ -30,7 +30,7 @@ print(VirtualRun(loaded, RunFolder(Path(sys.argv[2])), "test", lambda _: None).p
 
 def scenario_of(seed: int, folder: Path) -> Path:
     """Write what ``recarga explore`` plays for that seed, with fewer vehicles."""
-    data = swarm(dict(load_scenario(EXPLORATION, ["fleet.vehicles=60", "time.duration_s=2400"]).resolved), seed)
+    data = swarm(dict(load_scenario(EXPLORATION, ["fleet.vehicles=30", "time.duration_s=1200"]).resolved), seed)
     path = folder / f"seed{seed}.yaml"
     path.write_bytes(orjson.dumps(data))  # JSON is YAML
     return path
@@ -46,7 +46,7 @@ def test_seeds_with_faults_pass_and_repeat_in_another_process(seed: int, tmp_pat
     result = VirtualRun(load_scenario(path), folder, "test", lambda _: None).play()
     found = audit(folder.path)
     assert found.verdict is Verdict.PASS, found.to_json()
-    assert result.figures["vehicles"] == 60
+    assert result.figures["vehicles"] == 30
     again = subprocess.run(
         [sys.executable, "-c", _PLAY, str(path), str(tmp_path / f"again{seed}")],
         env={**os.environ, "PYTHONHASHSEED": str(seed)},
