@@ -28,12 +28,17 @@ _STOPS_BEST = 3
 
 
 class Race(NamedTuple):
-    """A granted reservation, and all concurrent requests for the same point, including the winner."""
+    """A granted reservation, and all concurrent requests for an overlapping window at its point, including the winner."""
 
     winner: Exchange
     loser: Exchange
     """The first request that was refused as busy, or because of the winner's window."""
     contenders: list[Exchange]
+
+    @property
+    def has_one_winner(self) -> bool:
+        """Whether no other contender was granted. Another one rightly is if the winner cancels while it still waits."""
+        return sum(contender.is_accepted for contender in self.contenders) == 1
 
 
 class JournalEvent(NamedTuple):
@@ -88,6 +93,7 @@ def fiercest_races(operations: Operations, history: Path) -> Iterator[Race]:
         )
         if winner is None:
             continue
+        found = [exchange for exchange in found if exchange is winner or _competes(exchange, winner)]
         losers = (
             exchange
             for exchange in found
@@ -95,6 +101,12 @@ def fiercest_races(operations: Operations, history: Path) -> Iterator[Race]:
         )
         if (loser := min(losers, key=lambda loser: loser.arrived_ns, default=None)) is not None:
             yield Race(winner, loser, found)
+
+
+def _competes(exchange: Exchange, winner: Exchange) -> bool:
+    """Whether a request wants a part of the winner's window, and is no repetition of the winner's request."""
+    is_repetition = "key" in winner.invoke and exchange.invoke.get("key") == winner.invoke["key"]
+    return exchange.overlaps(winner) and not is_repetition
 
 
 def _candidates(operations: Operations, rows: Sequence[int]) -> Iterator[tuple[int, int, int]]:
