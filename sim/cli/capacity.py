@@ -146,17 +146,13 @@ def _find(plan: "CapacityPlan", listener: "Listener") -> tuple["CapacityReport",
     from sim.cli.outside import are_seed_servers, check_race_options, use_seed_race
     from sim.outside.capacity import find_outside_capacity
     from sim.scenario.load import load_scenario
-    from sim.worlds.remote import RemoteError
 
     scenario = load_scenario(plan.scenario, plan.changes).scenario
     if scenario.race is None:
-        try:
+        if not are_seed_servers(plan.targets):
             return find_capacity(plan, listener), False
-        except RemoteError as error:
-            if not are_seed_servers(plan.targets):
-                raise
-            if plan.scenario != _DEFAULT:
-                raise use_seed_race("capacity", plan.targets) from error
+        if plan.scenario != _DEFAULT:
+            raise use_seed_race("capacity", plan.targets)
         plan = replace(plan, scenario=Path("seed_race"))
         scenario = load_scenario(plan.scenario, plan.changes).scenario
     check_race_options(scenario, plan.targets, plan.where_words)

@@ -159,5 +159,5 @@ async def is_seed_server(target: str) -> bool:
         http = Http(session, target.rstrip("/"), 2)
         with suppress(NoDecision, TargetError):
             await Seed([]).taken(http)
-            return (await http.get("/v1/export")).status in (404, 405)
+            return (await http.get("/v1/points?limit=1")).status in (404, 405)
     return False
