@@ -27,6 +27,7 @@ never invokes again; the vehicle continues under a new process number.
 ``trip``            trip id: of a trip that is cancelled or read, and of the trip in a response to ``trip``
 ``intended_ns``     of an invoke: when the request should have been sent. Latency counts from here, so that a slow client
                     does not hide it (coordinated omission)
+``tidying``         of an invoke: true if the request is sent only because the run ends. It is audited, but is no load
 ``vehicle``         number of the vehicle; ``class`` is its class, ``civil_ms`` the scenario's time
 ``retry_after_s``   of a 429 or 503: its ``Retry-After``
 ``seen``            of the invoke of a ``reserve``: ``[epoch, seq, civil_ms]`` of the view by which the driver chose the

@@ -16,6 +16,9 @@ from sim.client.volley import Call
 from sim.engine.pacing import Pacer
 from sim.history import Json
 
+_TIDYING_MAX = 8
+"""Maximum number of requests in flight at a node while the drivers tidy up. All drivers at once would overload it."""
+
 
 @dataclass(slots=True)
 class PooledClient(FleetClient):
@@ -31,6 +34,7 @@ class PooledClient(FleetClient):
     connection_waits: int = field(init=False, default=0)
     """Number of scheduled requests that found no free connection."""
     _connections: dict[str, asyncio.Semaphore] = field(init=False, default_factory=dict)
+    _tidying: dict[str, asyncio.Semaphore] = field(init=False, default_factory=dict)
 
     def send_as_event(
         self, caller: Identity, f: str, node_id: str, request: Request, value: Json, seen: ObservedVersion | None = None
@@ -66,9 +70,12 @@ class PooledClient(FleetClient):
         if node_id not in self._connections:
             self._connections[node_id] = asyncio.Semaphore(self.connections_max or self.scenario.client.connections_max)
         connections = self._connections[node_id]
+        is_tidying = intended_ns is not None and self.is_tidying(caller, intended_ns)
+        if is_tidying:
+            connections = self._tidying.setdefault(node_id, asyncio.Semaphore(_TIDYING_MAX))
         if connections.locked() and sent_ns is not None:  # a request that has left must be recorded at once
             connections = asyncio.Semaphore()
-        if connections.locked() and intended_ns is not None:
+        if connections.locked() and intended_ns is not None and not is_tidying:
             self.connection_waits += 1
         try:
             async with connections:

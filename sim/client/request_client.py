@@ -175,10 +175,25 @@ class RequestClient:
     waits: Waits = field(init=False)
     start_ms: int = field(init=False)
     """Civil time at the scenario's start."""
+    _closed_ns: int | None = field(default=None, init=False)
+    """The history's time at which the run closed."""
 
     def __post_init__(self) -> None:
+        self.closing.callbacks.append(self._note_closing)
         self.waits = Waits(self.closing)
         self.start_ms = int(self.scenario.time.start.timestamp() * 1000)
+
+    def _note_closing(self, _closing: Event) -> None:
+        self._closed_ns = self.bridge.due_ns(self.environment.now)
+
+    def is_tidying(self, caller: Identity, due_ns: int) -> bool:
+        """Whether a request that is due at this time is sent only because the run ends.
+
+        A run closes early if all vehicles are done. Other clients then go on with their load until ``time.duration_s``.
+        """
+        if self._closed_ns is None or due_ns < self._closed_ns:
+            return False
+        return caller.vehicle >= 0 or self.environment.now >= self.scenario.time.duration_s
 
     @property
     def requests(self) -> int:
@@ -315,7 +330,8 @@ class RequestClient:
         """
         if sent_ns is None:
             sent_ns = self.bridge.elapsed_ns()
-        if intended_ns is None:
+        is_tidying = intended_ns is not None and self.is_tidying(caller, intended_ns)
+        if intended_ns is None or is_tidying:
             intended_ns = sent_ns
         else:
             self.lateness.add(sent_ns - intended_ns)
@@ -327,6 +343,8 @@ class RequestClient:
         line["node"] = node_id
         line["intended_ns"] = min(intended_ns, sent_ns)
         line["civil_ms"] = self.civil_ms()
+        if is_tidying:
+            line["tidying"] = True
         self.history.append(line)
         try:
             answer = await answering

@@ -40,6 +40,12 @@ These clients' requests are not part of the scenario's load.
 """
 
 
+def is_load(invoke: Json) -> bool:
+    """Whether a request counts in figures, charts and limits. Observing the nodes and tidying up at the end are no load."""
+    is_observer = invoke.get("vehicle", 0) < 0 and invoke.get("class") in OBSERVERS
+    return not (is_observer or "tidying" in invoke or invoke["process"] in _AFTERMATH)
+
+
 @dataclass(slots=True)
 class Recording:
     """The content of a history."""
@@ -71,6 +77,8 @@ class Recording:
     """Numbers of the fleet's vehicles that have sent a request."""
     crowd_rows: defaultdict[int | None, dict[int, list[int]]] = field(default_factory=lambda: defaultdict(dict))
     """Rows of the crowds' requests to reserve, by the entry of ``fleet.crowds`` (None: random) and the crowd's number."""
+    vehicle_requests: int = 0
+    """Number of the load's requests that the fleet's vehicles have sent."""
 
     @property
     def is_cut_short(self) -> bool:
@@ -168,7 +176,7 @@ class Recorder:
         self._open: dict[tuple[object, ...], tuple[int | None, int, Json]] = {}
         """Requests without a completion so far.
 
-        Each value holds the row (None for an observer's request), the row of the first stop (-1 unless the request is a
+        Each value holds the row (None for a request that is no load), the row of the first stop (-1 unless the request is a
         trip), and the ``invoke`` line.
         """
         self._undecided: dict[str, int] = {}
@@ -230,25 +238,29 @@ class Recorder:
             raise ValueError(f"process {line['process']} completes a {f} that it never invoked")
         sent, first_stop, invoked = self._open.pop(identity)
         outcome = outcome_of(line["type"], line.get("status"))
+        if key is not None and outcome not in _UNDECIDED:
+            self._undecided.pop(key, None)
+        if f == "operate" and outcome is Outcome.ACCEPTED and point is not None:
+            at_ms = self.recording.civil_ms(line["time_ns"])
+            self.recording.outages.add(point, invoked.get("value") or {}, key, at_ms)
+        if line.get("error") == _IN_LINE:
+            self.recording.entry_classes[line["value"]["entry"]] = line.get("class", "")
         if sent is None:
-            self._take_view(line, invoked, outcome)
+            if f == "read":
+                self._take_view(line, invoked, outcome)
             return
         way = line.get("way_us")
         operations.complete(sent, outcome, line.get("error", ""), line["time_ns"], None if way is None else tuple(way))
         if key is not None and outcome in _UNDECIDED:
             self._undecided[key] = sent
-        elif key is not None:
-            self._undecided.pop(key, None)
-        if line["process"] not in _AFTERMATH and self.recording.begin.has_nodes:
+        if self.recording.begin.has_nodes:
             self.recording.faults.symptoms.take(invoked["time_ns"] / 1e9, line, is_decided=outcome not in _UNDECIDED)
-        self._take_waiting(line, outcome)
+        if f in ("reserve", "start") and outcome not in _UNDECIDED:
+            self.recording.point_waits.take(line, self.recording.civil_ms(line["time_ns"]))
         if self._has_takeovers:
             self._take_trip_wait(sent, invoked.get("value") or {}, line)
         if f == _TRIP:
             self._take_stops(line, first_stop, wishes_of(invoked.get("value") or {}), outcome)
-        elif f == "operate" and outcome is Outcome.ACCEPTED and point is not None:
-            at_ms = self.recording.civil_ms(line["time_ns"])
-            self.recording.outages.add(point, invoked.get("value") or {}, key, at_ms)
         else:
             self._take_view(line, invoked, outcome)
 
@@ -257,10 +269,11 @@ class Recorder:
         operations = self.recording.operations
         if key in self._undecided and operations.outcome[self._undecided[key]] == Outcome.UNKNOWN:
             self.recording.repeats += 1
-        if line.get("vehicle", 0) < 0 and line.get("class") in OBSERVERS:
+        if not is_load(line):
             return None, -1
         if line.get("vehicle", -1) >= 0:
             self.recording.arrived.add(line["vehicle"])
+            self.recording.vehicle_requests += 1
         row = operations.send(
             f,
             line.get("node", ""),
@@ -270,7 +283,7 @@ class Recorder:
             line.get("class", ""),
             retried=key in self._undecided,
         )
-        if key in self._undecided and line["process"] not in _AFTERMATH:
+        if key in self._undecided:
             operations.retry_of[row] = self._undecided[key]
         if line.get("class") == "crowd" and "crowd" in line.get("value", ()):
             entry, number = line["value"]["crowd"]
@@ -279,13 +292,6 @@ class Recorder:
             self.recording.claims.add(operations, row, line, self.recording.civil_ms(line["time_ns"]))
         first_stop = operations.stop_at(wishes_of(line.get("value") or {})) if f == _TRIP else -1
         return row, first_stop
-
-    def _take_waiting(self, line: Json, outcome: Outcome) -> None:
-        """Note whether an answer makes a driver wait, for a point or in a site's line."""
-        if line["f"] in ("reserve", "start") and outcome not in _UNDECIDED:
-            self.recording.point_waits.take(line, self.recording.civil_ms(line["time_ns"]))
-        if line.get("error") == _IN_LINE:
-            self.recording.entry_classes[line["value"]["entry"]] = line.get("class", "")
 
     def _take_trip_wait(self, row: int, asked: Json, line: Json) -> None:
         """Note which nodes a trip needed, and when the driver read the decision on a pending trip."""

@@ -168,7 +168,7 @@ class ProcessUse:
     busy_share: float | None = None
     """Share of ``time.duration_s`` in which the process computed.
 
-    Given in virtual runs, which also list each node's writer.
+    Given in virtual runs, which also list each node's writer, and for local processes that were not restarted.
     """
 
 

@@ -23,7 +23,7 @@ from sim.history import FUNCTIONS, Json, read_history, select_history
 from sim.measure.columns import NO_COMPLETION, outcome_of
 from sim.measure.databases import _has_bills
 from sim.measure.power import has_sites, site_logs
-from sim.measure.recording import OBSERVERS
+from sim.measure.recording import is_load
 from sim.measure.site_log import QUARTER_S
 from sim.measure.vehicle_outcomes import SERVED
 from sim.power_log import read_power_log
@@ -342,17 +342,15 @@ def _read(folder: RunFolder, query: str) -> Iterator[tuple[Any, ...]]:
 
 
 def _requests(folder: RunFolder) -> Iterator[Row]:
-    """Yield the vehicles' requests in order of completion, without the requests by which the simulator observes the
-    nodes.
-    """
+    """Yield the requests of the load, in order of completion."""
     sent: dict[tuple[object, ...], Json] = {}
     for line in read_history(folder.history):
-        if line["f"] not in FUNCTIONS or line.get("class") in OBSERVERS:
+        if line["f"] not in FUNCTIONS:
             continue
         identity = line["process"], line["f"], line.get("point"), line.get("key")
-        if line["type"] == "invoke":
+        if line["type"] == "invoke" and is_load(line):
             sent[identity] = line
-        else:
+        elif identity in sent:
             yield _request(sent.pop(identity), line)
     for invoked in sent.values():
         yield _request(invoked, {"type": "info", "error": NO_COMPLETION})

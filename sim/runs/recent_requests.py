@@ -36,7 +36,7 @@ class RecentRequests:
     def record(self, line: Json) -> None:
         """Process a line of the history."""
         kind = line["type"]
-        if kind == "invoke":
+        if kind == "invoke" and "tidying" not in line:
             self._due_ns[line["process"]] = line["intended_ns"]
         elif (due_ns := self._due_ns.pop(line["process"], None)) is not None:
             self._ended_ns.append(line["time_ns"])

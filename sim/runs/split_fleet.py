@@ -208,7 +208,7 @@ class SplitFleet(WholeFleet):
         lines = list(map(orjson.loads, update.lines.splitlines()))
         for line in lines:
             line["worker"] = part.worker.number
-            if "intended_ns" in line:
+            if "intended_ns" in line and "tidying" not in line:
                 client.lateness.add(line["time_ns"] - line["intended_ns"])
         for charge in update.charges:
             client.power_log.write(charge)

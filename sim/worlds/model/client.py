@@ -167,6 +167,8 @@ class ModelClient(FleetClient):
         completion = invoke.copy()
         invoke["intended_ns"] = time_ns
         invoke["civil_ms"] = self.civil_ms()
+        if self.is_tidying(caller, time_ns):
+            invoke["tidying"] = True
         completion["type"] = outcome.kind
         completion["value"] = answer
         completion["status"] = outcome.status
