@@ -30,7 +30,11 @@ def compare(
     ] = 0.05,
     json: JsonOption = False,
     out: Annotated[
-        Path | None, typer.Option(help="The HTML page to write. Default: runs/<before>-<after>-comparison-<hash>.html.")
+        Path | None,
+        typer.Option(
+            help="The HTML page to write. Default: runs/<before>-<after>-comparison-<hash>.html. "
+            "With NAME.html, junit.xml and summary.md go into the folder NAME-results."
+        ),
     ] = None,
 ) -> None:
     """Compare two runs, or two sweeps setting by setting, find regressions, and write a page.
@@ -40,6 +44,7 @@ def compare(
     nothing.
     """
     from sim.experiments.comparison import compare as compare_folders
+    from sim.experiments.comparison_results import results_folder
 
     with foreseen(json=json):
         found = compare_folders(before, after, tolerance)
@@ -49,6 +54,7 @@ def compare(
         else:
             _print(found, fail_on_regression=fail_on_regression)
             if page is not None:
+                typer.echo(f"junit.xml and summary.md: {results_folder(page)}", err=True)
                 typer.echo(f"page: {page}", err=True)  # standard output has the result only, for programs
         raise typer.Exit(int(_exit_code(found) if fail_on_regression else ExitCode.PASS))
 
@@ -59,12 +65,14 @@ def _write_page(
     """Write the page and return the path. If the default path can't be written, only warn: the result matters more."""
     from sim.errors import ExperimentError
     from sim.experiments.comparison_page import write_comparison
+    from sim.experiments.comparison_results import write_results
 
     both = [before.resolve(), after.resolve()]
     digest = sha256("\n".join(map(str, both)).encode()).hexdigest()[:8]
     page = out or Path("runs") / f"{both[0].name}-{both[1].name}-comparison-{digest}.html"
     try:
         write_comparison(found, before, after, tolerance, page)
+        write_results(found, page)
     except ExperimentError as error:
         if out is not None:
             raise

@@ -35,7 +35,7 @@ def init(
         typer.Option(
             "--from",
             metavar="NAME",
-            help="The scenario to copy, such as `contention`; `recarga scenarios` lists the names. `adapter`: write a "
+            help="The scenario to copy, such as `ramp` or `contention`; `recarga scenarios` lists the names. `adapter`: write a "
             "Python adapter for testing your own reservation server. `own_code`: write a strategy, a behaviour and a check.",
         ),
     ] = "supermarket",
@@ -90,11 +90,13 @@ def init(
         mode += " --target URL" if re.search(r"(?m)^race:", text) else ""
         commands = {f"recarga run {quoted}{mode}": "simulate it, and write a report"}
         has_crowds = re.search(r"(?m)^ +crowds", text) is not None
+        is_load_test = has_crowds or re.search(r"(?m)^ +ramp:", text) is not None
         if has_crowds:
             commands[f"recarga run {quoted} --control"] = "also run it without the mailbox, to see double bookings"
+        if is_load_test:
             commands[f"recarga run {quoted} --mode local"] = "run it on real processes"
         if re.search(r"(?m)^sweep:", text):
-            sweep_mode = "" if has_crowds else " --mode model"
+            sweep_mode = "" if is_load_test else " --mode model"
             commands[f"recarga sweep {quoted}{sweep_mode}"] = "compare the settings listed at its end"
         commands["recarga show --keys WORD"] = "search the keys that a scenario can have"
         width = max(map(len, commands))

@@ -10,7 +10,7 @@ from rich.text import Text
 from sim.cli.progress import SweepDisplay
 from sim.cli.terminal import CommandError, ExitCode, console, say, stopping_in_order, warn
 from sim.experiments.figures import format_estimate, format_range
-from sim.experiments.measuring import OF_BOOKINGS, OF_CONTENTION, REVENUE, TOO_DEAR, Measure
+from sim.experiments.measuring import OF_BOOKINGS, OF_CONTENTION, OF_LOAD, REVENUE, TOO_DEAR, Measure
 from sim.experiments.model import SweepReport
 from sim.experiments.page import CSV_FILE, HTML_FILE, JSON_FILE
 from sim.experiments.payback import Ranking, ranking
@@ -95,7 +95,7 @@ class Sweeping(SweepPlan):
                 console().print(_table(report, shown))
         if (ranked := ranking(report.cells)) is not None:
             console().print(_ranking_table(report, ranked))
-        if report.assumptions and not report.is_about_contention:  # most are about drivers; the page has them
+        if report.assumptions and not report.leading_measures:  # most are about drivers; the page has them
             lines = ["Defaults and terms that shaped these figures:", *(f"  {text}." for text in report.assumptions)]
             console().print(Text("\n".join(lines)))
         for message in [
@@ -122,6 +122,8 @@ def _measures_by_table(report: SweepReport) -> list[Sequence[str]]:
     """Return the names of the measures in each table. A sweep about contention leaves drivers and sites to the page."""
     if report.is_about_contention:
         return [OF_CONTENTION]
+    if report.leading_measures:
+        return [OF_LOAD, OF_BOOKINGS, [name for name in _OF_DRIVERS if name != REVENUE], _OF_SITES]
     is_nonzero = {name for cell in report.cells for name, estimate in cell.estimates.items() if estimate.value}
     of_balance = [name for name in _OF_BALANCE if name in is_nonzero]
     return [_OF_DRIVERS, _OF_SITES, of_balance, OF_BOOKINGS]

@@ -12,7 +12,7 @@ from sim.scenario.limits import parse_limit
 from sim.scenario.schema import Scenario
 from sim.wording import flow_text, numeral, power, share
 
-_COUNTED = ("chargers", "nodes", "points", "vehicles", "own vehicles")
+_COUNTED = ("chargers", "nodes", "points", "vehicles", "own vehicles", "drivers")
 """First words of settings that count things: ``7 chargers``, but ``rate per h 7``."""
 _RANKINGS_MAX = 3
 """Maximum number of values of a second setting for which the schedulers are ranked separately."""

@@ -35,7 +35,7 @@ from sim.experiments.measuring import (
     MILLISECONDS,
     OF_A_YEAR,
     OF_BOOKINGS,
-    OF_CONTENTION,
+    OF_LOAD,
     OF_NODES,
     REVENUE,
     SECONDS,
@@ -134,11 +134,12 @@ def _context(report: SweepReport) -> Mapping[str, object]:
     verdict_words = {FAIL: "missed", PASS: "held"} if report.scope and not report.has_nodes else {}
     without = {*(() if report.has_nodes else OF_NODES), *(() if report.measured(OF_POWER) else OF_POWER)}
     without |= set() if report.measured(OF_A_YEAR) else set(OF_A_YEAR)
+    without |= set() if report.measured(OF_LOAD) else set(OF_LOAD)
     without |= set() if report.measured([TOO_DEAR]) else {TOO_DEAR}
     return {
         "report": report,
         "ranking": ranking(report.cells),
-        "contention": report.measured(OF_CONTENTION) if report.is_about_contention else [],
+        "leading": report.leading_measures,
         "style": style_of_pages(),
         "script": _text(_STYLE_OF_RUNS / "report.js"),
         "first": panels[:_FIRST_MAX],
@@ -175,7 +176,7 @@ def _context(report: SweepReport) -> Mapping[str, object]:
 
 def _by_interest(report: SweepReport) -> list[str]:
     """Return the measures with a chart: first the measures named by limits, then by relevance to the sweep's
-    subject. In a sweep about contention, the measures of requests come before all others.
+    subject. In a sweep about servers, the measures of requests come before all others.
     """
     limits = [parse_limit(limit) for limit in dict.fromkeys(limit for cell in report.cells for limit in cell.margins)]
     varies_servers = any(axis.path.startswith(_SERVER_SETTINGS) for axis in report.axes)
@@ -185,13 +186,13 @@ def _by_interest(report: SweepReport) -> list[str]:
     if any(".power." in axis.path for axis in report.axes):
         names = [*_OF_SHARING, *names]
     asked = {figure.name for limit in limits for figure in limit.figures}
-    if any("price" in axis.path or "tariff" in axis.path for axis in report.axes):
+    if report.varies_prices:
         asked |= {REVENUE, TOO_DEAR}
     ordered = sorted(
         [MARGIN, YEARLY_REVENUE, *names, *OF_POWER, *_OF_POINTS], key=lambda name: name not in {MARGIN, *asked}
     )
-    leading = (*OF_CONTENTION, *_OF_SERVERS) if report.is_about_contention else ()
-    return list(dict.fromkeys([*leading, *ordered]))
+    leading = [measure.name for measure in report.leading_measures]
+    return list(dict.fromkeys([*leading, *(_OF_SERVERS if leading else ()), *ordered]))
 
 
 def _key_figure(report: SweepReport, measure: Measure) -> str:

@@ -60,6 +60,11 @@ class Tally:
         accepted, refused, unavailable, unknown = counts
         return cls(sum(counts), accepted, refused, unavailable, unknown)
 
+    @property
+    def errors(self) -> int:
+        """Number of requests that got no decision."""
+        return self.unavailable + self.unknown
+
     def count(self, outcome: Outcome) -> int:
         """Return the count of one outcome."""
         return (self.accepted, self.refused, self.unavailable, self.unknown)[outcome]

@@ -14,8 +14,10 @@ from sim.measure.columns import TIMEOUTS, Operations, Outcome
 
 _SECOND_NS = 10**9
 _HOUR_S = 3_600
-_BUCKETS_MAX = 200
-"""Maximum number of buckets, which keeps the report of a long run small."""
+_BUCKETS = 200
+"""Usual maximum of the buckets, which keeps the report of a long run small."""
+_STEPS_MAX = 900
+"""Maximum number of a chart's steps if a fault is short. Such a step is one pixel wide."""
 _OUTCOMES = {
     "goodput": (Outcome.ACCEPTED, Outcome.REFUSED),
     "errors": (Outcome.UNAVAILABLE, Outcome.UNKNOWN),
@@ -129,11 +131,17 @@ class Throughput:
         return {"sent": self.sent, "decided": self.decided, "failed": self.failed}
 
 
-def throughput(operations: Operations, load_s: float) -> Throughput:
+def chart_step_s(span_s: float, steps: int, shortest_fault_s: float) -> int:
+    """Return the whole seconds that divide a span into so many steps, or into more, so that a step lies within each fault."""
+    step_s = int(min(ceil(span_s / steps), shortest_fault_s / 2))
+    return max(step_s, ceil(span_s / _STEPS_MAX))
+
+
+def throughput(operations: Operations, load_s: float, shortest_fault_s: float = inf) -> Throughput:
     """Return the throughput of a run whose load lasted ``load_s``."""
     decided = RequestTimes(operations, "goodput")
     span_s = decided.end_s(load_s)
-    bucket_s = ceil(span_s / _BUCKETS_MAX)
+    bucket_s = chart_step_s(span_s, _BUCKETS, shortest_fault_s)
 
     def rates(times: RequestTimes) -> RequestRates:
         peaks = [0] * ceil(span_s / bucket_s)

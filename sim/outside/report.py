@@ -25,6 +25,7 @@ from sim.outside.record import Kind, Race
 from sim.outside.reuse import CREATED_MAX
 from sim.outside.servers import Servers
 from sim.outside.trial import Bench
+from sim.report.ci_files import Case, case_table, write_ci_files
 from sim.report.diagram import Diagram
 from sim.report.figures.sequence import sequence_figures
 from sim.report.wording import visible
@@ -281,7 +282,7 @@ def write_history(servers: Servers, races: Sequence[Race], path: Path) -> None:
 
 
 def write_report(report: RaceReport, path: Path) -> None:
-    """Write ``report.json`` and ``report.html`` into a folder. Raises ``ReportError``."""
+    """Write ``report.json``, ``report.html`` and the results for CI into a folder. Raises ``ReportError``."""
     environment = page_environment("sim.outside")
     folder = RunFolder(path)
     environment.filters["sequence_figures"] = sequence_figures
@@ -290,3 +291,11 @@ def write_report(report: RaceReport, path: Path) -> None:
     path.mkdir(parents=True, exist_ok=True)
     replace_file(folder.report_json, orjson.dumps(report, option=orjson.OPT_INDENT_2), ReportError)
     replace_file(folder.report_html, visible(page).encode(), ReportError)
+    cases = [
+        Case(
+            "promises", check.promise, check.verdict, f"broken in {check.broken:,} of {count(check.tested, check.unit)}"
+        )
+        for check in report.checks
+    ]
+    whole = Case("run", "The run passes", report.verdict, report.sentence)
+    write_ci_files(path, report.name, report.verdict, [whole, *cases], [report.sentence, case_table("Promise", cases)])

@@ -12,7 +12,7 @@ from sim.measure.columns import Tally
 from sim.measure.drivers import UNFINISHED, Slot
 from sim.measure.latency import ALL
 from sim.measure.points import most_contended
-from sim.measure.run_metadata import FAIL, MODEL, NO_DATA, PASS, VIRTUAL
+from sim.measure.run_metadata import FAIL, MODEL, NO_DATA, PASS
 from sim.measure.throughput import rate_unit
 from sim.measure.vehicle_outcomes import GAVE_UP, GOT_ONE
 from sim.report.challenges import untested_sentence
@@ -66,8 +66,8 @@ _FULL_MIN_S = 60
 
 
 def is_about_servers(report: Report) -> bool:
-    """Whether the run had real servers or crowds, so that the report puts the servers' figures first."""
-    return report.run.mode not in (VIRTUAL, MODEL) or bool(report.crowds)
+    """Whether the report puts the servers' figures first."""
+    return report.kind == "load"
 
 
 def outcome_words(name: str) -> str:
@@ -131,7 +131,10 @@ def _when(report: Report, slot: Slot) -> str:
     if slot.unserved:
         return f"Chargers were scarcest {period}, when {slot.served:,} of {count(slot.vehicles, 'arriving driver')} got one."
     all_did = "All drivers who wanted to charge did. " if report.drivers.outcomes.keys() <= set(GOT_ONE) else ""
-    return f"{all_did}Waits were longest {period}, with a p95 of {wait_words(slot.waiting_p95_s)}."
+    wait = wait_words(slot.waiting_p95_s)
+    if wait == wait_words(0):
+        return f"{all_did}Hardly any driver had to wait."
+    return f"{all_did}Waits were longest {period}, with a p95 of {wait}."
 
 
 def _where(report: Report) -> str:

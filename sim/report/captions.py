@@ -10,7 +10,7 @@ from sim.measure.latency import ALL
 from sim.measure.latency_breakdown import WaySpread
 from sim.measure.points import PointFigures
 from sim.measure.race_count import Races
-from sim.measure.throughput import Throughput, rate_unit
+from sim.measure.throughput import Throughput
 from sim.report.answers import DayRow
 from sim.report.model import Report
 from sim.report.wording import (
@@ -53,13 +53,12 @@ def throughput_caption(throughput: Throughput) -> str:
     return _title("Requests per second", f"peak {peaks}")
 
 
-def throughput_words(throughput: Throughput, load_s: float) -> str:
+def throughput_words(throughput: Throughput) -> str:
     """Return a sentence with the mean rate and the peak of the requests that were sent, decided and failed."""
-    unit = rate_unit(load_s)
     parts = []
     for name, rates in throughput.series.items():
         peak = f" (peak {rates.peak.count:,}/s)" if rates.peak.count else ""
-        parts.append(f"{name} {figure(rates.per_s * unit.seconds)}/{unit.symbol}{peak}")
+        parts.append(f"{name} {figure(rates.per_s)}/s{peak}")
     return f"All requests: {', '.join(parts)}."
 
 

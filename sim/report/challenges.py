@@ -15,7 +15,7 @@ from sim.measure.exchanges import BUSY
 from sim.measure.faults import Fault
 from sim.measure.race_count import Races
 from sim.measure.recording import Recording
-from sim.measure.run_metadata import NO_DATA, VIRTUAL
+from sim.measure.run_metadata import FAIL, NO_DATA, VIRTUAL
 from sim.report.model import Report
 from sim.report.verdict import NOT_TESTED, PROMISES, Challenge, Promise
 from sim.report.wording import listed
@@ -31,6 +31,28 @@ _JUST_BEFORE_S = 1.0
 _HARMLESS_TO_VIEWS = ("disk_slow", "clock_jump", "clock_drift")
 """Kinds of fault that neither lose nor reorder gossip, so that no view needs a repair."""
 _OVERLOAD_ERRORS = ("node-busy", "too-many-requests", "deadline-passed")
+_OF_FEATURES = ("P3", "P11", "P13", "P14", "P15", "P16")
+"""The promises about trips, stations, power, companies, waiting lists and OCPI, which have no data without them."""
+_WITHOUT = {
+    "race": "no two drivers raced for a point",
+    "acknowledged change": "no node acknowledged a change",
+    "crash": "no node crashed",
+    "crash near a write": "no node crashed near a write",
+    "released stop": "no trip had to be undone",
+    "repeated request": "no request was repeated",
+    "forwarded request": "no request was forwarded to another node",
+    "fault that disturbs views": "no fault disturbed the gossip",
+    "absent driver": "no driver stayed away",
+    "released no-show": "no unused reservation ran out",
+    "session": "no vehicle charged",
+    "surge": "no node was overloaded",
+    "lost connection": "no station lost its connection",
+    "limited site": "no site had to limit its power",
+    "lie": "no partner lied",
+    "line booking": "nobody got a point from a waiting list",
+    "party fault": "no outside party failed",
+}
+"""Why a promise was not tested, by the kind of event that the run lacked."""
 
 
 def with_challenges(
@@ -41,10 +63,22 @@ def with_challenges(
     given = scenario.model_dump(exclude_unset=True, warnings=False)
     for name, challenge in challenges.items():
         challenges[name] = replace(challenge, is_key_set=_is_set(given, challenge.key))
-    return {
-        name: promise if promise.verdict == NO_DATA else promise.model_copy(update={"challenge": challenges[name]})
-        for name, promise in report.promises.items()
-    }
+    promises = {}
+    for name, promise in report.promises.items():
+        met = None if promise.verdict == NO_DATA else challenges[name]
+        is_tested = promise.verdict == FAIL or (met is not None and met.count > 0)
+        applies = is_tested or _has_subject(name, report)
+        promises[name] = promise.model_copy(update={"challenge": met, "applies": applies})
+    return promises
+
+
+def _has_subject(name: str, report: Report) -> bool:
+    """Whether the run has what a promise is about."""
+    if name in ("P6", "P7"):
+        return len(report.nodes) > 1
+    if name in ("P8", "P9"):
+        return not report.has_only_crowds
+    return name not in _OF_FEATURES or report.promises[name].verdict != NO_DATA
 
 
 def _is_set(given: Any, key: str) -> bool:
@@ -159,7 +193,7 @@ def _forwarded(operations: Operations) -> int:
 
 
 def challenge_words(promise: Promise, mode: str) -> str:
-    """Describe a promise's challenge: ``58 races``, or ``no race: set fleet.crowds``.
+    """Describe a promise's challenge: ``58 races``, or ``no node crashed: set faults``.
 
     Empty if the promise wasn't checked.
     """
@@ -168,18 +202,28 @@ def challenge_words(promise: Promise, mode: str) -> str:
         return ""
     if challenge.count:
         return challenge.words
+    reason = why_untested(promise)
+    if challenge.event == "surge":
+        return f"{reason}: raise the load"
     if mode != VIRTUAL and is_ignored(challenge.key, mode):
-        return f"{challenge.words}: set {challenge.key} in a virtual run"
+        return f"{reason}: set {challenge.key} in a virtual run"
     if not challenge.is_key_set:
-        return f"{challenge.words}: set {challenge.key}"
-    if challenge.key == _CROWDS:
-        return f"{challenge.words}, which needs {RACE_NEEDS}"
-    return f"{challenge.words} with this value of {challenge.key}"
+        return f"{reason}: set {challenge.key}"
+    return f"{reason}, which needs {RACE_NEEDS}" if challenge.key == _CROWDS else reason
+
+
+def why_untested(promise: Promise) -> str:
+    """Return why nothing put a promise to the test, such as ``no node was overloaded``."""
+    if promise.challenge is None:
+        return promise.note or ""
+    return _WITHOUT.get(promise.challenge.event, f"there was no {promise.challenge.event}")
 
 
 def untested_sentence(report: Report) -> str:
-    """Return a sentence naming the promises that passed without any challenge; empty if there are none."""
-    untested = [name for name, promise in report.promises.items() if promise.shown_verdict == NOT_TESTED]
-    if len(untested) == 1:
-        untested = [f"{untested[0]} “{PROMISES[untested[0]].title}”"]
-    return f"Not tested: {listed(untested)}." if untested else ""
+    """Return a sentence with the promises that passed without any challenge, and why; empty if there are none."""
+    titles: dict[str, list[str]] = {}
+    for name, promise in report.promises.items():
+        if promise.applies and promise.shown_verdict == NOT_TESTED:
+            titles.setdefault(why_untested(promise), []).append(f"“{PROMISES[name].title}”")
+    clauses = [f"{listed(untested)}, because {reason}" for reason, untested in titles.items()]
+    return f"Not tested: {'; '.join(clauses)}." if clauses else ""

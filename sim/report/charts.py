@@ -11,10 +11,11 @@ from markupsafe import Markup
 from sim.measure.columns import Outcome
 from sim.measure.contention import Concentration
 from sim.measure.latency import ALL
+from sim.measure.throughput import Throughput
 from sim.report import captions, wording
 from sim.report.answers import is_about_servers
 from sim.report.captions import WAY_PARTS
-from sim.report.figures.canvas import NARROW, WIDE, Size, joined
+from sim.report.figures.canvas import NARROW, WIDE, joined
 from sim.report.figures.demand import demand_figure, rate_of, small_strips, strips_figure
 from sim.report.figures.distribution import heatmap_figure, lorenz_figure
 from sim.report.figures.drivers import not_charging, vehicles_figure, waiting_histogram
@@ -26,8 +27,6 @@ from sim.report.model import Report
 from sim.report.wording import moment
 from sim.scenario.limits import parse_limit
 
-_BESIDE_VERDICT = Size("wide", 652, wide=True)
-"""Size of a chart among the answers, which share the page's width with the verdict."""
 _DIGITS = 4
 _WAITING_MIN = 0.001
 """Mean queue length below which the chart is left out."""
@@ -41,7 +40,6 @@ _SITES_MAX = 12
 """Maximum number of sites for the bars by site to be shown first. With more rows, the bars are taller than a chart."""
 _OF_DRIVERS = ("vehicles", "waiting", "sites", "hours", "demand", "percentiles")
 _OF_SITES = ("connections", "vehicles", "waiting", "sites")
-_OF_SERVERS = ("demand", "percentiles", "ways")
 _OF_BOTH = ("vehicles", "demand", "percentiles")
 
 
@@ -115,7 +113,7 @@ def drawings(report: Report) -> Mapping[str, object]:
         "vehicles": _vehicles(report),
         "histogram": _histogram(report),
         "demand": _demand(report),
-        "throughput": _throughput(report),
+        "load_charts": _load_charts(report),
         "strips": _strips(report),
         "curves": _curves(report),
         "curve_outcomes": {outcome for pairs in report.latency_ms.values() for outcome in pairs},
@@ -217,12 +215,29 @@ def _demand(report: Report) -> Markup:
     return joined(demand_figure(report, size, label) for size in (WIDE, NARROW))
 
 
-def _throughput(report: Report) -> Markup:
+def _load_charts(report: Report) -> dict[str, Markup]:
+    """Return the two charts of a load report, which share their time axis."""
     throughput = report.throughput
-    if throughput is None or not report.crowds:
-        return Markup("")
+    requests = report.requests
+    if throughput is None or requests is None or not is_about_servers(report):
+        return {}
+    span_s = _load_axis_s(throughput, report.load_s, requests.span_s)
     label = f"{captions.throughput_caption(throughput)}."
-    return joined(throughput_figure(report, throughput, size, label) for size in (_BESIDE_VERDICT, NARROW))
+    charts = {"rates": joined(throughput_figure(report, throughput, span_s, size, label) for size in (WIDE, NARROW))}
+    if (latency := requests.latency_over_time) is not None:
+        label = "Latency of all requests over time. The table below has the percentiles of the whole run."
+        charts["latency"] = joined(percentiles_figure(report, latency, size, label, span_s) for size in (WIDE, NARROW))
+    return charts
+
+
+def _load_axis_s(throughput: Throughput, load_s: float, answered_s: float) -> int:
+    """Return the length of the time axis. A last step with only a few late answers would look like a collapse."""
+    bucket_s = throughput.bucket_s
+    steps = len(throughput.sent.peaks)
+    last_s = (steps - 1) * bucket_s
+    has_peak = any(last_s <= rates.peak.at_s < answered_s for rates in throughput.series.values())
+    is_remainder = 0 < load_s <= last_s and answered_s - last_s < bucket_s / 2
+    return last_s if is_remainder and not has_peak else steps * bucket_s
 
 
 def _strips(report: Report) -> Markup:
@@ -264,6 +279,8 @@ def first_charts(report: Report) -> list[str]:
 
     The list is empty if the diagram of a violation is shown instead.
     """
+    if is_about_servers(report):  # the charts of requests have a fixed place
+        return [] if report.stations is None else ["connections"]
     if any(diagram.kind in report.promises for diagram in report.diagrams):
         return []
     has_data = {
@@ -271,11 +288,10 @@ def first_charts(report: Report) -> list[str]:
         "waiting": report.drivers.waiting is not None and report.drivers.waiting.max_s > 0,
         "sites": 1 < len(report.drivers.sites) <= _SITES_MAX,
         "hours": len(report.service_by_hour) > 1,
-        "demand": report.bookings.offered > 0 and not report.crowds,  # the crowds' table has its own chart of requests
+        "demand": report.bookings.offered > 0,
         "percentiles": report.latency_over_time is not None,
-        "ways": bool(report.ways),
     }
-    are_stations_load = report.stations is not None and (is_about_servers(report) or not report.run.vehicles)
+    are_stations_load = report.stations is not None and not report.run.vehicles
     first = ["connections"] if are_stations_load else []
     first = [*first, *(name for name in _by_interest(report) if has_data[name])][:_CHARTS_MAX]
     others = [name for name in _OF_DRIVERS if has_data[name] and name not in first]
@@ -285,7 +301,5 @@ def first_charts(report: Report) -> list[str]:
 
 
 def _by_interest(report: Report) -> tuple[str, ...]:
-    if is_about_servers(report):
-        return _OF_SERVERS
     tests_servers = report.faults or any(parse_limit(limit.limit).needs_nodes for limit in report.slo)
     return _OF_BOTH if report.run.has_nodes and tests_servers else _OF_DRIVERS

@@ -9,14 +9,20 @@ from sim.measure.crowds import RANDOM, CrowdFigures, crowd_figures
 from sim.measure.exchanges import BUSY
 from sim.measure.limits import Measured, judge_limit
 from sim.measure.run_metadata import FAIL, PASS, VIRTUAL
-from sim.report.model import Note
+from sim.report.model import Note, Report
 from sim.report.run_files import RunFiles
+from sim.report.text_table import Table
 from sim.report.wording import NOTHING, count, milliseconds, whole
 from sim.wording import numeral
 
 COLUMNS = ("Crowd", "Played", "Sent in", "Won", "Lost", "Too many", "No answer", "p50", "p99")
 OVERLOAD_KEYS = ("mailbox_capacity", "network.strategy", "requests_max")
 """Keys of the notes that explain why nodes turned requests away."""
+
+
+def table(report: Report) -> Table:
+    """Return a row for each entry of the crowds."""
+    return Table("Crowds", COLUMNS, list(map(row, report.crowds)))
 
 
 def row(entry: CrowdFigures) -> list[str]:

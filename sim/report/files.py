@@ -1,4 +1,4 @@
-"""Writes ``report.json``, ``report.html`` and the tables, and reads ``report.json``."""
+"""Writes ``report.json``, ``report.html``, the results for CI and the tables, and reads ``report.json``."""
 
 from pathlib import Path
 
@@ -7,6 +7,7 @@ import orjson
 from sim.errors import ReportError
 from sim.files import read_versioned, replace_file
 from sim.measure.recording import Recording
+from sim.report.ci_results import write_ci_results
 from sim.report.html import render
 from sim.report.model import SCHEMA_VERSION, Report
 from sim.report.replay import build_replay
@@ -19,6 +20,7 @@ def write_report(report: Report, run_dir: Path, recording: Recording | None = No
     """Write all files, each atomically. ``recording`` is the history, if already read. Raises ``ReportError``."""
     folder = RunFolder(run_dir)
     replace_file(folder.report_json, orjson.dumps(report.to_json(), option=orjson.OPT_INDENT_2), ReportError)
+    write_ci_results(report, run_dir)
     write_tables(report, run_dir)
     written = sorted(path.name for path in folder.tables.glob("*.csv"))
     page = render(report, written, build_replay(report, run_dir, recording))

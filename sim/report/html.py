@@ -19,6 +19,7 @@ from sim.measure.latency_breakdown import WaySpread
 from sim.measure.limits import LimitVerdict
 from sim.measure.nodes import total_revenue
 from sim.measure.points import most_contended
+from sim.measure.power import by_interest
 from sim.measure.run_metadata import Gauge
 from sim.measure.vehicle_outcomes import FATES, ClassOutcomes
 from sim.report import (
@@ -29,13 +30,14 @@ from sim.report import (
     economics,
     key_figures,
     lines,
+    load_summary,
     power,
     stations,
     takeovers,
     wording,
 )
 from sim.report.captions import WAY_PARTS
-from sim.report.challenges import challenge_words
+from sim.report.challenges import challenge_words, untested_sentence
 from sim.report.charts import chart_data, drawings, first_charts
 from sim.report.diagram import Diagram
 from sim.report.figures.sequence import sequence_figures, step_time
@@ -165,7 +167,7 @@ _UPLOT = files("nodes.web") / "static" / "vendor" / "uplot"
 def render(report: Report, table_files: Collection[str] = (), replay: Replay | None = None) -> str:
     """Return the page. ``table_files`` are the names of the files in the neighbouring folder ``tables``, for links."""
     context = {**_context(report), "table_files": table_files, "replay": replay}
-    return wording.visible(_environment().get_template("report.html").render(context))
+    return wording.visible(_environment().get_template(f"{report.kind}_report.html").render(context))
 
 
 @cache
@@ -219,6 +221,7 @@ def _environment() -> Environment:
         "company_words": companies,
         "line_words": lines,
         "crowd_words": crowds,
+        "load_summary": load_summary,
         "key_figures": key_figures,
         "outcomes": list(Outcome),
     }
@@ -244,7 +247,8 @@ def _context(report: Report) -> Mapping[str, object]:
         "sections": _sections(report),
         "section_titles": _TITLES,
         "first_charts": first_charts(report),
-        "requests_first": _shows_requests_first(report),
+        "untested": untested_sentence(report),
+        "overloads": [note.text for note in report.notes if note.key in crowds.OVERLOAD_KEYS],
         "first_race": _first_race(report),
         "further_diagrams": _further_diagrams(report),
         "states": _states(report),
@@ -271,12 +275,6 @@ def _context(report: Report) -> Mapping[str, object]:
         **economics.page_parts(report),
         **page_facts(report),
     }
-
-
-def _shows_requests_first(report: Report) -> bool:
-    """Whether the table of requests by kind is shown without a click, rather than in the appendix."""
-    has_requests = report.run.has_nodes and bool(report.operations)
-    return has_requests and (bool(report.faults) or report.run.has_ramp)
 
 
 def _first_race(report: Report) -> Diagram | None:
@@ -316,22 +314,22 @@ def _sections(report: Report) -> list[str]:
     return [name for name in order if shown.get(name, True)]
 
 
+def _first_answers(report: Report) -> list[str]:
+    """Return the answers about planning that come first. Energy is the first question only where a connection limits it."""
+    if not report.power:
+        return ["drivers"]
+    if report.economics:
+        return ["economics", "power"]
+    return ["drivers", "power"] if by_interest(report.power)[0].limit_w is None else ["power"]
+
+
 def _answers(report: Report) -> Mapping[str, object]:
     """Return the templates' variables for the answers at the top of the page."""
-    asked = ["answer_drivers", "answer_servers"] if report.run.has_nodes else ["answer_drivers"]
-    is_broken = bool(answers.broken_promises(report))
-    asked = asked[::-1] if is_broken or answers.is_about_servers(report) else asked
-    if report.stations is not None and (not report.run.vehicles or answers.is_about_servers(report)):
-        asked = [*(asked if report.run.vehicles else ()), "answer_stations"]
-    if report.crowds:
-        others = [name for name in asked if name != "answer_servers" and not report.has_only_crowds]
-        asked = ["answer_crowds", "answer_servers", *others]
     outcomes = answers.outcomes_by_cause(report)
     days = answers.day_rows(report)
     order = sorted(outcomes, key=lambda name: (name != "served", -outcomes[name], name))
     return {
-        "answers": asked,
-        "is_broken": is_broken,
+        "first_answers": _first_answers(report),
         "reasons": answers.reasons(report),
         "explanation": answers.explanation_words(report),
         "start_refusal_words": answers.start_refusal_words(report),
@@ -382,7 +380,7 @@ def _assets(report: Report) -> Mapping[str, object]:
     uplot = {"chart_style": "uPlot.min.css", "chart_script": "uPlot.iife.min.js", "chart_licence": "LICENSE"}
     return {
         "series": chart_data(report),
-        "style": Markup(_asset("report.css") + _asset("sequence.css")),  # noqa: S704 - files of ours
+        "style": Markup(_asset("report.css") + _asset("sequence.css") + _asset("load.css")),  # noqa: S704 - files of ours
         "script": Markup(_asset("report.js")),  # noqa: S704 - a file of ours
         **{name: Markup((_UPLOT / file).read_text(encoding="utf-8")) for name, file in uplot.items()},  # noqa: S704
     }

@@ -24,6 +24,7 @@ from sim.measure.outages import Outages
 from sim.measure.points import Occupancy, PointFigures
 from sim.measure.power import SitePower
 from sim.measure.race_count import Races
+from sim.measure.request_figures import Requests
 from sim.measure.run_metadata import MODEL, VIRTUAL, Agreed, Gauge, GeneratorHealth, ProcessUse
 from sim.measure.staleness import RefusedByView, StalenessFigures
 from sim.measure.throughput import Throughput
@@ -35,6 +36,7 @@ from sim.report.findings import Finding
 from sim.report.own_checks import CheckResult
 from sim.report.verdict import Promise
 from sim.report.wording import clock, duration
+from sim.scenario.report_kind import ReportKind
 
 SCHEMA_VERSION = 3
 """Version of the schema of ``report.json``.
@@ -273,6 +275,10 @@ class Report(BaseModel):
     """The reasons why the run did not pass, the worst first; empty in files of older versions."""
     throughput: Throughput | None = None
     """Requests sent, decided and failed per second, or None if no node was asked or the file is of an older version."""
+    kind: ReportKind = "site"
+    """The layout of the page and of the summary: ``load`` leads with requests, and ``site`` with drivers and power."""
+    requests: Requests | None = None
+    """Counts, rates and latencies of the requests, or None if no node was asked or the file is of an older version."""
 
     @property
     def load_s(self) -> float:

@@ -18,8 +18,9 @@ from sim.report.run_files import RunFiles
 from sim.report.stations import shared_id_notes, station_notes
 from sim.report.wording import count, duration, listed
 from sim.scenario.deviations import deviations
-from sim.scenario.plausibility import probable_mistakes
+from sim.scenario.plausibility import probable_mistakes, unit_doubts
 from sim.scenario.power import Power
+from sim.scenario.report_kind import report_kind
 from sim.scenario.schema import Scenario
 from sim.scenario.tariffs import has_tariffs
 from sim.wording import numeral, percent
@@ -62,7 +63,9 @@ def input_notes(files: RunFiles) -> Iterator[Note]:
 
 
 def _about_settings(files: RunFiles) -> Iterator[tuple[str, str]]:
-    for path, message in (*probable_mistakes(files.scenario), *deviations(files.scenario, files.recording.begin.mode)):
+    mode = files.recording.begin.mode
+    doubts = unit_doubts(files.scenario) if report_kind(files.scenario, mode) == "site" else ()  # load tests are short
+    for path, message in (*doubts, *probable_mistakes(files.scenario), *deviations(files.scenario, mode)):
         if path[0] != "time":  # the report shows the length of the run, and counts the vehicles that it cut
             yield dotted(path), f"{dotted(path)}: {message}"
 

@@ -8,6 +8,7 @@ from sim.measure.run_metadata import MODEL, VIRTUAL
 from sim.report.model import Run
 from sim.report.wording import count
 from sim.scenario.modes import ignored_without_nodes
+from sim.scenario.report_kind import report_kind
 from sim.scenario.schema import Scenario
 from sim.scenario.week import mean_arrivals
 from sim.wording import numeral
@@ -32,9 +33,10 @@ def vehicles_expected(scenario: Scenario) -> float | None:
 def sweep_command(scenario: Scenario, mode: str, command: str) -> str | None:
     """Return the command that runs the scenario with other seeds. ``command`` is the command that repeats the run.
 
-    Returns None where vehicles aren't drawn, and for runs about servers: on real servers, or with faults.
+    Returns None where vehicles aren't drawn, and for runs about servers: load tests, on real servers, or with faults.
     """
     is_about_servers = mode not in (VIRTUAL, MODEL) or bool(ignored_without_nodes(scenario))
+    is_about_servers |= report_kind(scenario, mode) == "load"
     if is_about_servers or scenario.fleet.replay is not None or scenario.fleet.only is not None:
         return None
     words = shlex.split(command)

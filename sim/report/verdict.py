@@ -1,5 +1,6 @@
 """The texts around a verdict: the promises, their violations, the limits, and the summary of a run."""
 
+from collections import Counter
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
@@ -25,6 +26,14 @@ _LINES_MAX = 40
 Longer descriptions are cut, but are whole in ``report.json``.
 """
 _LINE_MAX = 400
+_EXCUSES = {
+    "fee-waived": ("fee", "rightly waived"),
+    "released-unasked": ("booking", "ended by a site or station"),
+    "corrected-later": ("session", "corrected later"),
+    "unregistered": ("list", "incomplete during a fault"),
+    "key-expired": ("repetition", "after the key had expired"),
+}
+"""A noun and its explanation for the audit's excuses. All other excuses are about a node's time."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -219,6 +228,8 @@ class Promise(BaseModel):
     """The events that put the promise to the test, or None if the promise was not checked or the file is of an
     older version.
     """
+    applies: bool = True
+    """False if the run lacks the promise's subject, such as a second node or trips. Summaries leave the promise out."""
 
     @property
     def is_untested(self) -> bool:
@@ -232,8 +243,11 @@ class Promise(BaseModel):
 
     @property
     def excused_words(self) -> str:
-        """The clause that follows the promise's evidence, such as ``, 3 excused (held)``; empty without any."""
-        return f", {sum(self.excused.values()):,} excused ({', '.join(self.excused)})" if self.excused else ""
+        """The clause that follows the promise's evidence, such as ``; 1 fee rightly waived``; empty without any."""
+        counts: Counter[tuple[str, str]] = Counter()
+        for excuse, number in self.excused.items():
+            counts[_EXCUSES.get(excuse, ("deviation", "explained by a fault or a wrong clock"))] += number
+        return "".join(f"; {count(number, noun)} {why}" for (noun, why), number in counts.items())
 
     @property
     def damage(self) -> str:

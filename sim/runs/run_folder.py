@@ -13,6 +13,8 @@
 ``checks.json``       the results of the user's own checks, if there are any
 ``report.json``       figures and verdicts
 ``report.html``       the report as one HTML file
+``junit.xml``         a test case for each promise and limit, for CI
+``summary.md``        the main figures, for the summary of a CI job
 ``tables/*.csv``      the report's tables in full
 ``nodes/<id>.db``     each node's database; beside it its points file and log
 ``code/``             copies of the user's own code, with what it imports

@@ -7,7 +7,7 @@ the models, the scenario's hash and a run's ``scenario.yaml`` have only numbers.
 import re
 from fractions import Fraction
 
-from nodes.documents import Plain
+from nodes.documents import Path, Plain
 from nodes.util.durations import DURATION, SECONDS_IN, seconds_of
 
 DURATION_PATTERN = rf"^-?{DURATION}$"
@@ -43,6 +43,16 @@ def with_plain_durations(data: Plain, unit: str | None = None) -> Plain:
     if isinstance(data, str) and unit is not None:
         return _in_unit(data, unit)
     return data
+
+
+def paths_with_units(data: Plain, path: Path = ()) -> frozenset[Path]:
+    """Return the paths of all durations that are written with a unit, and of the mappings and lists that contain them."""
+    if isinstance(data, str) and seconds_of(data) is not None:
+        return frozenset(path[: length + 1] for length in range(len(path)))
+    if not isinstance(data, dict | list):
+        return frozenset()
+    members = data.items() if isinstance(data, dict) else enumerate(data)
+    return frozenset(found for key, value in members for found in paths_with_units(value, (*path, key)))
 
 
 def _plain_rate(key: str, value: Plain) -> Plain:

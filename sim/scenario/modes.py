@@ -76,7 +76,7 @@ _PLAYED_IN: dict[str, frozenset[str]] = {
     **_each("fleet", "ramp classes replay only near_points", _ALL),
     **_each("fleet", "crowds crowds_per_hour crowd_size", _WITH_NODES),
     **_each("fleet", "greedy_bursts_per_hour greedy_burst_size", _VIRTUAL),
-    **_each("", "faults", _WITH_NODES),
+    **_each("", "faults report", _WITH_NODES),
     **_each("", "random_faults", _VIRTUAL),
     **_each("", "race", frozenset()),  # ``sim.outside`` plays it, instead of any mode
     **_each("virtual", "crowds_per_hour crowd_size through_api view_reads_per_hour", _WITH_NODES),

@@ -29,7 +29,7 @@ def probable_mistakes(scenario: Scenario) -> Iterator[Finding]:
     """Yield a finding for each setting that is valid, but probably a mistake."""
     yield from _powers(scenario)
     yield from _schedulers(scenario)
-    yield from _durations(scenario)
+    yield from _stays(scenario)
     yield from _crowds(scenario)
     yield from _greedy_caller(scenario)
     yield from _places(scenario)
@@ -98,7 +98,8 @@ def _schedulers(scenario: Scenario) -> Iterator[Finding]:
             yield ("network", *keys, "scheduler"), message
 
 
-def _durations(scenario: Scenario) -> Iterator[Finding]:
+def unit_doubts(scenario: Scenario) -> Iterator[Finding]:
+    """Yield the durations that are so short that a plain number may have been meant in minutes or hours."""
     time = scenario.time
     fleet = scenario.fleet
     if scenario.race is not None:
@@ -117,15 +118,21 @@ def _durations(scenario: Scenario) -> Iterator[Finding]:
         )
     if fleet.replay is not None:
         return
-    shortest_s = scenario.network.terms.terms().min_window_s
     for number, kind in enumerate(fleet.classes):
+        _, patience_s = kind.patience_s.parameter_range()
+        if 0 < patience_s < _SHORT_S:
+            yield ("fleet", "classes", number, "patience_s"), f"drivers wait for {count(patience_s, 'second')} at most"
+
+
+def _stays(scenario: Scenario) -> Iterator[Finding]:
+    if scenario.race is not None or not scenario.has_vehicles or scenario.fleet.replay is not None:
+        return
+    shortest_s = scenario.network.terms.terms().min_window_s
+    for number, kind in enumerate(scenario.fleet.classes):
         _, longest_s = kind.stay_s.parameter_range()
         if longest_s < shortest_s and kind.open_ended_share < 1 and kind.ready_by is None:
             message = f"points refuse stays below {shortest_s} seconds (network.terms.min_window_s)"
             yield ("fleet", "classes", number, "stay_s"), f"{count(longest_s, 'second')} at most, but {message}"
-        _, patience_s = kind.patience_s.parameter_range()
-        if 0 < patience_s < _SHORT_S:
-            yield ("fleet", "classes", number, "patience_s"), f"drivers wait for {count(patience_s, 'second')} at most"
 
 
 def _crowds(scenario: Scenario) -> Iterator[Finding]:

@@ -6,7 +6,7 @@ sections.
 
 from collections.abc import Iterator
 from datetime import timedelta
-from typing import Annotated
+from typing import Annotated, Literal
 
 from pydantic import Field, model_validator
 
@@ -153,6 +153,8 @@ class Scenario(ScenarioModel):
     """Limits on the run's figures: the run fails if a limit doesn't hold."""
     checks: Annotated[list[OwnCode], Field(max_length=100)] = []
     """Functions of yours that judge the finished run, each as ``file.py:function`` (docs/guides/bring_your_own_code.md)."""
+    report: Literal["load", "site"] | None = None
+    """Kind of report: ``load`` leads with requests, and ``site`` with drivers and power. Default: by the scenario's content."""
     race: RaceSettings | None = None
     """Settings for testing any reservation server for double bookings, instead of simulating vehicles."""
     sweep: Sweep | None = None

@@ -113,7 +113,9 @@ _TOP = 40.0
 _LEFT = 52.0
 _RIGHT = 8.0
 _FOOT = 40.0
+_TICK_HEIGHT = 30
 _HEIGHT = 90.0
+LOAD_CHART_HEIGHT = 140.0
 
 
 def strip_figure(
@@ -124,18 +126,19 @@ def strip_figure(
     name: str,
     draw: Callable[[Scale, Scale], Sequence[str]],
     tick_format: str,
-    bucket_s: float | None = None,
+    span_s: float | None = None,
+    height: float = _HEIGHT,
 ) -> Markup:
     """Draw a low chart of ``values``, one per bucket. At least one value must be above 0.
 
-    ``draw`` gets two scales, for the history's seconds and for the values, and returns the marks. The buckets are the
-    timeline's, unless ``bucket_s`` is given.
+    ``draw`` gets two scales, for the history's seconds and for the values, and returns the marks. The time axis is the
+    timeline's, unless ``span_s`` is given.
     """
-    bottom = _TOP + _HEIGHT
+    bottom = _TOP + height
     run = report.run
-    span_s = len(values) * (bucket_s or report.timeline.bucket_s)
+    span_s = span_s or len(values) * report.timeline.bucket_s
     x = Scale(0, span_s, _LEFT, size.width - _RIGHT)
-    ticks = round_ticks(max(values), 3)
+    ticks = round_ticks(max(values), round(height / _TICK_HEIGHT))
     y = Scale(0, ticks[-1], bottom, _TOP)
     parts: list[str] = [
         fault_bands(report.faults, x, _TOP, bottom),
@@ -149,10 +152,10 @@ def strip_figure(
     return figure_svg(size, bottom + _FOOT, label, parts)
 
 
-def throughput_figure(report: Report, throughput: Throughput, size: Size, label: str) -> Markup:
+def throughput_figure(report: Report, throughput: Throughput, span_s: float, size: Size, label: str) -> Markup:
     """Draw the requests that were sent, decided and failed in the busiest second of each bucket."""
     bucket_s = throughput.bucket_s
-    curves = {name: rates.peaks for name, rates in throughput.series.items()}
+    curves = {name: rates.peaks[: round(span_s / bucket_s)] for name, rates in throughput.series.items()}
     highest = [max(1, *counts) for counts in zip(*curves.values(), strict=True)]
 
     def draw(x: Scale, y: Scale) -> list[str]:
@@ -162,10 +165,12 @@ def throughput_figure(report: Report, throughput: Throughput, size: Size, label:
             counts = ", ".join(f"{peaks[at]:,} {name}" for name, peaks in curves.items())
             title = element("title", f"{report.run.both_times(at * bucket_s)}: {counts}")
             left = x(at * bucket_s)
-            marks.append(element("rect", title, x=left, y=_TOP, width=width, height=_HEIGHT, class_="point-at"))
+            marks.append(
+                element("rect", title, x=left, y=_TOP, width=width, height=LOAD_CHART_HEIGHT, class_="point-at")
+            )
         return marks
 
-    return strip_figure(report, size, label, highest, "per second", draw, ",g", bucket_s)
+    return strip_figure(report, size, label, highest, "per second", draw, ",g", span_s, LOAD_CHART_HEIGHT)
 
 
 def waiting_figure(report: Report, size: Size, label: str) -> Markup:

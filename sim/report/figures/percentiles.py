@@ -19,7 +19,7 @@ from sim.report.figures.canvas import (
     number,
     text,
 )
-from sim.report.figures.over_time import clock_axis
+from sim.report.figures.over_time import LOAD_CHART_HEIGHT, clock_axis
 from sim.report.model import Report
 from sim.report.wording import count, milliseconds
 from sim.wording import numeral
@@ -29,16 +29,18 @@ PERCENTILES = ("p99", "p95", "p50")
 _TOP = 40.0
 _LEFT = 52.0
 _RIGHT = 8.0
-_BOTTOM = 220.0
+_BOTTOM = _TOP + LOAD_CHART_HEIGHT
 _FOOT = 40.0
 _LEAST_MS = 0.01
 """Lowest start of the logarithmic axis: no network request is faster."""
 
 
-def percentiles_figure(report: Report, latency: LatencyOverTime, size: Size, label: str) -> Markup:
+def percentiles_figure(
+    report: Report, latency: LatencyOverTime, size: Size, label: str, span_s: float | None = None
+) -> Markup:
     """Draw a line for each percentile. The axis is logarithmic, because a fault can slow requests a thousandfold."""
     columns = latency.columns
-    span_s = max(min(report.run.duration_s, report.timeline.span_s), columns[-1].from_s + latency.column_s)
+    span_s = span_s or max(min(report.run.duration_s, report.timeline.span_s), columns[-1].from_s + latency.column_s)
     lowest_ms = max(_LEAST_MS, min(column.p50_ms for column in columns))
     low_ms, high_ms = log_bounds(lowest_ms, max(column.p99_ms for column in columns))
     x = Scale(0, span_s, _LEFT, size.width - _RIGHT)
@@ -68,7 +70,7 @@ def _steps(latency: LatencyOverTime, percentile: str, x: Scale, y: Scale) -> Ite
     previous_end = None
     for column in latency.columns:
         start = number(x(column.from_s))
-        end = number(x(column.from_s + latency.column_s))
+        end = number(x(min(x.high, column.from_s + latency.column_s)))
         height = y(log10(max(_LEAST_MS, getattr(column, f"{percentile}_ms"))))
         yield f"{'L' if start == previous_end else 'M'}{start} {number(height)}H{end}"
         previous_end = end
@@ -81,5 +83,5 @@ def _column_to_point_at(report: Report, column: LatencyColumn, column_s: float, 
     )
     title = element("title", f"{report.run.clock_at(column.from_s)}: {figures}; {count(column.count, 'request')}")
     left = x(column.from_s)
-    width = x(column.from_s + column_s) - left
+    width = x(min(x.high, column.from_s + column_s)) - left
     return element("rect", title, x=left, y=_TOP, width=width, height=_BOTTOM - _TOP, class_="point-at")

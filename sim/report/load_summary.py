@@ -1,0 +1,151 @@
+"""The parts of a load report as text, which the page, the terminal and ``summary.md`` share."""
+
+from sim.measure.faults import Fault
+from sim.measure.limits import LimitVerdict
+from sim.measure.request_figures import RequestFigures
+from sim.measure.run_metadata import FAIL, NO_DATA, PASS
+from sim.report.answers import MISSED, Figure, headline
+from sim.report.model import Report
+from sim.report.text_table import Table
+from sim.report.verdict import NOT_TESTED, held_sentence, limit_value
+from sim.report.wording import NOTHING, count, duration, figure, milliseconds, request_name, share, staleness, whole
+
+_ROWS_MAX = 12
+"""Maximum number of nodes and of faults in a summary. The page's closed sections have the others."""
+
+
+def verdict_sentences(report: Report) -> list[str]:
+    """Return the verdict's main reason in one sentence, and a sentence for each further broken promise."""
+    if report.findings:
+        worst, *others = report.findings
+        return [worst.words, *(finding.words for finding in others if finding.kind == "broken_promise")]
+    kept = sum(promise.shown_verdict == PASS for promise in report.promises.values())
+    if not kept:
+        return [headline(report)]
+    promises = f"nodes kept the {count(kept, 'promise')} that this run tested."
+    limits = held_sentence(report.slo).removesuffix(".")
+    return [f"{limits}, and the {promises}" if limits else f"The {promises}"]
+
+
+def key_figures(report: Report) -> list[Figure]:
+    """Return the rate of requests, their p99, the share of errors and the double bookings; nothing without requests."""
+    if report.requests is None or report.throughput is None or report.races is None:
+        return []
+    total = report.requests.total
+    outcomes = total.outcomes
+    of_all = "all requests, simulated" if report.run.is_virtual else "all requests"
+    double_bookings = report.promises["P1"].double_bookings
+    return [
+        Figure(figure(total.per_s), "requests a second", f"mean; peak {report.throughput.sent.peak.count:,}/s"),
+        Figure(_ms(total.p99_ms), "p99 latency", of_all),
+        Figure(
+            share(outcomes.errors, outcomes.offered),
+            "errors",
+            f"{outcomes.errors:,} of {count(outcomes.offered, 'request')}",
+        ),
+        Figure(
+            whole(double_bookings),
+            "double booking" if double_bookings == 1 else "double bookings",
+            f"in {count(report.races.count, 'race')}",
+        ),
+    ]
+
+
+def limit_result(limit: LimitVerdict) -> str:
+    """Return a limit's verdict as people see it."""
+    if not limit.tested:
+        return NOT_TESTED
+    return MISSED if limit.verdict == FAIL and not limit.strict else limit.verdict
+
+
+def measured_value(limit: LimitVerdict) -> str:
+    """Return a limit's figure, with the bound if that was measured too; or why the limit has no figure."""
+    if limit.margin is None and limit.note:
+        return limit.note
+    bound = f" (bound {limit_value(limit, limit.bound)})" if "*" in limit.limit else ""
+    return limit_value(limit, limit.figure) + bound
+
+
+def limit_table(report: Report) -> Table:
+    """Return every limit with its measured value, the failed ones first, and the user's own checks."""
+    rows = [[limit.limit, limit_result(limit), measured_value(limit)] for limit in report.slo]
+    rows += (
+        [
+            f"check {check.name}",
+            check.verdict,
+            NOTHING if check.violation_count is None else count(check.violation_count, "violation"),
+        ]
+        for check in report.checks
+    )
+    ranks = {FAIL: 0, NO_DATA: 1, MISSED: 2}
+    rows.sort(key=lambda row: ranks.get(row[1], len(ranks)))
+    return Table("Limits", ["Limit", "Result", "Measured"], rows, words=3)
+
+
+def kind_table(report: Report) -> Table:
+    """Return count, rate, outcomes and latency for each kind of request, and for all together."""
+    kinds = {} if report.requests is None else {**report.requests.by_kind, "all": report.requests.total}
+    columns = ["Request", "Count", "Rate", "Accepted", "Refused", "Errors", "p50", "p95", "p99", "Max"]
+    return Table("Requests by kind", columns, [_kind_row(name, figures) for name, figures in kinds.items()])
+
+
+def _kind_row(name: str, figures: RequestFigures) -> list[str]:
+    outcomes = figures.outcomes
+    counts = map(whole, (outcomes.accepted, outcomes.refused, outcomes.errors))
+    latencies = map(_ms, (figures.p50_ms, figures.p95_ms, figures.p99_ms, figures.max_ms))
+    return [request_name(name), whole(outcomes.offered), f"{figure(figures.per_s)}/s", *counts, *latencies]
+
+
+def node_table(report: Report) -> Table:
+    """Return the requests that were sent to each node, their p99, and the node's use of a core."""
+    by_node = {} if report.requests is None else report.requests.by_node
+    cpu = {
+        used.name: f"{figure(used.cpu_s)} s" if used.busy_share is None else share(used.busy_share, 1)
+        for used in report.resources
+    }
+    slowest = sorted(by_node, key=lambda node: -(by_node[node].p99_ms or 0))[:_ROWS_MAX]
+    rows = [
+        [node, whole(by_node[node].outcomes.offered), cpu.get(node, NOTHING), _ms(by_node[node].p99_ms)]
+        for node in sorted(slowest, key=lambda node: (len(node), node))
+    ]
+    of_all = f" (slowest {len(rows)} of {len(by_node):,})" if len(rows) < len(by_node) else ""
+    return Table("Requests by node", [f"Node{of_all}", "Requests", "CPU", "p99"], rows)
+
+
+def fault_table(report: Report) -> Table:
+    """Return a line for each fault, with its errors, the time to recover, and how stale the nodes' views got."""
+    faults = dict(enumerate(report.faults, 1))
+    worst = sorted(faults, key=lambda number: -faults[number].meanwhile.errors)[:_ROWS_MAX]
+    rows = [[f"F{number} {faults[number].words}", *_fault_cells(report, faults[number])] for number in sorted(worst)]
+    of_all = f" (worst {len(rows)} of {len(faults):,})" if len(rows) < len(faults) else ""
+    return Table("Faults", [f"Fault{of_all}", "Start", "Duration", "Errors", "Time to recover", "Stalest view"], rows)
+
+
+def _fault_cells(report: Report, fault: Fault) -> list[str]:
+    if fault.is_observed:
+        recovery = "not caused by the run"
+    elif fault.recovery_s is None:
+        recovery = "not measured" if fault.mended else "never"
+    else:
+        recovery = duration(fault.recovery_s)
+    stalest = "not measured"
+    if fault.views is not None:
+        stalest = staleness(fault.views.worst_ms) if fault.views.behind else "all fresh"
+    return [
+        report.run.both_times(fault.broken.at_s),
+        NOTHING if fault.mending is None else duration(fault.mending.at_s - fault.broken.at_s),
+        f"{fault.meanwhile.errors:,} of {fault.meanwhile.offered:,}",
+        recovery,
+        stalest,
+    ]
+
+
+def per_vehicle_words(report: Report) -> str:
+    """Return a sentence that converts the scenario's vehicles to requests; empty without vehicles."""
+    if report.requests is None or report.requests.per_vehicle is None:
+        return ""
+    return f"The scenario's rates count vehicles, and a vehicle made {report.requests.per_vehicle:.1f} requests on average."
+
+
+def _ms(value: float | None) -> str:
+    return NOTHING if value is None else f"{milliseconds(value)} ms"
