@@ -52,6 +52,7 @@ nav:
       - Test servers:
           - guides/inspect_a_race.md
           - guides/measure_capacity.md
+          - guides/load_test_in_ci.md
           - guides/watch_a_run.md
           - guides/test_on_containers.md
           - guides/load_test_running_nodes.md

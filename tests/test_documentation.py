@@ -27,6 +27,7 @@ _NOT_IN_THE_CODE = {
     "use_a_broker_cluster.md": {"max_mqueue_len", "rabbitmq_web_mqtt"},
     "connect_a_station.md": {"TxStartedMeasurands", *Action},
     "join_nodes.md": {"remote_username", "remote_password"},  # of Mosquitto
+    "load_test_in_ci.md": {"PACKAGE_URL"},  # of the example jobs
     "ocpp.md": set(Action),
     "points_files.md": {"step_size"},  # of OCPI
     "use_postgresql.md": {  # of PostgreSQL and PgBouncer
