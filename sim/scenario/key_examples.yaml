@@ -4,6 +4,7 @@
   extends: rush_hour
   seed: 7
   checks: ["mine.py:nobody_waits_long"]
+  report: site
   time: {start: 2026-05-09T08:00:00+01:00, duration_s: 36000, drain_s: 7200, scale: 60}
   network:
     nodes: [north, south]

@@ -272,4 +272,4 @@ def test_the_terminal_mentions_excuses_only_for_the_promises_that_have_some(tmp_
     assert result["P8"]["excused"] == {"timer-disturbed": 1}
     console = Console(record=True)
     print_promises(result, console)
-    assert re.findall(r"(P\d+) .*, (.*) excused", console.export_text()) == [("P8", "1")]
+    assert re.findall(r"(P\d+) .*; (.*) deviation explained by a fault", console.export_text()) == [("P8", "1")]

@@ -156,7 +156,7 @@ def test_the_report_names_a_full_mailbox_and_load_that_never_came(tmp_path):
     assert "No random crowd came" in notes["fleet.crowds_per_hour"]
     assert "asks for 120 actions" in notes["virtual.operator_acts_per_hour"]
     page = render(report)
-    assert page.index("Who won the races?") < page.index("Did the servers hold?")
+    assert page.index("Requests by kind") < page.index("it holds 1") < page.index('id="crowds"')
 
 
 @pytest.mark.parametrize(

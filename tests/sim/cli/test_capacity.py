@@ -8,6 +8,7 @@ from contextlib import closing
 from functools import partialmethod
 from pathlib import Path
 from typing import Any
+from urllib.request import ProxyHandler, Request, build_opener
 
 import pytest
 
@@ -15,6 +16,7 @@ import recarga as package
 from nodes.auth.key_file import write_key_file
 from nodes.auth.keys import Algorithm, new_key
 from nodes.domain import amounts
+from sim.outside.seed import is_seed_server
 from sim.runs.run_folder import RunRecord
 from sim.worlds.process import free_port
 from tests.sim.cli.commands import command, free_ports, recarga
@@ -163,6 +165,24 @@ def test_a_busy_broker_is_the_limit_although_all_responses_are_quick(tmp_path: P
     failed = next(step for step in result["steps"] if not step["held"])
     assert failed["failed"] == ["the broker didn't keep up with the gossip"]
     assert failed["busy"]["broker"] >= 0.85 > failed["busy"]["node"]
+
+
+@pytest.mark.system
+def test_a_node_without_usable_points_is_no_seed_server_and_gets_no_points(tmp_path: Path) -> None:
+    port = free_ports(1)
+    url = f"http://127.0.0.1:{port}"
+    point = {"nome": "p1", "localizacao": "Centro", "potencia_maxima": 22, "tipo_conector": "CCS2", "preco_kwh": 2}
+    http = build_opener(ProxyHandler({}))
+    creation = Request(url, json.dumps(point).encode(), {"Content-Type": "application/json"})
+    with command(tmp_path, "node", "--id", "shop", "--port", str(port), "--data", tmp_path) as node:
+        node.wait_for_line(str(port))
+        http.open(creation, timeout=30).close()  # this route takes no coordinates
+        assert not asyncio.run(is_seed_server(url))
+        said = recarga("capacity", "--target", url, "--out", tmp_path / "out")
+        with http.open(f"{url}/v1/points", timeout=30) as response:
+            assert len(json.load(response)["items"]) == 1
+    assert said.code == 1
+    assert "shop has no points with coordinates" in said.err
 
 
 LAX = "slo=[p99(latency_ms) < 60000]"

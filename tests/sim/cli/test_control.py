@@ -32,8 +32,6 @@ fleet:
     - {watch_share: 1, walk_up_share: 0, no_show_share: 0, cancel_share: 0, overstay_share: 0, lateness_s: 0,
        lead_s: 0, stay_s: 600, wanted_wh: 1000, patience_s: 1200}
 """
-SCREEN = (24, 100)
-"""Rows and columns."""
 
 
 @pytest.fixture(autouse=True)
@@ -69,20 +67,23 @@ def run(scenario, *options, out="r"):
     return said, json.loads(Path(out, "report.json").read_bytes())
 
 
-def rows_on_screen(printed):
+def summary_lines(printed):
     """Without the lines of progress, which a terminal replaces by a bar."""
-    lines = [line for line in printed.splitlines() if not line.startswith(("starting", "driving", "control run"))]
-    return sum(len(line) // SCREEN[1] + 1 for line in lines)
+    return [line for line in printed.splitlines() if not line.startswith(("starting", "driving", "control run"))]
 
 
 def test_a_run_without_a_race_says_so_and_its_control_warns():
     said, report = run(CALM, "--control")
     assert (said.code, report["races"]["count"], report["control"]["double_bookings"]) == (0, 0, 0)
-    assert re.findall(r"(P\d+) .* not tested +no race: set fleet.crowds", said.out) == ["P1", "P5"]
+    assert re.findall(r"(P\d+) .* not tested +no two drivers raced for a point: set fleet.crowds", said.out) == [
+        "P1",
+        "P5",
+    ]
     assert "WARNING: The control run has no double booking" in said.out
-    assert "Not tested: P1, P4, P5" in said.out.splitlines()[-1]
+    assert re.search("P4 .* not tested +no request was repeated", said.out)
+    assert said.out.endswith("The table above says what was not tested, and why.\n")
     page = Path("r/report.html").read_text()
-    assert "no race: set fleet.crowds" in page
+    assert "no two drivers raced for a point: set fleet.crowds" in page
     assert "no charger was booked twice" not in page
     assert report["promises"]["P1"]["verdict"] == "PASS", "programs read the same verdict as before"
     assert f": {said.out.count('  PASS  ')} promises were kept" in said.out.splitlines()[-1]
@@ -119,14 +120,17 @@ def test_the_control_run_has_the_double_bookings_of_the_run_without_locking():
 
     failed, alone = run(*control["command"].split()[2:], out="alone")
     assert (failed.code, alone["promises"]["P1"]["double_bookings"]) == (99, control["double_bookings"])
-    assert rows_on_screen(failed.out) <= SCREEN[0] + 2, "one screen, and the table of crowds"
+    first, *_, last = summary_lines(failed.out)
+    assert (first[:8], last[:11]) == ("FAIL  P1", "FAIL: race:")
     page = Path("alone/report.html").read_text()
-    assert page.index("Did the servers hold?") < page.index("Were the drivers served?")
+    assert page.index("Requests by kind") < page.index("Were the drivers served?")
 
     recarga("report", "r")
     page = Path("r/report.html").read_text()
     assert (
-        page.index(" at once</h3>") < page.index("first double booking of the control run") < page.index("Main charts")
+        page.index(" at once</h3>")
+        < page.index("first double booking of the control run")
+        < page.index("Were the drivers served?")
     )
 
 
@@ -213,6 +217,8 @@ def test_a_crash_during_a_commit_cuts_off_a_request():
         WATCHERS + "faults: [{at_s: 0, kind: crash, node: server1, for_s: 2, during_commit: true}]",
         "--set",
         "time.duration_s=9",
+        "--set",
+        "report=site",
     )
     assert report["faults"][0]["interrupted"] == 1
     assert report["promises"]["P4"]["challenge"]["count"] > 0
@@ -236,6 +242,5 @@ def test_the_first_run_could_have_failed(seed):
     assert report["faults"][0]["interrupted"] > 0
     if seed == 1:
         assert (report["staleness"]["behind"] > 0, "WARNING" in said.out) == (True, False)
-    assert rows_on_screen(said.out) <= SCREEN[0]
     [shown] = [text for kind, text in blocks("../../README.md") if kind == "text"]
     assert missing(shown, said.out) == []

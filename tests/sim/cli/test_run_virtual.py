@@ -160,7 +160,8 @@ def test_real_nodes_name_the_clock_and_an_outage_that_it_stretches(
     said = recarga("run", quick, "--mode", "local", "--out", "run", "--set", faults, "--set", time_section)
     assert "real time (time.scale)." in said.out
     (fault,) = read_report(Path("run")).faults
-    assert f"then {duration(fault.recovery_s)} to recover." in said.out
+    (row,) = (line for line in said.out.splitlines() if line.startswith("  F1 crash of server1"))
+    assert f"  {duration(fault.recovery_s)}  " in row
     assert ("by the drivers' clock instead of" in said.out) == is_stretched
 
 

@@ -214,7 +214,8 @@ def test_two_runs_are_compared_and_a_regression_has_its_exit_code(tmp_path: Path
     assert (same.code, same.out.strip()) == (0, "all figures are the same")
     page = tmp_path / "comparison.html"
     written = recarga("compare", good, bad, "--out", page)
-    assert (written.code, written.err) == (0, f"page: {page}\n")
+    results = page.with_name("comparison-results")
+    assert (written.code, written.err) == (0, f"junit.xml and summary.md: {results}\npage: {page}\n")
     assert 'href="good/report.html"' in page.read_text()
     nothing = recarga("compare", good, tmp_path / "nowhere")
     assert nothing.code == 1

@@ -23,14 +23,19 @@ SERIES = {"sent": "offered", "decided": "goodput", "failed": "errors"}
 
 
 class Recount:
-    """The times at which the drivers' requests were sent, decided and failed."""
+    """The times at which the drivers' requests were sent, decided and failed, without the final tidying up."""
 
     def __init__(self, history: Path, load_s: float) -> None:
         self.events = []
         self.ends_s = dict.fromkeys(SERIES, load_s)
         due_s = {}
+        tidying = set()
         for line in map(json.loads, history.read_text().splitlines()):
             if line.get("class") not in ("crowd", "car") or line["process"] == "run":
+                continue
+            if "tidying" in line:
+                tidying.add(line["process"])
+            if line["process"] in tidying:
                 continue
             at_s = line["time_ns"] / 1e9
             if line["type"] == "invoke":
@@ -163,8 +168,8 @@ def test_times_and_units_follow_the_scenario(
     )
     out = tmp_path / "out"
     terminal = recarga("run", tmp_path / "quay.yaml", "--out", out).out
-    assert f"crash of server1 at {fault_time}" in terminal
-    assert f"/{unit} (peak 7/s)" in terminal
+    assert re.search(f"F1 crash of server1 +{fault_time}", terminal)
+    assert "/s (peak 7/s)" in terminal
     assert setting in (out / "report.html").read_text()
     goodput = next(change for change in compare(out, out, 0).changes if change.measure.name == "goodput_per_h")
     assert format_value(goodput.measure, goodput.after) == {"s": "0.01 per s", "h": "36 per h"}[unit]

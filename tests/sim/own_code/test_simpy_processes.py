@@ -121,7 +121,7 @@ def test_only_invalid_requests_are_named(in_s, for_s, errors):
 
 @pytest.mark.parametrize(
     ("in_s", "challenge"),
-    [(9_000, "no released no-show with this value of time.duration_s"), (0, "1 absent driver")],
+    [(9_000, "no unused reservation ran out"), (0, "1 absent driver")],
 )
 def test_an_absent_driver_tests_p8_only_if_the_run_lasts_until_the_release(in_s, challenge):
     def behaviour(car):

@@ -34,12 +34,12 @@ def test_the_counts_of_outcomes_add_up(reported: Reported, name: str) -> None:
 
 def test_a_run_on_real_servers_is_about_them(reported: Reported) -> None:
     local = reported("ordinary")[0]
-    virtual = reported("virtual")[0]
-    assert (is_about_servers(local), is_about_servers(virtual)) == (True, False)
+    site = local.model_copy(update={"kind": "site"})
+    assert (is_about_servers(local), is_about_servers(site)) == (True, False)
     local_page = render(local)
-    virtual_page = render(virtual)
-    assert local_page.index("Did the servers hold?") < local_page.index("Were the drivers served?")
-    assert virtual_page.index("Were the drivers served?") < virtual_page.index("Did the servers hold?")
+    site_page = render(site)
+    assert local_page.index("Requests by kind") < local_page.index("Were the drivers served?")
+    assert site_page.index("Were the drivers served?") < site_page.index("Did the servers hold?")
 
 
 def test_the_time_and_the_place_of_the_shortage_are_named(reported: Reported) -> None:

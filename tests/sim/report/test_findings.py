@@ -122,6 +122,6 @@ def test_a_missed_limit_that_is_not_strict_is_a_warning(tmp_path: Path) -> None:
 @pytest.mark.slow
 def test_the_terminal_gives_the_longest_recovery_of_the_page(tmp_path: Path) -> None:
     faults = "[{kind: pause, node: server1, at_s: 5, for_s: 20}, {kind: crash, node: server1, at_s: 40, for_s: 2}]"
-    lines = play(tmp_path, f"faults: {faults}")
+    lines = play(tmp_path, f"faults: {faults}", "--set", "report=site")
     on_page = server_figures(read_report(tmp_path / "run"))[-1]
     assert f"Longest recovery: {on_page.value}, {on_page.more}." in lines

@@ -120,7 +120,8 @@ def test_every_number_about_requests_follows_from_the_history(tmp_path, seed):
         ]
     failures = {name: case.result[0].message for name, case in cases_of(folder).items() if case.is_failure}
     assert failures == {"p50 < 1ms": f"FAIL: {figure(percentile(requests, 50))} ms"}
-    assert "warning" not in terminal.lower()
+    if not report["faults"]:  # requests without a decision rightly get a warning
+        assert "warning" not in terminal.lower()
 
 
 @pytest.mark.slow
@@ -162,6 +163,18 @@ def test_crowds_that_meet_at_one_point_are_drawn_as_races_with_one_winner_each(t
     fleet = {"rate_per_h": None, "crowds": [{"drivers": 3, "at_s": 1}, {"drivers": 3, "at_s": 1}]}
     _, report = play(tmp_path / "run", 3, fleet=fleet, network={"points_per_node": 1})
     assert {sum(step["label"] == "201" for step in race["steps"]) for race in report["diagrams"]} == {1}
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("sweeps_in_process")
+def test_a_sweep_over_a_load_test_leads_with_rate_p99_and_cpu(tmp_path):
+    path = tmp_path / "load.yaml"
+    path.write_text("name: load\nextends: short_visits\ntime: {duration_s: 1s}\nnetwork: {points_per_node: 5}\n")
+    said = recarga("sweep", path, "--set", "network.nodes=1,2", "--replications", "2", "--out", tmp_path / "out")
+    first_table = (tmp_path / "out" / "sweep.html").read_text().partition("<table")[2].partition("</thead>")[0]
+    assert plain(first_table).endswith("All decided requests P99 of all requests Errors Busiest node's CPU")
+    assert said.out.index("CPU") < said.out.rindex("charged")
+    assert "revenue" not in said.out.lower()
 
 
 def test_names_stay_text_in_xml_and_markdown(tmp_path):

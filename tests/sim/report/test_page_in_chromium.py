@@ -5,11 +5,12 @@ from pathlib import Path
 import pytest
 
 from tests.sim.cli.commands import recarga
-from tests.sim.report.chromium import Window, clipped_tables, opened, visit
+from tests.sim.report.chromium import Window, clipped_tables, open_sections, opened, visit
 from tests.sim.report.conftest import Reported
 from tests.sim.report.sample_runs import RUNS
 
 pytestmark = pytest.mark.system
+BOTTOM = "(element) => element.getBoundingClientRect().bottom + scrollY"
 ZOOMS = "() => window.timeSeries.map((chart) => `${chart.scales.x.min} ${chart.scales.x.max}`)"
 
 
@@ -40,11 +41,15 @@ def test_a_load_test_shows_whole_tables_and_the_time_since_its_start(tmp_path: P
     )
     recarga("run", tmp_path / "wide.yaml", "--out", tmp_path / "out")
     with opened(tmp_path / "out" / "report.html", Window(1280)) as page:
-        assert page.locator("#crowds .scroll + figure .fault >> visible=true").count() == 1
+        charts = page.locator("#charts figure").all()
+        assert [chart.locator(".fault >> visible=true").count() for chart in charts] == [1, 1]
+        assert charts[-1].evaluate(BOTTOM) <= 1350, "a screen and a half"
         assert clipped_tables(page) == []
         labels = page.evaluate("timeSeries[0].axes[0].values(null, [timeSeries[0].scales.x.min, 12, 720], 0, 0, 1)")
         assert labels == ["0 s", "12 s", "12 min"]
         assert page.inner_text(".watch-clock").startswith("00:0")
+        page.set_viewport_size({"width": 390, "height": 660})
+        assert page.locator("aside.verdict").evaluate(BOTTOM) <= 660, "a phone's first screen"
 
 
 def test_a_figure_says_its_values_when_pointed_at(reported: Reported) -> None:
@@ -52,7 +57,7 @@ def test_a_figure_says_its_values_when_pointed_at(reported: Reported) -> None:
     path = reported("one_second")[1] / "report.html"
     for found in visit(path, Window(1280), Window(1280, scheme="dark")):
         assert found.console == []
-        assert found.tip == "16:00:12: p50 4.00, p95 4.00, p99 4.00 ms; 1 request"
+        assert found.tip == "16:00:00 (0 s): 2 sent, 2 decided, 0 failed"
 
 
 def test_time_series_can_be_zoomed_where_scripts_run(reported: Reported) -> None:
@@ -67,6 +72,7 @@ def test_zooming_one_time_series_zooms_the_others(reported: Reported) -> None:
     """What happened at that moment is one question, whichever figure one begins with."""
     path = reported("ordinary")[1] / "report.html"
     with opened(path, Window(1280)) as page:
+        open_sections(page)
         before = page.evaluate(ZOOMS)
         over = page.locator(".live .u-over").first
         over.scroll_into_view_if_needed()
@@ -107,7 +113,7 @@ def test_a_link_opens_its_section_also_a_second_time(reported: Reported) -> None
         table.wait_for()
         page.locator("#verdicts-title").click()
         table.wait_for(state="hidden")
-        page.get_by_role("link", name="Promises and limits").click()
+        page.get_by_role("link", name="All promises").click()
         table.wait_for()
 
 

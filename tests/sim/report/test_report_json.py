@@ -31,6 +31,7 @@ def test_the_members_that_are_documented_are_there(reported: Reported) -> None:
         "agreed", "queues", "resources", "fates", "points", "nodes", "faults", "occupancy", "scenario", "service",
         "service_by_hour", "drivers", "outages", "stations", "power", "economics", "companies", "lines", "notes",
         "diagrams", "balance_problems", "checks", "races", "control", "latency_over_time", "crowds", "findings", "throughput",
+        "kind", "requests",
     ]  # fmt: skip
     assert {"name", "seed", "mode", "scenario_hash", "trace_hash", "started", "command"} <= report["run"].keys()
     assert report["run"]["trace_hash"] is None
@@ -79,7 +80,7 @@ def test_writing_again_replaces_what_was_there(tmp_path: Path) -> None:
     for _ in range(2):
         write_report(report, folder)
     assert sorted(path.name for path in folder.iterdir()) == [
-        "history.jsonl", "nodes", "report.html", "report.json", "scenario.yaml", "tables",
+        "history.jsonl", "junit.xml", "nodes", "report.html", "report.json", "scenario.yaml", "summary.md", "tables",
     ]  # fmt: skip
 
 

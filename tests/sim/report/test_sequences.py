@@ -210,7 +210,7 @@ def test_a_double_booking_is_drawn_with_both_winners(tmp_path: Path) -> None:
     (section,) = (each for each in read_page(render(report)).all("section") if each.attributes["id"] == "violations")
     assert diagram.title in section.text
     assert not [each for each in section.all("details") if "open" in each.attributes], "the stories open on demand"
-    assert "Main charts" not in render(report)
+    assert "Main charts" not in render(report.model_copy(update={"kind": "site"}))
 
 
 @pytest.mark.slow

@@ -63,8 +63,10 @@ def test_a_row_tells_trips_and_one_tells_those_given_back(tmp_path: Path) -> Non
     run.request(1.0, f="trip", point=None)
     run.request(2.0, f="cancel_trip", point=None)
     lines = _printed(tmp_path, run, KEPT, terminal=False).splitlines()
-    rows = [line.split()[:-3] for line in lines if line.strip().startswith(("trip", "cancel"))]
-    assert rows == [["trip", "1", "1", "0", "0", "0"], ["cancel", "trip", "1", "1", "0", "0", "0"]]
+    rows = [re.split(" {2,}", line.strip())[:6] for line in lines if line.strip().startswith(("trip", "cancel"))]
+    in_details = [[name, "1", "1", "0", "0", "0"] for name in ("trip", "cancel trip")]
+    in_summary = [[name, "1", "0.0167/s", "1", "0", "0"] for name in ("trip", "cancel trip")]
+    assert rows == in_details + in_summary
 
 
 @pytest.mark.slow
@@ -110,7 +112,7 @@ def test_limits_are_told_with_figure_and_margin(reported: Reported) -> None:
     text = _summary(report, folder, terminal=False)
     lines = {
         line.split("  ")[1].strip(): line.split()
-        for line in text[text.index("\nLimits") :].splitlines()
+        for line in text[text.index("\nLimits") :].partition("\n\n")[0].splitlines()
         if line.startswith("  ")
     }
     assert lines["p99(reserve.latency_ms) < 250"][-4] == "PASS"
@@ -131,11 +133,12 @@ def test_races_that_nobody_could_win_test_nothing(tmp_path: Path) -> None:
     run = MadeRun()
     run.refused(1.0)
     run.refused(1.001)
-    assert "no race: set fleet.crowds" in _printed(tmp_path, run, KEPT, terminal=False)
+    assert "no two drivers raced for a point: set fleet.crowds" in _printed(tmp_path, run, KEPT, terminal=False)
 
 
-def test_the_summary_of_real_servers_has_their_latency_and_no_table_of_requests(reported: Reported) -> None:
+def test_the_summary_of_a_site_has_the_latency_and_no_table_of_requests(reported: Reported) -> None:
     file = io.StringIO()
-    print_report(*reported("ordinary"), Console(file=file), details=False)
+    report, folder = reported("ordinary")
+    print_report(report.model_copy(update={"kind": "site"}), folder, Console(file=file), details=False)
     assert re.search(r"2,800 requests, \d+ errors.*; reserve: p50 ", file.getvalue())
     assert "Offered" not in file.getvalue()

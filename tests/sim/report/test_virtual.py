@@ -41,7 +41,7 @@ def test_milliseconds_are_called_virtual(virtual: tuple[Report, str]) -> None:
     """Or somebody takes them for the speed of the code."""
     report, page = virtual
     assert "milliseconds of virtual time" in page
-    assert "reserve, simulated" in page
+    assert "all requests, simulated" in page
     assert "Requests (latency in ms of virtual time)" in _summary(report)
 
 
