@@ -22,4 +22,4 @@ slo:                      # the run fails with exit code 99 if a limit doesn't h
   - error_rate < 1 %      # requests without a decision; a refusal is a decision
 sweep:
   set: {network.nodes: [1, 2]}
-  replications: 2
+  replications: 3

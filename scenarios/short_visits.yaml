@@ -43,6 +43,7 @@ fleet:
       attempts_max: 2
       walk_up_share: 0
       cancel_share: 1
+      battery: {capacity_wh: 1000, soc_at_arrival: 0.99}
     - name: planner
       share: 1
       # These drivers book one to thirty days ahead, and cancel when the run ends.
@@ -51,6 +52,7 @@ fleet:
       think_s: {exponential: 0.2}
       walk_up_share: 0
       cancel_share: 1
+      battery: {capacity_wh: 1000, soc_at_arrival: 0.99}
 slo:
   - p99 < 250ms
   - goodput >= 99 %

@@ -17,8 +17,8 @@ def results_folder(page: Path) -> Path:
 
 def write_results(found: Comparison, page: Path) -> None:
     """Write ``junit.xml`` and ``summary.md``, with a test case for each figure. Raises ``ExperimentError``."""
-    cases = [Case("runs", f"{label}: still passes", FAIL, why) for label, why in found.newly_broken.items()]
-    cases += (Case("runs", f"{label}: is valid", INVALID, "a run proves nothing") for label in found.proves_nothing)
+    cases = [Case("runs", f"{label}: no new failure", FAIL, why) for label, why in found.newly_broken.items()]
+    cases += (Case("runs", f"{label}: valid runs", INVALID, "a run proves nothing") for label in found.proves_nothing)
     for change in sorted(found.changes, key=lambda change: change.verdict != WORSE):
         before = format_value(change.measure, change.before)
         after = format_value(change.measure, change.after)

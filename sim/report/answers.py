@@ -13,7 +13,6 @@ from sim.measure.drivers import UNFINISHED, Slot
 from sim.measure.latency import ALL
 from sim.measure.points import most_contended
 from sim.measure.run_metadata import FAIL, MODEL, NO_DATA, PASS
-from sim.measure.throughput import rate_unit
 from sim.measure.vehicle_outcomes import GAVE_UP, GOT_ONE
 from sim.report.challenges import untested_sentence
 from sim.report.crowds import OVERLOAD_KEYS
@@ -33,7 +32,6 @@ from sim.report.wording import (
     wait_words,
     whole,
 )
-from sim.wording import numeral
 
 UNANSWERED = "unanswered"
 """The part of the outcome ``gave_up`` that is due to the nodes."""
@@ -247,10 +245,6 @@ def server_figures(report: Report) -> list[Figure]:
         found.append(Figure(f"{milliseconds(pair.from_intended.p99)} ms", name, f"{kind}{simulated}"))
     if recovery := longest_recovery(report):
         found.append(recovery)
-    if report.throughput is not None and is_about_servers(report):
-        unit = rate_unit(report.load_s)
-        decided_rate = numeral(report.throughput.decided.per_s * unit.seconds, 3)
-        found.append(Figure(decided_rate, f"decisions per {unit.name}", "mean of the load"))
     return found
 
 

@@ -39,7 +39,7 @@ _WITHOUT = {
     "crash": "no node crashed",
     "crash near a write": "no node crashed near a write",
     "released stop": "no trip had to be undone",
-    "repeated request": "no request was repeated",
+    "repeated request": "no request was repeated after a lost answer",
     "forwarded request": "no request was forwarded to another node",
     "fault that disturbs views": "no fault disturbed the gossip",
     "absent driver": "no driver stayed away",
@@ -225,5 +225,7 @@ def untested_sentence(report: Report) -> str:
     for name, promise in report.promises.items():
         if promise.applies and promise.shown_verdict == NOT_TESTED:
             titles.setdefault(why_untested(promise), []).append(f"“{PROMISES[name].title}”")
+    if report.kind == "site" and len(titles) > 1:  # a planner needs no list, and the table of promises has one
+        return f"Not tested: {sum(map(len, titles.values()))} promises, because nothing in this run could break them."
     clauses = [f"{listed(untested)}, because {reason}" for reason, untested in titles.items()]
     return f"Not tested: {'; '.join(clauses)}." if clauses else ""

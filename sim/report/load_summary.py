@@ -5,10 +5,22 @@ from sim.measure.limits import LimitVerdict
 from sim.measure.request_figures import RequestFigures
 from sim.measure.run_metadata import FAIL, NO_DATA, PASS
 from sim.report.answers import MISSED, Figure, headline
+from sim.report.findings import LIMITS_NAMED_MAX
 from sim.report.model import Report
 from sim.report.text_table import Table
 from sim.report.verdict import NOT_TESTED, held_sentence, limit_value
-from sim.report.wording import NOTHING, count, duration, figure, milliseconds, request_name, share, staleness, whole
+from sim.report.wording import (
+    NOTHING,
+    count,
+    duration,
+    figure,
+    listed,
+    milliseconds,
+    request_name,
+    share,
+    staleness,
+    whole,
+)
 
 _ROWS_MAX = 12
 """Maximum number of nodes and of faults in a summary. The page's closed sections have the others."""
@@ -18,13 +30,19 @@ def verdict_sentences(report: Report) -> list[str]:
     """Return the verdict's main reason in one sentence, and a sentence for each further broken promise."""
     if report.findings:
         worst, *others = report.findings
+        failed = [limit.limit for limit in report.slo if limit.fails_the_run]
+        if worst.kind == "failed_limit" and len(failed) > 1 and report.run.has_nodes:
+            named = f": {listed(failed)}" if len(failed) <= LIMITS_NAMED_MAX else ""
+            return [f"{len(failed)} of {len(report.slo)} limits failed{named}."]
         return [worst.words, *(finding.words for finding in others if finding.kind == "broken_promise")]
     kept = sum(promise.shown_verdict == PASS for promise in report.promises.values())
     if not kept:
         return [headline(report)]
-    promises = f"nodes kept the {count(kept, 'promise')} that this run tested."
-    limits = held_sentence(report.slo).removesuffix(".")
-    return [f"{limits}, and the {promises}" if limits else f"The {promises}"]
+    promises = f"nodes kept the {'one promise' if kept == 1 else f'{kept} promises'} that this run tested."
+    if not report.slo:
+        return [f"The {promises.removesuffix('.')}; no limit judges latency or errors."]
+    limits = held_sentence(report.slo).removesuffix(".").replace("All 2 ", "Both ")
+    return [f"{limits}, and the {promises}"]
 
 
 def key_figures(report: Report) -> list[Figure]:
@@ -93,7 +111,8 @@ def _kind_row(name: str, figures: RequestFigures) -> list[str]:
     outcomes = figures.outcomes
     counts = map(whole, (outcomes.accepted, outcomes.refused, outcomes.errors))
     latencies = map(_ms, (figures.p50_ms, figures.p95_ms, figures.p99_ms, figures.max_ms))
-    return [request_name(name), whole(outcomes.offered), f"{figure(figures.per_s)}/s", *counts, *latencies]
+    rate = f"{figure(figures.per_s)}/s" if figures.per_s else NOTHING  # such requests all came after the arrivals
+    return [request_name(name), whole(outcomes.offered), rate, *counts, *latencies]
 
 
 def node_table(report: Report) -> Table:
@@ -128,7 +147,7 @@ def _fault_cells(report: Report, fault: Fault) -> list[str]:
         recovery = "not measured" if fault.mended else "never"
     else:
         recovery = duration(fault.recovery_s)
-    stalest = "not measured"
+    stalest = "not measured" if len(report.nodes) > 1 else NOTHING
     if fault.views is not None:
         stalest = staleness(fault.views.worst_ms) if fault.views.behind else "all fresh"
     return [

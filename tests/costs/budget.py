@@ -28,7 +28,9 @@ def judge(record, budget_points=BUDGET_POINTS):
         for costs in sorted(tests, key=measure, reverse=True)[:_LISTED_TESTS]:
             print(_line(costs["test"], costs))
     total = {kind: sum(costs[kind] for costs in tests) for kind in (*POINTS, "cpu_s")}
-    print(f"The budget is {budget_points:,} points:\n{_line('all tests', total)}")
+    print(
+        f"The budget is {budget_points:,} points, each roughly a CPU second of a fast core:\n{_line('all tests', total)}"
+    )
     return points_of(total) <= budget_points
 
 

@@ -24,8 +24,8 @@ from sim.report.model import Report
 from sim.report.wording import count, milliseconds
 from sim.wording import numeral
 
-PERCENTILES = ("p99", "p95", "p50")
-"""The lines in the order of drawing, so that p50 stays visible where the three are equal."""
+PERCENTILES = ("p95", "p50", "p99")
+"""The lines in the order of drawing, so that p99 stays visible where the three are equal."""
 _TOP = 40.0
 _LEFT = 52.0
 _RIGHT = 8.0
