@@ -30,7 +30,7 @@ SETTINGS = """
 # With other methods than POST, this path means the reservation with the id "weekly". That id is invalid: 422, not 405.
 [[operations]]
 include-path = "/v1/reservations/weekly"
-checks.unsupported_method.enabled = false
+phases.coverage.enabled = false
 """
 
 

@@ -7,7 +7,7 @@ import pytest
 
 from nodes.ocpp.schemas import Version
 from tests.nodes.stations.virtual_site import VERSIONS
-from tests.nodes.timekeeping.drawn_charges import Day, Outage, WrongClock, drawn_day, outcome_of
+from tests.nodes.timekeeping.drawn_charges import Day, Outage, WrongClock, drawn_day, outcome_of, price_minor
 from tests.nodes.timekeeping.machine import by_time_of_day
 
 pytestmark = pytest.mark.slow
@@ -46,7 +46,9 @@ def test_an_outage_is_billed_if_the_clock_is_confirmed_and_named_if_it_changes_t
     outcome = outcome_of(day, tmp_path)
     is_true = outcome.billed_minor == pytest.approx(day.true_minor, abs=_ROUNDING_MINOR)
     assert is_true or not day.is_witnessed, day
-    assert outcome.is_doubtful != is_true, day
+    # Readings in whole watt-hours leave some seconds unproven. They aren't billed, and less than a minute opens no alert.
+    lacks_seconds = price_minor(day.minutes - 1, outcome.energy_wh) < outcome.billed_minor < day.true_minor
+    assert outcome.is_doubtful != (is_true or lacks_seconds), day
 
 
 @pytest.mark.parametrize("takes_node_time", [False, True])
