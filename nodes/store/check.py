@@ -22,6 +22,7 @@ from nodes.store.queries import journal_event_from
 from nodes.store.row_conversion import row_reader
 from nodes.store.schema_version import SCHEMA_VERSION
 from nodes.store.sqlite.file import SqliteFile
+from nodes.store.sqlite.log_guard import check_log
 
 _FINDINGS_MAX = 10
 """Maximum number of findings of each kind."""
@@ -55,7 +56,7 @@ _RULES = (
         "bill",
         """select prior + 1, number - 1 from (select number, coalesce(lag(number) over (order by number), 0) as prior
         from bill) b where number > prior + 1
-        and (prior, number - 1) not in (select last_kept_bill, last_issued_bill from restore)""",
+        and number - 1 not in (select last_issued_bill from restore where last_kept_bill <= prior)""",
         "the bills {} to {} are missing",
     ),
     (
@@ -94,8 +95,12 @@ def check_database(place: Path | URL, node_id: str | None) -> Checked:
     medium, engine = _of_file(place) if isinstance(place, Path) else _of_schema(place, node_id or "")
     checked = Checked(medium.name)
     try:
+        if isinstance(place, Path):
+            check_log(place)
         with engine.connect() as connection:
             _check(connection, node_id, checked)
+    except StoreCorrupt as foreign:
+        checked.findings.append(foreign.detail)
     except medium.errors as error:
         failure = medium.error(error)
         if not isinstance(failure, StoreCorrupt):

@@ -59,6 +59,9 @@ def restore(
         unknown = "; there was no database here, so the numbers of later bills may be issued again"
         before = unknown if done.kept is None else f"; the previous database is kept as {done.kept}"
         kept = None if done.kept is None else str(done.kept)
+        kept_log = done.kept_log and str(done.kept_log)
+        if kept_log:
+            before += f"; the write-ahead log of a missing database is kept as {kept_log}"
         say(
             json,
             f"{database}: restored up to ver {done.ver}{before}",
@@ -66,6 +69,7 @@ def restore(
             node=node_id,
             ver=done.ver,
             kept=kept,
+            **({"kept_log": kept_log} if kept_log else {}),
         )
 
 

@@ -6,7 +6,7 @@ from contextlib import closing
 
 import pytest
 
-from nodes.errors import StoreFailed
+from nodes.errors import StoreCorrupt, StoreFailed
 from nodes.node import LOADERS
 from nodes.ports import Batch
 from nodes.store.backup import back_up
@@ -57,6 +57,10 @@ async def write_around(data, act):
 async def test_the_next_commit_fails_and_leaves_what_was_acknowledged(tmp_path, act):
     with pytest.raises(StoreFailed, match="deleted, moved or replaced"):
         await write_around(tmp_path / "data", act)
+    if act is swap_file:
+        with pytest.raises(StoreCorrupt, match="move the log out of the folder"):
+            back_up(tmp_path / "data/server1.db", tmp_path / "found.db")
+        (tmp_path / "data/server1.db-wal").rename(tmp_path / "log")
     if act is not shutil.rmtree:
         assert back_up(tmp_path / "data/server1.db", tmp_path / "found.db") in (1, 2)
 
