@@ -6,13 +6,13 @@ from fastapi import APIRouter, Path, Query, Response
 from fastapi import Request as HttpRequest
 
 from nodes.alerts.monitor import AlertMonitor
-from nodes.alerts.schemas import AlertList, WebhookOutcomes
+from nodes.alerts.schemas import AlertAnswer, AlertList, WebhookOutcomes
 from nodes.api.middleware.caller import caller_of
 from nodes.api.operations import OPERATORS, Operations
 from nodes.api.parameters import AskedNode
 from nodes.api.request_handler import RequestHandler, ok, read_headers
 from nodes.api.schemas.fields import NodeId
-from nodes.cluster.fan_out import Question, api_get
+from nodes.cluster.fan_out import Question, api_get, read_tolerantly
 from nodes.core import Core
 from nodes.domain.ids import NODE_ID_PATTERN, owner_of
 from nodes.domain.json_object import Json
@@ -81,7 +81,7 @@ async def _of_network(node: Core, monitor: AlertMonitor, caller: Caller | None) 
 
 
 def _alerts_from(node_id: str, body: Json) -> list[Json]:
-    return [alert.model_dump() | {"node": node_id} for alert in AlertList.model_validate(body).items]
+    return [read_tolerantly(AlertAnswer, alert) | {"node": node_id} for alert in body["items"]]
 
 
 def _list(items: list[Json], nodes: list[str], missing: list[Json]) -> Answer:

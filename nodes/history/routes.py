@@ -15,7 +15,7 @@ from nodes.api.operations import DRIVERS, OPERATORS, Operations
 from nodes.api.parameters import AskedNode, invalid
 from nodes.api.request_handler import RequestHandler, ok, read_headers
 from nodes.api.schemas.fields import WHO_DRIVES, DriverId, NodeId
-from nodes.cluster.fan_out import Gathered, Question, api_get
+from nodes.cluster.fan_out import Gathered, Question, api_get, read_tolerantly
 from nodes.core import Core
 from nodes.domain.history.erasure import card_digest
 from nodes.domain.json_object import Json
@@ -235,7 +235,7 @@ def _data_page_from(_node_id: str, body: Json) -> Json:
 
 
 def _state_from(node_id: str, body: Json) -> NodeErasure:
-    return ErasureAnswer.model_validate(body).nodes[0].model_copy(update={"node": node_id})
+    return NodeErasure.model_construct(None, **read_tolerantly(NodeErasure, body["nodes"][0]) | {"node": node_id})
 
 
 def _erasure_answer(states: list[NodeErasure]) -> Answer:

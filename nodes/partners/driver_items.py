@@ -90,7 +90,9 @@ async def _nothing() -> list[Charge]:
 
 def _unbilled(driver_id: str, node_id: str, body: Json) -> list[Charge]:
     """Return a partner's sessions as unbilled charges, which is how they count until their bills have arrived."""
-    sessions = [charge for charge in _adapter(list[Charge]).validate_python(body["items"]) if is_session_id(charge.id)]
+    known = tuple(ChargeStatus)  # a later version may have further reasons why a charge has no bill yet
+    items = [item if item["status"] in known else item | {"status": ChargeStatus.WAITING} for item in body["items"]]
+    sessions = [charge for charge in _adapter(list[Charge]).validate_python(items) if is_session_id(charge.id)]
     return [
         replace(
             session,

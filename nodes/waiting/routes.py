@@ -15,7 +15,7 @@ from nodes.api.parameters import AuthorQuery, ByQuery, WhoseQuery, invalid
 from nodes.api.request_handler import RequestHandler, ok
 from nodes.api.schemas.fields import NodeId
 from nodes.api.schemas.responses import EntryAnswer
-from nodes.cluster.fan_out import Question, api_get
+from nodes.cluster.fan_out import Question, api_get, read_tolerantly
 from nodes.domain.calendar import Window
 from nodes.domain.fields import MS_MAX
 from nodes.domain.ids import ENTRY_ID_PATTERN, POINT_ID_PATTERN, owner_of
@@ -162,7 +162,7 @@ async def _page(entries: Entries, found: list[WaitingEntry], span: Window, limit
 
 def _read_page(node_id: str, page: Json) -> Json | None:
     """Return the page in another node's response, or None if an entry belongs to a different node."""
-    items = [EntryAnswer.model_validate(item).model_dump(mode="json") for item in page["items"]]
+    items = [read_tolerantly(EntryAnswer, item) for item in page["items"]]
     is_own = all(owner_of(item["id"]) == node_id for item in items)
     return {"items": items, "has_more": bool(page["has_more"])} if is_own else None
 
