@@ -32,6 +32,7 @@ from nodes.tariffs.catalog import TariffCatalog
 from nodes.trips.service import Trips
 from nodes.util.backoff import backoff
 from nodes.util.hooks import Observers
+from nodes.util.own_commands import ask_until_decided
 
 RewriteTexts = Callable[[Callable[[str], str]], Awaitable[None]]
 """Function that applies a change to all of a feature's free texts."""
@@ -214,7 +215,7 @@ class Eraser:
         """Cancel a person's reservations as the driver would. A reservation that its terms keep ends as a no-show."""
         for held in self._held(person):
             if held.status is ReservationStatus.RESERVED:
-                await self._ask(Request(held.point_id, Cancel(held.id)))
+                await ask_until_decided(self._ask, self._clock, Request(held.point_id, Cancel(held.id)))
 
     def _in_the_way(self, person: Person) -> list[str]:
         waits = {_WAITS.get(reservation.status, "charge") for reservation in self._held(person)}
@@ -247,7 +248,7 @@ class Eraser:
                 self._tariffs.put_group(name, (driver for driver in group.drivers or () if driver != person.name))
         self._blocks.forget_name(person.name, person.until_ms)
         for request in faults:
-            await self._ask(request)
+            await ask_until_decided(self._ask, self._clock, request)
         for rewrite in self.text_rewriters:
             await rewrite(person.text)
         await self._journal.flushed()

@@ -28,6 +28,7 @@ from nodes.partners.books import Books
 from nodes.ports import Clock
 from nodes.requests.request import Ask, Request
 from nodes.stations.gateway import StationGateway
+from nodes.util.own_commands import ask_until_decided
 from nodes.util.supervisor import Supervisor
 
 TIMEOUT_S = 60
@@ -161,7 +162,7 @@ class Commands:
         if session is not None and session.station_id is not None:  # it charges, whatever it has answered
             result = "ACCEPTED"
         elif result == "TIMEOUT":  # the driver is told so, and must not pay for the next car
-            await self._ask(Request(point_of(session_id), Stop(session_id)))
+            await ask_until_decided(self._ask, self._clock, Request(point_of(session_id), Stop(session_id)))
         await self._send_result(name, asked.response_url, asked.token.owner, result)
 
     async def _follow_stop(

@@ -119,6 +119,7 @@ class Authorizations:
 
         For ``offline_ms``, the agreement also lets any further charges begin without a check.
         """
+        await self._journal.wait_for_room()
         name = contract.key(asked.charge) if asked.charge else self._random_bytes(12).hex()
         check = Authorization(
             id=name,

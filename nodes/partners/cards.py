@@ -5,6 +5,7 @@ from collections import defaultdict, deque
 from collections.abc import Callable, Iterable, Mapping
 from contextlib import suppress
 from dataclasses import replace
+from functools import partial
 from itertools import islice
 
 from nodes.auth.rate_limits import RateLimit, RateLimiter
@@ -24,6 +25,7 @@ from nodes.requests.request import Ask
 from nodes.responses.answer import Answer
 from nodes.responses.problems import NO_AGREEMENT, is_problem
 from nodes.store.journal import Journal
+from nodes.util.own_commands import ask_until_decided
 
 CARD_CHECK_MS = 2_000
 """Time limit of each of the two steps of a card's check. Stations wait for 10 seconds or more."""
@@ -61,7 +63,7 @@ class GuestCards:
         self._node_id = node_id
         self._journal = journal
         self._clock = clock
-        self._ask = ask
+        self._ask = partial(ask_until_decided, ask, clock, retries_max=2)  # the station waits meanwhile
         self._random_bytes = random_bytes
         self._agreements = agreements
 
@@ -92,6 +94,7 @@ class GuestCards:
         question = VouchCard(id_tag=id_tag, charge=charge, point_id=point_id)
         last_home = None if known is None else home_of(known.contract_id)
         vouched = await self._ask_all(question, last_home)
+        await self._journal.wait_for_room()
         now_ms = self._clock.now_ms()
         if vouched is not None and vouched.status is CardStatus.ACCEPTED and vouched.contract_id:
             guest = GuestCard(

@@ -209,6 +209,7 @@ class Vouching:
         answer = await _answer_of(self._send_under(contract, request))
 
         # 4. The response says whether the booking was made, was not made, or may have been made.
+        await self._wait_for_room()
         body = answer.json()
         booked = str(body.get("reservation_id") or body.get("id"))
         if answer.status < 300 and is_reservation_id(booked) and point_of(booked) == request.point_id:

@@ -237,7 +237,7 @@ def test_a_step_of_the_clock_is_taken_out_once_although_its_command_is_repeated(
 
         async def lose_one_response(request):
             answer = await ask(request)
-            if not isinstance(request.action, NoteClock):
+            if not isinstance(request.action, NoteClock) or connectors._ask is ask:
                 return answer
             connectors._ask = ask
             return Answer(504, b"{}")
