@@ -8,6 +8,7 @@ from collections.abc import Callable, Mapping
 from enum import Enum
 from typing import Protocol
 
+from nodes.domain.billing.time_doubt import TimeDoubt
 from nodes.domain.frozen import statically_frozen
 from nodes.domain.json_object import Json
 from nodes.domain.stations.ocmf import SignedValue
@@ -119,8 +120,8 @@ class TransactionReport:
     signed: tuple[SignedValue, ...] = ()
     charging_state: str | None = None
     """The transaction's ``chargingState`` in OCPP 2.0.1."""
-    has_doubtful_time: bool = False
-    """Whether the node can't tell if the report was delayed or dated by a wrong clock."""
+    time_doubt: TimeDoubt | None = None
+    """How far the report's time may be off, where the node can't tell if the report was delayed or dated by a wrong clock."""
 
 
 @statically_frozen

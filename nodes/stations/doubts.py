@@ -9,7 +9,6 @@ from dataclasses import dataclass
 
 from nodes.domain.session import Session
 from nodes.domain.stations.readings import Reading
-from nodes.domain.tariffs.pricing.tariff import UNRESTRICTED, Tariff
 from nodes.stations.pending import STANDBY_WH
 
 _LOWEST_V = 100
@@ -52,12 +51,6 @@ def _least_power_w(reading: Reading) -> int | None:
     if reading.power_w is None and reading.current_ma is not None:
         return reading.current_ma * _LOWEST_V // 1000
     return reading.power_w
-
-
-def depends_on_time(tariff: Tariff) -> bool:
-    """Whether a tariff's amount may depend on when a charge begins or ends."""
-    is_restricted = any(element.restrictions != UNRESTRICTED for element in tariff.elements)
-    return is_restricted or any(component.dimension in ("TIME", "PARKING_TIME") for component in tariff.components)
 
 
 def doubt_about(ended: Session, before: Session, by_power_wh: float) -> str | None:

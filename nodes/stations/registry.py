@@ -12,6 +12,7 @@ from dataclasses import replace
 from itertools import chain
 from typing import Protocol
 
+from nodes.domain.billing.time_doubt import TimeDoubt
 from nodes.domain.history.erasure import Person, card_digest
 from nodes.domain.stations.station import Card, CardDeletion, CardStatus, Registration, Station, canonical_tag
 from nodes.errors import NodeBusy
@@ -81,6 +82,8 @@ class StationRegistry:
         """Stations that no operator has stored, in the order of first connection."""
         self.cards: dict[str, Card] = {}
         self._deletions: dict[str, tuple[CardDeletion, ...]] = {}
+        self.time_doubts: dict[str, TimeDoubt] = {}
+        """The doubts about the times of the sessions that have no bill yet, by the session's id."""
         self.erased_cards: set[str] = set()
         """Hashes of the cards of erased drivers."""
         self.connectors: dict[str, tuple[str, int]] = {}

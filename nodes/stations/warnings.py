@@ -24,6 +24,7 @@ _LOG_HARMLESS_EVERY_MS = 86_400_000
 OpenAlert = Callable[[AlertKind, str, AlertDetails], None]
 """Opens an alert of a kind, about a subject."""
 
+MISDATED = "session {} may be dated by a wrong clock. Check its price and its driver"
 _log = logging.getLogger(__name__)
 
 

@@ -16,6 +16,7 @@ PROTECTED = {
         "nodes/domain/billing/usage.py",
         "nodes/domain/leap_rules.py",
         "nodes/domain/partners",
+        "nodes/domain/stations/starts.py",
         "nodes/domain/tariffs/pricing/calculator.py",
         "nodes/domain/tariffs/pricing/periods.py",
         "nodes/domain/tariffs/rules.py",

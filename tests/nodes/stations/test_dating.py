@@ -57,7 +57,7 @@ def test_a_slow_link_is_no_wrong_clock(tmp_path: Path, version: Version) -> None
 
 
 @pytest.mark.parametrize("is_overtaken", [False, True])
-def test_a_backlog_keeps_its_times_and_is_doubted_only_after_a_permission(
+def test_a_backlog_keeps_its_times_without_doubt_even_after_a_permission(
     tmp_path: Path, version: Version, is_overtaken: bool
 ) -> None:
     async def story(place: VirtualSite) -> None:
@@ -70,7 +70,7 @@ def test_a_backlog_keeps_its_times_and_is_doubted_only_after_a_permission(
         await box.begin(ago_s=BEHIND_S)
         await box.end(2_000, ago_s=BEHIND_S - 600)
         assert await bills(place, "incl_minor") == [(100,)]
-        assert list(await alerts(place)) == (["doubtful_bill"] if is_overtaken else [])
+        assert await alerts(place) == {}
 
     play(tmp_path, story)
 
@@ -98,7 +98,6 @@ def test_a_measured_lag_also_moves_the_other_connectors_charge(tmp_path: Path, v
         box = await online(place, version)
         began_ms = place.clock.now_ms()
         await box.begin(ago_s=600)
-        assert list(await alerts(place)) == ["doubtful_bill"]
         await box.authorize("ANA1")
         await box.begin(ago_s=600, connector=2)
         session = await place.session((await place.point())["session_id"])
@@ -108,14 +107,43 @@ def test_a_measured_lag_also_moves_the_other_connectors_charge(tmp_path: Path, v
 
 
 @pytest.mark.parametrize("is_watched", [True, False])
-def test_one_status_after_a_boot_tells_a_slow_clock_from_a_backlog(tmp_path, version, is_watched):
+def test_one_status_after_a_boot_proves_nothing_and_the_bill_is_named(tmp_path, version, is_watched):
     async def story(place):
         box = await online(place, version, since_s=5)
         await box.shows("Available", ago_s=BEHIND_S)
         if is_watched:
             await box.authorize("ANA1")
         await box.begin(ago_s=BEHIND_S)
-        assert list(await alerts(place)) == ["station_clock_wrong" if is_watched else "doubtful_bill"]
+        await asyncio.sleep(600)
+        await box.end(2_000, ago_s=BEHIND_S)
+        assert await bills(place, "incl_minor") == [(900,)]
+        assert list(await alerts(place)) == ["doubtful_bill"]
+
+    play(tmp_path, story)
+
+
+def test_a_drift_that_cannot_change_the_amount_opens_no_alert(tmp_path, version):
+    async def story(place):
+        box = await online(place, version)
+        await box.begin(ago_s=90)
+        await asyncio.sleep(600)
+        await box.end(2_000, ago_s=90)
+        assert (await bills(place, "incl_minor"), await alerts(place)) == ([(100,)], {})
+
+    play(tmp_path, story)
+
+
+def test_a_boot_ends_the_alert_but_not_the_shift_of_the_running_charge(tmp_path, version):
+    async def story(place):
+        box = await online(place, version)
+        await box.authorize("ANA1")
+        await box.begin(ago_s=BEHIND_S)
+        await asyncio.sleep(600)
+        await box.boot()
+        assert await alerts(place) == {}
+        await box.end(2_000, ago_s=BEHIND_S)
+        ((started_ms, ended_ms),) = await bills(place, "started_ms", "ended_ms")
+        assert ended_ms - started_ms == pytest.approx(600_000, abs=2_000)
 
     play(tmp_path, story)
 
