@@ -22,7 +22,7 @@ from nodes.store.queries import journal_event_from
 from nodes.store.row_conversion import row_reader
 from nodes.store.schema_version import SCHEMA_VERSION
 from nodes.store.sqlite.file import SqliteFile
-from nodes.store.sqlite.log_guard import check_log
+from nodes.store.sqlite.log_guard import check_log, has_foreign_log
 
 _FINDINGS_MAX = 10
 """Maximum number of findings of each kind."""
@@ -112,7 +112,7 @@ def check_database(place: Path | URL, node_id: str | None) -> Checked:
 def _of_file(path: Path) -> tuple[Medium, Engine]:
     if path.is_dir():
         raise ConfigError(f"cannot check {path}: it is a folder; name a file in it, or give --data and --id")
-    if not path.is_file():
+    if not path.is_file() and not has_foreign_log(path):
         raise ConfigError(f"cannot check {path}: there is no such file")
 
     def connect() -> sqlite3.Connection:

@@ -25,29 +25,29 @@ def has_foreign_log(database: Path) -> bool:
 
 
 def check_log(database: Path) -> None:
-    """Raise ``StoreError`` with advice if opening the database would apply a foreign log, or delete a log."""
+    """Raise ``StoreError`` with advice if opening the database would apply a foreign log, or forget a log."""
+    log, index = log_files(database)
     if has_foreign_log(database):
-        log, _ = log_files(database)
         state = "damaged or was replaced, so that it doesn't fit" if database.exists() else "missing, but not"
         raise StoreCorrupt(
             str(database),
             f"the file is {state} its write-ahead log {log}, which holds the last changes. Put the original file back, "
             "or use 'recarga restore'. To go on without these changes, move the log out of the folder",
         )
-
-
-def check_before_start(database: Path) -> None:
-    """Raise ``StoreError`` if the log is foreign, or was removed after a crash. The caller holds the database's lock."""
-    log, index = log_files(database)
-    if has_foreign_log(database):
-        index.unlink(missing_ok=True)  # SQLite rebuilds it. Left behind, it would demand the foreign log below.
-        check_log(database)
     if index.exists() and not log.exists() and _stamp_of(database) is not None:
         raise StoreFailed(
             str(database),
-            f"the file was not closed, and its write-ahead log {log} with the last changes is missing. Put the log back. "
+            f"the file was not closed, and its write-ahead log {log} is missing, which may hold many changes. Put the log back. "
             f"To go on without these changes, delete {index}",
         )
+
+
+def check_before_start(database: Path) -> None:
+    """Do ``check_log`` for a node, which holds the database's lock."""
+    if has_foreign_log(database):
+        _, index = log_files(database)
+        index.unlink(missing_ok=True)  # SQLite rebuilds it. Left behind, it would demand the foreign log.
+    check_log(database)
 
 
 def _fits_its_log(database: Path) -> bool:

@@ -13,6 +13,7 @@ from random import Random
 
 import pytest
 
+from nodes.errors import RecargaError
 from nodes.store.backup import back_up, restore
 from nodes.store.check import check_database
 
@@ -116,6 +117,10 @@ def test_every_change_is_in_the_node_or_in_a_named_file(service, tmp_path, seed)
         if rng.random() < 0.7:
             service.write()
         service.end(rng.choice(("kill", "terminate")))
+        with suppress(RecargaError):
+            check_database(database, "server1")
+        with suppress(RecargaError):
+            back_up(database, tmp_path / f"{rng.random()}.db")
         if service.start():
             assert cards_in(database) >= set(service.acknowledged)
         else:
@@ -136,6 +141,7 @@ def test_every_change_is_in_the_node_or_in_a_named_file(service, tmp_path, seed)
 
 def test_a_node_starts_anew_once_the_named_log_is_moved_away(service, tmp_path):
     service.start()
+    service.write()  # a writer that has not begun yet outlives its node, and closes the file
     service.end("kill")
     (service.data / "server1.db").unlink()
     assert not service.start()
