@@ -4,7 +4,7 @@ install_debian_packages() {
   command -v apt-get >/dev/null || return 0
   local program missing=()
   for program in mosquitto:mosquitto chromium-headless-shell:chromium-headless-shell ip:iproute2 promtool:prometheus node:nodejs npm:npm \
-    haproxy:haproxy pgbouncer:pgbouncer mosquitto_sub:mosquitto-clients; do
+    haproxy:haproxy nginx:nginx-light pgbouncer:pgbouncer mosquitto_sub:mosquitto-clients; do
     command -v "${program%%:*}" >/dev/null || [ -x "/usr/sbin/${program%%:*}" ] || missing+=("${program##*:}")
   done
   ls /usr/lib/postgresql/*/bin/initdb >/dev/null 2>&1 || missing+=(postgresql)

@@ -19,6 +19,7 @@ from bench.load import measure_load
 from bench.open_load import DECISIONS, PATIENCE_S, REFUSALS, Outcome, Stream, StreamResult, run_open_load
 from bench.overload_chart import draw
 from bench.postgres import Unavailable, postgres
+from bench.proxies import program_of
 from bench.release import unpack
 from bench.result import Options, Result, Row
 from nodes.util.process import allow_open_files
@@ -111,6 +112,13 @@ class _Benchmark:
     def retries(self) -> None:
         self._curve("node, retries", targets.plain_node, FURTHER_LOADS, retry_after_s=_RETRY_AFTER_S)
 
+    def proxy(self) -> None:
+        if program_of("haproxy") is None:
+            self.notes.append("the proxy is left out: haproxy is not installed")
+            return
+        self._curve("node, HAProxy", targets.node_behind_haproxy, FURTHER_LOADS, aim=" (aim 0.8)")
+        self._curve("node, HAProxy, retries", targets.node_behind_haproxy, FURTHER_LOADS, retry_after_s=_RETRY_AFTER_S)
+
     def keys(self) -> None:
         self._curve("node, keys", targets.node_with_keys, FURTHER_LOADS)
 
@@ -177,6 +185,7 @@ _CASES = {
     "node": _Benchmark.node,
     "baselines": _Benchmark.baselines,
     "retries": _Benchmark.retries,
+    "proxy": _Benchmark.proxy,
     "keys": _Benchmark.keys,
     "standby": _Benchmark.standby,
     "refusal": _Benchmark.refusal,
@@ -211,7 +220,7 @@ def _measure_phase(target: targets.Target, per_s: float, duration_s: float, retr
         Stream(target.crowd, per_s, CONNECTIONS, retry_after_s),
         Stream(target.other_point, _OTHER_PER_S, _OTHER_CONNECTIONS, retry_after_s),
     ]
-    crowd, other_point = uvloop.run(run_open_load(server.port, streams, duration_s, read_clocks))
+    crowd, other_point = uvloop.run(run_open_load((target.proxy or server).port, streams, duration_s, read_clocks))
     wall_s, loop_s, generator_s = (after - before for before, after in zip(*edges, strict=True))
     return _Phase(crowd, other_point, loop_s / wall_s, generator_s / wall_s, server.peak_memory_mb())
 

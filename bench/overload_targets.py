@@ -15,6 +15,7 @@ from bench.empty_post import empty_post
 from bench.load import MakeRequest, encode_request
 from bench.node import node
 from bench.postgres import Postgres
+from bench.proxies import haproxy
 from bench.real_network import read, wait_until
 from bench.release import ROOT
 from bench.row_lock_server import row_lock_server
@@ -48,6 +49,7 @@ class Target:
     other_point: MakeRequest
     """Requests for free windows of a second point."""
     standby: Server | None = None
+    proxy: Server | None = None
 
 
 @contextmanager
@@ -65,6 +67,13 @@ def plain_node(
         crowd = _reservations("p0", _DRIVERS, headers_of, step_ms=0)
         other_point = _reservations("p1", _OTHER_DRIVERS, headers_of, step_ms=_WINDOW_MS)
         yield Target(started.server, crowd, other_point)
+
+
+@contextmanager
+def node_behind_haproxy() -> Iterator[Target]:
+    """Start a node, and HAProxy with the shipped configuration."""
+    with plain_node(arguments=["--trusted-proxy", "127.0.0.1"]) as target, haproxy(target.server.port) as proxy:
+        yield replace(target, proxy=proxy)
 
 
 @contextmanager

@@ -15,6 +15,7 @@ from nodes.api.documentation import DESCRIPTION, add_problem_schema, add_securit
 from nodes.api.examples import add_examples
 from nodes.api.middleware.auth import AuthMiddleware, guard, permitted_roles
 from nodes.api.middleware.body_limit import BodyLimit
+from nodes.api.middleware.counted_answers import CountedAnswers
 from nodes.api.middleware.csrf import CsrfProtection
 from nodes.api.middleware.direct_calls import DirectCalls
 from nodes.api.middleware.fair_share import FairShare
@@ -35,6 +36,7 @@ from nodes.api.routes.reservations import reservations_router
 from nodes.api.routes.sessions import sessions_router
 from nodes.auth.authenticator import Authenticator
 from nodes.auth.permissions import LegacyApi
+from nodes.http_server.route_table import RouteTable
 from nodes.node import Node
 from nodes.util.fair_queue import CallerClass, Flow
 from nodes.version import VERSION
@@ -84,7 +86,7 @@ class _Application(FastAPI):
             app = app.app
         for middleware, args, kwargs in reversed(outer):
             app = middleware(app, *args, **kwargs)
-        return errors.UnexpectedErrors(app)
+        return CountedAnswers(errors.UnexpectedErrors(app), RouteTable(self.routes), self.state.metrics.answered)
 
 
 def _for_parties(create: Callable[[], ASGIApp], node: Node) -> ASGIApp:
@@ -120,6 +122,7 @@ def create_app(
         servers=[{"url": ".", "description": "the server that has sent this document"}],
         license_info={"name": "MIT", "identifier": "MIT"},
     )
+    app.state.metrics = node.metrics
     roles_of = None if authenticator is None else partial(permitted_roles, seed_contract=seed_contract)
     app.add_middleware(IgnoredParameters)  # may be innermost, because a request with a query is no direct call
     app.add_middleware(DirectCalls, routes=app.router.routes, permitted=roles_of)

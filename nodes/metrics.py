@@ -27,7 +27,7 @@ from nodes.util.long_work import let_others_run, paced
 from nodes.util.process import cpu_times
 from nodes.util.trusted_clock import TrustedClock
 
-_SECONDS = (0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1.0, 2.0, 5.0)
+_SECONDS = (0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1.0, 2.0, 5.0, 10.0, 20.0, 60.0)
 CPU_METRICS = {
     "process_cpu_seconds_total": "CPU time of the node's process, without its writer process",
     "recarga_cpu_wait_seconds_total": "Time in which the event loop was ready to run, but had no core",
@@ -112,7 +112,9 @@ class _Answers(Collector):
             answers.add_metric([operation, str(status)], sum(series[:-1]))
             by_operation[operation].append(series)
         yield answers
-        seconds = HistogramMetricFamily("recarga_answer_seconds", "Response time in seconds", labels=["operation"])
+        seconds = HistogramMetricFamily(
+            "recarga_answer_seconds", "Response time, with the wait for admission", labels=["operation"]
+        )
         for operation, all_series in by_operation.items():
             *times, sum_s = map(sum, zip(*all_series, strict=True))
             bounds = [*map(str, _SECONDS), "+Inf"]

@@ -40,3 +40,9 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: The broker refuses the {{ $labels.what }} of {{ $labels.recarga_node }}. Check its password and the access list.
+      - alert: RecargaOverloaded
+        expr: sum by (namespace, recarga_node) (rate(recarga_requests_shed_total[2m])) > 0 or max by (namespace, recarga_node) (recarga_requests_waiting) > 500
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.recarga_node }} has delayed or refused requests for 5 minutes. Check its CPU and its disk, or move points to another node."

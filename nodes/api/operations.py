@@ -21,8 +21,10 @@ from fastapi.params import Header, Path
 from fastapi.routing import APIRoute
 from starlette.routing import compile_path
 
+from nodes.actors.admission import Source
 from nodes.api.costs import Cost
 from nodes.api.documentation import IF_MATCH_HEADER, Responses, problems, success
+from nodes.http_server.route_table import RouteFacts
 from nodes.requests.principal import SIGNED_IN, Role
 
 Roles = frozenset[Role]
@@ -60,10 +62,11 @@ class Operation(APIRoute):
         """Declare the route.
 
         ``legacy_roles`` are also allowed while the legacy API is open. ``options`` are passed to ``APIRoute``,
-        except ``cost``.
+        except ``cost`` and ``facts``.
         """
         self.roles = roles
         self.cost: Cost | None = options.pop("cost", None)
+        self.facts: RouteFacts = options.pop("facts", RouteFacts(options["operation_id"]))
         self.legacy_roles = legacy_roles
         self.methods = {method}
         self.path = path
@@ -92,9 +95,10 @@ class Operations:
     ``get``, ``post``, ``put``, ``patch`` and ``delete`` each declare an operation.
     """
 
-    def __init__(self, tag: str, prefix: str = "") -> None:
+    def __init__(self, tag: str, prefix: str = "", *, is_about_points: bool = False) -> None:
         self.router = APIRouter()
         self._tag = tag
+        self._is_about_points = is_about_points
         self._prefix = prefix
         self.get = partial(self._declare, "GET")
         self.post = partial(self._declare, "POST")
@@ -115,6 +119,7 @@ class Operations:
         is_forwarded: bool = True,
         has_problems: bool = True,
         legacy_roles: Roles = frozenset(),
+        source: Source = Source.CLIENT,
         **options: Any,
     ) -> Callable[[Endpoint], Endpoint]:
         """Return the decorator that registers an endpoint as an operation.
@@ -122,6 +127,7 @@ class Operations:
         ``name`` is the ``operationId`` and the label in metrics. ``returns`` is the model of the response, or
         ``Responses``. ``slugs`` name the operation's problems, besides the problems common to all operations. ``docs``
         documents the headers, such as ``command_docs()``. A list declares its ``cost`` (``nodes.api.costs.Cost``).
+        ``source`` chooses the lane in which a request waits under overload.
         """
         docs = docs or {}
         responses: Responses = returns if isinstance(returns, dict) else success(returns, point=False)
@@ -137,6 +143,7 @@ class Operations:
             "x-roles": [] if is_open else sorted(roles),
         }
         options |= {"operation_id": name, "summary": summary, "tags": [self._tag], "responses": responses}
+        options["facts"] = RouteFacts(name, source, self._is_about_points)
 
         def add(endpoint: Endpoint) -> Endpoint:
             self.router.routes.append(

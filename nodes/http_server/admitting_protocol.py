@@ -1,17 +1,27 @@
 """The HTTP protocol of a node, which passes a request to uvicorn only when the node admits the request."""
 
 import logging
-from typing import Any
+from typing import Any, NamedTuple
 
 from nodes.actors.admission import Admission, Source
-from nodes.errors import RequestError
+from nodes.errors import Draining, RequestError
 from nodes.http_server.cross_origin import cors_headers
 from nodes.http_server.http_protocol import LimitedHttpProtocol
+from nodes.http_server.refusals import Refusals
+from nodes.http_server.route_table import OTHER, RouteTable
 from nodes.http_server.waiting_request import WAIT_KEY, enqueue, lacks_body, refusal_of
 from nodes.util.deadline_queue import left_ms
 from nodes.util.hooks import ExtensionPoint
 
 _log = logging.getLogger(__name__)
+
+
+class Reception(NamedTuple):
+    """The parts of a node that its HTTP server needs for a request that hasn't begun."""
+
+    admission: Admission
+    routes: RouteTable
+    refusals: Refusals
 
 
 class AdmittingHttpProtocol(LimitedHttpProtocol):
@@ -21,15 +31,18 @@ class AdmittingHttpProtocol(LimitedHttpProtocol):
     begun to parse them.
     """
 
-    admission: ExtensionPoint[Admission | None] = ExtensionPoint(None)
-    """The admission control of the server's node. Requests begin at once while the server has no node."""
+    reception: ExtensionPoint[Reception | None] = ExtensionPoint(None)
+    """The reception of the server's node. Requests begin at once while the server has no node."""
 
-    __slots__ = ("_awaits_body", "_timeout_ms", "_unparsed")
+    __slots__ = ("_arrived_s", "_awaits_body", "_operation", "_timeout_ms", "_unparsed")
 
     def __init__(self, *arguments: Any, **options: Any) -> None:
         super().__init__(*arguments, **options)
         self._unparsed: bytes | None = None
         """The bytes that have arrived since the connection began to wait; None while the connection doesn't wait."""
+        self._arrived_s = 0.0
+        self._operation = OTHER.operation
+        """The operation of the waiting request, as far as it is known."""
         self._timeout_ms: int | None = None
         """The timeout of the waiting request, if the request has a deadline."""
         self._awaits_body = False
@@ -44,35 +57,35 @@ class AdmittingHttpProtocol(LimitedHttpProtocol):
             if self._awaits_body:
                 self._enqueue(self._unparsed)
             return
-        admission = self.admission.current
+        reception = self.reception.current
         cycle: Any = self.cycle  # uvicorn has none before the first request
         is_serving = cycle is not None and not cycle.response_complete
-        if is_serving or admission is None or admission.try_begin():
+        if is_serving or reception is None or reception.admission.try_begin():
             LimitedHttpProtocol.data_received(self, data)
         elif self._in_head or self._in_body:
-            self._wait_without_deadline(admission, data)
+            self._wait_without_deadline(reception.admission, data)
         else:
             self._unset_keepalive_if_required()
-            self._unparsed = data
+            self._begin_wait(data)
             self._awaits_body = lacks_body(data)
             if not self._awaits_body:
                 self._enqueue(data)
 
     def _enqueue(self, data: bytes) -> None:
-        assert self.admission.current is not None
+        reception = self.reception.current
+        assert reception is not None
         self._awaits_body = False
-        self._timeout_ms = enqueue(self, data, self.admission.current, self.limits)
+        self._operation, self._timeout_ms = enqueue(self, data, reception.admission, reception.routes, self.limits)
 
     def _continue_pipeline(self) -> None:
-        admission = self.admission.current
-        if not self.pipeline or admission is None or admission.try_begin():
+        reception = self.reception.current
+        if not self.pipeline or reception is None or reception.admission.try_begin():
             super()._continue_pipeline()
         else:
-            self._wait_without_deadline(admission, b"")
+            self._wait_without_deadline(reception.admission, b"")
 
     def _wait_without_deadline(self, admission: Admission, data: bytes) -> None:
-        self._unparsed = data
-        self._timeout_ms = None
+        self._begin_wait(data)
         admission.enqueue_without_deadline(self, Source.CLIENT)
 
     def check_timeouts(self, now_s: float) -> None:
@@ -102,14 +115,40 @@ class AdmittingHttpProtocol(LimitedHttpProtocol):
 
     def refuse(self, error: RequestError) -> None:
         """Send a prepared response, which needs neither a task nor any of uvicorn's objects."""
-        request = self._end_wait()
+        request = self._unparsed or b""
         headers = self.server_state.default_headers + cors_headers(request, self.limits.allowed_origins)
         response, keeps_alive = refusal_of(request, error, headers)
-        self.transport.write(response)
-        self._awaited_s = None
-        self.on_response_complete()
-        if not keeps_alive:
-            self.transport.close()
+        if keeps_alive:
+            self._send_refusal(response)
+            self._end_wait()
+            self._awaited_s = None
+            self.on_response_complete()
+        else:
+            self._close(response)
+            self._unparsed = None
+
+    def shutdown(self) -> None:
+        """Refuse the waiting request of a stopping server. uvicorn would take the connection for idle, and close it."""
+        if self._unparsed is None:
+            super().shutdown()
+        else:
+            self.refuse(Draining("this node is stopping"))
+
+    def _send_refusal(self, response: bytes) -> None:
+        super()._send_refusal(response)
+        if (reception := self.reception.current) is None:
+            return
+        status = int(response.split(b" ", 2)[1])
+        if self._unparsed is None:
+            reception.refusals.add(OTHER.operation, status, 0.0)
+        else:
+            reception.refusals.add(self._operation, status, self.loop.time() - self._arrived_s)
+
+    def _begin_wait(self, data: bytes) -> None:
+        self._unparsed = data
+        self._arrived_s = self.loop.time()
+        self._operation = OTHER.operation
+        self._timeout_ms = None
 
     def _end_wait(self) -> bytes:
         data = self._unparsed or b""

@@ -94,7 +94,7 @@ class CoalescingTransport(asyncio.Transport):
             # Such a head needs no callback: its body follows, or else the protocol sends it when the response is complete.
             if not (held.startswith(b"HTTP/1.1 ") and b"\r\ncontent-length: " in held):
                 self._call_soon(self._send)
-        else:
+        elif not self.is_closing():
             held = self._held
             self._held = b""
             self._transport.write(held + data)
@@ -171,6 +171,7 @@ class LimitedHttpProtocol(HttpToolsProtocol):
         "_idle_s",
         "_in_body",
         "_in_head",
+        "_is_pooled",
         "_proxy",
         "_send_held",
         "_unread",
@@ -184,6 +185,8 @@ class LimitedHttpProtocol(HttpToolsProtocol):
 
         self._proxy: str | None = None
         """The peer's address, if the peer is a trusted proxy."""
+        self._is_pooled = False
+        """Whether the proxy uses the connection for several callers. While idle, it then counts for none of them."""
         self._framing_bytes = 0
         """Bytes of the present request outside the body: head, chunk sizes and trailers."""
         self._awaited_s: float | None = None
@@ -335,11 +338,18 @@ class LimitedHttpProtocol(HttpToolsProtocol):
     def _count_for_caller(self, caller: str) -> None:
         """Attribute the request, and the proxy's connection until the next request, to the address ``caller``."""
         self.scope["client"] = caller, 0
-        if self.address is not None and self.address != address_name(caller):
-            self.connection_counter.remove(self.address)
-            self.address, fits = self.connection_counter.add((caller, 0))
-            if not fits:
-                self._close(_TOO_MANY)
+        if not self._is_pooled:
+            self._is_pooled = self.cycle is not None and self.address != address_name(caller)
+        if not self._count_for(caller):
+            self._close(_TOO_MANY)
+
+    def _count_for(self, host: str) -> bool:
+        """Count the connection for another address, and return whether the connection is within the limits."""
+        if self.address is None or self.address == address_name(host):
+            return True
+        self.connection_counter.remove(self.address)
+        self.address, fits = self.connection_counter.add((host, 0))
+        return fits
 
     def on_body(self, body: bytes) -> None:
         """Pass a piece of the body to the application. The piece doesn't count towards ``head_bytes_max``."""
@@ -362,6 +372,8 @@ class LimitedHttpProtocol(HttpToolsProtocol):
         In the usual case the base method only sets a timer for keep-alive, which ``check_timeouts`` replaces.
         """
         self._send_held()  # the head alone, after HEAD; and the next response is joined again
+        if self._is_pooled and self._proxy is not None:
+            self._count_for(self._proxy)
         if self.pipeline or self.flow.read_paused:
             self._continue_pipeline()
         else:
@@ -394,9 +406,13 @@ class LimitedHttpProtocol(HttpToolsProtocol):
     def _close(self, answer: bytes) -> None:
         """Close the connection, after sending ``answer`` unless the client would match it to another request."""
         if not self.transport.is_closing():
-            if self._may_answer():
-                self.transport.write(answer)
+            if answer and self._may_answer():
+                self._send_refusal(answer)
             self.transport.close()
+
+    def _send_refusal(self, response: bytes) -> None:
+        """Send a response that the application hasn't made. A node's protocol also counts and logs the response."""
+        self.transport.write(response)
 
     def _may_answer(self) -> bool:
         """Whether the client would take a response written now for the response to the present request."""

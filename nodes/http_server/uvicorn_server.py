@@ -15,10 +15,9 @@ import uvicorn
 from starlette.types import ASGIApp, Message, Receive, Scope, Send
 from uvicorn.config import create_ssl_context
 
-from nodes.actors.admission import Admission
 from nodes.config import Limits
 from nodes.errors import ConfigError
-from nodes.http_server.admitting_protocol import AdmittingHttpProtocol
+from nodes.http_server.admitting_protocol import AdmittingHttpProtocol, Reception
 from nodes.http_server.cross_origin import CrossOrigin
 from nodes.http_server.http_protocol import LimitedHttpProtocol, close_idle_connections
 from nodes.http_server.listener import Listener
@@ -84,17 +83,17 @@ def uvicorn_config(
     tls: tuple[Path, Path] | None = None,
     *,
     has_websockets: bool = False,
-    admission: ExtensionPoint[Admission | None] | None = None,
+    reception: ExtensionPoint[Reception | None] | None = None,
 ) -> uvicorn.Config:
     """Return uvicorn's configuration.
 
-    ``has_websockets`` says that the application also serves WebSockets. ``admission`` gets the admission control of the
+    ``has_websockets`` says that the application also serves WebSockets. ``reception`` gets the reception of the
     server's node, which a standby builds long after it has begun to listen.
     """
     cert, key = tls or (None, None)
     protocol = AdmittingHttpProtocol.with_limits(limits)
-    if admission is not None:
-        protocol.admission = admission
+    if reception is not None:
+        protocol.reception = reception
     if limits.allowed_origins:
         app = CrossOrigin(app, limits.allowed_origins)
     return uvicorn.Config(
@@ -115,7 +114,8 @@ def uvicorn_config(
         access_log=False,
         log_level="warning",
         server_header=False,
-        timeout_keep_alive=60,
+        timeout_keep_alive=60,  # a proxy must give up its idle connections sooner
+        backlog=max(limits.connections_max, socket.SOMAXCONN),  # a full backlog drops a proxy's health checks too
         ssl_certfile=cert,
         ssl_keyfile=key,
     )

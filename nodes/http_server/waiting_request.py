@@ -5,13 +5,17 @@ Parsing a request into uvicorn's objects, and keeping these objects, would doubl
 
 import re
 from functools import lru_cache
+from urllib.parse import unquote
 
 import httptools
+from starlette.types import Scope
 from uvicorn.protocols.http.httptools_impl import STATUS_LINE
 
 from nodes.actors.admission import Admission, Source
 from nodes.config import Limits
-from nodes.errors import RequestError
+from nodes.domain.ids import POINT_ID_PATTERN
+from nodes.errors import Draining, RequestError
+from nodes.http_server.route_table import OTHER, RouteTable
 from nodes.responses.problems import error_answer
 from nodes.util.deadline_queue import Waiter
 
@@ -23,35 +27,48 @@ TIMEOUT_MS_MIN = 1_000
 Shorter timeouts are raised to this value, because a busy machine needs some time. Forwarded requests keep the client's
 remaining time, which may be less.
 """
-_PROBES = (b"/v1/ping", b"/healthz", b"/readyz", b"/availablez", b"/metrics")
+_READING_METHODS = ("GET", "HEAD", "OPTIONS")
 _TIMEOUT = re.compile(rb"\nrecarga-timeout-ms:[ \t]*([0-9]{1,9})[ \t]*(?:\r|$)")
 _HAS_BODY = re.compile(rb"\ncontent-length:[ \t]*[1-9]")
-_POINT_IN_PATH = re.compile(rb"/v1/(?:points|reservations|sessions)/([a-z0-9-]{1,32}\.[a-z0-9-]{1,64})")
-_POINT_IN_BODY = re.compile(rb'"point_id"\s*:\s*"([a-z0-9.-]{1,97})"')
+_PLACE = re.compile(POINT_ID_PATTERN.strip("^$"))
+_PLACE_IN_BODY = re.compile(rf'"(?:point|site)_id"\s*:\s*"({_PLACE.pattern})"'.encode())
 _SEARCHED_BYTES_MAX = 16_384
 
 
-def enqueue(waiter: Waiter, data: bytes, admission: Admission, limits: Limits) -> int:
-    """Put the request that begins with ``data`` into its lane, and return the request's timeout in milliseconds.
+def enqueue(waiter: Waiter, data: bytes, admission: Admission, routes: RouteTable, limits: Limits) -> tuple[str, int]:
+    """Put the request that begins with ``data`` into its lane. Returns its operation, and its timeout in milliseconds.
 
-    Source and point are read without validation, because they decide only the order.
+    Source and point are read without validation, because they decide only the order. A site counts as one point.
     """
-    head, _, body = data[:_SEARCHED_BYTES_MAX].lower().partition(b"\r\n\r\n")
-    method_and_path = head.partition(b" http/")[0]
+    head, _, body = data[:_SEARCHED_BYTES_MAX].partition(b"\r\n\r\n")
+    method, _, target = head.partition(b" HTTP/")[0].decode("latin-1").partition(" ")
+    route, id_in_path = routes.find(method, unquote(target.partition("?")[0]))
+    head = head.lower()
     is_forwarded = b"\nrecarga-forwarded-by:" in head
     asked = _TIMEOUT.search(head)
     shortest_ms = 0 if is_forwarded else TIMEOUT_MS_MIN
     timeout_ms = limits.wait_ms(None if asked is None else max(shortest_ms, int(asked[1])))
-    if method_and_path.endswith(_PROBES):
+    if route.source is Source.PROBE:
         admission.enqueue_without_deadline(waiter, Source.PROBE)
-    elif b"/ocpp/" in method_and_path:
+    elif route is OTHER and b"\nsec-websocket-key:" in head:
         admission.enqueue_without_deadline(waiter, Source.STATION)
     else:
-        source = Source.PEER if is_forwarded else Source.CLIENT
-        named = _POINT_IN_BODY.search(body) or _POINT_IN_PATH.search(method_and_path)
-        point_id = None if named is None else named[1].decode()
-        admission.enqueue(waiter, source, point_id, timeout_ms, is_change=not head.startswith(b"get "))
-    return timeout_ms
+        source = Source.PEER if is_forwarded and route.source is Source.CLIENT else route.source
+        point_id = _place_of(body, id_in_path if route.is_about_points else "")
+        admission.enqueue(waiter, source, point_id, timeout_ms, is_change=method not in _READING_METHODS)
+    return route.operation, timeout_ms
+
+
+def _place_of(body: bytes, id_in_path: str) -> str | None:
+    """Return the id of the point or site that a request names, if any."""
+    if in_body := _PLACE_IN_BODY.search(body):
+        return in_body[1].decode()
+    return in_path[0] if (in_path := _PLACE.match(id_in_path)) else None
+
+
+def waited_s(scope: Scope) -> float:
+    """Return how long a request has waited for its admission."""
+    return float(scope[WAIT_KEY][0]) if WAIT_KEY in scope else 0.0
 
 
 def lacks_body(data: bytes) -> bool:
@@ -64,7 +81,7 @@ def lacks_body(data: bytes) -> bool:
 
 def refusal_of(data: bytes, error: RequestError, default_headers: list[tuple[bytes, bytes]]) -> tuple[bytes, bool]:
     """Return the response that refuses the request in ``data``, and whether the connection can take further requests."""
-    keeps_alive = _Framing().is_one_persistent_request(data)
+    keeps_alive = not isinstance(error, Draining) and _Framing().is_one_persistent_request(data)
     kind: type = type(error)
     head, body = _encoded(kind, str(error), tuple(default_headers), keeps_alive=keeps_alive)
     return head if data.startswith(b"HEAD ") else head + body, keeps_alive

@@ -5,6 +5,7 @@ from typing import Annotated
 from fastapi import APIRouter, Depends, Response
 from fastapi import Request as HttpRequest
 
+from nodes.actors.admission import Source
 from nodes.api.costs import trip_cost_ms
 from nodes.api.documentation import WINDOW_PROBLEMS, command_docs, listed, query_docs, success
 from nodes.api.middleware.caller import check_node, driver_of, driver_who
@@ -106,6 +107,7 @@ def trips_router(handler: RequestHandler) -> APIRouter:
         "trip-pending",
         "trip-over",
         docs=command_docs(),
+        source=Source.BOOKED,
     )
     async def cancel_trip(
         trip_id: TripPath,

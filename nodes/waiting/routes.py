@@ -8,6 +8,7 @@ from typing import Annotated
 from fastapi import APIRouter, Path, Query, Response
 from fastapi import Request as HttpRequest
 
+from nodes.actors.admission import Source
 from nodes.api.documentation import command_docs, listed, query_docs
 from nodes.api.middleware.caller import caller_of, driver_of, driver_who
 from nodes.api.operations import DRIVERS, OPERATORS, Operations
@@ -132,6 +133,7 @@ def waiting_router(handler: RequestHandler, entries: Entries) -> APIRouter:
         "unknown-entry",
         "entry-booked",
         docs=query_docs(),
+        source=Source.BOOKED,
     )
     async def leave_line(
         entry_id: _EntryPath, http: HttpRequest, driver_id: WhoseQuery = None, _by: ByQuery = None

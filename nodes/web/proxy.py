@@ -151,6 +151,8 @@ class _StreamedResponse(StreamingResponse):
 
 async def _chunks(response: aiohttp.ClientResponse) -> AsyncGenerator[bytes, None]:
     try:
+        if _is_short_refusal(response):  # ``Upstream`` has emptied its stream already
+            yield await response.read()
         async for chunk in response.content.iter_any():
             yield chunk
     except (aiohttp.ClientError, TimeoutError):
@@ -392,9 +394,13 @@ def _reason(error: Exception) -> str:
     return redacted(str(error)[:500]) or type(error).__name__
 
 
+def _is_short_refusal(response: aiohttp.ClientResponse) -> bool:
+    return response.status == 503 and (response.content_length or _SMALL_BYTES) < _SMALL_BYTES
+
+
 async def _is_for_other_node(response: aiohttp.ClientResponse) -> bool:
     """Whether a node refuses all requests at present. The response is then read, and can still be passed on."""
-    if response.status != 503 or (response.content_length or _SMALL_BYTES) >= _SMALL_BYTES:
+    if not _is_short_refusal(response):
         return False
     try:
         kind = _member(await response.read(), "type")

@@ -33,8 +33,12 @@ _ROWS_AT_ONCE = 1_000
 _PROXY_DEFAULTS = """\
 global
   nbthread 1
+  tune.pool-low-fd-ratio 100
+  tune.pool-high-fd-ratio 100
 defaults
   mode http
+  http-reuse always
+  default-server pool-purge-delay 2s
   option httpchk GET /readyz
   option redispatch
   default-server check inter 200ms fall 2 rise 1 on-marked-down shutdown-sessions

@@ -109,6 +109,8 @@ def test_alerts_fire_for_the_nodes_in_trouble_only(tmp_path: Path) -> None:
         "waiting": {"recarga_standby": ["1x30", "1x30"]},
         "gone": {"recarga_standby": ["0x5 stale", "1x5 stale"], "up": ["1x5 stale", "1x5 stale"]},
         "flapping": {"recarga_epoch": ["1+1x30"]},
+        "overloaded": {"recarga_requests_shed_total": ["0+60x30"]},
+        "burst": {"recarga_requests_shed_total": ["0x28 900x2"], "recarga_requests_waiting": ["0x28 900x2"]},
         "full": {"recarga_disk_free_bytes": ["9x30"]},
         "refused": {"recarga_broker_refused": ["1x30"]},
     }.items():
@@ -125,6 +127,7 @@ def test_alerts_fire_for_the_nodes_in_trouble_only(tmp_path: Path) -> None:
         "waiting": "RecargaNodeNotServing",
         "gone": "RecargaNodeNotServing",
         "flapping": "RecargaFrequentTakeovers",
+        "overloaded": "RecargaOverloaded",
         "full": "RecargaDiskAlmostFull",
         "refused": "RecargaBrokerRefuses",
     }

@@ -10,6 +10,7 @@ import time
 
 from starlette.types import ASGIApp, Message, Receive, Scope, Send
 
+from nodes.http_server.waiting_request import waited_s
 from nodes.util.logs import RequestContext, logged_path, request_context
 
 REQUEST_HEADER = "X-Request-Id"
@@ -38,7 +39,7 @@ class RequestLog:
             return
         in_flight = _context_of(scope)
         status = 0
-        started_s = time.perf_counter()
+        started_s = time.perf_counter() - waited_s(scope)
 
         async def send_with_id(message: Message) -> None:
             nonlocal status

@@ -4,6 +4,7 @@ import orjson
 from fastapi import APIRouter, Response
 from fastapi import Request as HttpRequest
 
+from nodes.actors.admission import Source
 from nodes.api.documentation import success
 from nodes.api.middleware.caller import check_token_for
 from nodes.api.operations import EVERYBODY, NODES, OPERATORS, Operations
@@ -33,7 +34,15 @@ def health_router(handler: RequestHandler) -> APIRouter:
             body["is_large"] = True
         return Response(orjson.dumps(body), code, media_type="application/json")
 
-    @api.get("/healthz", "isAlive", "Check that the node runs", EVERYBODY, HealthAnswer, has_problems=False)
+    @api.get(
+        "/healthz",
+        "isAlive",
+        "Check that the node runs",
+        EVERYBODY,
+        HealthAnswer,
+        has_problems=False,
+        source=Source.PROBE,
+    )
     async def is_alive() -> Response:
         """Returns 200 while the process responds, even without a connection to the broker, which reservations don't
         need.
@@ -53,6 +62,7 @@ def health_router(handler: RequestHandler) -> APIRouter:
             point=False,
         ),
         has_problems=False,
+        source=Source.PROBE,
     )
     async def is_ready() -> Response:
         """Returns 503 if the node is stopping, has a failed or locked database, or must not serve (the log says why)."""
@@ -75,6 +85,7 @@ def health_router(handler: RequestHandler) -> APIRouter:
         is_forwarded=False,
         response_class=Response,
         cost="points",
+        source=Source.PROBE,
     )
     async def get_metrics(http: HttpRequest, asked: OnlyThisNode = None) -> Response:
         """All metrics of the node in Prometheus' text format."""

@@ -1,15 +1,17 @@
 """``/v1/nodes``, ``/v1/ping`` and ``/v1/events``: the nodes of the cluster, and the event stream."""
 
 import asyncio
-from collections.abc import AsyncIterator, Callable
+from collections.abc import AsyncGenerator, AsyncIterator, Callable
 from contextlib import aclosing, suppress
 from typing import Annotated
 
 from fastapi import APIRouter, Depends, Header, Path, Query, Response
 from fastapi import Request as HttpRequest
-from fastapi.sse import EventSourceResponse, ServerSentEvent
+from fastapi.sse import format_sse_event
 
+from nodes.actors.admission import Source
 from nodes.api.documentation import EPOCH_HEADER, FORWARDED_HEADER
+from nodes.api.event_response import STREAM_RESPONSES, EventResponse
 from nodes.api.middleware.caller import check_node, check_token_for, driver_of, identity_of
 from nodes.api.node_list import known_nodes
 from nodes.api.operations import ANY_TOKEN, NODES, OPERATORS, Operations
@@ -103,6 +105,7 @@ def network_router(handler: RequestHandler) -> APIRouter:
         "body-too-large",
         docs={"parameters": [FORWARDED_HEADER, EPOCH_HEADER]},
         is_forwarded=False,
+        source=Source.PROBE,
     )
     async def ping(body: PingBody, http: HttpRequest) -> Response:
         """Exchanges both nodes' knowledge about the states of all nodes.
@@ -162,9 +165,9 @@ def network_router(handler: RequestHandler) -> APIRouter:
         "watchEvents",
         "Stream events (server-sent events)",
         ANY_TOKEN,
-        {},
+        STREAM_RESPONSES,
         is_forwarded=False,
-        response_class=EventSourceResponse,
+        response_class=Response,
     )
     async def watch_events(
         http: HttpRequest,
@@ -180,7 +183,7 @@ def network_router(handler: RequestHandler) -> APIRouter:
         last_event_id: Annotated[
             str | None, Header(description="id of the last event received; browsers send it when they reconnect")
         ] = None,
-    ) -> AsyncIterator[ServerSentEvent]:
+    ) -> Response:
         """Streams this node's durable events, with an id such as `server1:17` (17 is the event's `ver`), and other
         nodes' events from gossip. Events contain no names and no cards. Only a trip's driver and the node's operators
         are told which trip an event is about. In a large network, name the `points`: else this node has to read all
@@ -195,14 +198,23 @@ def network_router(handler: RequestHandler) -> APIRouter:
         identity = identity_of(http)
         reader = None if identity is None else identity.principal
         reading = read_events(node.actor, node.store, reader, after, _while_signed_in(handler, http, next_item))
-        with suppress(StoreUnreadable):  # the status is sent by now: the stream ends, and its client resumes it
-            async with aclosing(reading) as items:
-                async for item in items:
-                    is_wanted = point_id in (None, item.subject) and node_id in (None, item.node) and interest.has(item)
-                    if is_wanted or item.type == EVENTS_MISSED:
-                        yield ServerSentEvent(event=item.type, id=item.id, raw_data=item.data.decode())
+
+        def is_wanted(item: StreamItem) -> bool:
+            return point_id in (None, item.subject) and node_id in (None, item.node) and interest.has(item)
+
+        return EventResponse(_encoded(reading, is_wanted))
 
     return api.router
+
+
+async def _encoded(
+    items: AsyncGenerator[StreamItem, None], is_wanted: Callable[[StreamItem], bool]
+) -> AsyncGenerator[bytes, None]:
+    with suppress(StoreUnreadable):  # the status is sent by now: the stream ends, and its client resumes it
+        async with aclosing(items):
+            async for item in items:
+                if is_wanted(item) or item.type == EVENTS_MISSED:
+                    yield format_sse_event(event=item.type, id=item.id, data_str=item.data.decode())
 
 
 def _share(http: HttpRequest, limits: Limits, is_rival: Callable[[str], bool]) -> tuple[str | None, int]:

@@ -3,10 +3,11 @@
 from collections.abc import Awaitable, Callable
 
 from nodes.actors.admission import Source
+from nodes.domain.commands import Cancel, Meter, Stop
 from nodes.domain.frozen import replaced
 from nodes.errors import RequestError
 from nodes.node import Node
-from nodes.requests.request import Ping, Request, is_query
+from nodes.requests.request import CancelTrip, FollowPower, LeaveLine, Ping, Request, is_query
 from nodes.responses.answer import Answer, Timing
 from nodes.responses.problems import error_answer
 from nodes.util.deadline_queue import AwaitedTurn, left_ms
@@ -61,6 +62,8 @@ class AdmittingAdapter:
             self._admission.enqueue_without_deadline(turn, Source.PROBE)
             return turn
         source = Source.CLIENT if forwarded_by is None else Source.PEER
+        if isinstance(request.action, Meter | FollowPower | Stop | Cancel | CancelTrip | LeaveLine):
+            source = Source.BOOKED
         point_id = request.point_id if "." in request.point_id else None
         self._admission.enqueue(turn, source, point_id, timeout_ms, is_change=not is_query(request.action))
         return turn

@@ -2,6 +2,7 @@
 
 import asyncio
 import socket
+from concurrent.futures import ThreadPoolExecutor
 from itertools import pairwise
 from random import Random
 from types import SimpleNamespace
@@ -10,12 +11,18 @@ import orjson
 import pytest
 from fastapi import Request
 
-from nodes.actors.admission import Admission
+from nodes.actors.admission import Admission, Source
 from nodes.api.request_handler import read_headers
+from nodes.application import create_app
 from nodes.config import Limits, NodeConfig
+from nodes.http_server.admitting_protocol import Reception
+from nodes.http_server.refusals import Refusals
+from nodes.http_server.route_table import RouteTable
 from nodes.http_server.uvicorn_server import HttpServer, listen, uvicorn_config
+from nodes.http_server.waiting_request import enqueue
 from nodes.util.clocks import LiveClock
 from nodes.util.hooks import ExtensionPoint
+from tests.nodes.running import running_node
 from tests.support.waiting import until
 
 BODY = b'{"driver_id": "ana", "point_id": "a.p1"}'
@@ -27,12 +34,23 @@ def post(*headers):
     return b"\r\n".join([b"POST /v1/reservations HTTP/1.1", b"content-length: %d" % len(BODY), *headers, b"", BODY])
 
 
+@pytest.fixture(scope="module")
+def routes(tmp_path_factory):
+    async def of_a_node():
+        async with running_node(tmp_path_factory.mktemp("routes")) as client:
+            return RouteTable(create_app(client.node).routes, "/charging")
+
+    with ThreadPoolExecutor() as thread:
+        return thread.submit(asyncio.run, of_a_node()).result()
+
+
 @pytest.fixture
-async def site():
+async def site(routes):
     """A server whose points have a backlog, and at which one request may wait for a point."""
-    site = SimpleNamespace(has_backlog=True, served=[])
+    site = SimpleNamespace(has_backlog=True, served=[], counted=[])
     limits = Limits(mailbox_capacity=1, allowed_origins=("https://app.test",))
     site.admission = Admission(NodeConfig("a", limits=limits), LiveClock(), lambda: site.has_backlog)
+    reception = Reception(site.admission, routes, Refusals(lambda *answer: site.counted.append(answer[:2])))
     writers = []
 
     async def app(scope, receive, send):
@@ -49,7 +67,7 @@ async def site():
     site.send = send
     with listen("127.0.0.1", 0) as listener:
         site.address = listener.getsockname()
-        site.server = HttpServer(uvicorn_config(app, "127.0.0.1", 0, limits, admission=ExtensionPoint(site.admission)))
+        site.server = HttpServer(uvicorn_config(app, "127.0.0.1", 0, limits, reception=ExtensionPoint(reception)))
         serving = asyncio.create_task(site.server.serve([listener]))
         await site.server.listening.wait()
         yield site
@@ -171,3 +189,38 @@ async def test_a_head_without_its_body_is_refused_in_the_end_and_an_idle_connect
         connection.check_timeouts(asyncio.get_running_loop().time() + 1_000)
     assert idle.is_gone()
     assert sorted([(await reader.read())[:12] for reader in readers]) == [b"", b"HTTP/1.1 503"]
+
+
+async def test_a_stopping_server_answers_the_waiting_request_and_every_refusal_is_counted(site):
+    too_long, _ = await site.send(b"GET /?%s HTTP/1.1\r\n\r\n" % (b"a" * (Limits().query_bytes_max + 1)))
+    await head_of(too_long)
+    reader, _ = await site.send(post(b"Recarga-Timeout-Ms: 50000"))
+    await until(lambda: site.admission.waiting)
+    site.server.stop()
+    assert b"retry-after: 1\r\nconnection: close" in await head_of(reader)
+    assert orjson.loads(await reader.read())["type"].endswith(":draining")
+    assert site.counted == [("other", 414), ("reserve", 503)]
+
+
+@pytest.mark.parametrize(
+    ("line", "body", "lane"),
+    [
+        ("POST /v1/reservations", '{"point_id": null, "site_id": "a.mall"}', (Source.CLIENT, "a.mall", True)),
+        ("POST /charging/v1/sessions/a.p1.s1-2/meter", "{}", (Source.BOOKED, "a.p1", True)),
+        ("POST /v1/sessions/a%2Ep1.s1-2/stop", "", (Source.BOOKED, "a.p1", True)),
+        ("DELETE /v1/reservations/a.p1.r1-2?driver_id=ana", "", (Source.BOOKED, "a.p1", True)),
+        ("HEAD /v1/points", "", (Source.CLIENT, None, False)),
+        ("OPTIONS /v1/reservations/a.p1.r1-2", "", (Source.CLIENT, None, False)),
+        ("GET /v1/points?text=/readyz", "", (Source.CLIENT, None, False)),
+        ("GET /metrics?node=a", "", Source.PROBE),
+        ("GET /availablez", "", Source.PROBE),
+    ],
+)
+def test_the_route_chooses_the_lane(routes, line, body, lane):
+    chosen = []
+    admission = SimpleNamespace(
+        enqueue=lambda _waiter, source, point, _timeout, is_change: chosen.append((source, point, is_change)),
+        enqueue_without_deadline=lambda _waiter, source: chosen.append(source),
+    )
+    enqueue(None, f"{line} HTTP/1.1\r\n\r\n{body}".encode(), admission, routes, Limits())
+    assert chosen == [lane]
