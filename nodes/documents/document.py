@@ -3,9 +3,9 @@
 import json
 import os
 from collections.abc import Callable, Iterable
-from pathlib import Path as FilePath
 from typing import Any
 
+from nodes.documents.opened_files import open_file
 from nodes.documents.parsing import Lines, Mark, Positions, fail, json_flaw, parse_json, parse_yaml
 from nodes.documents.problems import DocumentError, Path, Plain, Problem, dotted, one_line
 from nodes.documents.validation import Model, check
@@ -104,7 +104,7 @@ def read_document(path: str | os.PathLike[str]) -> Document:
     """
     name = os.fspath(path)
     try:
-        with FilePath(name).open("rb") as file:
+        with open_file(name) as file:
             content = file.read(MAX_BYTES + 1)
     except OSError as error:
         fail(name, f"cannot be read: {error.strerror or error}")

@@ -112,9 +112,10 @@ def suggestion(word: object, known: Iterable[str]) -> str:
 
 
 def one_line(message: str) -> str:
-    """Return the message without line breaks, cut if very long."""
+    """Return the message without line breaks. A very long message loses its middle, because advice comes last."""
     flat = " ".join(message.split())
-    return flat if len(flat) <= _MAX_MESSAGE_CHARS else flat[:_MAX_MESSAGE_CHARS] + "…"
+    half = _MAX_MESSAGE_CHARS // 2
+    return flat if len(flat) <= _MAX_MESSAGE_CHARS else f"{flat[:half]}…{flat[-half:]}"
 
 
 def without_comma(number: str) -> str:

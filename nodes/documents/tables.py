@@ -14,9 +14,9 @@ from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from functools import lru_cache
 from itertools import islice
-from pathlib import Path as FilePath
 from typing import NamedTuple, NoReturn, Self
 
+from nodes.documents.opened_files import open_file
 from nodes.documents.problems import WHOLE_DOCUMENT, DocumentError, Problem, one_line
 from nodes.documents.table_cells import (
     DateOrder,
@@ -215,7 +215,7 @@ def read_content(name: str, max_bytes: int | None = None) -> bytes:
     """Return the bytes of a file, unpacked if gzip; by default at most 512 MB. Raises ``DocumentError``."""
     max_bytes = max_bytes or MAX_TABLE_BYTES
     try:
-        with FilePath(name).open("rb") as file:
+        with open_file(name) as file:
             packed = file.read(2) == b"\x1f\x8b"
             file.seek(0)
             content = (gzip.GzipFile(fileobj=file) if packed else file).read(max_bytes + 1)

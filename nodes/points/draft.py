@@ -87,6 +87,7 @@ ALIASES: dict[str, Connector] = {
     "COMBO1": Connector.IEC_62196_T1_COMBO,
     "NACS": Connector.SAE_J3400,
     "J3400": Connector.SAE_J3400,
+    "TESLA": Connector.SAE_J3400,
 }
 """Other names of connectors, in capitals and digits only. ``CCS`` is left out, because it is ambiguous."""
 
@@ -145,6 +146,8 @@ class Draft:
     """Whether the point comes from a public register, whose unusable entries are left out."""
     given_id: Plain = None
     """The id in another format, before its conversion to a slug."""
+    id_made_from: tuple[object, int] | None = None
+    """The station and the point's number, if the file doesn't give the point's id itself."""
     tariff: tuple[str, Plain, Path] | None = None
     """The tariff that represents the point's price from another format: a proposed name, the data, and the path."""
     tariff_name: str | None = None

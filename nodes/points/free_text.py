@@ -56,7 +56,8 @@ def connectors_in(text: str, combo: Combo | None = None) -> tuple[Connector, ...
 
 
 def _connector(part: str, combo: Combo | None) -> Connector | None:
-    if (known := connector_from(part)) is not None:
+    # Tesla's plug differs by country, so any connector that is named beside it goes first.
+    if (known := connector_from(part)) is not None and simplified(part) != "tesla":
         return known
     text = part.lower().replace("-", " ").replace("_", " ")
     for pattern, connector in _PATTERNS:

@@ -95,6 +95,7 @@ def read_own_table(
             slug = slug_from(str(station.id))
             seen[slug] = seen.get(slug, 0) + 1
             station.id = slug if seen[slug] == 1 else f"{slug}-{seen[slug]}"
+            station.has_own_id = False
         yield from drafts_of(document, station, context)
 
 
@@ -287,6 +288,11 @@ class _Reader:
                 f"CCS is taken for {known[0]}, as is usual at these coordinates",
                 self._text(row, "id") or self._text(row, "name"),
             )
+        if "tesla" in text.lower() and known in ((), (Connector.SAE_J3400,)):
+            known = (Connector.SAE_J3400,)
+            if lat is not None and lon is not None and combo_at(lat, lon) is Connector.IEC_62196_T2_COMBO:
+                note = "Tesla is taken for NACS, but usually means CCS2 or Type 2 at these coordinates"
+                self._notes.add(note, self._table.place(row.line))
         if not known:
             self._fault(row, "connector", f"expected a connector such as Type 2 or CCS2, found {found(text)}")
         return known[0] if known else None

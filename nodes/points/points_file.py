@@ -19,6 +19,7 @@ from nodes.domain.point import Connector, PointSpec
 from nodes.points.context import UNUSABLE, Context
 from nodes.points.draft import DEFAULTS_KEY, USUAL_POWER_W_MIN, Draft, connector_from, defaults_of
 from nodes.points.geojson import FEATURES_KEY, read_geojson
+from nodes.points.made_up_ids import separate_ids
 from nodes.points.native import POINTS_KEY, SITES_KEY, EntryModel, read_native
 from nodes.points.ocpi import LOCATION_KEYS, is_location, read_ocpi
 from nodes.points.open_charge_map import is_open_charge_map, read_open_charge_map
@@ -122,6 +123,7 @@ def _read(source: Source, context: Context) -> PointsFile:
         advice = NEAR_ADVICE.format(file=FilePath(document.path).name)
         message = f"expected at most {MAX_POINTS:,} points, found {count:,}; a node owns no more, so divide the file, or {advice}"
         raise document.error((), message)
+    separate_ids(drafts, context.notes)
     lacking: dict[str, list[Draft]] = {}
     for draft in drafts:
         tariffs.give(draft, defaults)
@@ -136,6 +138,9 @@ def _read(source: Source, context: Context) -> PointsFile:
     company = _company(own, problems)
     if problems:
         raise DocumentError(problems)
+    if not entries and kind != "Recarga":  # `points: []` says that there are none
+        reasons = context.notes.texts() + ([] if source.near is None else ["check near"])
+        raise document.error((), "; ".join(["expected a charging point, found none", *reasons]))
     unusual = (
         power_warning({entry.slug: entry.spec.max_power_w for entry in entries}),
         _connector_warning(entries),
@@ -213,7 +218,8 @@ def _complete(draft: Draft, lacking: dict[str, list[Draft]], context: Context) -
         draft.fields["connector"] = known.value
     name = str(draft.fields.get("id"))
     if draft.is_public and given is None:
-        context.notes.add("points without a connector are left out", name)
+        advice = DEFAULTS_ADVICE.format(file=FilePath(draft.document.path).name, key="connector")
+        context.notes.add(f"points without a connector are left out; {advice}", name)
         return False
     if draft.usual is None and not draft.missing:
         return True

@@ -102,6 +102,7 @@ def _french(cells: Cells) -> Station:
     """Read a row of https://schema.data.gouv.fr/etalab/schema-irve-statique: a charging point."""
     lon, lat = degrees_in(cells.text("coordonneesXY")) or (None, None)
     has = [connector for column, connector in _FRENCH_SOCKETS.items() if cells.text(column).lower() in _YES]
+    lacks_columns = all(cells.index(column) is None for column in _FRENCH_SOCKETS)
     power_w = _watts(cells.number("puissance_nominale"))
     is_free = cells.text("gratuit").lower() in _YES
     own = cells.text("id_pdc_itinerance")
@@ -111,7 +112,7 @@ def _french(cells: Cells) -> Station:
         cells.text("nom_station") or cells.text("nom_enseigne"),
         cells.number("consolidated_latitude") or lat,
         cells.number("consolidated_longitude") or lon,
-        [Plug(has[0], power_w)] if has else [],
+        [Plug(next(iter(has), None), power_w)] if has or lacks_columns else [],
         address=cells.text("adresse_station"),
         price=price_in("free" if is_free else cells.text("tarification")),
         currency="EUR",
@@ -172,6 +173,8 @@ def _american(cells: Cells) -> Station | None:
         known = next((kind for kind in (_AMERICAN_AC if usual_w else _AMERICAN_DC) if kind[0] in types), None)
         if count is not None and count >= 1 and known is not None:
             plugs.append(Plug(known[1], power_in(cells.text(known[2])) or usual_w, int(count)))
+        elif count is not None and count >= 1 and cells.index("EV Connector Types") is None:
+            plugs.append(Plug(None, usual_w, int(count)))
     currency = "CAD" if cells.text("Country") == "CA" else "USD"
     street = cells.text("Street Address")
     town = cells.text("City")

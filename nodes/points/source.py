@@ -1,6 +1,7 @@
 """Opens a points file: YAML, JSON, a table, or a small YAML file that names another file and adds to it."""
 
 import os
+from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from pathlib import Path as FilePath
 from typing import Annotated, Literal
@@ -8,6 +9,7 @@ from typing import Annotated, Literal
 from pydantic import BaseModel, ConfigDict, Field
 
 from nodes.documents import Document, DocumentError, Plain, Problem, read_document
+from nodes.documents.opened_files import open_file, recorded_files
 from nodes.documents.table_json import JsonTable, is_json, lists_in, read_records
 from nodes.documents.tables import Table, read_content, read_table
 from nodes.documents.validation import value_at
@@ -145,11 +147,12 @@ def _table(document: TableDocument, adds: Document | None, near: Near | None, co
 
 
 def files_of(path: str | os.PathLike[str]) -> list[str]:
-    """Return the path of a points file, and the path of the referenced file, if any."""
-    name = os.fspath(path)
-    root = None if name.lower().endswith(_TABLE_SUFFIXES + _WORKBOOK_SUFFIXES) else _open(name).data
-    inner = root.get(FILE_KEY) if isinstance(root, dict) and "points" not in root else None
-    return [name, str(FilePath(name).parent / inner)] if isinstance(inner, str) else [name]
+    """Return the path of a points file, and of each file that it names, as far as the files can be read."""
+    from nodes.points.points_file import read_points_file  # which imports this module
+
+    with recorded_files() as files, suppress(DocumentError):
+        read_points_file(path, assumes=True)
+    return files
 
 
 def _open(name: str) -> Document:
@@ -180,7 +183,7 @@ def _open(name: str) -> Document:
 
 def _is_workbook(name: str) -> bool:
     try:
-        with FilePath(name).open("rb") as file:
+        with open_file(name) as file:
             return is_workbook(file.read(8))
     except (OSError, ValueError):  # the other readers say why
         return False

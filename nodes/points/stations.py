@@ -7,6 +7,7 @@ from decimal import ROUND_HALF_UP
 
 from nodes.documents import Document, Path, Plain
 from nodes.domain.fields import MAX_ADDRESS_CHARS, MAX_NAME_CHARS
+from nodes.domain.ids import slug_from
 from nodes.domain.point import Connector
 from nodes.points.context import Context
 from nodes.points.draft import Draft
@@ -69,6 +70,8 @@ class Station:
     """The path at which each value was read, by field name. Values that aren't listed are at ``at``."""
     price_text: str = ""
     """The file's full text about the price and its currency, used to tell which dollar ``$`` means."""
+    has_own_id: bool = True
+    """False if ``id`` is made from the name."""
 
 
 def drafts_of(document: Document, station: Station, context: Context) -> Iterator[Draft]:
@@ -89,6 +92,10 @@ def _draft(document: Document, station: Station, plug: Plug, number: int, contex
     draft = Draft(document, station.at)
     suffix = f"-{number}" if number > 1 else ""
     draft.give_id(_text(station.id) + suffix, station.origins.get("id", station.at))
+    if not station.has_own_id:
+        draft.id_made_from = station.at, number
+    elif number > 1:
+        draft.id_made_from = slug_from(_text(station.id)), number
     name = _text(station.name) or _text(station.id)
     suffix = f" ({number})" if number > 1 else ""
     draft.give("name", name[: MAX_NAME_CHARS - len(suffix)] + suffix, station.origins.get("name", station.at))

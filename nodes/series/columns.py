@@ -15,6 +15,7 @@ from nodes.series.layouts import (
     FEE_WORDS,
     FILLERS,
     LAYOUTS,
+    LOAD,
     MONEY_WORDS,
     OTHER_MEDIA,
     PRICE,
@@ -202,14 +203,18 @@ class Candidates:
             return columns
         words = quantity.words | quantity.general_words
         # First drop the columns that are about something else, and then prefer those with the most exact name.
-        columns = narrowed(
-            self.numbers,
+        may_be_meant: list[Callable[[int], object]] = [
             lambda at: self.words[at].isdisjoint(_WEATHER_WORDS | OTHER_MEDIA),
             lambda at: not self._has_other_unit(at, quantity),
             lambda at: self.words[at].isdisjoint(_REACTIVE_WORDS | {"rated"}),
             lambda at: self.words[at].isdisjoint(_DIAGNOSTIC_WORDS) or self.has_unit(at, quantity),
             lambda at: self.varies(at) or self.has_unit(at, quantity) or not _ID.fullmatch(self.cells[at][0]),
             lambda at: quantity is PRICE or self.words[at].isdisjoint(MONEY_WORDS),
+        ]
+        numbers = [at for at in self.numbers if quantity is not PRICE or has_unit or not self._is_demand(at)]
+        columns = narrowed(
+            numbers,
+            *may_be_meant,
             lambda at: has_unit or self.words[at] & words or self.has_unit(at, quantity),
             lambda at: self.is_named(at, r"ac\dp"),  # the power of an inverter's phase
             lambda at: not self.words[at] & (quantity.other_words | REGISTER_WORDS),
@@ -222,16 +227,19 @@ class Candidates:
             columns = narrowed(columns, lambda at: "dc" not in self.words[at])
         if quantity is not PRICE and all(self._has_only(at, words) for at in columns):  # one amount as energy and power
             columns = narrowed(columns, lambda at: self.words[at] & {"wh", "kwh", "mwh"})
+        if not any(map(self.has_values, columns)):  # no name is fitting enough to prefer zeros
+            others = (at for at in numbers if self.has_values(at) and self.words[at].isdisjoint(quantity.other_words))
+            columns = columns + [at for at in others if all(condition(at) for condition in may_be_meant)]
 
         def telling_cells(at: int) -> int:
             """Return how many cells aren't zero; 0 for a constant column."""
             return sum(bool(cell.strip("0.,")) for cell in self.cells[at]) if self.varies(at) else 0
 
-        def rank(at: int) -> tuple[bool, bool, int]:
+        def rank(at: int) -> tuple[bool, bool, bool, int]:
             """Prefer a fitting name, and then measurements to codes, and to a day's total that each row repeats."""
             is_named_so = bool(self.words[at] & quantity.words) and self.varies(at)
             is_measured = len(set(self.cells[at])) > _CODES_MAX and 10 * _changes(self.cells[at]) > telling_cells(at)
-            return is_named_so, is_measured, telling_cells(at)
+            return self.has_values(at), is_named_so, is_measured, telling_cells(at)
 
         return sorted(columns, key=rank, reverse=True)
 
@@ -321,6 +329,18 @@ class Candidates:
     def varies(self, at: int) -> bool:
         """Whether a column has at least two different values."""
         return any(cell != self.cells[at][0] for cell in self.cells[at])
+
+    def has_values(self, at: int) -> bool:
+        """Whether a column has a number other than 0."""
+        return any(re.search("[1-9]", cell) for cell in self.cells[at])
+
+    def _is_demand(self, at: int) -> bool:
+        """Whether a column is named for the demand of power, and not for a price of energy."""
+        if self.has_unit(at, PRICE):
+            return False
+        is_named_as_price = self.words[at] & (PRICE.words | PRICE.general_words)
+        is_named_as_load = self.words[at] & (LOAD.words - {"last"})  # an exchange's last price
+        return self.is_named(at, ".*demand.*") or bool(is_named_as_load and not is_named_as_price)
 
     def _is_index(self, at: int) -> bool:
         """Whether a column is the numbering of the rows that a data frame writes first, without a name."""

@@ -114,6 +114,8 @@ class Reader:
         summary = self.summary(series)
         if summary.not_solar:
             series.notes.append(f"{summary.not_solar}; check column and time_zone")
+        if summary.lowest == summary.peak == 0:
+            series.notes.append(f"all values of its column {series.file.column!r} are 0; check column beside file")
         if summary.spike:
             series.notes.append(summary.spike)
         return Trial(keys, series, summary)

@@ -194,12 +194,12 @@ def show(
         typer.Option("--keys", help="List the keys that a scenario file can have. Words after --keys search the list."),
     ] = False,
     site_key: Annotated[
-        Literal["load", "solar", "prices"] | None,
-        typer.Option("--as", help="Read the file as this key of a site does. By default, the columns decide."),
+        Literal["points", "sessions", "load", "solar", "prices"] | None,
+        typer.Option("--as", help="What the file holds. By default, the columns decide."),
     ] = None,
 ) -> None:
     """Show how Recarga reads a file: a scenario, charging points, recorded sessions, a time series, or a run's summary."""
-    from sim.cli.show_file import show_file
+    from sim.cli.show_file import show_file, show_file_as
 
     with foreseen(json=json):
         if keys:
@@ -209,9 +209,7 @@ def show(
         elif path is None:
             raise BadOption("recarga show: expected a file, a scenario's name or a run folder")
         elif site_key is not None:
-            from sim.cli.shown_series import show_series
-
-            show_series(path, change or [], json=json, site_key=site_key)
+            show_file_as(site_key, path, change or [], json=json)
         elif not path.is_dir():
             show_file(path, change or [], json=json)
         elif change:

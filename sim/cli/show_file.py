@@ -22,6 +22,8 @@ _OF_POINTS = r"lat|breit|coord|power|puissance|leistung|connect|price"
 """Pattern of the column names in files of charging points."""
 _OF_ENERGY = re.compile(r"(?i)^(?!.*(/|per|pri[cx]|preis|pre[cç]|tarif|cost)).*(wh\b|[eé]nerg|consum|verbr)")
 _WITH_TIME = re.compile(r"\d:\d\d")
+_OPENING_HOURS = re.compile(r"\D*\d\d?:\d\d[^\d:+]+\d\d?:\d\d")
+"""Matches a range of times without a date, such as ``Mo-Fr 08:00-20:00``."""
 _SERIES_KEYS = (
     "column",
     "unit",
@@ -66,6 +68,21 @@ def show_file(path: Path, changes: list[str], *, json: bool) -> None:
         show_series(path, changes, json=json)
     else:
         _show_table(path, kind, changes, json=json)
+
+
+def show_file_as(kind: str, path: Path, changes: list[str], *, json: bool) -> None:
+    """Print a file as the kind that the user has named: points, sessions, or a site's key for a series."""
+    from sim.cli.shown_series import show_series
+    from sim.cli.shown_sessions import show_sessions
+
+    if kind == "sessions":
+        show_sessions(path, changes, json=json)
+    elif kind != "points":
+        show_series(path, changes, json=json, site_key=kind)
+    elif changes:
+        raise BadOption("--set doesn't change points; give columns or defaults in a points file that names this file")
+    else:
+        _show_points(path, json=json)
 
 
 def _show_table(path: Path, kind: _Kind, changes: list[str], *, json: bool) -> None:
@@ -192,10 +209,13 @@ def _kind_of_rows(table: "Table") -> _Kind:
         return "sessions"
     if register_of(table) is not None or {"evses", "AddressInfo", "addressInfo"} & set(table.header):
         return "points"
-    first_rows = islice(table.rows(), _ROWS_COMPARED)
-    has_times = has_arrivals(table) or any(_WITH_TIME.search(cell) for row in first_rows for cell in row.cells)
+    rows = [row.cells for row in islice(table.rows(), _ROWS_COMPARED)]
     describes_points = has_places(table) or {"power", "connector"} <= fields_of(table.header)
-    if has_times and (not describes_points or any(map(_OF_ENERGY.match, table.header))):
+    times = (cell for cells in rows for cell in cells if _WITH_TIME.search(cell))
+    has_times = has_arrivals(table) or not all(map(_OPENING_HOURS.match, times))
+    of_energy = [at for at, name in enumerate(table.header) if _OF_ENERGY.match(name)]
+    has_energy = any(cells[at][:1].isdigit() for cells in rows for at in of_energy)
+    if has_times and (not describes_points or has_energy):
         return "sessions"
     is_of_points = describes_points or any(re.search(_OF_POINTS, name.lower()) for name in table.header)
     return "points" if is_of_points or isinstance(table, JsonTable) else "sessions"

@@ -84,10 +84,22 @@ def _settings(path: Path, changes: Sequence[str]) -> dict[str, Plain]:
 
 def _replay(settings: dict[str, Plain]) -> Replay:
     """Validate the settings. Raises ``DocumentError``."""
-    data = {"name": "sessions", "time": {"duration_s": 1}, "fleet": {"replay": settings}}
+    data = {
+        "name": "sessions",
+        "time": {"duration_s": 1},
+        "network": _network(settings, 1),
+        "fleet": {"replay": settings},
+    }
     replay = scenario_from_data(data, "--set").scenario.fleet.replay
     assert replay is not None
     return replay
+
+
+def _network(settings: dict[str, Plain], chargers: int) -> dict[str, Any]:
+    """Return a network for the sessions, with the site that the settings name, if any."""
+    if "site" not in settings:
+        return {"nodes": 1}
+    return {"sites": [{"name": settings["site"], "chargers": {"count": chargers, "max_power_w": 22_000}}]}
 
 
 def _session_json(session: RecordedSession) -> dict[str, Any]:
@@ -117,7 +129,7 @@ def _print(file: SessionFile, settings: dict[str, Plain]) -> None:
     if not sessions:
         console().print(f"{file.table.path}: no session ({file.taken.format.name})")
         return
-    stations = count(len({session.station for session in sessions}), "station")
+    stations = count(len({session.station for session in sessions}), "station" if sessions[0].station else "site")
     left_out = f"; {count(file.invalid, 'row')} can't be replayed" if file.invalid else ""
     console().print(f"{file.table.path}: {count(len(sessions), 'session')} at {stations}{left_out}")
     if file.outside:
@@ -156,6 +168,6 @@ def _busiest_day(sessions: Sequence[RecordedSession], settings: dict[str, Plain]
     return {
         "name": "busiest_day",
         "time": {"start": start.isoformat(), "duration_s": 86_400},
-        "network": {"nodes": 1},
+        "network": _network(settings, len(of_day)),
         "fleet": {"replay": settings | period},
     }

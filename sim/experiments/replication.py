@@ -9,17 +9,14 @@ from typing import Any
 
 import orjson
 
-from nodes.documents.own_functions import with_siblings
-from nodes.points import files_of
 from nodes.version import VERSION
 from sim.errors import ExperimentError
+from sim.experiments.file_hashes import file_hashes
 from sim.experiments.grid import Cell
 from sim.experiments.measuring import REVENUE, WarmUp
 from sim.files import replace_file
 from sim.measure.run_metadata import MODEL
 from sim.report.model import Note
-from sim.scenario.own_code import code_files
-from sim.scenario.schema import Scenario
 from sim.statistics.samples import Histogram
 
 RESULT_SCHEMA = 10
@@ -74,24 +71,13 @@ def task_of(
 ) -> Task:
     """Return the task of a cell's replication. Raises ``OSError`` if a file of the scenario cannot be read."""
     loaded = cell.with_seed(seed)
-    what = [RESULT_SCHEMA, VERSION, loaded.hash, warm_up, *_file_hashes(loaded.scenario, loaded.resolved)]
+    what = [RESULT_SCHEMA, VERSION, loaded.hash, warm_up, *file_hashes(loaded)]
     if not has_nodes:
         what.append(MODEL)
     if is_local:
         what.append("local")
     key = sha256(orjson.dumps(what)).hexdigest()[:16]
     return Task(key, cell.number, seed, dict(loaded.resolved), warm_up, command, with_report, has_nodes, is_local)
-
-
-def _file_hashes(scenario: Scenario, resolved: dict[str, Any]) -> list[str]:
-    """Hash the files that a scenario names: a changed file is another scenario."""
-    files = [part for file in scenario.network.points_files.values() for part in files_of(file)]
-    if scenario.fleet.replay is not None:
-        files.append(scenario.fleet.replay.path)
-    files += (file for _, power in scenario.network.power_sections() for _, file in power.files())
-    files += (site.duties for site in scenario.network.sites if site.duties is not None)
-    files += (str(source) for file in code_files(resolved) for source in with_siblings(file))
-    return [sha256(Path(file).read_bytes()).hexdigest() for file in files]
 
 
 @dataclass(frozen=True, slots=True)

@@ -1,5 +1,6 @@
 """Replay of recorded charging sessions: each becomes a vehicle."""
 
+import os
 from collections.abc import Container
 from dataclasses import replace
 from datetime import datetime, timedelta
@@ -9,6 +10,7 @@ from math import ceil, inf
 from pathlib import Path
 
 from nodes.documents import DocumentError
+from nodes.documents.tables import read_content
 from nodes.domain.amounts import NO_CURRENCY
 from nodes.domain.frozen import replaced
 from nodes.domain.ids import slug_from
@@ -33,13 +35,9 @@ def read_sessions(replay: Replay, warnings: list[str] | None = None) -> list[Rec
 
     Adds to ``warnings`` what is probably a mistake in the file.
     """
-    try:
-        digest = sha256(Path(replay.path).read_bytes()).digest() if Path(replay.path).is_file() else None
-    except OSError:  # reading it again says why
-        digest = None
-    if digest is None:
+    if not os.path.isfile(replay.path):  # noqa: PTH113 - unlike Path.is_file it raises nothing
         return _read_sessions(replay, warnings)
-    key = replay.model_dump_json(), digest
+    key = replay.model_dump_json(), sha256(read_content(replay.path)).digest()
     if key not in _last_read:
         found: list[str] = []
         sessions = _read_sessions(replay, found)

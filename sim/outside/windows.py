@@ -4,6 +4,7 @@ import re
 from contextlib import suppress
 from dataclasses import dataclass
 from datetime import UTC, date, datetime, time, timedelta
+from itertools import permutations
 
 HOUR = timedelta(hours=1)
 DAY = timedelta(days=1)
@@ -11,6 +12,7 @@ _RACE_HOURS = ((0, 2), (1, 3), (-1, 3))
 """Start and end of the races' free windows, in hours after the usual start. All have an hour in common."""
 VARIANTS = range(len(_RACE_HOURS))
 _ISO_TIME = re.compile(r"\d{4}-\d\d-\d\d[T ]\d\d:\d\d(?::\d\d(?:\.\d+)?)?(?:Z|[+-]\d\d:?\d\d)?")
+_LENGTH_WORDS = "night|days|duration|length|stay|noite|noche|nuit|dias|diarias|naechte|tage"
 _UNIX_TIME = re.compile(r"\b\d{10}(?:000|\.0)?\b")
 
 
@@ -73,12 +75,14 @@ class Calendar:
         """Whether a request has certainly asked for a window.
 
         An adapter may drop the offset, the minutes or the end's date, so that the server books another time. Every
-        adapter can send its own slots or nights, or whole hours of one day. Other windows must show in the request.
+        adapter can send its own slots, one night, or whole hours of one day. Other windows must show in the request.
         """
         moments = [window.start, window.end]
         sent = times_in(request).values()
         if not window.is_local:
             return {moment.isoformat() for moment in moments} <= {moment.isoformat() for moment in sent}
+        if self == NIGHTS:
+            return _shows_end_of_stay(window, request)
         if self != FREE_WINDOWS or set(moments) <= set(sent):
             return True
         has_minutes = all(moment.minute == 0 or f"{moment:%H:%M}" in request for moment in moments)
@@ -87,6 +91,22 @@ class Calendar:
 
 FREE_WINDOWS = Calendar()
 NIGHTS = Calendar(DAY)
+
+
+def _shows_end_of_stay(window: Window, request: str) -> bool:
+    """Whether a stay has one night, or the request has its number of nights, its last night or its day of departure."""
+    nights = (window.end.date() - window.start.date()).days
+    if nights == 1 or re.search(rf"(?i)({_LENGTH_WORDS})\w*\W+{nights}(?![\w./-])", request):
+        return True
+    return _shows_date(window.end.date(), request) or _shows_date(window.end.date() - DAY, request)
+
+
+def _shows_date(day: date, request: str) -> bool:
+    """Whether a request has a date as a Unix time, or as year, month and day in any order."""
+    parts = (f"(20)?{day:%y}", f"(0?{day.month}|{day:%b}[a-z]*)", f"0?{day.day}")
+    spellings = "|".join([f"{day:%Y%m%d}", *(r"\W{1,2}".join(order) for order in permutations(parts))])
+    is_in_a_time = any(moment.astimezone().date() == day for moment in times_in(request).values())
+    return is_in_a_time or re.search(rf"(?i)(?<!\d)({spellings})(?!\d)", request) is not None
 
 
 def times_in(request: str) -> dict[str, datetime]:

@@ -302,7 +302,9 @@ class TakenColumns:
     indices: Mapping[Meaning, tuple[int, ...]]
 
 
-def take_columns(table: Table, given: ReplayColumns, formats: tuple[SessionFormat, ...] = FORMATS) -> TakenColumns:
+def take_columns(
+    table: Table, given: ReplayColumns, formats: tuple[SessionFormat, ...] = FORMATS, *, needs_station: bool = True
+) -> TakenColumns:
     """Recognise the columns of a table. Columns named in ``given`` are taken as they are.
 
     Raises ``DocumentError`` if a necessary column is missing, or if no column has a given name.
@@ -335,14 +337,23 @@ def take_columns(table: Table, given: ReplayColumns, formats: tuple[SessionForma
         if not _missing(taken.indices):
             return TakenColumns(known, _with_dates(table, indices | named))
         incomplete.append(taken)
-    missing = min((_missing(taken.indices) for taken in reversed(incomplete)), key=len)  # of the likeliest format
+    likeliest = min(reversed(incomplete), key=lambda taken: len(_missing(taken.indices)))
+    missing = [meaning for meaning in _missing(likeliest.indices) if needs_station or meaning != "station"]
+    if not missing:
+        return TakenColumns(likeliest.format, _with_dates(table, dict(likeliest.indices)))
+    raise _missing_error(table, missing, is_acn=formats == (ACN,))
+
+
+def _missing_error(table: Table, missing: list[Meaning], *, is_acn: bool) -> DocumentError:
     found = ", ".join(filter(None, table.header)) or "nothing"
-    if formats == (ACN,):
+    if is_acn:
         advice = f"ACN-Data calls it {ACN.columns[missing[0]][0]}"
     else:
         advice = f"say which it is with fleet.replay.columns.{missing[0]}"
+    if missing == ["station"]:
+        advice += ", or replay all sessions at one site with fleet.replay.site"
     message = f"no column was recognised for {', '.join(missing)}; found {found}; {advice}"
-    raise table.error(table.header_line, missing[0], message)
+    return table.error(table.header_line, missing[0], message)
 
 
 def with_nested(table: Table, given: ReplayColumns) -> Table:

@@ -97,7 +97,8 @@ def parse_sessions(table: Table, replay: Replay) -> SessionFile:
     if not table.header:
         raise table.error(table.header_line, None, "expected a list of sessions, found an empty one")
     table = with_nested(table.without_broken_rows(), replay.columns)
-    taken = take_columns(table, replay.columns, FORMATS if replay.format == "auto" else (ACN,))
+    formats = FORMATS if replay.format == "auto" else (ACN,)
+    taken = take_columns(table, replay.columns, formats, needs_station=replay.site is None)
     file = SessionFile(table, taken)
     cells = SessionCells(table, taken)
     notes = Notes()
@@ -176,7 +177,7 @@ class _RowReader:
         cells = self._cells
         if self._credited and (cells.text(row, "credited") or cells.text(row, "session") in self._credited):
             return _CREDITED
-        return _NOT_CHARGED if row.cells[cells.indices["station"][0]] == "#NA" else None
+        return _NOT_CHARGED if any(row.cells[at] == "#NA" for at in cells.indices.get("station", ())) else None
 
     def is_of_session(self, row: Row) -> bool:
         """Whether a row without a valid arrival says anything else of a session."""
@@ -192,6 +193,8 @@ class _RowReader:
     def is_repeated(self, session: RecordedSession, row: Row) -> bool:
         """Whether an earlier row has the same session data, and no different session number."""
         if not session.energy_wh:  # several drivers may fail to charge at once
+            return False
+        if not session.station and not self._cells.text(row, "session"):  # equal rows may be of different stations
             return False
         times = (session.arrival.timestamp(), session.departure.timestamp())
         key = hash((*times, session.energy_wh, session.station, session.connector, self._cells.text(row, "session")))
@@ -220,7 +223,7 @@ class _RowReader:
 
     def _station(self, row: Row) -> str:
         station = self._cells.identifier(row, "station")
-        if not station:
+        if not station and "station" in self._cells.indices:
             raise Flaw("station", "expected a station, found nothing")
         if station not in self._sites:
             return station

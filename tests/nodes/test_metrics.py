@@ -71,7 +71,7 @@ async def test_requests_do_not_add_labels_without_limit(client: Client) -> None:
         await client.get(f"/v1/points/server1.p{number}")
         await client.get(f"/nowhere/{number}")
         await client.reserve(point_id=f"server1.q{number}", driver_id=f"d{number}")
-    assert len(await metrics(client)) - before < 40
+    assert len(await metrics(client)) - before < 60  # three operations, each with its buckets
 
 
 async def test_a_large_node_writes_the_same_metrics_in_steps(client: Client, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -14,7 +14,7 @@ from sim.outside.sequences.drawing import Action, Drawer, Step, WindowKind, kind
 from sim.outside.sequences.playback import Playback
 from sim.outside.sequences.shrinking import shrink
 from sim.outside.trial import Bench
-from sim.outside.windows import HOUR
+from sim.outside.windows import HOUR, NIGHTS
 
 _SHRINK_S = 10.0
 
@@ -65,6 +65,9 @@ class Sequencer:
         for reason in dict.fromkeys(self._untested.values()):
             kinds = ", or ".join(kind for kind in self._untested if self._untested[kind] == reason)
             yield f"windows that {kinds}: {reason}" if self._adapter.has_windows else f"sequences: {reason}"
+        calls = (call for race in self._racer.races for call in race.attempts if call.is_accepted)
+        if self._adapter.calendar == NIGHTS and not all(map(self._bench.servers.has_carried_window, calls)):
+            yield "stays of several nights: the adapter doesn't send the window's end"
         if Action.CANCEL in self.actions and Action.CANCEL_AGAIN not in self.actions:
             yield f"{Action.CANCEL_AGAIN}: the requests of cancel don't tell one driver's booking from the next driver's"
         if self._adapter.has_windows and Action.MOVE not in self.actions:

@@ -81,7 +81,8 @@ async def call(client, rng, seen):
 @pytest.mark.parametrize("way", ["direct", "haproxy", "nginx", "web"])
 async def test_the_clients_and_the_metrics_agree(operator, monkeypatch, way, seed):
     node = operator.node
-    connections, seen = [], []
+    connections = []
+    seen = []
     accept = AdmittingHttpProtocol.connection_made
     monkeypatch.setattr(AdmittingHttpProtocol, "connection_made", lambda *both: connections.append(accept(*both)))
     async with AsyncExitStack() as stack:

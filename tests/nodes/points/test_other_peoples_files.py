@@ -48,8 +48,8 @@ def test_cells_without_a_value_take_the_defaults_and_are_counted(read, word):
 
 
 def test_invalid_rows_are_refused_until_they_are_skipped(read):
-    table = f"{HEADER}a,1,2,Tesla,,,,\nb,1,2,,,,,\nc,4140562,2,,,,,\n"
-    with pytest.raises(DocumentError, match=r"found 'Tesla'; .*\{file: a.csv, invalid_rows: skip}\n.*at most 90"):
+    table = f"{HEADER}a,1,2,Magnet,,,,\nb,1,2,,,,,\nc,4140562,2,,,,,\n"
+    with pytest.raises(DocumentError, match=r"found 'Magnet'; .*\{file: a.csv, invalid_rows: skip}\n.*at most 90"):
         read("a.csv", table)
     file = read("a.csv", table, invalid_rows="skip")
     assert facts(file) == [("b", 11_000, 1, 2)]

@@ -149,3 +149,21 @@ def test_sessions_with_unknown_columns_are_not_taken_for_points(tmp_path: Path, 
 def test_the_version_is_an_option_too() -> None:
     said = recarga("--version")
     assert (said.code, said.out) == (0, recarga("version").out)
+
+
+def test_opening_hours_make_no_sessions_and_the_user_can_name_the_kind(tmp_path):
+    file = tmp_path / "places.csv"
+    file.write_text("id,lat,lon,power_kw,connector,open,green energy\nquay,38.7,-9.1,22,Type 2,08:00-20:00,1\n")
+    for options in ((), ("--as", "points")):
+        assert len(recarga("show", file, "--json", *options).events[0]["points"]) == 1
+    assert "fleet.replay.columns.arrival" in recarga("show", file, "--as", "sessions").err
+
+
+def test_the_advice_for_sessions_without_stations_survives_a_long_header_and_works(tmp_path):
+    file = tmp_path / "sessions.csv"
+    remarks = "".join(f",Further remark number {number}" for number in range(30))
+    file.write_text(f"start time,end time,energy_kwh{remarks}\n2026-03-02T08:00Z,2026-03-02T10:00Z,12{',-' * 30}\n")
+    assert "fleet.replay.site" in recarga("show", file).err
+    shown = recarga("show", file, "--set", "fleet.replay.site=Garage").out
+    (tmp_path / "day.yaml").write_text(shown.partition("busiest day:")[2])
+    assert recarga("validate", tmp_path / "day.yaml").code == 0

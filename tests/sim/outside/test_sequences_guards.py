@@ -47,6 +47,12 @@ def test_only_certain_holders_of_one_coming_moment_exceed_the_places(places, win
         (FREE_WINDOWS, hours(23, 25), "%F %T", True),
         (FREE_WINDOWS, hours(23, 25), "%s000", True),
         (NIGHTS, hours(12, 36), "%F", True),
+        (NIGHTS, hours(12, 36), "day", True),
+        (NIGHTS, hours(12, 84), f"day={MIDNIGHT:%F}&guests=3", False),
+        (NIGHTS, hours(12, 84), "nights=3", True),
+        (NIGHTS, hours(12, 84), "%d.%m.%Y", True),
+        (NIGHTS, hours(12, 84), "%B %d, %Y", True),
+        (NIGHTS, hours(12, 84), "%s", True),
     ],
 )
 def test_an_unusual_window_counts_only_if_the_request_shows_it(calendar, window, form, is_carried):

@@ -12,7 +12,7 @@ from nodes.documents import DocumentError
 from sim.audit import audit
 from sim.battery import Battery, linear_taper, typical_curve
 from sim.city.point_queue import PointQueue
-from sim.experiments.replication import _file_hashes
+from sim.experiments.file_hashes import file_hashes
 from sim.fleet.fleet import Fleet
 from sim.history import read_history
 from sim.power_log import PowerLog, read_power_log
@@ -242,9 +242,9 @@ def test_a_scheduler_that_raises_is_a_warning_and_its_file_is_part_of_the_scenar
     power = {"limit_w": 10_000, "scheduler": "own.py:schedule", "period_s": HOUR}
     scenario = loaded(tmp_path, power, site={"vehicles_per_day": 6}, fleet=VISITORS)
     played(scenario, run := tmp_path / "run")
-    before = _file_hashes(scenario.scenario, scenario.resolved)
+    before = file_hashes(scenario)
     own.write_text("def schedule(situation):\n    return {}\n")
-    assert _file_hashes(scenario.scenario, scenario.resolved) != before
+    assert file_hashes(scenario) != before
     own.unlink()
     notes = {note.key: note for note in build_report(run, audit(run).to_json()).notes}
     assert notes["power.scheduler"].is_warning
