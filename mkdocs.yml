@@ -38,31 +38,78 @@ markdown_extensions:
 
 nav:
   - Home: index.md
-  - Tutorials:
-      - tutorials/find_a_race.md
-      - tutorials/encontre_uma_corrida.md
-      - tutorials/test_your_server.md
-      - tutorials/teste_seu_servidor.md
-      - tutorials/plan_a_site.md
-      - tutorials/run_a_company.md
-  - Guides:
+  - The core:
       - Begin:
           - guides/install.md
+          - tutorials/find_a_race.md
           - guides/write_a_scenario.md
-      - Test servers:
-          - guides/inspect_a_race.md
+      - Test under load:
           - guides/measure_capacity.md
+          - reference/report.md
+          - guides/sweep_and_compare.md
           - guides/load_test_in_ci.md
-          - guides/watch_a_run.md
-          - guides/test_on_containers.md
-          - guides/load_test_running_nodes.md
-          - guides/write_an_adapter.md
-          - guides/load_test_with_stations.md
-          - guides/simulate_companies.md
+          - tutorials/test_your_server.md
           - guides/find_bugs.md
-          - Bring your own code: guides/bring_your_own_code.md
-      - Run servers:
+      - Run nodes:
+          - guides/use_the_http_api.md
           - guides/deploy.md
+      - Understand:
+          - explanation/architecture.md
+          - explanation/concurrency.md
+          - explanation/promises.md
+          - reference/glossary.md
+      - Em português:
+          - tutorials/encontre_uma_corrida.md
+          - tutorials/teste_seu_servidor.md
+  - Sites:
+      - Plan:
+          - tutorials/plan_a_site.md
+          - guides/size_a_grid_connection.md
+          - guides/add_solar_and_a_battery.md
+          - guides/charge_a_fleet_by_timetable.md
+          - Choose a scheduler: guides/choose_a_scheduler.md
+          - guides/estimate_payback.md
+          - guides/replay_sessions.md
+      - Operate:
+          - Share a grid connection: guides/share_a_grid_connection.md
+          - guides/waiting.md
+      - Rules and formats:
+          - reference/planning.md
+          - reference/series_files.md
+          - reference/session_files.md
+          - reference/site_power.md
+          - reference/waiting.md
+  - Companies and roaming:
+      - Run a company:
+          - tutorials/run_a_company.md
+          - guides/operate_in_the_browser.md
+          - guides/write_a_tariff.md
+          - guides/manage_bills.md
+          - reference/pricing_rules.md
+      - Stations:
+          - guides/connect_a_station.md
+          - guides/simulate_a_charger.md
+          - reference/stations_and_cards.md
+          - reference/meter_readings.md
+          - reference/ocpp.md
+          - reference/simulated_station.md
+      - Drivers:
+          - guides/use_the_web_client.md
+          - guides/use_the_terminal_client.md
+          - guides/reserve_a_trip.md
+          - guides/import_drivers.md
+          - guides/mail.md
+          - reference/mail.md
+          - guides/erase_a_driver.md
+      - Roaming:
+          - guides/charge_at_partners.md
+          - guides/ocpi.md
+          - guides/simulate_companies.md
+          - reference/partners.md
+          - reference/ocpi.md
+  - Further operation:
+      - Grow a network:
+          - explanation/cluster.md
           - guides/join_nodes.md
           - guides/use_a_broker_cluster.md
           - guides/manage_keys_and_tokens.md
@@ -70,39 +117,25 @@ nav:
           - guides/use_postgresql.md
           - guides/run_a_standby.md
           - guides/deploy_on_kubernetes.md
+          - explanation/fairness.md
+      - Maintain nodes:
           - guides/monitor_nodes.md
+          - guides/receive_alerts.md
           - guides/back_up_and_restore.md
-          - guides/correct_a_clock.md
           - guides/upgrade.md
           - guides/archive_history.md
-      - Use or write a client:
-          - guides/use_the_web_client.md
-          - guides/use_the_terminal_client.md
-          - guides/use_the_http_api.md
-          - guides/reserve_a_trip.md
-      - Plan sites:
-          - guides/size_a_grid_connection.md
-          - guides/add_solar_and_a_battery.md
-          - guides/charge_a_fleet_by_timetable.md
-          - Choose a scheduler: guides/choose_a_scheduler.md
-          - guides/estimate_payback.md
-          - guides/replay_sessions.md
-          - guides/sweep_and_compare.md
+          - guides/correct_a_clock.md
+          - explanation/clocks.md
+      - More tests:
+          - guides/inspect_a_race.md
+          - guides/watch_a_run.md
+          - guides/test_on_containers.md
+          - guides/load_test_running_nodes.md
+          - guides/write_an_adapter.md
+          - guides/load_test_with_stations.md
+          - Bring your own code: guides/bring_your_own_code.md
           - guides/use_python.md
-      - Run a company:
-          - guides/operate_in_the_browser.md
-          - guides/connect_a_station.md
-          - guides/simulate_a_charger.md
-          - Share a grid connection: guides/share_a_grid_connection.md
-          - guides/write_a_tariff.md
-          - guides/manage_bills.md
-          - guides/charge_at_partners.md
-          - guides/ocpi.md
-          - guides/waiting.md
-          - guides/import_drivers.md
-          - guides/mail.md
-          - guides/receive_alerts.md
-          - guides/erase_a_driver.md
+          - explanation/simulation.md
   - Reference:
       - Interfaces:
           - reference/commands.md
@@ -110,48 +143,27 @@ nav:
           - reference/http_api.md
           - Errors: reference/errors.md
           - reference/mqtt_topics.md
-          - reference/ocpp.md
       - Nodes:
           - reference/points_files.md
-          - reference/pricing_rules.md
-          - reference/waiting.md
-          - reference/meter_readings.md
-          - reference/stations_and_cards.md
-          - reference/partners.md
-          - reference/ocpi.md
           - reference/security.md
           - reference/settings.md
           - reference/failures.md
-          - reference/site_power.md
-          - reference/mail.md
+          - reference/performance.md
+          - repository/bench/README.md
       - Laboratory:
           - reference/scenario_keys.md
           - reference/runs.md
-          - reference/report.md
           - reference/tables.md
           - reference/audit.md
           - reference/adapters.md
-          - reference/planning.md
           - reference/sweeps.md
-          - reference/series_files.md
-          - reference/session_files.md
-          - reference/simulated_station.md
           - reference/audit_export.md
-      - General:
-          - reference/glossary.md
-          - reference/performance.md
+      - Versions:
+          - repository/CHANGELOG.md
           - reference/compatibility.md
-  - Explanation:
-      - explanation/architecture.md
-      - explanation/promises.md
-      - explanation/cluster.md
-      - explanation/concurrency.md
-      - explanation/fairness.md
-      - explanation/simulation.md
-      - explanation/decisions.md
-      - explanation/features.md
-  - Project:
+          - repository/SECURITY.md
+  - Contributing:
       - repository/CONTRIBUTING.md
       - contributing/recipes.md
-      - repository/bench/README.md
-      - repository/CHANGELOG.md
+      - explanation/features.md
+      - explanation/decisions.md
