@@ -24,6 +24,7 @@ _MEMBER = re.compile(r"\b([A-Z][a-z]\w+)\.(?!js\b)([a-z_]\w*)")
 _PAGE = re.compile(r"\bdocs/[\w/]+\.md")
 _PRODUCT = ("nodes", "sim", "recarga", "bench", "docker", "scenarios")
 _NOT_IN_THE_CODE = {
+    "add_a_proxy_and_tls.md": {"worker_rlimit_nofile"},  # of nginx
     "use_a_broker_cluster.md": {"max_mqueue_len", "rabbitmq_web_mqtt"},
     "connect_a_station.md": {"TxStartedMeasurands", *Action},
     "join_nodes.md": {"remote_username", "remote_password"},  # of Mosquitto
