@@ -339,7 +339,8 @@ class LimitedHttpProtocol(HttpToolsProtocol):
         """Attribute the request, and the proxy's connection until the next request, to the address ``caller``."""
         self.scope["client"] = caller, 0
         if not self._is_pooled:
-            self._is_pooled = self.cycle is not None and self.address != address_name(caller)
+            cycle: Any = self.cycle  # uvicorn has none before the first request
+            self._is_pooled = cycle is not None and self.address != address_name(caller)
         if not self._count_for(caller):
             self._close(_TOO_MANY)
 

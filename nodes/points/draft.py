@@ -146,13 +146,13 @@ class Draft:
     """Whether the point comes from a public register, whose unusable entries are left out."""
     given_id: Plain = None
     """The id in another format, before its conversion to a slug."""
-    id_made_from: tuple[object, int] | None = None
-    """The station and the point's number, if the file doesn't give the point's id itself."""
     tariff: tuple[str, Plain, Path] | None = None
     """The tariff that represents the point's price from another format: a proposed name, the data, and the path."""
     tariff_name: str | None = None
     """Name of a tariff that another format gives. Used only if the file has it: earlier versions ignored the name."""
     has_own_price: bool = True
+    id_made_from: tuple[object, int] | None = None
+    """The station and the point's number, if the file doesn't give the point's id itself."""
 
     def give_price(self, price: float | Decimal, currency: str, origin: Path) -> None:
         """Set the price per kWh, rounded half up to the minor unit. If rounding changes it, set an exact tariff too."""

@@ -291,7 +291,9 @@ class _Reader:
         if "tesla" in text.lower() and known in ((), (Connector.SAE_J3400,)):
             known = (Connector.SAE_J3400,)
             if lat is not None and lon is not None and combo_at(lat, lon) is Connector.IEC_62196_T2_COMBO:
-                note = "Tesla is taken for NACS, but usually means CCS2 or Type 2 at these coordinates"
+                note = (
+                    "Tesla is taken for NACS, but usually means CCS2 or Type 2 at these coordinates; if so, write that"
+                )
                 self._notes.add(note, self._table.place(row.line))
         if not known:
             self._fault(row, "connector", f"expected a connector such as Type 2 or CCS2, found {found(text)}")

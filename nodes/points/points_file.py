@@ -138,8 +138,8 @@ def _read(source: Source, context: Context) -> PointsFile:
     company = _company(own, problems)
     if problems:
         raise DocumentError(problems)
-    if not entries and kind != "Recarga":  # `points: []` says that there are none
-        reasons = context.notes.texts() + ([] if source.near is None else ["check near"])
+    reasons = context.notes.texts() + ([] if source.near is None else ["check near"])
+    if not entries and (reasons or isinstance(document, TableDocument)):  # an empty list says that there are none
         raise document.error((), "; ".join(["expected a charging point, found none", *reasons]))
     unusual = (
         power_warning({entry.slug: entry.spec.max_power_w for entry in entries}),

@@ -85,6 +85,10 @@ def read_register(document: TableDocument, register: Register, context: Context)
         elif not station.lat or not station.lon:
             context.notes.add("rows without coordinates are left out", place)
         else:
+            if any(plug.connector is None and plug.power_w is None for plug in station.plugs):
+                context.notes.add(
+                    "fast chargers get the default connector too; keep them in a file of their own", place
+                )
             yield from drafts_of(document, station, context)
     for line, problem in sorted((document.table.broken or {}).items()):
         context.notes.add(UNUSABLE, f"{document.table.place(line)}: {problem.message.partition(';')[0]}")

@@ -114,7 +114,7 @@ def node(
         LogFormat,
         typer.Option(
             envvar="RECARGA_LOG_FORMAT",
-            help="Format of the log. json writes one JSON object per line, and a line for every request.",
+            help="Format of the log. json writes one JSON object per line, and at --log-level info a line for every request.",
         ),
     ] = LogFormat.TEXT,
     strategy: Annotated[

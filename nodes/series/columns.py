@@ -212,6 +212,8 @@ class Candidates:
             lambda at: quantity is PRICE or self.words[at].isdisjoint(MONEY_WORDS),
         ]
         numbers = [at for at in self.numbers if quantity is not PRICE or has_unit or not self._is_demand(at)]
+        if numbers != self.numbers:  # a file of demand: its weather is no price either
+            numbers = [at for at in numbers if all(condition(at) for condition in may_be_meant)]
         columns = narrowed(
             numbers,
             *may_be_meant,

@@ -115,7 +115,7 @@ class Reader:
         if summary.not_solar:
             series.notes.append(f"{summary.not_solar}; check column and time_zone")
         if summary.lowest == summary.peak == 0:
-            series.notes.append(f"all values of its column {series.file.column!r} are 0; check column beside file")
+            series.notes.append(f"all values of its column {series.file.column!r} are 0; the key column names another")
         if summary.spike:
             series.notes.append(summary.spike)
         return Trial(keys, series, summary)

@@ -152,6 +152,8 @@ def choose_rows(draft: Draft, value: int, times: list[int]) -> None:
 
 def _missing_columns(draft: Draft) -> DocumentError:
     there = ", ".join(filter(None, draft.table.header))
+    if draft.is_price and draft.candidates.numbers:
+        there += ". If these are no prices, put the file under load or solar"
     return draft.error(
         f"expected columns with the time and the {draft.quantity.name}, with values in them; there are {there}. "
         "Set time_column and column beside file, or header_line if the names are in another line"

@@ -320,7 +320,12 @@ def test_openstreetmap_stations_have_as_many_points_as_vehicles_can_charge(
     folder: Path, station: dict[str, Any], points: list[Summary]
 ) -> None:
     """``capacity`` counts vehicles, ``socket:*`` sockets, of which a charging point may have several."""
-    file = read(folder, {"type": "FeatureCollection", "features": [station]}, "p.geojson")
+    features = {"type": "FeatureCollection", "features": [station]}
+    if not points:
+        with pytest.raises(DocumentError, match=r"found none.*without a connector"):
+            read(folder, features, "p.geojson")
+        return
+    file = read(folder, features, "p.geojson")
     assert summaries(file) == points
     assert all(entry.spec.location.lat == 48.1 for entry in file.entries)
     element = {"type": "node", "id": 5, "lat": 48.1, "lon": 9.1, "tags": station["properties"]}
