@@ -2,6 +2,7 @@
 
 import asyncio
 import logging
+import secrets
 from collections.abc import Awaitable, Callable, Coroutine, Iterable, Sequence
 from functools import cached_property
 from typing import TYPE_CHECKING, Any, get_args
@@ -33,10 +34,10 @@ from nodes.config import NodeConfig
 from nodes.dispatcher import KINDS, Dispatcher
 from nodes.domain.alerts import ConditionSource
 from nodes.domain.cluster import NodeState
-from nodes.domain.commands import Command, Meter, MoveReservation, PrepareStop, ReserveAny
+from nodes.domain.commands import Command, MoveReservation, PrepareStop, ReserveAny
 from nodes.domain.ids import owner_of
 from nodes.driver_bookings import DriverBookings
-from nodes.errors import RecargaError, StoreError
+from nodes.errors import RecargaError, StoreError, TaskFailed
 from nodes.node_events import NodeBusListener, NodeEvents
 from nodes.point_search.index import Filters, PointIndex, PointSearch, Searcher
 from nodes.ports import Buggify, Bus, Clock, Loader, Peers, Store, never
@@ -49,6 +50,7 @@ from nodes.requests.request import (
     ReadJournal,
     ReadPoint,
     ReadReservation,
+    ReadSession,
     ReadSnapshot,
     Request,
 )
@@ -65,10 +67,11 @@ if TYPE_CHECKING:
 _log = logging.getLogger(__name__)
 
 _ACTORS_KINDS = (
-    *(kind for kind in get_args(Command) if kind not in (Meter, MoveReservation, PrepareStop, ReserveAny)),
+    *(kind for kind in get_args(Command) if kind not in (MoveReservation, PrepareStop, ReserveAny)),
     ReadPoint,
     ReadCalendar,
     ReadReservation,
+    ReadSession,
     CallApi,
 )
 """The kinds of request that go straight to a point's actor.
@@ -90,7 +93,7 @@ def route_core_requests(
 
 
 class Core:
-    """A node without its features. ``nodes.node.Node`` adds the features and the life cycle.
+    """A node without its features. ``CoreNode`` adds the life cycle, and ``Node`` the features.
 
     Features and routes see a node as this class, so they can't reach a feature that they weren't given.
     """
@@ -105,11 +108,11 @@ class Core:
         *,
         loaders: Sequence[Loader],
         url: str,
-        buggify: Buggify,
-        transactions: MakeTransactions | None,
-        random_bytes: Callable[[int], bytes],
-        lease: Lease | None,
-        key_limits: KeyLimits | None,
+        buggify: Buggify = never,
+        transactions: MakeTransactions | None = None,
+        random_bytes: Callable[[int], bytes] = secrets.token_bytes,
+        lease: Lease | None = None,
+        key_limits: KeyLimits | None = None,
         queue_clock: Clock | None = None,
     ) -> None:
         """Open the store, and recover the points and the state that ``loaders`` read.
@@ -325,7 +328,7 @@ class Core:
         try:
             await self.actor.drain()
         except RecargaError as error:
-            _log.error("the store failed while the node was stopping: %s", error)
+            _log.error("the node stops without writing its last changes, which it hasn't acknowledged: %s", error)
 
     async def _leave_cluster(self, *, says_farewell: bool) -> None:
         """Stop probes and gossip, and close the connections and the store."""
@@ -351,7 +354,8 @@ class Core:
             if self.lease.is_released:  # the successor has ended this process's sessions
                 return
             self.lease.revoke()
-        _log.critical("the store failed, the node stops: %s", error)
+        failed = f"the task {error.path}" if isinstance(error, TaskFailed) else "the store"
+        _log.critical("%s failed, the node stops: %s", failed, error)
         if not self.failed.done():
             self.failed.set_result(error)
 

@@ -213,6 +213,10 @@ class StoreFailed(StoreError):
     """Reading or writing failed."""
 
 
+class TaskFailed(StoreFailed):
+    """A bug has ended the vital task named ``path``. The node's memory may be wrong, so nothing more is stored."""
+
+
 class StoreUnreadable(StoreFailed):
     """A read failed, such as for lack of a connection. The store can still be used, and the read may be repeated."""
 

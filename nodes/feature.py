@@ -1,7 +1,9 @@
 """The base class of a node's features. ``docs/contributing/recipes.md`` shows how to add a feature."""
 
 from collections.abc import Callable, Iterable, Mapping
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, ClassVar
+
+from nodes.ports import Loader
 
 if TYPE_CHECKING:
     from fastapi import APIRouter
@@ -30,6 +32,9 @@ class Feature:
 
     A node in virtual time mostly has no HTTP API. So ``routers`` and ``metrics`` import their modules only when called.
     """
+
+    loaders: ClassVar[Iterable[Loader]] = ()
+    """The queries that read the feature's state when the store is opened. ``NodeActor.recovered`` has their results."""
 
     def routers(self, _handler: "RequestHandler", /) -> "Iterable[APIRouter]":
         """Return the feature's routes."""

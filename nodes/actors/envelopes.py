@@ -41,6 +41,7 @@ class Envelope:
     """Stopwatch time at which the actor began, if the request is timed."""
     decided_s: float = 0.0
     """Stopwatch time of the decision, if the request is timed."""
+    is_in_mailbox: bool = False
 
     def timing(self, asked_s: float, answered_s: float) -> Timing:
         """Divide the time between request and answer into waiting, deciding and writing."""

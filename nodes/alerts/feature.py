@@ -5,6 +5,7 @@ from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+from nodes.alerts import queries
 from nodes.alerts.broker import BrokerConditions
 from nodes.alerts.conditions import Conditions
 from nodes.alerts.monitor import AlertMonitor
@@ -30,6 +31,8 @@ if TYPE_CHECKING:
 
 class AlertsFeature(AlertMonitor, Feature):
     """A node's alerts and webhooks. Periodic checks run only in a live process, and start when the process serves."""
+
+    loaders = (queries.load,)
 
     def __init__(
         self, core: Core, stations: StationsFeature, power: PowerControl, billing: Billing, history: HistoryFeature

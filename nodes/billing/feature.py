@@ -3,6 +3,7 @@
 from collections.abc import Iterable
 from typing import TYPE_CHECKING
 
+from nodes.billing import queries
 from nodes.billing.service import Billing
 from nodes.core import Core
 from nodes.feature import Feature
@@ -19,6 +20,8 @@ if TYPE_CHECKING:
 
 class BillingFeature(Billing, Feature):
     """The billing feature of a node. The node's actor notifies the issuer of each ended booking."""
+
+    loaders = (queries.load,)
 
     def __init__(self, core: Core, sites: SiteRegistry, tariffs: TariffCatalog, stations: StationGateway) -> None:
         ask = core.dispatcher.ask

@@ -10,30 +10,6 @@ from typing import Any
 _Rows = dict[str, list[dict[str, Any]]]
 
 
-def _accept_events_alone(module: Any) -> None:
-    """Let ``Database.append`` take events that come without the records which they changed, and make rows of them.
-
-    The batches of a medium that a program has written itself have only ``run``, and get such rows, too.
-    """
-    present = module.Database.append
-
-    @wraps(present)
-    def append(database: Any, batch: Any) -> None:
-        writer = database._writer
-        has_records = all(stamped.changed is not None for stamped in batch.events)
-        if writer is None or (has_records and hasattr(writer, "write")):
-            present(database, batch)
-            return
-        from nodes.deprecated.store.batch_rows import batch_rows
-
-        try:
-            writer.run(batch_rows(batch, database._node_id, answer_retention_ms=database._retention_ms))
-        except database.medium.errors as error:
-            raise database.medium.error(error) from error
-
-    module.Database.append = append
-
-
 def _run_on_sqlite(writer: Any, rows: _Rows) -> None:
     from nodes.deprecated.store.batch_statement import BatchStatement
 
@@ -89,7 +65,6 @@ def _complete_database(module: Any) -> None:
 
     module.Database.__init__ = init
     _add_released_reads(module.Database)
-    _accept_events_alone(module)
 
 
 ADAPTERS: dict[str, Callable[[Any], None]] = {

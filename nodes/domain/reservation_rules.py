@@ -67,20 +67,18 @@ def reserve(point: Point, command: Reserve, now_ms: int) -> ReservationReserved 
     if point.calendar.conflict(start_ms, end_ms) is not None:
         return window_taken(point, start_ms, end_ms, now_ms)
     price_minor, currency, tariff_id, zone, _ = offer(point.tariffs, point.spec, command.driver_id, start_ms)
-    open_ended = False
-    return ReservationReserved(  # by position: a class takes three times as long with keywords
-        ids.reservation_id(point.id, point.epoch, point.seq + 1),
-        command.driver_id,
-        start_ms,
-        end_ms,
-        price_minor,
-        currency,
-        now_ms,
-        open_ended,
-        command.departure_ms,
-        command.wanted_wh,
-        tariff_id,
-        zone,
+    return ReservationReserved(
+        reservation_id=ids.reservation_id(point.id, point.epoch, point.seq + 1),
+        driver_id=command.driver_id,
+        start_ms=start_ms,
+        end_ms=end_ms,
+        price_per_kwh_minor=price_minor,
+        currency=currency,
+        created_ms=now_ms,
+        departure_ms=command.departure_ms,
+        wanted_wh=command.wanted_wh,
+        tariff_id=tariff_id,
+        time_zone=zone,
         by_operator=command.by_operator or None,
     )
 

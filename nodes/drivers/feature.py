@@ -4,6 +4,7 @@ from collections.abc import Iterable
 from typing import TYPE_CHECKING
 
 from nodes.core import Core
+from nodes.drivers import queries
 from nodes.drivers.blocks import GUARDED, Blocks
 from nodes.feature import Feature
 
@@ -16,6 +17,8 @@ if TYPE_CHECKING:
 
 class DriversFeature(Blocks, Feature):
     """Signs drivers in, and refuses the requests and tokens of blocked drivers."""
+
+    loaders = (queries.load,)
 
     def __init__(self, core: Core) -> None:
         super().__init__(core.actor, core.view, core.clock, core.dispatcher.ask)

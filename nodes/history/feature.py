@@ -8,6 +8,7 @@ from nodes.core import Core
 from nodes.drivers.blocks import Blocks
 from nodes.drivers.directory.service import BookingDirectory
 from nodes.feature import Feature
+from nodes.history import queries
 from nodes.history.archiver import Archiver
 from nodes.history.eraser import Eraser
 from nodes.stations.gateway import StationGateway
@@ -23,6 +24,8 @@ if TYPE_CHECKING:
 
 class HistoryFeature(Feature):
     """Archives old history (``archiver``), and erases drivers (``eraser``)."""
+
+    loaders = (queries.load,)
 
     def __init__(
         self,

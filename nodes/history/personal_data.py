@@ -11,7 +11,7 @@ from sqlalchemy import ColumnElement, Connection, Table, false, or_, select, tru
 from nodes.domain.history.erasure import ERASED, UNKNOWN_DRIVER, Erasure, Person, Rewrite, card_digest, name_digest
 from nodes.domain.json_object import Json
 from nodes.drivers.queries import driver_names
-from nodes.store.batch import REWRITTEN
+from nodes.history.models import REWRITTEN
 from nodes.store.codec import json_text
 from nodes.store.models import Row
 from nodes.util.names import folded

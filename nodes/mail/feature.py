@@ -9,6 +9,7 @@ from nodes.domain.history.erasure import Person, name_digest
 from nodes.drivers.blocks import Blocks
 from nodes.feature import Feature
 from nodes.history.feature import HistoryFeature
+from nodes.mail import queries
 from nodes.mail.contacts import Contacts
 from nodes.mail.invitations import InvitationSender
 from nodes.mail.sender import MailSender
@@ -24,6 +25,8 @@ if TYPE_CHECKING:
 
 class MailFeature(Feature):
     """Manages a node's contacts and mail. Without a ``mailer``, no events are observed and nothing is sent."""
+
+    loaders = (queries.load,)
 
     def __init__(
         self,

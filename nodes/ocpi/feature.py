@@ -5,6 +5,7 @@ from typing import TYPE_CHECKING
 
 from nodes.core import Core
 from nodes.feature import Feature
+from nodes.ocpi import queries
 from nodes.ocpi.cards import AskedCards
 from nodes.ocpi.service import Ocpi
 from nodes.partners.service import Partners
@@ -21,6 +22,8 @@ if TYPE_CHECKING:
 
 class OcpiFeature(Ocpi, Feature):
     """A node's outside parties and published locations."""
+
+    loaders = (queries.load,)
 
     def __init__(
         self,

@@ -9,6 +9,7 @@ from nodes.core import Core
 from nodes.drivers.blocks import Blocks
 from nodes.feature import Feature
 from nodes.history.feature import HistoryFeature
+from nodes.partners import queries
 from nodes.partners.conditions import partner_conditions
 from nodes.partners.driver_items import PartnerItems
 from nodes.partners.roaming import PartnerRoaming
@@ -25,6 +26,8 @@ if TYPE_CHECKING:
 
 class PartnersFeature(Partners, Feature):
     """A node's agreements with other companies."""
+
+    loaders = (queries.load,)
 
     def __init__(
         self,

@@ -10,6 +10,7 @@ from nodes.core import Core
 from nodes.domain.commands import Meter
 from nodes.feature import Feature
 from nodes.requests.request import FollowPower, ReadSession
+from nodes.sites import queries
 from nodes.sites.registry import SiteRegistry
 from nodes.sites.service import PowerControl
 from nodes.sites.slot import Stations
@@ -26,6 +27,8 @@ POWER_KINDS = (ReadSession, FollowPower, Meter)
 
 class SitesFeature(SiteRegistry, Feature):
     """The records of a node's sites."""
+
+    loaders = (queries.load,)
 
     def __init__(self, core: Core) -> None:
         super().__init__(core.actor)
@@ -48,7 +51,7 @@ class PowerFeature(PowerControl, Feature):
     def __init__(self, core: Core, sites: SiteRegistry, stations: ControlledStations, *, has_threads: bool) -> None:
         super().__init__(sites, core.actor, core.clock, stations.profiles, has_threads=has_threads)
         stations.share_power(self)
-        core.dispatcher.route(POWER_KINDS, self.answer)
+        core.dispatcher.take_over(POWER_KINDS, self.answer)
         core.events.durable.add(self.on_durable)
 
     def routers(self, handler: "RequestHandler") -> "Iterable[APIRouter]":

@@ -7,6 +7,7 @@ from nodes.core import Core
 from nodes.domain.alerts import AlertDetails, AlertKind
 from nodes.drivers.blocks import Blocks
 from nodes.feature import Feature
+from nodes.stations import queries
 from nodes.stations.gateway import StationGateway
 from nodes.util.hooks import Observers
 
@@ -19,6 +20,8 @@ if TYPE_CHECKING:
 
 class StationsFeature(StationGateway, Feature):
     """A node's stations and cards."""
+
+    loaders = (queries.load,)
 
     def __init__(self, core: Core, blocks: Blocks) -> None:
         self.on_doubt: Observers[[AlertKind, str, AlertDetails]] = Observers()

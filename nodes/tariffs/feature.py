@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING
 from nodes.core import Core
 from nodes.feature import Feature
 from nodes.sites.registry import SiteRegistry
+from nodes.tariffs import queries
 from nodes.tariffs.catalog import TariffCatalog
 
 if TYPE_CHECKING:
@@ -16,6 +17,8 @@ if TYPE_CHECKING:
 
 class TariffsFeature(TariffCatalog, Feature):
     """A node's tariffs, groups and quotes."""
+
+    loaders = (queries.load,)
 
     def __init__(self, core: Core, sites: SiteRegistry) -> None:
         super().__init__(core.actor, core.store, core.clock, sites)

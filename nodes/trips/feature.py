@@ -15,6 +15,7 @@ from nodes.domain.ids import owner_of
 from nodes.feature import Feature
 from nodes.requests.request import Request, TripAction
 from nodes.responses.answer import Answer
+from nodes.trips import queries
 from nodes.trips.preparation import locate_stops
 from nodes.trips.service import Trips
 
@@ -27,6 +28,8 @@ if TYPE_CHECKING:
 
 class TripsFeature(Trips, Feature):
     """A node as the coordinator of trips, and as the owner of their stops."""
+
+    loaders = (queries.load,)
 
     _stopping: asyncio.Task[None] | None = None
 

@@ -29,6 +29,8 @@ if TYPE_CHECKING:
 class WaitingFeature(Entries, Feature):
     """A node's waiting entries, and the requests that may create an entry."""
 
+    loaders = (queries.load,)
+
     def __init__(self, core: Core, sites: SiteRegistry, blocks: Blocks) -> None:
         actor = core.actor
         super().__init__(actor, core.store, core.clock, sites)

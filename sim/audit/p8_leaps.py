@@ -4,7 +4,7 @@
 - ``fee-for-outage``: a driver is a no-show, although the node was down, frozen or locked, or its clock leapt, after the
   window's start.
 
-The exceptions are those of ``docs/guides/correct_a_clock.md``: a held booking gives way to another driver, and a clock
+The exceptions are those of ``docs/explanation/clocks.md``: a held booking gives way to another driver, and a clock
 that stays wrong from a start on is believed after ten minutes.
 """
 

@@ -189,11 +189,6 @@ class Replicated:
         self.primary = self.servers[1]
         self.primary.sql("select pg_promote()")
 
-    def fail_over(self) -> None:
-        """Kill the primary and promote the standby."""
-        self.primary.crash()
-        self.promote()
-
 
 @contextlib.contextmanager
 def replicated(**settings: str) -> Iterator[Replicated | Unavailable]:

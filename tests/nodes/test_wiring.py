@@ -71,7 +71,7 @@ async def test_cards_and_tokens_are_checked_against_the_nodes_blocks(tmp_path):
 
 async def test_a_kind_without_a_handler_stops_the_start(monkeypatch):
     monkeypatch.setattr(node_module, "PowerFeature", lambda *_, **__: Feature())
-    with pytest.raises(RuntimeError, match="no handler is registered for Meter, ReadSession, FollowPower"):
+    with pytest.raises(RuntimeError, match="no handler is registered for FollowPower"):
         new_node()
 
 
@@ -92,6 +92,8 @@ async def test_an_observer_of_the_journal_that_raises_stops_the_node(tmp_path, c
         await client.create("a")
         assert "journal: unexpected IndexError" in str(await asyncio.wait_for(client.node.failed, 60))
     assert "events[99]" in caplog.text
+    assert "the task journal failed" in caplog.text
+    assert "store failed" not in caplog.text
 
 
 async def test_the_traceback_of_a_failed_start_has_no_adapter_for_released_programs(tmp_path):

@@ -152,6 +152,8 @@ class Bill:
     A draft has the number 0. Issuing the draft sets id, number, cause, time, operator and reason.
     """
 
+    is_observed = True  # by ``Journal.on_records``
+
     id: BillId = ""
     number: Annotated[
         int, Value("sequence number among the node's bills and credits; only a restore leaves a gap", 17)

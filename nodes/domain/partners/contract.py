@@ -41,6 +41,8 @@ class Contract:
     The id is random, so two partners can't tell that they serve the same driver.
     """
 
+    is_observed = True  # by ``Journal.on_records``
+
     id: str
     partner: str
     driver_id: str

@@ -1,4 +1,4 @@
-"""Tells a station's wrong clock from a delayed message (docs/reference/meter_readings.md, *A station's clock*).
+"""Tells a station's wrong clock from a delayed message (docs/explanation/clocks.md, *A station's clock*).
 
 A message's *lag* is its arrival minus its timestamp. The *shift* is the lag that the node takes for the clock's error.
 """

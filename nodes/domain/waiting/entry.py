@@ -32,6 +32,8 @@ class WaitingEntry:
     The request is for a window, or for ``duration_s`` from the time at which it is booked.
     """
 
+    is_observed = True  # by ``Journal.on_records``
+
     id: str
     driver_id: str
     site_id: SiteId | None = None

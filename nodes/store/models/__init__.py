@@ -11,6 +11,9 @@ model needs a migration (``nodes.store.migrations``). New columns go last, where
 
 # ruff: noqa: F403 - the package offers every model, and importing all modules completes ``Row.metadata``
 
+from importlib import import_module
+from pathlib import Path
+
 from nodes.store.models.alerts import *
 from nodes.store.models.base import *
 from nodes.store.models.billing import *
@@ -26,3 +29,7 @@ from nodes.store.models.stations import *
 from nodes.store.models.tariffs import *
 from nodes.store.models.trips import *
 from nodes.store.models.waiting import *
+
+# A node has one schema, whichever features it runs. So every feature's own ``models.py`` is loaded too.
+for _file in sorted(Path(__file__).parents[2].glob("*/models.py")):
+    import_module(f"nodes.{_file.parent.name}.models")

@@ -4,7 +4,11 @@ from sqlalchemy import Index, column
 from sqlmodel import Field
 
 from nodes.domain.billing.bill import Bill, DueBill
+from nodes.store import prepared
 from nodes.store.models.base import IN_ORDER_OF_IDS, JSON_TEXT, Row, counter_key
+from nodes.store.prepared import WRITE_RULES, WriteRule, Writes
+from nodes.store.row_conversion import row_format, snapshot
+from nodes.util.names import folded
 
 _SUMMED = ("currency", "kind", "energy_wh", "excl_minor", "incl_minor")
 """The columns that totals need. Indexes for broad filters include them, so that totals read no table rows."""
@@ -99,3 +103,17 @@ class DueBillRow(Row, table=True):
     id: str = Field(primary_key=True)
     due_ms: int
     awaits_station: bool
+
+
+_ADD_BILL = prepared.insert(BillRow.__table__, (*row_format(Bill).columns, "folded_driver"))
+"""Statement that only inserts, because no bill is ever written twice."""
+_DELETE_OLD_CHARGE = prepared.delete(OldChargeRow.__table__)
+
+
+def _issues(bills: list[Bill]) -> Writes:
+    for bill in bills:
+        yield _ADD_BILL, (*row_format(Bill).row(snapshot(bill)[1]), folded(bill.driver_id))
+        yield _DELETE_OLD_CHARGE, (bill.session_id,)
+
+
+WRITE_RULES.append(WriteRule((Bill,), (_ADD_BILL, _DELETE_OLD_CHARGE), _issues, replaces_row=True))

@@ -1,11 +1,15 @@
 """The tables of charging stations, their history, and cards."""
 
+from collections.abc import Iterable
+
 from sqlalchemy import INTEGER, Index
 from sqlmodel import Field
 
-from nodes.domain.stations.history import NodeRun, OnlineSpan, StationEvent
+from nodes.domain.stations.history import EVENTS_KEPT, SPANS_KEPT, EventKind, NodeRun, OnlineSpan, StationEvent
 from nodes.domain.stations.station import Card, Station, Withdrawal
+from nodes.store import prepared
 from nodes.store.models.base import IN_ORDER_OF_IDS, JSON_TEXT, Row, counter_key
+from nodes.store.prepared import WRITE_RULES, WriteRule, Writes
 
 
 class StationRow(Row, table=True):
@@ -115,3 +119,31 @@ class WithdrawalRow(Row, table=True):
 
     id: str = Field(primary_key=True)
     number: int
+
+
+_TRIM_EVENTS = prepared.trim(StationEventRow.__table__, "station_id", "kind")
+_TRIM_SPANS = prepared.trim(OnlineSpanRow.__table__, "station_id")
+_TRIM_RUNS = prepared.trim(NodeRunRow.__table__)
+
+
+def _trims(records: Iterable[object]) -> Writes:
+    """Yield the statements that trim each history to which ``records`` add, or delete a deleted station's history."""
+    for record in records:
+        if isinstance(record, StationEvent):
+            yield _TRIM_EVENTS, (record.station_id, record.kind.value, EVENTS_KEPT)
+        elif isinstance(record, OnlineSpan):
+            yield _TRIM_SPANS, (record.station_id, SPANS_KEPT)
+        elif isinstance(record, NodeRun):
+            yield _TRIM_RUNS, (SPANS_KEPT,)
+        elif isinstance(record, Station) and record.is_deleted:
+            yield from ((_TRIM_EVENTS, (record.id, kind.value, 0)) for kind in EventKind)
+            yield _TRIM_SPANS, (record.id, 0)
+
+
+WRITE_RULES.append(
+    WriteRule(
+        (StationEvent, OnlineSpan, NodeRun, Station),
+        (_TRIM_EVENTS, _TRIM_SPANS, _TRIM_RUNS),
+        lambda records: dict.fromkeys(_trims(records)),
+    )
+)

@@ -11,8 +11,9 @@ import orjson
 import psycopg
 from sqlalchemy.dialects import postgresql
 
-from nodes.store.batch import STATEMENTS, Rows, Statement
+from nodes.store.batch import STATEMENTS, Rows
 from nodes.store.postgres.text import JSON_ESCAPES, to_plain
+from nodes.store.prepared import Statement
 
 SUPERSEDED = "RE001"
 """SQLSTATE of a batch from a superseded process."""

@@ -16,7 +16,7 @@ from sqlalchemy import String
 from sqlalchemy.engine import make_url
 
 from nodes.config import Limits
-from nodes.store.batch import REWRITTEN
+from nodes.history.models import REWRITTEN
 from nodes.store.models import Row
 from nodes.store.sqlite.writer_program import Checkpoints
 from tests.nodes.history.erasures import columns_with, erased, files_with
