@@ -12,6 +12,7 @@ from nodes.domain.amounts import CURRENCY_PATTERN
 from nodes.domain.commands import PrepareStop
 from nodes.domain.fields import MAX_PRICE_MINOR, MS_MAX
 from nodes.domain.ids import is_reservation_id, owner_of, point_of
+from nodes.domain.reservation_rules import START_TOLERANCE_MS
 from nodes.domain.trips.trip import Known, TripStatus
 from nodes.errors import PeerTimeout
 from nodes.responses.answer import Answer
@@ -83,4 +84,6 @@ def checked_preparation(answer: Answer, point_id: str, asked: PrepareStop) -> An
 
 def _is_as_asked(stop: _Prepared, point_id: str, asked: PrepareStop) -> bool:
     is_at_point = stop.point_id == point_id and is_reservation_id(stop.id) and point_of(stop.id) == point_id
-    return is_at_point and (stop.start_ms, stop.end_ms) == (asked.start_ms, asked.end_ms)
+    has_just_begun = asked.start_ms < stop.created_ms <= asked.start_ms + START_TOLERANCE_MS
+    start_ms = stop.created_ms if has_just_begun else asked.start_ms  # an owner books no past time
+    return is_at_point and (stop.start_ms, stop.end_ms) == (start_ms, asked.end_ms)

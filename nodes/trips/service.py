@@ -12,6 +12,7 @@ from nodes.point_search.index import PointIndex
 from nodes.ports import Clock, JournalEvent, Store
 from nodes.requests.request import Ask, CancelTrip, PlanTrip, ReadDecision, ReadTrip, Request, TripAction
 from nodes.responses.answer import Answer
+from nodes.responses.problems import TRIP_OVER, is_problem
 from nodes.trips import queries
 from nodes.trips.coordinator import Coordinator
 from nodes.trips.participant import InDoubtStops
@@ -77,8 +78,18 @@ class Trips:
         elif isinstance(action, PlanTrip):
             answer = await self.coordinator.plan(request, timing)
         else:
-            answer = await self.coordinator.cancel(request, timing)
+            answer = await self._cancel(request, timing)
         return replace(answer, timing=timing.timing()) if request.is_timed else answer
+
+    async def _cancel(self, request: Request, timing: TripTiming) -> Answer:
+        """Cancel a trip. Only the refusal is kept under the key, because a cancelled trip stays cancelled."""
+        stored = await self._node_actor.stored_answer(request)
+        if stored is not None and is_problem(stored, TRIP_OVER):
+            return stored
+        answer = await self.coordinator.cancel(request, timing)
+        if is_problem(answer, TRIP_OVER) and await self._node_actor.stored_answer(request) is None:
+            return await self._node_actor.store_answer(request, answer)
+        return answer
 
     async def stop(self) -> None:
         """Accept no more trips and wait for those in flight."""
