@@ -58,6 +58,10 @@ class Clocks:
         """
         return self.written_ns(self._first_events[event.node, event.epoch]._replace(ver=0))
 
+    def had_fault(self, event: Event) -> bool:
+        """Whether the run has recorded a fault of the clock at an event's node."""
+        return self._metadata.clock_error_ms(event.node) > 0
+
     def may_hold(self, event: Event) -> bool:
         """Whether the node may have held overdue bookings when it wrote an event."""
         return any(from_ms <= self.true_ms(event) <= until_ms for from_ms, until_ms in self.holds.get(event.node, ()))

@@ -141,9 +141,8 @@ def _has_two_claimants(audit_input: AuditInput, transaction: Transaction, row: S
         return False
     at_point = (session for session in audit_input.sessions.values() if session.point_id == row.point_id)
     failed_starts = (start for start in at_point if start.station_id is None and start.energy_wh == 0)
-    claimants = {
-        start.driver_id for start in failed_starts if 0 <= row.started_ms - start.started_ms <= _WAITS_FOR_CAR_MS
-    }
+    began_ms = transaction.start_ms - transaction.clock_skew_ms  # the failed starts have the node's time
+    claimants = {start.driver_id for start in failed_starts if 0 <= began_ms - start.started_ms <= _WAITS_FOR_CAR_MS}
     return len(claimants) > 1
 
 

@@ -81,7 +81,7 @@ def _has_spare_authorization(copy: PartnerBillRow, books: Books) -> bool:
         if (other.contract_id, other.point_id) == (copy.contract_id, copy.point_id) and not other.is_refused
     ]
     is_repeated = sum(other.booking_id == copy.booking_id for other in owed) > 1
-    of_same_kind = [other for other in owed if _is_fee(other) == _is_fee(copy)]
+    of_same_kind = [other for other in owed if _is_fee(other) == _is_fee(copy) and not other.dispute]
     authorizations = [
         authorization
         for authorization in books.authorizations

@@ -21,12 +21,15 @@ from sim.audit.audit_input import AuditInput
 from sim.audit.bill_rows import BillRow, PartnerBillRow
 from sim.audit.companies import Companies
 from sim.audit.p14_lies import Untrue, check_untrue_copies, untrue_copies
+from sim.audit.run_metadata import RunMetadata
 from sim.audit.verdicts import Findings
 
 _ANYWHERE = "near"
 """Placeholder for the point of a stop that names only a place."""
 _CARD_CHECK_MS = 1_800_000
 """Time after a card's check in which the card's charge may begin."""
+_CLOCK_TOLERANCE_MS = 3_600_000
+"""Difference between two companies' clocks that a home must tolerate."""
 _IN_COPY = ("sequence", "month", "contract_id", "point_id", "credits", "currency", "incl_minor")
 
 _Problems = Iterator[tuple[str, str]]
@@ -102,8 +105,10 @@ def _is_accident(audit_input: AuditInput, companies: Companies, bill: BillRow, c
     """Whether a home objects to a true bill because of something that its owner couldn't prevent.
 
     Either a card's charge began on an earlier check after the home had ended the agreement. Or no price was confirmed, and
-    the point has also published another.
+    the point has also published another. Or a wrong clock makes the bill look impossible.
     """
+    if is_by_wrong_clock(audit_input.metadata, bill, copy):
+        return True
     if copy.is_refused:
         session = audit_input.sessions.get(bill.session_id or "")
         is_by_card = session is not None and session.id_tag in companies.cards
@@ -115,6 +120,15 @@ def _is_accident(audit_input: AuditInput, companies: Companies, bill: BillRow, c
     specs = [event.data["spec"] for event in audit_input.logs[bill.point_id].events if "spec" in event.data]
     plain_prices = {None if spec.get("tariff_id") else spec["price_per_kwh_minor"] for spec in specs}
     return len(plain_prices) > 1
+
+
+def is_by_wrong_clock(metadata: RunMetadata, bill: BillRow, copy: PartnerBillRow) -> bool:
+    """Whether a recorded fault of a clock has dated a refused bill after the run, or has made a bill seem early to its home."""
+    if copy.is_refused:
+        ahead_ms = bill.started_ms - (metadata.civil_ms(metadata.end_ns) or 0)
+        return _CLOCK_TOLERANCE_MS < ahead_ms <= metadata.clock_error_ms(copy.partner)
+    seems_early = copy.dispute == "it has arrived before its booking's start"
+    return seems_early and metadata.clock_error_ms(copy.contract_id.partition("@")[2]) > _CLOCK_TOLERANCE_MS
 
 
 def _wrong_rows(

@@ -183,7 +183,7 @@ def _has_ended_unasked(audit_input: AuditInput, name: str, grant: Operation, fin
     end = events[-1]
     if findings.excuses("gave-way", end, when=audit_input.clocks.may_give_way(log, name, end)):
         return True
-    return findings.excuses("dated-ahead", end, when=is_taken_back(log, end))
+    return findings.excuses("dated-ahead", end, when=audit_input.clocks.had_fault(end) and is_taken_back(log, end))
 
 
 def _grants(audit_input: AuditInput) -> dict[str, list[_Grant]]:

@@ -134,7 +134,7 @@ def _check_kept(
     if kept.witness is None or log is None or not database.owns(log.point_id):
         return
     why = log.state_exists(kept.witness)
-    if why is not None:
+    if why is not None and not _has_expired(request, findings):  # an expired key may be used at another point
         version = version_text(kept.witness)
         message = f"the response stored for key {kept.key} has version {version}, which never existed: {why}"
         findings.violated("kept-unfounded", first.point, message, operations=telling(request), rows=[kept])

@@ -72,7 +72,9 @@ def _is_excused(audit_input: AuditInput, log: PointLog, anomaly: Anomaly, findin
         case "charge-cut-short":
             if findings.excuses("gave-way", event, when=audit_input.clocks.may_give_way(log, name, event)):
                 return True
-            return findings.excuses("dated-ahead", event, when=is_taken_back(log, event))
+            return findings.excuses(
+                "dated-ahead", event, when=audit_input.clocks.had_fault(event) and is_taken_back(log, event)
+            )
     return False
 
 

@@ -75,7 +75,7 @@ def _is_early(audit_input: AuditInput, log: PointLog, event: Event, findings: Fi
     began = beginning(log, event)
     if is_dated_by_node(began):
         early_ms -= max(0, began.at_ms - clocks.true_ms(began))
-    if findings.excuses("dated-ahead", event, when=early_ms <= 0):
+    if findings.excuses("dated-ahead", event, when=early_ms <= 0 and clocks.had_fault(event)):
         return False
     small_steps_ms = min(event.at_ms - clocks.true_ms(event), 1000 * audit_input.metadata.believed_error_s(event.node))
     return not findings.excuses("small-step", event, when=early_ms <= small_steps_ms)

@@ -141,7 +141,8 @@ def requests_of(
 
 
 def _asks_the_same(one: Operation, other: Operation) -> bool:
-    return one.f == other.f and one.asked == other.asked
+    names_point = one.f in ("reserve", "start") and one.asked.keys().isdisjoint(("site_id", "reservation_id"))
+    return one.f == other.f and one.asked == other.asked and (one.point == other.point or not names_point)
 
 
 class Callers:

@@ -61,7 +61,7 @@ _CLIENTS_PER_HOUR = {
     "retirements_per_hour": (0.0, 0.0, 0.0, 30.0),
     "relocations_per_hour": (0.0, 0.0, 0.0, 60.0),
     "hoarding_per_hour": (0.0, 0.0, 600.0),
-    "nuisance_per_hour": (0.0, 120.0),
+    "nuisance_per_hour": (0.0, 120.0, 360.0),
     "point_reads_per_hour": (0.0, 600.0),
     "view_reads_per_hour": (300.0, 600.0),
 }
@@ -96,8 +96,7 @@ def with_short_seed_settings(data: Json, randomness: Randomness) -> Json:
     }
     rates = _other_rates(randomness, data["time"]["duration_s"]) | data["random_faults"]
     rates["aimed"] = _aimed_rate(rng("aimed"), slow_factor) | rates["aimed"]
-    # Nodes are configured with each other's addresses: a node that starts without the broker can't miss an unknown node.
-    rates["move"] = {"per_hour": 0, "kept_share": 1} | rates.get("move", {})
+    rates["move"] = {"per_hour": 0} | rates.get("move", {})
     network = {"strategy": rng("strategy").choice(_STRATEGIES), **(data.get("network") or {})}
     return data | {"network": network, "virtual": virtual, "random_faults": rates}
 

@@ -157,13 +157,18 @@ class VirtualWorld:
             host.start()
 
     async def wait_until_ready(self, within_s: float) -> None:
-        """Wait until every node holds its share of the points. Raises ``NotReadyError``."""
+        """Wait until every node holds its share of the points. Raises ``NotReadyError``.
+
+        The start is no part of the test, so lossy links stop losing if half of the time has passed.
+        """
         total = sum(len(host.entries) for host in self.hosts.values())
         deadline_s = self.loop.time() + within_s
         while behind := [host.id for host in self.hosts.values() if not _has_its_share(host, len(self.hosts), total)]:
             if self.loop.time() > deadline_s:
                 raise NotReadyError(f"{', '.join(behind)} did not learn of all {total} points within {within_s:.0f} s")
+            self.network.is_healed = self.loop.time() > deadline_s - within_s / 2
             await asyncio.sleep(_POLL_S)
+        self.network.is_healed = False
 
     async def set_up(self, city: City) -> None:
         """Let the operators make their agreements, and register stations and cards."""
