@@ -77,7 +77,9 @@ class MisbehavingClient(BackgroundClient):
     def _resembling(self, earlier: Step, drawn: Step) -> Step:
         """Return a step for a used key: another command at the key's node, or the same command, perhaps at another point."""
         owner = owner_of(earlier.point_id)
-        if is_command(drawn.action) and owner_of(drawn.point_id) == owner and self._rng.random() < 0.5:
+        # Companies' nodes have keys, and so keep each driver's idempotency keys apart.
+        shares_keys = self._client.city.companies is None or drawn.value.get("driver_id") == earlier.value["driver_id"]
+        if shares_keys and is_command(drawn.action) and owner_of(drawn.point_id) == owner and self._rng.random() < 0.5:
             return drawn
         siblings = [point.id for point in self._client.city.points if owner_of(point.id) == owner]
         return earlier._replace(point_id=self._rng.choice(siblings)) if earlier.f == "reserve" else earlier

@@ -125,8 +125,8 @@ class Virtual(ScenarioModel):
     Needs ``network.companies``.
     """
     nuisance_per_hour: PerHour = 0
-    """How often a misbehaving client sends unusual requests: a window that begins now, a reused idempotency key,
-    another driver's reservation, an outdated version."""
+    """How often a misbehaving client visits two points and takes 14 random steps. The steps include reused idempotency
+    keys, other drivers' bookings, ended bookings and outdated versions."""
     view_reads_per_hour: PerHour = 120
     """How often a client reads a point from a node other than the point's owner, over all nodes."""
     point_reads_per_hour: PerHour = 0

@@ -1,74 +1,50 @@
-"""The misbehaving client: it sends every kind of unusual request, and cancels its reservations."""
+"""The client that takes random steps."""
 
-from collections import Counter, defaultdict
-from random import Random
+from collections import defaultdict
 
-from nodes.domain.commands import Cancel, Reserve, ReserveNow, StartReservation
-from nodes.requests.request import ReadCalendar, ReadReservation, Request
-from sim.background.misbehaving_client import MisbehavingClient
-from tests.sim.fleet.scripted_city import Reply, ScriptedCity, problem
+import orjson
+import pytest
 
+from nodes.dispatcher import KINDS
+from sim.background.random_steps import STEPS
+from sim.explore.one_seed import play
+from sim.explore.task import Task
 
-def visited(city: ScriptedCity, per_hour: float = 60) -> None:
-    """Run the client for an hour."""
-    client = MisbehavingClient(city.client, Random(1), per_hour=per_hour, until_s=3_600)
-    city.environment.run(city.environment.process(client.run()))
-
-
-def correct(_: str, request: Request) -> Reply | None:
-    """Refuse requests about another driver's reservation, as a node does. Reused keys are not detected."""
-    if isinstance(request.action, (Cancel, StartReservation)) and "trespasser" in str(request.action.driver_id):
-        return problem("unknown-reservation", 404)
-    return None
-
-
-def test_every_kind_of_unusual_request_is_sent() -> None:
-    city = ScriptedCity(correct)
-    visited(city)
-    asked = [request for _, request in city.target.asked]
-    kinds = Counter(type(request.action) for request in asked)
-    assert (
-        min(kinds[kind] for kind in (ReserveNow, Reserve, Cancel, StartReservation, ReadReservation, ReadCalendar)) > 1
-    )
-    by_key: dict[str | None, set[int]] = defaultdict(set)
-    for request in asked:
-        if isinstance(request.action, Reserve):
-            by_key[request.key].add(request.action.start_ms)
-    assert any(len(starts) == 2 for starts in by_key.values()), "a key comes with two windows"
-    assert any(request.if_match == (1, 2) for request in asked)
-    assert any(isinstance(each.action, Cancel) and "trespasser" in str(each.action.driver_id) for each in asked)
-    assert len({node for node, _ in city.target.asked}) > 1
+WITHOUT_STEP = {
+    "the simulated operator sends them": "CreatePoint ChangePoint ReportFault ClearFault Relocate",
+    "only nodes send them": "PrepareStop CommitStop AbortStop Tick FindPoints ReadJournal ReadSnapshot SearchHeld "
+    "ReadConfirmedPosition Ping CallApi AskPartner AskDirectory ReadDecision ReadStop",
+    "they come from a station's messages": "BeginTransaction ReportTransaction ReportChargeState NoteClock DropSession "
+    "ReportStationState",
+    "they need a site": "ReserveAny ReserveWeekly LeaveLine ReadEntry FollowPower StateNeeds",
+    "drivers' browser tabs send them": "ReadBookings",
+    "the audit has no model of the response": "ReadSession",
+}
 
 
-def test_the_history_has_the_driver_and_the_demanded_version() -> None:
-    """The audit checks authorization and If-Match with them. No process number is used twice."""
-    city = ScriptedCity(correct)
-    visited(city)
-    invokes = [line for line in city.lines if line["type"] == "invoke"]
-    assert any(line["f"] == "cancel" and "trespasser" in line["value"].get("driver_id", "") for line in invokes)
-    assert any(line["value"].get("if_match") == [1, 2] for line in invokes)
-    assert {line["value"]["what"] for line in invokes if line["f"] == "read"} == {"reservation", "calendar"}
-    assert len({line["process"] for line in invokes}) == len(invokes)
+def test_every_kind_of_request_has_a_step_or_a_reason():
+    named = [kind.__name__ for kind in STEPS] + " ".join(WITHOUT_STEP.values()).split()
+    assert sorted(named) == sorted(kind.__name__ for kind in KINDS)
 
 
-def test_every_reservation_is_cancelled() -> None:
-    """Vehicles must not lose capacity to it."""
-    city = ScriptedCity(correct)
-    visited(city)
-    got = {request.key for _, request in city.target.asked if isinstance(request.action, (Reserve, ReserveNow))}
-    back = [each for _, each in city.asked(Cancel) if "trespasser" not in str(each.action)]
-    assert len(back) == len(got)
-
-
-def test_after_a_refusal_no_further_request_is_sent() -> None:
-    city = ScriptedCity(lambda _, __: problem("window-taken"))
-    visited(city)
-    assert city.target.asked
-    assert all(isinstance(request.action, (Reserve, ReserveNow)) for _, request in city.target.asked)
-
-
-def test_without_a_rate_nothing_is_sent() -> None:
-    """The default."""
-    city = ScriptedCity()
-    visited(city, per_hour=0)
-    assert city.target.asked == []
+@pytest.mark.slow
+def test_the_steps_meet_the_nodes_refusals_and_pass_the_audit(tmp_path):
+    scenario = {
+        "name": "steps",
+        "time": {"duration_s": 400, "drain_s": 60},
+        "network": {"nodes": 2, "points_per_node": 2, "terms": {"min_window_s": 10, "cancel_until_s": 0}},
+        "fleet": {"vehicles": 1},
+        "virtual": {"nuisance_per_hour": 3_600, "shuffle": True},
+    }
+    assert play(Task(1, scenario, swarm=False, folder=str(tmp_path / "run"))).verdict == "PASS"
+    lines = map(orjson.loads, (tmp_path / "run/history.jsonl").read_bytes().splitlines())
+    lines = [line for line in lines if line.get("class") == "nuisance"]
+    granted = {line["f"] for line in lines if line["type"] == "ok"}
+    assert granted == {"reserve", "cancel", "move", "start", "meter", "stop", "read", "trip", "cancel_trip"}
+    errors = {line.get("error") for line in lines}
+    assert errors >= {"window-taken", "idempotency-key-reused", "precondition-failed", "unknown-reservation"}
+    points = defaultdict(set)
+    for line in lines:
+        if line["type"] == "invoke" and line["f"] == "reserve":
+            points[line["key"], str(line["value"])].add(line["point"])
+    assert max(map(len, points.values())) > 1, "a key is used for the same window at another point"

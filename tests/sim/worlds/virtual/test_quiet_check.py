@@ -1,0 +1,42 @@
+"""Each finding of the check of quiet nodes appears for its fault."""
+
+import pytest
+
+from nodes.errors import StoreUnreadable
+from sim.explore.one_seed import play
+from sim.explore.task import Task
+from sim.runs import virtual_run
+from sim.worlds.virtual.quiet_check import check_quiet_nodes
+
+SCENARIO = {
+    "name": "quiet",
+    "time": {"duration_s": 5, "drain_s": 5},
+    "network": {"nodes": 2, "points_per_node": 1},
+    "fleet": {"vehicles": 1},
+    "virtual": {"shuffle": True},
+}
+
+
+async def fail():
+    raise StoreUnreadable("db", "no connection")
+
+
+DAMAGES = {
+    "still counts 1 undecided requests": lambda host: host.node.actor._context.undecided.add(None),
+    "would change points['server1.p1'].fault from 'x' to None": lambda host: setattr(
+        host.node.actor.points()[0], "fault", "x"
+    ),
+    "looks for server2 at http://old": lambda host: setattr(host.node.view.nodes["server2"], "url", "http://old"),
+    "task mail has failed": lambda host: host.node.supervisor.once("mail", host.tasks.around("mail", fail)),
+}
+
+
+@pytest.mark.parametrize("finding", DAMAGES)
+def test_a_damaged_node_is_found(monkeypatch, finding):
+    async def damage_and_check(hosts):
+        if (task := DAMAGES[finding](hosts["server1"])) is not None:
+            await task
+        await check_quiet_nodes(hosts)
+
+    monkeypatch.setattr(virtual_run, "check_quiet_nodes", damage_and_check)
+    assert finding in play(Task(1, SCENARIO, swarm=False)).mistake.text
