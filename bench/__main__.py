@@ -145,7 +145,7 @@ def _parse(argv: Sequence[str] | None) -> argparse.Namespace:
         type=lambda text: tuple(text.split(",")),
         default=defaults.cases,
         help="node: loop, for only the CPU time of the event loop; "
-        "overload: some of node,baselines,retries,keys,standby,refusal; "
+        "overload: some of node,baselines,retries,proxy,keys,standby,refusal; "
         "prediction: some of mailbox,row_lock,optimistic,many_points,trips,stations; "
         "release: some of start,start_with_broker,run,day; "
         "fairness: some of none,stations,lists,company,quotes; "

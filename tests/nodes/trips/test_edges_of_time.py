@@ -3,6 +3,7 @@
 import sqlite3
 from contextlib import closing
 
+from nodes.domain.point import Point
 from tests.nodes.running import CENTRO, MINUTE, ok, running_node
 
 
@@ -19,17 +20,18 @@ async def test_a_stop_that_has_just_begun_is_booked_from_now(tmp_path):
     assert (trip.status, trip.body["stops"][0]["start_ms"] >= now_ms) == (201, True)
 
 
-async def test_a_refused_cancellation_stays_refused_under_its_key(tmp_path):
+async def test_a_refused_cancellation_stays_refused_under_its_key(tmp_path, monkeypatch):
     async with running_node(tmp_path) as client:
-        await client.create(terms={"cancel_until_s": 7_200})
+        await client.create()
         trip = await plan(client, client.node.clock.now_ms() + 60 * MINUTE)
 
         async def cancel(key):
             path = f"/v1/trips/{trip.body['id']}?driver_id=ana"
             return (await client.send("DELETE", path, headers={"Idempotency-Key": key})).status
 
-        assert await cancel("first") == 409
-        await ok(client, "PATCH", CENTRO, {"terms": {"cancel_until_s": 0}})
+        with monkeypatch.context() as too_late:  # as while the owner's clock is ahead
+            too_late.setattr(Point, "cancel_until_ms", lambda *_: 0)
+            assert await cancel("first") == 409
         assert [await cancel("first"), await cancel("second")] == [409, 200]
 
 
