@@ -12,7 +12,7 @@ from typing import NamedTuple
 from sim.audit.audit_input import AuditInput
 from sim.audit.p5_explanations import SETTLED
 from sim.audit.p9_bills import check_bills
-from sim.audit.p9_claims import check_claims
+from sim.audit.p9_claims import check_claims, check_unanswered_starts
 from sim.audit.point_model import PointLog
 from sim.audit.point_prices import price_of
 from sim.audit.requests import reading_wh
@@ -41,6 +41,7 @@ def check_billing(audit_input: AuditInput, findings: Findings) -> None:
     _check_sum(audit_input, findings)
     check_bills(audit_input, findings)
     check_claims(audit_input, findings)
+    check_unanswered_starts(audit_input, findings)
 
 
 def cost_minor(energy_wh: int, price_per_kwh_minor: int) -> int:

@@ -2,6 +2,7 @@
 
 - ``not-watched``: a start got the price of its arrival, although the station had begun the charge long before.
 - ``no-time-off``: a charge is billed for a time in which its node was off, although that node had no fault.
+- ``fee-undue``: a driver pays as a no-show for a start by app that the station has never accepted.
 """
 
 from collections import defaultdict
@@ -35,3 +36,23 @@ def check_claims(audit_input: AuditInput, findings: Findings) -> None:
                         f"{row.id} is priced as a start that the node watched, but began {age_ms // 1000} s earlier"
                     )
                     findings.violated("not-watched", row.point_id, message, rows=[row])
+
+
+def check_unanswered_starts(audit_input: AuditInput, findings: Findings) -> None:
+    """Check the no-show fees of starts for which one undisturbed process has waited in vain."""
+    accepted_s = None if audit_input.stations is None else audit_input.stations.accepted_starts_s
+    if not accepted_s or audit_input.metadata.scale != 1:
+        return
+    for bill in (bill for books in audit_input.raw_books.values() for bill in books.bills or ()):
+        row = audit_input.sessions.get(bill.session_id or "")
+        is_fee = bill.incl_minor > 0 and '"expired"' in bill.periods
+        if not is_fee or row is None or row.reason == "driver" or row.point_id not in accepted_s:
+            continue
+        events = audit_input.events_of(row)
+        if len({event.epoch for event in events}) != 1:
+            continue
+        from_ns, until_ns = (audit_input.clocks.written_ns(event) for event in (events[0], events[-1]))
+        is_accepted = any(from_ns - 1e9 <= at_s * 1e9 <= until_ns for at_s in accepted_s[row.point_id])
+        if not is_accepted and audit_input.metadata.is_undisturbed(events[0].node, from_ns, until_ns):
+            message = f"{row.id} is billed as a no-show, although its station has accepted no start meanwhile"
+            findings.violated("fee-undue", row.point_id, message, rows=[row])

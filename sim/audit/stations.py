@@ -87,6 +87,8 @@ class Stations(NamedTuple):
     transactions: list[Transaction]
     unwarned: tuple[tuple[str, str], ...] = ()
     """Station and text of unreadable messages and rejected reservations about which its node showed no warning."""
+    accepted_starts_s: dict[str, list[float]] | None = None
+    """When each point's station has accepted a remote start, in the history's time. None: the run doesn't say."""
 
     def driver_of(self, transaction: Transaction) -> str | None:
         """Return the driver who has to pay: the card's driver, or else the driver who plugged in.
@@ -109,9 +111,21 @@ def read_stations(folder: Path) -> Stations | None:
             {station["id"]: station["undelivered"] for station in stations},
             [_transaction(station, transaction) for station in stations for transaction in station["transactions"]],
             tuple((station["id"], text) for station in stations for text in station.get("unwarned", ())),
+            _accepted_starts(folder / "ocpp.jsonl", stations),
         )
     except (OSError, ValueError, TypeError, KeyError) as error:
         raise AuditError(f"{path}: {type(error).__name__}: {error}") from error
+
+
+def _accepted_starts(calls: Path, stations: list[dict[str, Any]]) -> dict[str, list[float]] | None:
+    if not calls.exists():
+        return None
+    times_s: dict[str, list[float]] = {station["id"]: [] for station in stations}
+    with calls.open("rb") as lines:
+        for call in (orjson.loads(line) for line in lines if b"StartTransaction" in line):
+            if (call["kind"], call["outcome"]) == ("command", "accepted"):
+                times_s[call["station"]].append(call["at_s"])
+    return {point: times_s[station["id"]] for station in stations for point in station.get("points", ())}
 
 
 def _transaction(station: dict[str, Any], members: dict[str, Any]) -> Transaction:

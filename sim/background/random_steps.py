@@ -63,7 +63,7 @@ class Visit:
         value["driver_id"] = self.rng.choice(self.drivers) if is_stranger else booking["driver_id"]
         action = kind(booking["id"], **{name: given for name, given in value.items() if name != "what"})
         value["reservation_id" if f == "start" else "id"] = booking["id"]
-        return Step(f, booking.get("point_id", booking["id"]), action, value)
+        return Step(f, booking.get("point_id") or booking["id"], action, value)
 
 
 def _read_calendar(visit: Visit) -> Step:
@@ -76,7 +76,7 @@ def _plan_trip(visit: Visit) -> Step:
     driver_id = visit.rng.choice(visit.drivers)
     window = visit.window()
     later = {edge: at_ms + visit.length_ms for edge, at_ms in window.items()}
-    stops = [span | {"point_id": visit.rng.choice(visit.points)} for span in (window, later)]
+    stops: list[Json] = [span | {"point_id": visit.rng.choice(visit.points)} for span in (window, later)]
     wishes = tuple(StopWish(stop["start_ms"], stop["end_ms"], (stop["point_id"],)) for stop in stops)
     coordinator = owner_of(stops[0]["point_id"])
     value = {"driver_id": driver_id, "coordinator": coordinator, "stops": stops}

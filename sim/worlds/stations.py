@@ -326,6 +326,7 @@ class StationFleet(ABC):
         return {
             "id": place.id,
             "node": place.node_id,
+            "points": [point.id for point in place.points],
             "protocol": station.dialect.version.value,
             "quirks": station.model.quirks,
             "clock_skew_ms": round(self._skews_ms[number]),

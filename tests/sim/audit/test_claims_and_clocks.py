@@ -4,7 +4,7 @@ from types import SimpleNamespace as Record
 
 import pytest
 
-from sim.audit.p9_claims import check_claims
+from sim.audit.p9_claims import check_claims, check_unanswered_starts
 from sim.audit.p14_partners import is_by_wrong_clock
 
 HOUR = 3_600_000
@@ -50,4 +50,19 @@ def test_a_claim_needs_evidence(claim, age_ms, had_fault, checks):
     )
     found = []
     check_claims(run, Record(violated=lambda check, *_, **__: found.append(check)))
+    assert found == checks
+
+
+@pytest.mark.parametrize(("accepted_s", "checks"), [([100], []), ([98, 131], ["fee-undue"]), ([], ["fee-undue"])])
+def test_a_no_show_fee_needs_a_start_that_the_station_has_accepted(accepted_s, checks):
+    run = Record(
+        metadata=Record(scale=1, is_undisturbed=lambda *_: True),
+        stations=Record(accepted_starts_s={"a.p": accepted_s}),
+        raw_books={"a": Record(bills=[Record(session_id="s", incl_minor=500, periods='[{"state": "expired"}]')])},
+        sessions={"s": Record(id="s", point_id="a.p", reason="station")},
+        events_of=lambda _: [Record(node="a", epoch=1, at_s=at_s) for at_s in (100, 130)],
+        clocks=Record(written_ns=lambda event: event.at_s * 1e9),
+    )
+    found = []
+    check_unanswered_starts(run, Record(violated=lambda check, *_, **__: found.append(check)))
     assert found == checks
