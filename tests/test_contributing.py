@@ -68,9 +68,9 @@ def test_a_node_serves_without_a_feature_whose_package_and_lines_are_deleted(
         shutil.rmtree(tmp_path / "nodes" / package)
     node_file = tmp_path / "nodes/node.py"
     lines = node_file.read_text(encoding="utf-8").splitlines(keepends=True)
-    names = [name for package in packages for name in (f"{package.title()}Feature", f"load_{package}")]
+    names = [f"{package.title()}Feature" for package in packages]
     kept = [line for line in lines if not any(name in line for name in names)]
-    assert len(lines) - len(kept) == 4 * len(packages)  # the feature and its loader, each with its import
+    assert len(lines) - len(kept) == 2 * len(packages)  # the feature and its import
     node_file.write_text("".join(kept), encoding="utf-8")
     output = python(
         tmp_path, "-c", _SERVE, tmp_path / "data", "/metrics", "/openapi.json", f"/v1/{other}", f"/v1/{packages[0]}"

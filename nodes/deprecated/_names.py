@@ -257,6 +257,7 @@ NAMES: dict[str, dict[str, str]] = {
     "nodes.trips.run": {"Run": "ActiveTrip"},
     "nodes.trips.waits": {"Waits": "TripTiming"},
     "nodes.web.hops": {"to_client": "response_headers", "to_node": "request_headers"},
+    "nodes.points.source": {"files_of": "nodes.points.points_file:"},
     "nodes.web.proxy": {"UNDER_WAY_MAX": "REQUESTS_MAX"},
     "nodes.web.upstream": {
         "CONNECT_S": "CONNECT_TIMEOUT_S",

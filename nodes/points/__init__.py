@@ -30,12 +30,12 @@ if TYPE_CHECKING:
         MAX_POINTS,
         PointEntry,
         PointsFile,
+        files_of,
         points_of,
         power_warning,
         read_points,
         read_points_file,
     )
-    from nodes.points.source import files_of
 
 __all__ = [
     "MAX_POINTS",
@@ -53,4 +53,4 @@ def __getattr__(name: str) -> object:
     """Import the readers of all formats lazily, so that only code that reads a file pays for the import."""
     if name not in __all__:
         raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
-    return getattr(import_module(".source" if name == "files_of" else ".points_file", __name__), name)
+    return getattr(import_module(".points_file", __name__), name)

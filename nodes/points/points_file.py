@@ -3,6 +3,7 @@
 import hashlib
 import os
 from collections.abc import Iterable, Mapping
+from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from datetime import datetime
 from pathlib import Path as FilePath
@@ -10,6 +11,7 @@ from pathlib import Path as FilePath
 import orjson
 
 from nodes.documents import Document, DocumentError, Plain, Problem, check
+from nodes.documents.opened_files import recorded_files
 from nodes.documents.problems import found, suggestion
 from nodes.documents.table_json import lists_in
 from nodes.documents.validation import split_field
@@ -90,6 +92,13 @@ def read_points_file(path: str | os.PathLike[str], *, at: datetime | None = None
     problems of the file.
     """
     return _read(open_points_file(path), Context(assumes=assumes) if at is None else Context(at, assumes))
+
+
+def files_of(path: str | os.PathLike[str]) -> list[str]:
+    """Return the path of a points file, and of each file that it names, as far as the files can be read."""
+    with recorded_files() as files, suppress(DocumentError):
+        read_points_file(path, assumes=True)
+    return files
 
 
 def points_of(document: Document) -> list[PointEntry]:

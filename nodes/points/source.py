@@ -1,7 +1,6 @@
 """Opens a points file: YAML, JSON, a table, or a small YAML file that names another file and adds to it."""
 
 import os
-from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from pathlib import Path as FilePath
 from typing import Annotated, Literal
@@ -9,7 +8,7 @@ from typing import Annotated, Literal
 from pydantic import BaseModel, ConfigDict, Field
 
 from nodes.documents import Document, DocumentError, Plain, Problem, read_document
-from nodes.documents.opened_files import open_file, recorded_files
+from nodes.documents.opened_files import open_file
 from nodes.documents.table_json import JsonTable, is_json, lists_in, read_records
 from nodes.documents.tables import Table, read_content, read_table
 from nodes.documents.validation import value_at
@@ -144,15 +143,6 @@ def _table(document: TableDocument, adds: Document | None, near: Near | None, co
     if register is not None:
         return Source(TableDocument(document.table.without_broken_rows(), adds), adds, near, register=register)
     return Source(document, adds, near, columns_of(document.table, columns))
-
-
-def files_of(path: str | os.PathLike[str]) -> list[str]:
-    """Return the path of a points file, and of each file that it names, as far as the files can be read."""
-    from nodes.points.points_file import read_points_file  # which imports this module
-
-    with recorded_files() as files, suppress(DocumentError):
-        read_points_file(path, assumes=True)
-    return files
 
 
 def _open(name: str) -> Document:

@@ -324,14 +324,14 @@ def _reservation_read(state: PointState, operation: Operation) -> Objection:
 def _calendar_read(state: PointState, operation: Operation, held_at_ms: float) -> Objection:
     asked = operation.asked
     told = operation.told["busy"]
-    if not isinstance(told, list) or len(told) >= asked["limit"]:
-        return None if isinstance(told, list) else "the response has no list of windows"
+    if not isinstance(told, list):
+        return "the response has no list of windows"
     held = [
         list(window[:2])
         for window in state.in_force.overlapping(asked["from_ms"], asked["until_ms"])
         if list(window[:2]) in told or not state.is_overdue(window.reservation_id, held_at_ms)
     ]
-    return None if told == held else f"the response has the windows {told}, the point had {held}"
+    return None if told == held[: asked["limit"]] else f"the response has the windows {told}, the point had {held}"
 
 
 _OF_A_RESERVATION = ("id", "driver_id", "status", "start_ms", "end_ms")

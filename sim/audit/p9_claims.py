@@ -10,8 +10,8 @@ from collections import defaultdict
 from sim.audit.audit_input import AuditInput
 from sim.audit.verdicts import Findings
 
-_WATCHED_MS_MAX = 360_000
-"""Longest time from a watched start to its report: a permission's five minutes, and a minute for the clocks."""
+_WATCHED_MS_MAX = 310_000
+"""Longest time from a watched start to its report: a permission's five minutes, and ten seconds for the clocks."""
 
 
 def check_claims(audit_input: AuditInput, findings: Findings) -> None:

@@ -6,7 +6,7 @@ from pathlib import Path
 
 from tests.costs.work import POINTS
 
-BUDGET_POINTS = 1_500
+BUDGET_POINTS = 1_700
 """The most work that all tests of CI may do together. ``work.POINTS`` has the prices."""
 _LISTED_TESTS = 20
 

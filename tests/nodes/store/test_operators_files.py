@@ -3,12 +3,14 @@
 import json
 import os
 import shutil
+import signal
 import sqlite3
 import subprocess
 import sys
 import urllib.request
 from contextlib import closing, suppress
 from datetime import UTC, datetime
+from pathlib import Path
 from random import Random
 
 import pytest
@@ -68,6 +70,11 @@ class Service:
 
     def end(self, how):
         if self.process is not None:
+            if how == "kill":  # also the writer, which otherwise may just have the time to close the database
+                self.process.send_signal(signal.SIGSTOP)
+                with suppress(OSError):
+                    for child in Path(f"/proc/{self.process.pid}/task/{self.process.pid}/children").read_text().split():
+                        os.kill(int(child), signal.SIGKILL)
             getattr(self.process, how)()
             self.said = "".join(self.process.communicate())
             self.process = None
@@ -141,7 +148,7 @@ def test_every_change_is_in_the_node_or_in_a_named_file(service, tmp_path, seed)
 
 def test_a_node_starts_anew_once_the_named_log_is_moved_away(service, tmp_path):
     service.start()
-    service.write()  # a writer that has not begun yet outlives its node, and closes the file
+    service.write()
     service.end("kill")
     (service.data / "server1.db").unlink()
     assert not service.start()

@@ -44,7 +44,7 @@ def test_a_node_that_is_killed_by_hand_is_in_the_report_and_in_a_virtual_run(chr
     page.get_by_role("link", name="Open the report").click()
     page.get_by_role("heading", name="Replay").click()
     page.get_by_text("server2 is dead.").wait_for()
-    assert "ended by hand" in page.inner_text("header")
+    assert "ended by hand" in page.inner_text(".load")
     assert errors == []
 
     assert recarga("run", tmp_path / "live/scenario.yaml", "--out", tmp_path / "again").code == 0

@@ -32,9 +32,9 @@ def test_only_a_large_fault_of_the_right_clock_excuses_an_objection(dispute, err
 @pytest.mark.parametrize(
     ("claim", "age_ms", "had_fault", "checks"),
     [
-        ("watched_ms", 360_000, False, []),
-        ("watched_ms", 360_001, False, ["not-watched"]),
-        ("watched_ms", 360_001, True, []),
+        ("watched_ms", 310_000, False, []),
+        ("watched_ms", 310_001, False, ["not-watched"]),
+        ("watched_ms", 310_001, True, []),
         ("is_confirmed", 0, False, ["no-time-off"]),
         ("is_confirmed", 0, True, []),
     ],

@@ -62,7 +62,7 @@ def test_drivers_charge_at_their_partners_and_the_report_has_the_homes_debts(run
     with closing(sqlite3.connect(run / "nodes" / "a.db")) as home:
         (owed_minor,) = home.execute("select sum(incl_minor) from partner_bill where is_payable").fetchone()
     assert pairs["Aurora", "Brisa"].owed_minor == {"EUR": owed_minor}
-    assert challenge_words(report.promises["P14"], "virtual") == "no lie: set network.companies.0.lies"
+    assert challenge_words(report.promises["P14"], "virtual") == "no partner lied: set network.companies.0.lies"
     assert "Who owes whom" in (run / "report.html").read_text(encoding="utf-8")
 
 

@@ -109,7 +109,6 @@ def test_undecided_requests_lower_the_share_that_was_answered(reported: Reported
         "of the requests decided",
         "p99 latency",
         "longest recovery",
-        "decisions per second",
     ]
 
 
