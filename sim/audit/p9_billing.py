@@ -17,6 +17,7 @@ from sim.audit.point_model import PointLog
 from sim.audit.point_prices import price_of
 from sim.audit.requests import reading_wh
 from sim.audit.rows import Event, SessionRow
+from sim.audit.stations import read_accepted_starts
 from sim.audit.verdicts import Findings
 from sim.wording import count
 
@@ -41,7 +42,7 @@ def check_billing(audit_input: AuditInput, findings: Findings) -> None:
     _check_sum(audit_input, findings)
     check_bills(audit_input, findings)
     check_claims(audit_input, findings)
-    check_unanswered_starts(audit_input, findings)
+    check_unanswered_starts(audit_input, read_accepted_starts(audit_input.history.path.parent), findings)
 
 
 def cost_minor(energy_wh: int, price_per_kwh_minor: int) -> int:

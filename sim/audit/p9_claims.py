@@ -38,9 +38,8 @@ def check_claims(audit_input: AuditInput, findings: Findings) -> None:
                     findings.violated("not-watched", row.point_id, message, rows=[row])
 
 
-def check_unanswered_starts(audit_input: AuditInput, findings: Findings) -> None:
+def check_unanswered_starts(audit_input: AuditInput, accepted_s: dict[str, list[float]], findings: Findings) -> None:
     """Check the no-show fees of starts for which one undisturbed process has waited in vain."""
-    accepted_s = None if audit_input.stations is None else audit_input.stations.accepted_starts_s
     if not accepted_s or audit_input.metadata.scale != 1:
         return
     for bill in (bill for books in audit_input.raw_books.values() for bill in books.bills or ()):

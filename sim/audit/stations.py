@@ -87,8 +87,6 @@ class Stations(NamedTuple):
     transactions: list[Transaction]
     unwarned: tuple[tuple[str, str], ...] = ()
     """Station and text of unreadable messages and rejected reservations about which its node showed no warning."""
-    accepted_starts_s: dict[str, list[float]] | None = None
-    """When each point's station has accepted a remote start, in the history's time. None: the run doesn't say."""
 
     def driver_of(self, transaction: Transaction) -> str | None:
         """Return the driver who has to pay: the card's driver, or else the driver who plugged in.
@@ -111,15 +109,17 @@ def read_stations(folder: Path) -> Stations | None:
             {station["id"]: station["undelivered"] for station in stations},
             [_transaction(station, transaction) for station in stations for transaction in station["transactions"]],
             tuple((station["id"], text) for station in stations for text in station.get("unwarned", ())),
-            _accepted_starts(folder / "ocpp.jsonl", stations),
         )
     except (OSError, ValueError, TypeError, KeyError) as error:
         raise AuditError(f"{path}: {type(error).__name__}: {error}") from error
 
 
-def _accepted_starts(calls: Path, stations: list[dict[str, Any]]) -> dict[str, list[float]] | None:
-    if not calls.exists():
-        return None
+def read_accepted_starts(folder: Path) -> dict[str, list[float]]:
+    """Return when each point's station has accepted a remote start, in the history's seconds, as far as the run says."""
+    calls = folder / "ocpp.jsonl"
+    if not (calls.exists() and (folder / FILE).exists()):
+        return {}
+    stations = orjson.loads((folder / FILE).read_bytes())["stations"]
     times_s: dict[str, list[float]] = {station["id"]: [] for station in stations}
     with calls.open("rb") as lines:
         for call in (orjson.loads(line) for line in lines if b"StartTransaction" in line):

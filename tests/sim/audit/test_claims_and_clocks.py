@@ -57,12 +57,11 @@ def test_a_claim_needs_evidence(claim, age_ms, had_fault, checks):
 def test_a_no_show_fee_needs_a_start_that_the_station_has_accepted(accepted_s, checks):
     run = Record(
         metadata=Record(scale=1, is_undisturbed=lambda *_: True),
-        stations=Record(accepted_starts_s={"a.p": accepted_s}),
         raw_books={"a": Record(bills=[Record(session_id="s", incl_minor=500, periods='[{"state": "expired"}]')])},
         sessions={"s": Record(id="s", point_id="a.p", reason="station")},
         events_of=lambda _: [Record(node="a", epoch=1, at_s=at_s) for at_s in (100, 130)],
         clocks=Record(written_ns=lambda event: event.at_s * 1e9),
     )
     found = []
-    check_unanswered_starts(run, Record(violated=lambda check, *_, **__: found.append(check)))
+    check_unanswered_starts(run, {"a.p": accepted_s}, Record(violated=lambda check, *_, **__: found.append(check)))
     assert found == checks
