@@ -16,7 +16,7 @@ from bench.node import node
 from bench.release import unpack
 from bench.result import Options, Result, Row
 
-RELEASE = "6695c139"
+RELEASE = "8ba79393"
 CONNECTIONS = (32, 256)
 
 

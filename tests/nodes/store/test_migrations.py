@@ -69,7 +69,7 @@ async def start(place: Place, now_ms: int = NOW) -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("version", "subject"), [*((version, "") for version in DUMPS), (18, "ocpi")])
+@pytest.mark.parametrize(("version", "subject"), [*((version, "") for version in DUMPS), (18, "ocpi"), (26, "stamped")])
 async def test_a_migrated_database_equals_a_new_one_and_keeps_its_rows(place, new, version: int, subject: str) -> None:
     write_older(place, version, subject)
     before = all_rows(place)
