@@ -54,6 +54,10 @@ for _name in list(os.environ):
     if _name.startswith("RECARGA_") and not _OF_TESTS.fullmatch(_name.removeprefix("RECARGA_")):
         del os.environ[_name]
 
+# Tests call make, which would take over the options and variables of the make that started them, as in ``make -C DIR test``.
+for _name in ("MAKEFLAGS", "MAKELEVEL", "MFLAGS"):
+    os.environ.pop(_name, None)
+
 # With Python's own thresholds a worker spends a quarter of its time on searching modules and test items for garbage.
 gc.set_threshold(50_000, 20, 20)
 os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")  # NumPy's idle threads would spin on the other workers' cores

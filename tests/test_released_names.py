@@ -4,6 +4,7 @@ import dis
 import subprocess
 import sys
 from collections.abc import Callable
+from enum import EnumType
 from functools import cache, reduce
 from importlib import import_module
 from inspect import getattr_static, isclass, isfunction, signature, unwrap
@@ -140,6 +141,9 @@ def _bind(function: Callable[..., Any], arguments: list[str], renamed: dict[str,
     if isclass(function) and issubclass(function, BaseModel):
         # Until a model with ``defer_build`` is used, it shows the signature of a base class, or one that takes anything.
         function.model_rebuild()
+    if isinstance(function, EnumType):  # the arguments are Python's own, and differ between its versions
+        assert all(function(value=member.value) is member for member in function)
+        return
     parameters = signature(function)
     receiver = ["self"] if next(iter(parameters.parameters), "") == "self" else []
     by_position = list(receiver)

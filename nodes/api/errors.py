@@ -92,6 +92,8 @@ def error_response(http: HttpRequest, error: Exception) -> Response:
         detail = "; ".join(f"{item['field']}: {item['message']}" for item in errors)
         return respond(problem(INVALID_REQUEST, detail, errors=errors))
     assert isinstance(error, HTTPException)
+    if isinstance(error.__cause__, RecursionError):  # the depth at which the parser gives up depends on the Python
+        return respond(problem(INVALID_REQUEST, "body: invalid JSON: nested too deeply"))
     kind = _BY_STATUS.get(error.status_code, BAD_REQUEST)
     response = respond(problem(kind, f"{http.method} {http.url.path[:200]}: {error.detail}"))
     response.headers.update(error.headers or {})

@@ -184,6 +184,9 @@ def formatted_time(text: str, time_format: str) -> datetime:
 
     by_numbers, names = re.subn("%[bB]", "%m", time_format)
     numbered = re.sub(r"[^\W\d_]{3,}", as_number, text) if names else text
+    if not re.search("%[YyGcx]", time_format):  # Python deprecates parsing a day without a year
+        by_numbers += "|%Y"
+        numbered += "|1900"
     for codes, days in ((by_numbers, 0), (by_numbers.replace("%H", "24"), 1)):  # a meter's day may end at 24:00
         with suppress(ValueError, re.error):  # the second: a code that occurs twice
             return datetime.strptime(numbered, codes) + timedelta(days)  # noqa: DTZ007 - the caller knows the zone

@@ -1,4 +1,4 @@
-"""Starts ``python -m nodes …`` for a test that needs a server. ``tests/costs/forking.py`` makes the process a fork."""
+"""Starts ``python -m nodes …`` for a test that needs a server. With ``pytest --fork``, the process is a fork."""
 
 import os
 import subprocess

@@ -16,7 +16,6 @@ from nodes.domain.point import Location, PointSpec
 from nodes.errors import PeerUnreachable, StoreForeign
 from nodes.requests.request import LeaveLine, ReadSession, Request
 from nodes.runtime.assembly import Settings, _mqtt_bus, broker_addresses
-from nodes.store.database import Database
 from nodes.store.sql_store import SqlStore
 from nodes.util.clocks import LiveClock
 from nodes.util.supervisor import Supervisor
@@ -96,17 +95,30 @@ async def test_a_node_without_features_refuses_their_records(tmp_path):
             pass
 
 
-async def test_a_reservation_and_its_commit_run_no_deprecated_code(tmp_path):
-    files = set()
-    async with running_node(tmp_path) as client:
+PROFILED_RESERVATION = """
+import asyncio, pathlib, sys
+from nodes.store.database import Database
+from tests.nodes.running import running_node
+
+async def reserve():
+    called = {Database.append.__code__.co_filename}  # a first commit runs in a thread
+    async with running_node(pathlib.Path(sys.argv[1])) as client:
         await client.create()
-        sys.setprofile(lambda frame, *_: files.add(f"{frame.f_code.co_filename} {frame.f_code.co_name}"))
-        try:
-            await client.reserve()
-        finally:
-            sys.setprofile(None)
+        sys.setprofile(lambda frame, *_: called.add(f"{frame.f_code.co_filename} {frame.f_code.co_name}"))
+        await client.reserve()
+        sys.setprofile(None)
+    print(*called, sep="\\n")
+
+asyncio.run(reserve())
+"""
+
+
+@pytest.mark.slow
+def test_a_reservation_and_its_commit_run_no_deprecated_code(tmp_path):
+    """The node runs in a new process, because a test that uses a released name wraps functions of its own process."""
+    command = [sys.executable, "-c", PROFILED_RESERVATION, tmp_path]
+    files = subprocess.run(command, capture_output=True, text=True, check=True).stdout.splitlines()
     assert any(name.endswith("journal.py append") for name in files)
-    files.add(Database.append.__code__.co_filename)  # a first commit runs in a thread
     assert [name for name in files if "nodes/deprecated" in name and "find_spec" not in name] == []
 
 

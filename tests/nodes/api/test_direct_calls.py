@@ -134,7 +134,7 @@ async def test_unusual_and_invalid_requests_are_answered_alike(tmp_path: Path, m
             (422, False, "POST", "/v1/reservations", window(misspelt=1), {"Idempotency_Key": "1"}),
             (422, False, "POST", "/v1/reservations", b"{", {"Idempotency_Key": "1"}),
             (422, False, "POST", "/v1/reservations", b"", {"Idempotency_Key": "1"}),
-            (400, False, "POST", "/v1/reservations", b"[" * 10_000, {"Idempotency_Key": "1"}),
+            (422, False, "POST", "/v1/reservations", b"[" * 10_000, {"Idempotency_Key": "1"}),
             (422, False, "POST", "/v1/reservations", good, {"Content_Type": "text/plain", "Idempotency_Key": "1"}),
             (413, True, "POST", "/v1/reservations", b" " * 100_000, {"Idempotency_Key": "1"}),
             (201, False, "POST", "/v1/reservations", good, {"Content_Type": "application/json;a=b", "Idempotency_Key": "1"}),

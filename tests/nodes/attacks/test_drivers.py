@@ -195,7 +195,7 @@ async def test_an_operator_can_let_drivers_report_energy(tmp_path: Path) -> None
 async def test_anothers_trip_is_unknown(net: NodesWithKeys, at: str) -> None:
     """Nor is it listed, nor given back."""
     ana = net.caller("driver", "ana")
-    eve = net.caller("driver", "eve", at=at)
+    eve = net.caller("driver", "eve-without-trips", at=at)
     minute = {"server1": 600, "server2": 1200}[at]
     planned = await ana.trip("server1.a", "server2.a", key=f"trip-{at}", minute=minute)
     assert planned.status == 201, planned.body
@@ -286,11 +286,12 @@ async def test_what_everybody_may_watch_names_no_driver(net: NodesWithKeys) -> N
     eve = net.caller("reader", "display")
     assert (await ana.reserve(minute=8_000)).status == 201
     assert (await ana.trip("server1.a", "server2.a", key="watched", minute=8_100)).status == 201
+    last = (await ana.reserve(minute=8_300)).body["id"]
     seen = []
     async with net.session.get(f"{net.nodes['server1'].url}/v1/events?after_ver=0", headers=eve.headers) as response:
         async for line in response.content:
             seen.append(line)
-            if b"trip.settled" in line:
+            if last.encode() in line:
                 break
     heard = b"".join(seen)
     assert b"reservation.reserved" in heard

@@ -1,13 +1,14 @@
 """The rules of OCPP-J: malformed messages, calls in order, responses to own calls."""
 
 import asyncio
+import threading
 from typing import Any
 
 import orjson
 import pytest
 
 from nodes.ocpp.connection import Connection, Disconnected, NotSent, TryLater
-from nodes.ocpp.frames import LARGE_BYTES
+from nodes.ocpp.frames import LARGE_BYTES, parse_interruptibly
 from nodes.ocpp.schemas import CallFailed, ErrorCode, Version
 from tests.support.waiting import until
 
@@ -254,11 +255,16 @@ async def test_a_large_message_is_read_like_a_small_message(value: bytes) -> Non
     assert await outcome(LARGE_BYTES) == await outcome(0)
 
 
-async def test_other_work_goes_on_while_a_large_message_is_parsed() -> None:
+async def test_other_work_goes_on_while_a_large_message_is_parsed(monkeypatch: pytest.MonkeyPatch) -> None:
+    loop_has_turned = threading.Event()
+
+    def parse_after_a_turn(data):
+        assert loop_has_turned.wait(timeout=30)
+        return parse_interruptibly(data)
+
+    monkeypatch.setattr("nodes.ocpp.connection.parse_interruptibly", parse_after_a_turn)
     connection, wire = connected()
-    receiving = asyncio.ensure_future(connection.receive_any_size(HEARTBEAT + " " * LARGE_BYTES))
-    await asyncio.sleep(0)
-    assert not receiving.done()
-    await receiving
+    asyncio.get_running_loop().call_soon(loop_has_turned.set)
+    await connection.receive_any_size(HEARTBEAT + " " * LARGE_BYTES)
     await until(lambda: wire.sent)
     assert wire.sent == [[3, "1", NOW]]

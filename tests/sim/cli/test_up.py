@@ -6,6 +6,7 @@ import re
 import signal
 import socket
 import sqlite3
+from contextlib import closing
 from pathlib import Path
 from typing import Any
 from urllib.parse import urlsplit
@@ -101,7 +102,7 @@ def test_drivers_charge_in_the_background_until_ctrl_c(tmp_path: Path) -> None:
             said = started.end()
         assert (said.code, said.err) == (0, "")
     assert seen[0] != seen[1]
-    with sqlite3.connect(tmp_path / "data" / "server1.db") as database:
+    with closing(sqlite3.connect(tmp_path / "data" / "server1.db")) as database:
         rows = database.execute("SELECT status, stop_reason, energy_wh > 0 FROM session WHERE id IN (?, ?)", seen)
         assert rows.fetchall() == [("COMPLETED", "EVDisconnected", 1)] * 2
 
