@@ -1,4 +1,4 @@
-# Every target creates .venv if it is missing. The only requirement is Python 3.11 or newer.
+# Every target creates .venv if it is missing. The only requirement is Python 3.11 to 3.14.
 PYTHON ?= python3
 VENV := .venv
 BIN := $(VENV)/bin
@@ -102,7 +102,7 @@ NEWEST_PYTHON ?= $(BIN)/python
 LOWEST := build/lowest
 LOWEST_PYTHON ?= $(BIN)/python
 # A later Python, if there is one; those of pyenv are not on the path.
-LATER_PYTHON = $(shell for python in python3.13 python3.12 "$$(pyenv root 2>/dev/null)"/versions/3.1[23].*/bin/python $(PYTHON); \
+LATER_PYTHON = $(shell for python in python3.14 python3.13 python3.12 "$$(pyenv root 2>/dev/null)"/versions/3.1[2-4].*/bin/python $(PYTHON); \
 	do "$$python" -c "" 2>/dev/null && echo "$$python" && break; done)
 # at least one file for each dependency
 LOWEST_TESTS := tests/test_private_members.py $(addprefix tests/nodes/, api/test_points_and_sessions.py auth/test_keys.py \
@@ -285,7 +285,7 @@ clean: ## remove .venv, build output and caches
 
 # uv installs in seconds what takes pip minutes. pip does it where uv isn't available or fails, and where pip is set to another
 # index than PyPI, because uv doesn't read pip's settings.
-UV = PATH="$(CURDIR)/$(BIN):$$PATH" uv
+UV = PATH="$(abspath $(BIN)):$$PATH" uv
 PIP_INSTALL = $(BIN)/python -P -m pip install --quiet --disable-pip-version-check
 HAS_OWN_INDEX = $(BIN)/python -P -m pip config list | grep -qE '\.(index-url|no-index)='
 install_with = { { ! $(HAS_OWN_INDEX) && $(UV) pip install --quiet --python $(BIN)/python $(1) 2>/dev/null; } || $(PIP_INSTALL) $(1); }
@@ -316,10 +316,4 @@ $(VENV)/.dev: $(VENV)/bin/python pyproject.toml $(LOCK)
 
 $(VENV)/.docs: $(VENV)/bin/python pyproject.toml $(LOCK)
 	$(call install,.[docs])
-	@touch $@
-
-# For RECARGA_OTHER_PYTHON in CI: a test compares a run there with its own.
-build/later/.run: $(VENV)/bin/python pyproject.toml $(LOCK)
-	$(LATER_PYTHON) -m venv --clear --without-pip $(@D)
-	$(UV) pip install --quiet --python $(@D)/bin/python --constraint $(LOCK) -e .
 	@touch $@

@@ -18,13 +18,29 @@ from_conda_forge() {
   micromamba create --quiet --yes --override-channels --channel conda-forge --prefix "$@"
 }
 
-# The oldest supported Python. conda-forge's is built with profile-guided optimization, and needs a quarter less CPU time than pyenv's.
-install_python() {
-  if [ ! -e .venv ] && command -v micromamba >/dev/null; then
-    from_conda_forge "$PWD/build/python" python=3.11
-    make PYTHON=build/python/bin/python .venv/bin/python
+# The versions of Python that the classifiers name, oldest first.
+mapfile -t pythons < <(sed -n 's/.*"Programming Language :: Python :: \(3\.[0-9]*\)".*/\1/p' pyproject.toml)
+NEWEST_VENV=$work/newest
+
+# create_venv VERSION FOLDER. conda-forge's Python is built with profile-guided optimization, and needs a quarter less CPU time
+# than pyenv's.
+create_venv() {
+  local python=python$1
+  if command -v micromamba >/dev/null; then
+    [ -d "build/$python" ] || from_conda_forge "$PWD/build/$python" "python=$1"
+    python=$PWD/build/$python/bin/python
   fi
-  make .venv/.dev .venv/.docs build/later/.run
+  make PYTHON="$python" VENV="$2" "$2/.dev"
+  if ! "$2/bin/python" --version | grep -qF "Python $1."; then
+    echo "$2 must have Python $1. Remove that folder." >&2
+    return 1
+  fi
+}
+
+install_python() {
+  create_venv "${pythons[0]}" .venv
+  create_venv "${pythons[-1]}" "$NEWEST_VENV"
+  make .venv/.docs
   # For tests/nodes/api/test_generated_clients.py. The generator needs an older Typer than Recarga's lock has.
   .venv/bin/python -m venv --without-pip "$work/generator"
   .venv/bin/python -m pip --python "$work/generator/bin/python" install --quiet --no-compile openapi-python-client==0.29.1

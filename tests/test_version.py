@@ -1,4 +1,4 @@
-"""The version in ``pyproject.toml`` is also that of the image, the chart, the manual and the changelog."""
+"""The versions in ``pyproject.toml``, of Recarga and of Python, are also those that the other files name."""
 
 import re
 import tomllib
@@ -37,3 +37,14 @@ def test_the_manual_names_the_schema_of_the_database():
 def test_the_changelog_begins_with_the_version():
     heading = re.findall(r"^## (.*)$", (ROOT / "CHANGELOG.md").read_text(), re.MULTILINE)[0]
     assert heading == str(VERSION)
+
+
+def test_the_classifiers_the_readme_and_the_lock_name_the_same_pythons():
+    project = (ROOT / "pyproject.toml").read_text()
+    minors = [int(minor) for minor in re.findall(r"Python :: 3\.(\d+)", project)]
+    assert minors == list(range(minors[0], minors[-1] + 1))
+    assert f'requires-python = ">=3.{minors[0]}"' in project
+    assert f"--python-version 3.{minors[0]} --fork-strategy" in (ROOT / "Makefile").read_text()
+    for name in ("README.md", "CONTRIBUTING.md", "Makefile", "docs/guides/install.md"):
+        ranges = re.findall(r"Python 3\.(\d+) to\s3\.(\d+)", (ROOT / name).read_text())
+        assert set(ranges) == {(str(minors[0]), str(minors[-1]))}, name

@@ -19,7 +19,8 @@ from importlib import import_module
 from importlib.machinery import PathFinder
 from pathlib import Path
 
-from tests.costs.forking import SERVER_NAME, Forker
+from tests.costs import SERVER_NAME
+from tests.costs.forking import Forker
 from tests.costs.work import count_in
 
 _NOT_PRELOADED = ("__main__", "deprecated", "migrations", "clients.terminal", "planted_bugs")

@@ -1,7 +1,9 @@
 """Turns each start of a Recarga process into a fork of ``fork_server``, which has imported everything already.
 
 Tests and the product start processes as usual, with ``subprocess`` or asyncio. The caller becomes the parent of the fork,
-so signals, exit codes and CPU times work as for any child. Only Linux allows that; other systems start interpreters.
+so signals, exit codes and CPU times work as for any child. Only Linux allows that.
+
+This module replaces private functions of Python and uvloop, so only ``pytest --fork`` imports it, in CI's slow stages.
 """
 
 import asyncio
@@ -22,11 +24,9 @@ from pathlib import Path
 
 import uvloop
 
-from tests.costs.work import count
+from tests.costs.work import count, kind_of_process
 
 ROOT = Path(__file__).parents[2]
-SERVER_NAME = "fork-server"
-"""The name of a fork server in ``/proc``."""
 
 _FORKABLE = re.compile(r"(-P )?(-m (sim|nodes|uvicorn|tests\.nodes)\b|-c .* import run_worker;)")
 _READ_AT_START = re.compile(r"PYTHON(?!PATH|UNBUFFERED)|SSL_|LD_|COVERAGE_")
@@ -69,6 +69,7 @@ class Forker:
 
     def install(self):
         """Let all starts of processes pass through this client."""
+        subprocess._USE_POSIX_SPAWN = False
         subprocess._fork_exec = self._start
         uvloop.Loop.subprocess_exec = _start_with_popen
 
@@ -76,11 +77,10 @@ class Forker:
         start = _Start(*arguments[: len(_Start._fields)])
         launch = _launch_of(start)
         if self.is_enabled and self._can_fork(start, launch):
+            count(kind_of_process(launch.words), -1)  # the audit event has counted a start
             count("forks")
             streams = enumerate((start.stdin, start.stdout, start.stderr))
             return self._fork(launch, [*(own if given == -1 else given for own, given in streams), *start.kept])
-        is_python = any(re.search(r"(^|[/\s])(python[\d.]*|recarga)(\s|$)", word) for word in launch.words)
-        count("interpreters" if is_python and "-I" not in launch.words else "programs")  # -I: a node's small writer
         return _fork_exec(*arguments)
 
     def _can_fork(self, start, launch):

@@ -5,13 +5,14 @@ import os
 import subprocess
 import sys
 from itertools import combinations, product
+from pathlib import Path
 
 import pytest
 
 from tests.costs.budget import judge
-from tests.costs.forking import ROOT
 from tests.support.pairs import all_pairs
 
+ROOT = Path(__file__).parents[2]
 SUITE = """
 import subprocess, sys, pytest
 
@@ -24,14 +25,24 @@ def test_a_fresh_start():
 """
 
 
-@pytest.mark.system
-@pytest.mark.skipif(sys.platform != "linux", reason="only Linux has forks and a budget")
-def test_work_above_the_budget_fails_and_is_listed(tmp_path, capsys):
-    (tmp_path / "test_suite.py").write_text(SUITE)
+def costs_of_suite(folder, *options):
+    (folder / "test_suite.py").write_text(SUITE)
     environment = os.environ | {"PYTHONPATH": str(ROOT), "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1"}
-    command = [sys.executable, "-m", "pytest", "-p", "tests.costs.plugin", "--costs=costs"]
-    subprocess.run(command, cwd=tmp_path, env=environment, check=True)
-    run, fresh = map(json.loads, (tmp_path / "costs").read_text().splitlines())
+    command = [sys.executable, "-m", "pytest", "-p", "tests.costs.plugin", "--costs=costs", *options]
+    subprocess.run(command, cwd=folder, env=environment, check=True)
+    return map(json.loads, (folder / "costs").read_text().splitlines())
+
+
+@pytest.mark.system
+def test_processes_are_forked_only_on_request_and_always_counted(tmp_path):
+    [run] = costs_of_suite(tmp_path, "-k", "a_run")
+    assert (run["forks"], run["interpreters"]) == (0, 1)
+
+
+@pytest.mark.system
+@pytest.mark.skipif(sys.platform != "linux", reason="only Linux has forks")
+def test_work_above_the_budget_fails_and_is_listed(tmp_path, capsys):
+    run, fresh = costs_of_suite(tmp_path, "--fork")
     assert (run["forks"], run["nodes"], run["callbacks"] > 100) == (1, 2, True)
     assert (fresh["forks"], fresh["interpreters"]) == (0, 1)
     assert judge(tmp_path / "costs", budget_points=10)
