@@ -2,7 +2,7 @@
 
 from collections import Counter
 from collections.abc import Sequence
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from itertools import accumulate
 
 from sim.capacity.causes import SATURATED, cause_of
@@ -10,7 +10,8 @@ from sim.capacity.model import Busy, Step
 from sim.capacity.plan import COOL_DOWN_S, WARM_UP_S
 from sim.history import select_history
 from sim.measure.columns import Operations, Outcome
-from sim.measure.limits import Measured, judge_limit
+from sim.measure.limit_figures import Measured
+from sim.measure.limits import judge_limit
 from sim.measure.recording import Recording
 from sim.measure.run_metadata import FAIL, PASS
 from sim.measure.throughput import RequestTimes
@@ -30,20 +31,6 @@ _BACKLOG_NOISE = 20
 """Normal variation of the number of requests in flight between two moments of a light load."""
 
 
-@dataclass(slots=True)
-class _OfRows(Measured):
-    """Looks up figures over only the requests in ``rows``."""
-
-    rows: Sequence[int] = ()
-
-    def _rows(self, kind: str | None) -> Sequence[int]:
-        if kind is None:
-            return self.rows
-        operations = self.recording.operations
-        number = operations.functions.get(kind)
-        return [row for row in self.rows if operations.function[row] == number]
-
-
 def measure_step(
     folder: RunFolder, recording: Recording, rate: float, step_s: float, limits: Sequence[Limit], busy: Busy
 ) -> Step:
@@ -55,7 +42,7 @@ def measure_step(
     ended = [row for row, done_ns in enumerate(operations.done_ns) if from_ns <= done_ns < to_ns]
     outcomes = Counter(operations.outcome[row] for row in rows)
     kinds = list(operations.functions)
-    measured = _OfRows(recording, rows=rows)
+    measured = Measured(recording, rows=rows)
     verdicts = [judge_limit(limit, measured) for limit in limits]
     failed = [limit for limit, verdict in zip(limits, verdicts, strict=True) if verdict.verdict == FAIL]
     words = [failed_words(verdict) for verdict in verdicts if verdict.verdict == FAIL]
@@ -83,7 +70,7 @@ def measure_step(
     )
     if step.held:
         return step
-    as_sent = _OfRows(recording, rows=rows, counts_lateness=False)
+    as_sent = Measured(recording, rows=rows, counts_lateness=False)
     is_only_late = all(judge_limit(limit, as_sent).verdict != FAIL for limit in failed)
     cause, evidence = cause_of(step, recording, rows, failed, is_only_late=is_only_late)
     return replace(step, limited_by=cause, evidence=evidence)

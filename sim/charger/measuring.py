@@ -2,6 +2,7 @@
 
 import asyncio
 from collections.abc import Callable
+from math import inf
 from typing import Any
 
 import orjson
@@ -30,6 +31,8 @@ class MessageLog:
         """Stations that wait for a response."""
         self.is_over = False
         """Whether the run has stopped waiting. From then on, an interrupted call counts as an error."""
+        self.tidying_from_s = inf
+        """When the drivers were told to leave because the run ends. Later calls are no load, unless they never get an answer."""
         self._write = write
 
     def add(self, kind: str, station: str, outcome: str, **more: object) -> None:
@@ -41,7 +44,9 @@ class MessageLog:
         """Write a line about a finished call or handshake."""
         self.calls += 1
         self.errors += outcome == "error"
-        self.add("call", station, outcome, action=action, reason=reason, ms=round(1000 * (self.now_s() - sent_s), 3))
+        took_ms = round(1000 * (self.now_s() - sent_s), 3)
+        tidying = {"tidying": True} if sent_s >= self.tidying_from_s and not self.is_over else {}
+        self.add("call", station, outcome, action=action, reason=reason, ms=took_ms, **tidying)
 
 
 class MeasuredConnection(Connection):

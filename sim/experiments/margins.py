@@ -10,7 +10,8 @@ from sim.experiments.measuring import INTEREST, INVESTMENT, MARGIN, Records, mea
 from sim.history import Json
 from sim.measure.economics import annuity, arrivals_end_s, sites_economics
 from sim.measure.intervals import Interval
-from sim.measure.limits import LimitVerdict, Measured, judge_limit
+from sim.measure.limit_figures import Measured
+from sim.measure.limits import LimitVerdict, judge_limit
 from sim.measure.points import demand_by_point, point_figures, use_by_point
 from sim.measure.power import limits_of_run, sites_power
 from sim.measure.vehicle_outcomes import VehicleOutcomes
@@ -30,13 +31,14 @@ def margins_of(
     verdicts: Sequence[LimitVerdict], files: RunFiles, records: Records, from_s: float, outcomes: Iterable[Json]
 ) -> dict[str, float | None]:
     """Return the margins of the strict limits, or of all if none is strict. Without nodes, limits without data don't count,
-    unless they lack a year.
+    unless they lack a year. A limit that saw nothing has no margin.
 
     ``verdicts``: of the limits over the whole run. ``from_s``: the end of the warm-up. ``outcomes``: the history's lines
     about the vehicles' outcomes.
     """
     judged = list(zip(limits_of_run(files.scenario, files.power), verdicts, strict=True))
     judged = [(limit, verdict) for limit, verdict in judged if limit.strict] or judged
+    judged = [(limit, verdict) for limit, verdict in judged if not verdict.saw_nothing]
     if not judged:
         return {}
     measured = _measured(files, measured_span(records, from_s), from_s, outcomes)

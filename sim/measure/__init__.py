@@ -18,6 +18,7 @@
 ``faults``             faults, with the requests and views during each
 ``points``, ``nodes``  demand, occupancy, energy and revenue by point and by node
 ``load``, ``power``  the load of sites over time; their energy, peaks, costs and optimum
+``limit_figures``      the figures that limits name, and the requests that each covers
 ``limits``             the scenario's limits against these figures
 ``simulated_latency``  whether a latency limit could fail in virtual time
 ``intervals``          half-open intervals: union, overlaps, length

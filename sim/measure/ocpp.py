@@ -222,7 +222,7 @@ class _Reader:
 
     def _take_call(self, line: Json, bucket: _Tally) -> None:
         outcome = line["outcome"]
-        for tally in (self.calls[line["action"]], bucket):
+        for tally in () if "tidying" in line else (self.calls[line["action"]], bucket):
             tally.add(line)
             if _has_latency(line):
                 tally.times_ms.append(line["ms"])

@@ -6,7 +6,7 @@ A symptom is a request without a decision, or a list that is stale or incomplete
 from array import array
 from bisect import bisect_left, bisect_right, insort
 from collections import defaultdict
-from math import inf
+from math import inf, log, sqrt
 
 from sim.history import Json
 
@@ -15,13 +15,61 @@ _QUIET_S = 60
 _GAP_S_MAX = 10
 """Longest time without evidence that may count towards a recovery. A longer gap would measure the traffic instead."""
 _TOO_MANY_REQUESTS = 429
+_LOG_LIKELIHOOD_MIN = 5
+"""Evidence from which symptoms are more frequent than usual. Chance reaches it about once in a hundred recoveries."""
+
+
+class _Symptom:
+    """One kind of symptom: when the requests that could show it were sent, and when the requests that did."""
+
+    def __init__(self) -> None:
+        self._sent_s = array("d")
+        self._shown_s = array("d")
+        self._usual_share: float | None = None
+        """The highest share of requests with the symptom that the time before the first fault makes plausible."""
+
+    def take(self, sent_s: float, *, is_shown: bool) -> None:
+        insort(self._sent_s, sent_s)
+        if is_shown:
+            insort(self._shown_s, sent_s)
+
+    def note_fault(self) -> None:
+        if self._usual_share is None:
+            shown = len(self._shown_s)
+            self._usual_share = (shown + 2 * sqrt(shown)) / max(1, len(self._sent_s))
+
+    def last_s(self, from_s: float, until_s: float) -> float:
+        """Return until when the symptom was more frequent than without faults, or ``from_s`` if it never was."""
+        last_s = from_s
+        first = bisect_left(self._sent_s, from_s)
+        shown = 0
+        for at_s in self._shown_s[bisect_left(self._shown_s, from_s) :]:
+            if at_s >= min(until_s, last_s + _QUIET_S):
+                break
+            shown += 1
+            following = bisect_right(self._sent_s, at_s)
+            if _is_unusual(shown, max(shown, following - first), self._usual_share or 0.0):
+                last_s = at_s
+                first = following
+                shown = 0
+        return last_s
+
+
+def _is_unusual(shown: int, sent: int, usual_share: float) -> bool:
+    """Whether chance can hardly explain so many symptoms among so many requests: a likelihood-ratio test."""
+    share = shown / sent
+    if share <= usual_share or not usual_share:
+        return share > usual_share
+    of_others = (sent - shown) * log((1 - share) / (1 - usual_share)) if share < 1 else 0.0
+    return shown * log(share / usual_share) + of_others > _LOG_LIKELIHOOD_MIN
 
 
 class Symptoms:
     """The times at which requests with and without a symptom were sent, in seconds of the history."""
 
     def __init__(self) -> None:
-        self._symptoms_s = array("d")
+        self._errors = _Symptom()
+        self._stale_lists = _Symptom()
         self._lists: defaultdict[str | None, list[tuple[float, bool]]] = defaultdict(list)
         """The time of each list, and whether the list was stale, by the node that was asked."""
         self._decisions_s = array("d")
@@ -32,21 +80,22 @@ class Symptoms:
             return
         response = completion.get("value") or {}
         is_stale = bool(response.get("stale") or response.get("missing"))
+        self._errors.take(sent_s, is_shown=not is_decided)
+        if is_stale or "count" in response:
+            self._stale_lists.take(sent_s, is_shown=is_stale)
         if "count" in response:
             insort(self._lists[completion.get("node")], (sent_s, is_stale))
-        if is_stale or not is_decided:
-            insort(self._symptoms_s, sent_s)
-        else:
+        if is_decided and not is_stale:
             insort(self._decisions_s, sent_s)
+
+    def note_fault(self) -> None:
+        """Note that a fault begins. The responses before the first fault show how frequent symptoms usually are."""
+        self._errors.note_fault()
+        self._stale_lists.note_fault()
 
     def last_s(self, from_s: float, until_s: float) -> float:
         """Return the time of the last symptom of a fault that ended at ``from_s``, or ``from_s`` if there was none."""
-        last_s = from_s
-        for at_s in self._symptoms_s[bisect_left(self._symptoms_s, from_s) :]:
-            if at_s >= min(until_s, last_s + _QUIET_S):
-                break
-            last_s = at_s
-        return last_s
+        return max(self._errors.last_s(from_s, until_s), self._stale_lists.last_s(from_s, until_s))
 
     def proof_s(self, from_s: float) -> float | None:
         """Return the time of the first fresh list from ``from_s`` on, or None if none came soon.

@@ -95,6 +95,8 @@ class RunEnd:
     """When a limit or a spectator ended the run, in the scenario's time. The history goes on while vehicles unplug."""
     actions: dict[str, int] = field(default_factory=dict)
     """Number of actions of each client that acts at a rate, by the scenario's key of the rate."""
+    aborted_at: tuple[float, float] | None = None
+    """The values of both sides of ``aborted_by`` when that limit ended the run."""
 
     @property
     def is_early(self) -> bool:

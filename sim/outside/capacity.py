@@ -15,7 +15,8 @@ from sim.capacity.plan import PRECISION, WARM_UP_S, CapacityPlan, left_out, limi
 from sim.capacity.search import Listener, Range, Search
 from sim.errors import TargetError
 from sim.measure.columns import Outcome
-from sim.measure.limits import Measured, judge_limit
+from sim.measure.limit_figures import Measured
+from sim.measure.limits import judge_limit
 from sim.measure.recording import Recording
 from sim.measure.run_metadata import FAIL, PASS, RunBegin
 from sim.measure.throughput import RequestTimes

@@ -308,8 +308,6 @@ def reasons(report: Report) -> list[Reason]:
     found = [Reason(VERDICTS[finding.kind], finding.words, is_partial) for finding in report.findings]
     if report.verdict != PASS and not found:  # the file is of an older version
         return [Reason(report.verdict, report.explanation)]
-    if report.run.aborted_by is not None:
-        found.append(Reason(NO_DATA, f"The limit {report.run.aborted_by} ended the run early."))
     others = [*_about_promises(report), *_about_limits(report)]
     others += (Reason(PASS, check.words) for check in report.checks if check.verdict == PASS)
     return found + sorted(others, key=lambda reason: (PASS, MISSED, NO_DATA).index(reason.verdict))
@@ -370,16 +368,20 @@ def _kept_words(name: str, promise: Promise) -> str:
 
 def _about_limits(report: Report) -> Iterator[Reason]:
     for limit in report.slo:
-        if limit.verdict == FAIL and not limit.strict:
+        if limit.verdict == FAIL and not limit.strict and limit.ended_run_s is None:
             yield Reason(MISSED, f"The limit {limit.limit}, which is not strict, was missed: {why_failed(limit)}.")
     held = sum(limit.verdict == PASS and limit.tested for limit in report.slo)
     if held:
         what = f"The limit {report.slo[0].limit}" if len(report.slo) == 1 else count(held, "limit")
         yield Reason(PASS, f"{what} held.")
-    unchecked = 0 if report.run.mode != MODEL else sum(limit.verdict == NO_DATA for limit in report.slo)
+    unchecked = (
+        0 if report.run.mode != MODEL else sum(limit.verdict == NO_DATA and limit.reached for limit in report.slo)
+    )
     if unchecked:
         yield Reason(NO_DATA, f"{count(unchecked, 'limit')} had no data, and did not count.")
-    untested = sum(not limit.tested for limit in report.slo)
+    if unseen := [limit.limit for limit in report.slo if limit.saw_nothing]:
+        yield Reason(NO_DATA, f"Nothing in the run tested {listed(unseen)}.")
+    untested = sum(not limit.tested and not limit.saw_nothing for limit in report.slo)
     if untested:
         what = "A latency limit was" if untested == 1 else f"{whole(untested)} latency limits were"
         yield Reason(NO_DATA, f"{what} not tested: in virtual time, load doesn't slow requests.")

@@ -48,9 +48,8 @@ def demand_caption(report: Report) -> str:
 
 
 def throughput_caption(throughput: Throughput) -> str:
-    """Title the requests per second, with the peak of each series."""
-    peaks = ", ".join(f"{rates.peak.count:,} {name}" for name, rates in throughput.series.items())
-    return _title("Requests per second", f"peak {peaks}")
+    """Title the requests per second, with the most requests that were sent in a second."""
+    return _title("Requests per second", f"peak {throughput.sent.peak.count:,}")
 
 
 def throughput_words(throughput: Throughput) -> str:
@@ -288,7 +287,7 @@ def heatmap_caption(report: Report) -> str:
     assert report.heatmap is not None
     kind = report.heatmap.kind
     slowest_ms = report.latency_ms[kind][ALL].from_intended.max
-    return _title("Latency of all requests", request_name(kind), f"max {milliseconds(slowest_ms)} ms")
+    return _title(f"Heatmap of the latency of {request_name(kind)} requests", f"max {milliseconds(slowest_ms)} ms")
 
 
 def ways_caption(report: Report) -> str:

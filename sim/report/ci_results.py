@@ -19,8 +19,11 @@ def write_ci_results(report: Report, run_dir: Path) -> None:
     cases = [Case("run", "The run is valid", INVALID if doubts else PASS, doubts), *promises.values()]
     needs_data = report.verdict == FAIL and report.run.mode != MODEL
     for limit in report.slo:
-        verdict = FAIL if limit.fails_the_run and needs_data else load_summary.limit_result(limit)
-        cases.append(Case("limits", limit.limit, verdict, f"{verdict}: {load_summary.measured_value(limit)}"))
+        result = load_summary.limit_result(limit)
+        value = "" if limit.figure is None else load_summary.measured_value(limit)
+        details = "; ".join(filter(None, (value, load_summary.limit_note(limit))))
+        verdict = FAIL if limit.fails_the_run and needs_data else result
+        cases.append(Case("limits", limit.limit, verdict, f"{result}: {details}"))
     cases += (Case("checks", check.name, check.verdict, check.words) for check in report.checks)
 
     figures = [[figure.words, figure.value, figure.more] for figure in load_summary.key_figures(report)]

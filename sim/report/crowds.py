@@ -6,8 +6,10 @@ from operator import attrgetter
 
 from nodes.config import Limits
 from sim.measure.crowds import RANDOM, CrowdFigures, crowd_figures
+from sim.measure.economics import arrivals_end_s
 from sim.measure.exchanges import BUSY
-from sim.measure.limits import Measured, judge_limit
+from sim.measure.limit_figures import Measured
+from sim.measure.limits import judge_limit
 from sim.measure.run_metadata import FAIL, PASS, VIRTUAL
 from sim.report.model import Note, Report
 from sim.report.run_files import RunFiles
@@ -95,8 +97,9 @@ def _about_diluted_limits(files: RunFiles) -> Iterator[Note]:
     scenario = files.scenario
     if scenario.has_vehicles or not scenario.has_crowds:
         return
-    of_all = Measured(files.recording, load_s=scenario.time.duration_s)
-    of_reserving = Measured(files.recording, load_s=scenario.time.duration_s, usual_kind="reserve")
+    load_s = arrivals_end_s(scenario, files.recording)
+    of_all = Measured(files.recording, load_s=load_s)
+    of_reserving = Measured(files.recording, load_s=load_s, usual_kind="reserve")
     for limit in scenario.slo:
         if (judge_limit(limit, of_all).verdict, judge_limit(limit, of_reserving).verdict) == (PASS, FAIL):
             text = (

@@ -17,6 +17,7 @@ VERDICTS = {
     "failed_check": FAIL,
     "wrong_balance": INVALID,
     "failed_generator": INVALID,
+    "ended_early": INVALID,
     "no_station": INVALID,
     "no_decision": INVALID,
     "no_promise": INVALID,
@@ -43,6 +44,8 @@ class Facts:
     has_stations: bool = False
     is_undecided: bool = False
     """Whether requests were due, and none got a decision."""
+    is_cut_by_hand: bool = False
+    """Whether a spectator ended the run before all of its load was played."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -101,6 +104,10 @@ def _about_limits(facts: Facts) -> Iterator[Finding]:
     failed = [limit for limit in facts.limits if limit.fails_the_run]
     if facts.mode == MODEL or facts.is_unplayed:  # a lack of data is then no fault of the nodes
         failed = [limit for limit in failed if limit.verdict == FAIL]
+    for limit in facts.limits:
+        if limit.ended_run_s is not None and not limit.fails_the_run:
+            yield Finding("ended_early", f"The limit {failed_words(limit)}. The run proves nothing.")
+    failed.sort(key=lambda limit: limit.ended_run_s is None)
     for limit in failed[:LIMITS_NAMED_MAX]:
         yield Finding("failed_limit", f"The limit {failed_words(limit)}.")
     if len(failed) > LIMITS_NAMED_MAX:
@@ -115,6 +122,8 @@ def _about_load(facts: Facts) -> Iterator[Finding]:
         )
     elif facts.generator.verdict == INVALID:
         yield _proves_nothing("failed_generator", listed(facts.generator.reasons))
+    elif facts.is_cut_by_hand:
+        yield _proves_nothing("ended_early", "it was ended by hand before all of its load was played")
     elif facts.is_unplayed and facts.has_stations:
         yield _proves_nothing("no_station", "the central system accepted no station")
     elif facts.is_unplayed:

@@ -8,7 +8,7 @@ from sim.report.answers import MISSED, Figure, headline
 from sim.report.findings import LIMITS_NAMED_MAX
 from sim.report.model import Report
 from sim.report.text_table import Table
-from sim.report.verdict import NOT_TESTED, held_sentence, limit_value
+from sim.report.verdict import NOT_REACHED, NOT_TESTED, failed_words, held_words, measured_sides
 from sim.report.wording import (
     NOTHING,
     count,
@@ -27,22 +27,29 @@ _ROWS_MAX = 12
 
 
 def verdict_sentences(report: Report) -> list[str]:
-    """Return the verdict's main reason in one sentence, and a sentence for each further broken promise."""
+    """Return the verdict's main reason in one sentence. Each further broken promise gets a sentence too, and so
+    does a limit that ended the run.
+    """
     if report.findings:
-        worst, *others = report.findings
-        failed = [limit.limit for limit in report.slo if limit.fails_the_run]
-        if worst.kind == "failed_limit" and len(failed) > 1 and report.run.has_nodes:
-            named = f": {listed(failed)}" if len(failed) <= LIMITS_NAMED_MAX else ""
-            return [f"{len(failed)} of {len(report.slo)} limits failed{named}."]
-        return [worst.words, *(finding.words for finding in others if finding.kind == "broken_promise")]
+        return _finding_sentences(report)
     kept = sum(promise.shown_verdict == PASS for promise in report.promises.values())
     if not kept:
         return [headline(report)]
-    promises = f"nodes kept the {'one promise' if kept == 1 else f'{kept} promises'} that this run tested."
+    promises = f"nodes kept the {'one promise' if kept == 1 else f'{kept} promises'} that this run tested"
     if not report.slo:
-        return [f"The {promises.removesuffix('.')}; no limit judges latency or errors."]
-    limits = held_sentence(report.slo).removesuffix(".").replace("All 2 ", "Both ")
-    return [f"{limits}, and the {promises}"]
+        return [f"The {promises}; no limit judges latency or errors."]
+    return [f"{held_words(report.slo)}, and the {promises}."]
+
+
+def _finding_sentences(report: Report) -> list[str]:
+    worst, *others = report.findings
+    failed = [limit.limit for limit in report.slo if limit.fails_the_run]
+    endings = [f"The limit {failed_words(limit)}." for limit in report.slo if limit.ended_run_s is not None]
+    if worst.kind == "failed_limit" and len(failed) > 1 and report.run.has_nodes:
+        named = f": {listed(failed)}" if len(failed) <= LIMITS_NAMED_MAX else ""
+        return [*endings, f"{len(failed)} of {len(report.slo)} limits failed{named}."]
+    promises = [finding.words for finding in others if finding.kind == "broken_promise"]
+    return [worst.words, *promises, *(ending for ending in endings if ending not in worst.words)]
 
 
 def key_figures(report: Report) -> list[Figure]:
@@ -72,32 +79,41 @@ def key_figures(report: Report) -> list[Figure]:
 def limit_result(limit: LimitVerdict) -> str:
     """Return a limit's verdict as people see it."""
     if not limit.tested:
-        return NOT_TESTED
+        return NOT_TESTED if limit.reached else NOT_REACHED
     return MISSED if limit.verdict == FAIL and not limit.strict else limit.verdict
 
 
 def measured_value(limit: LimitVerdict) -> str:
-    """Return a limit's figure, with the bound if that was measured too; or why the limit has no figure."""
-    if limit.margin is None and limit.note:
-        return limit.note
-    bound = f" (bound {limit_value(limit, limit.bound)})" if "*" in limit.limit else ""
-    return limit_value(limit, limit.figure) + bound
+    """Return a limit's figure, with the bound if that was measured too."""
+    value, bound = measured_sides(limit)
+    return f"{value} (bound {bound})" if bound else value
+
+
+def limit_note(limit: LimitVerdict) -> str:
+    """Return when a limit ended the run, or why the limit has no result; empty if there is nothing to explain."""
+    if limit.ended_run_s is not None:
+        return f"it ended the run at {duration(limit.ended_run_s)}"
+    return limit.note or ""
 
 
 def limit_table(report: Report) -> Table:
-    """Return every limit with its measured value, the failed ones first, and the user's own checks."""
-    rows = [[limit.limit, limit_result(limit), measured_value(limit)] for limit in report.slo]
+    """Return every limit with its measured value and any note, the failed ones first, and the user's own checks."""
+    rows = [[limit.limit, limit_result(limit), measured_value(limit), limit_note(limit)] for limit in report.slo]
     rows += (
         [
             f"check {check.name}",
             check.verdict,
             NOTHING if check.violation_count is None else count(check.violation_count, "violation"),
+            "",
         ]
         for check in report.checks
     )
     ranks = {FAIL: 0, NO_DATA: 1, MISSED: 2}
     rows.sort(key=lambda row: ranks.get(row[1], len(ranks)))
-    return Table("Limits", ["Limit", "Result", "Measured"], rows, words=3)
+    columns = (
+        ["Limit", "Result", "Measured", "Note"] if any(row[3] for row in rows) else ["Limit", "Result", "Measured"]
+    )
+    return Table("Limits", columns, [row[: len(columns)] for row in rows], words=len(columns))
 
 
 def kind_table(report: Report) -> Table:
@@ -149,7 +165,7 @@ def _fault_cells(report: Report, fault: Fault) -> list[str]:
         recovery = duration(fault.recovery_s)
     stalest = "not measured" if len(report.nodes) > 1 else NOTHING
     if fault.views is not None:
-        stalest = staleness(fault.views.worst_ms) if fault.views.behind else "all fresh"
+        stalest = staleness(fault.views.worst_ms) if fault.views.behind else f"0 of {fault.views.looked:,} behind"
     return [
         report.run.both_times(fault.broken.at_s),
         NOTHING if fault.mending is None else duration(fault.mending.at_s - fault.broken.at_s),

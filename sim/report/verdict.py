@@ -12,12 +12,14 @@ from sim.measure.columns import Tally
 from sim.measure.limits import NEVER, LimitVerdict
 from sim.measure.run_metadata import FAIL, NO_DATA, PASS
 from sim.measure.vehicle_outcomes import Service
-from sim.report.wording import count, figure, listed, sentence, share, wait_words
+from sim.report.wording import count, duration, figure, listed, sentence, share, wait_words
 from sim.scenario.limit_terms import Number
+from sim.scenario.limit_units import shown_unit
 from sim.scenario.limits import parse_limit
 from sim.wording import percent
 
 NOT_TESTED = "not tested"
+NOT_REACHED = "not reached"
 _TITLES = ("title", "message", "text", "summary", "check")
 _STORIES = ("story", "lines", "steps")
 _LINES_MAX = 40
@@ -322,7 +324,7 @@ def kept_sentence(names: Sequence[str]) -> str:
 
 
 def _untested(limits: Sequence[LimitVerdict]) -> list[str]:
-    untested = sum(not limit.tested for limit in limits)
+    untested = sum(not limit.tested and not limit.saw_nothing for limit in limits)
     if not untested:
         return []
     return [
@@ -361,10 +363,15 @@ def served_sentences(service: Service) -> list[str]:
 
 def held_sentence(limits: Sequence[LimitVerdict]) -> str:
     """Return how many of the limits were tested and held; empty without limits."""
+    return sentence(held_words(limits))
+
+
+def held_words(limits: Sequence[LimitVerdict]) -> str:
+    """Return ``held_sentence`` as a clause."""
     held = sum(limit.verdict == PASS and limit.tested for limit in limits)
     if held < len(limits):
-        return f"{held} of {count(len(limits), 'limit')} held."
-    return {0: "", 1: "The limit held."}.get(held, f"All {held} limits held.")
+        return f"{held} of {count(len(limits), 'limit')} held"
+    return {0: "", 1: "The limit held", 2: "Both limits held"}.get(held, f"All {held} limits held")
 
 
 def why_failed(limit: LimitVerdict) -> str:
@@ -372,35 +379,39 @@ def why_failed(limit: LimitVerdict) -> str:
     if limit.verdict == NO_DATA:
         return "no data"
     is_mismatch = limit.margin is None and limit.note not in (None, NEVER)
-    return str(limit.note) if is_mismatch else f"it was {limit_value(limit, limit.figure)}"
+    return str(limit.note) if is_mismatch else f"it was {measured_sides(limit)[0]}"
 
 
 def failed_words(limit: LimitVerdict) -> str:
     """Return a limit that failed, with the reason."""
     if limit.verdict == NO_DATA:
         return f"{limit.limit} has no data"
-    has_measured_bound = "*" in limit.limit and parse_limit(limit.limit).mismatch is None
-    bound = f", and the bound was {limit_value(limit, limit.bound)}" if has_measured_bound else ""
-    return f"{limit.limit} does not hold: {why_failed(limit)}{bound}"
+    _, bound = measured_sides(limit)
+    what = "does not hold" if limit.ended_run_s is None else f"ended the run at {duration(limit.ended_run_s)}"
+    return f"{limit.limit} {what}: {why_failed(limit)}" + (f", and the bound was {bound}" if bound else "")
+
+
+def measured_sides(limit: LimitVerdict) -> tuple[str, str]:
+    """Return a limit's measured value, and its bound if the limit doesn't state the bound as a number."""
+    comparison = parse_limit(limit.limit)
+    if isinstance(comparison.left, Number):
+        return limit_value(limit, limit.bound), ""
+    is_stated = isinstance(comparison.right, Number) or limit.margin is None
+    return limit_value(limit, limit.figure), "" if is_stated else limit_value(limit, limit.bound)
 
 
 def limit_value(limit: LimitVerdict, value: float | None) -> str:
-    """Format a side or the margin of a limit, in per cent if the limit is written in per cent and both sides are
-    shares. A limit that is written with a unit of time or power shows the figure's unit. A limit that compares unlike
-    things shows no values.
-    """
+    """Format a side or the margin of a limit, with the figure's unit. A limit that compares unlike things shows no values."""
     if value is None and limit.note == NEVER:
         return "never"
     comparison = parse_limit(limit.limit)
-    if comparison.mismatch is not None:
+    if value is None or comparison.mismatch is not None:
         return figure(None)
-    sides = (limit.figure, limit.bound)
-    if value is not None and "%" in limit.limit and all(side is not None and abs(side) <= 1 for side in sides):
+    unit = shown_unit(comparison)
+    are_shares = all(side is not None and abs(side) <= 1 for side in (limit.figure, limit.bound))
+    if unit == "%" or (not unit and "%" in limit.limit and are_shares):
         return percent(value, 4)
-    bound = comparison.right
-    if value is not None and isinstance(bound, Number) and bound.unit not in ("", "%"):
-        return f"{figure(value)} {bound.unit}"
-    return figure(value)
+    return f"{figure(value)} {unit}".rstrip().replace(" /", "/")
 
 
 def _not_twice(kept: Sequence[str], reserve: Tally, trips: Tally, points: int) -> str:

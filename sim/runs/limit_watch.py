@@ -7,7 +7,8 @@ from simpy import Environment
 from simpy.events import Event
 
 from sim.history import Json
-from sim.measure.limits import Measured, judge_limit
+from sim.measure.limit_figures import Measured
+from sim.measure.limits import judge_limit
 from sim.measure.recording import Recorder
 from sim.measure.run_metadata import FAIL
 from sim.scenario.schema import Scenario
@@ -33,6 +34,13 @@ class LimitWatch:
         """The limit that ended the run, or None."""
         self.ended_s: float | None = None
         """When a limit or a spectator ended the run, or None."""
+        self._aborted_at: tuple[float | None, float | None] | None = None
+
+    @property
+    def end_members(self) -> Json:
+        """The members of the history's ``end`` line that say whether a limit has ended the run."""
+        values = {} if self._aborted_at is None else {"aborted_at": self._aborted_at}
+        return {"aborted_by": self.aborted_by, "ended_early_s": self.ended_s, **values}
 
     @property
     def on_record(self) -> Callable[[Json], None] | None:
@@ -61,27 +69,32 @@ class LimitWatch:
         else:
             self._recorder.take(line)
 
-    def start(self) -> None:
-        """Start the periodic checks."""
+    def start(self, closing: Event | None = None) -> None:
+        """Start the periodic checks. Once ``closing`` has happened, the load is over, and no limit ends it any more."""
         if self._limits:
-            self._environment.process(self._watch())
+            self._environment.process(self._watch(closing or self._ended))
 
     def or_aborted(self, event: Event) -> Event:
         """Return an event that triggers with ``event``, or when the run is ended early."""
         return event | self._ended if self._limits or self._is_watched else event
 
-    def _watch(self) -> Generator[Event, Any, None]:
+    def _watch(self, closing: Event) -> Generator[Event, Any, None]:
         while not self.has_ended:
             yield self._environment.timeout(self._every_s)
-            self._check()
+            if not closing.triggered:
+                self._check()
 
     def _check(self) -> None:
         if self._recorder is None or self.has_ended:
             return
-        measured = Measured(self._recorder.recording, load_s=self._load_s)
+        measured = Measured(self._recorder.recording, load_s=self._load_s, is_live=True)
         for limit in self._limits:
             assert limit.abort_after_s is not None
-            if self._environment.now >= limit.abort_after_s and judge_limit(limit, measured).verdict == FAIL:
+            if self._environment.now < limit.abort_after_s:
+                continue
+            result = judge_limit(limit, measured)
+            if result.verdict == FAIL and result.margin is not None:
                 self.aborted_by = limit.limit
+                self._aborted_at = result.figure, result.bound
                 self._end()
                 return

@@ -99,8 +99,7 @@ class ModelRun:
                     tables.add(point.session)
             record.end(
                 figures={"requests": client.requests},
-                aborted_by=self._limits.aborted_by,
-                ended_early_s=self._limits.ended_s,
+                **self._limits.end_members,
             )
         return float(self._environment.now)
 
@@ -129,7 +128,7 @@ class ModelRun:
         operator = Operator(client, client.randomness.stream("operator"), per_hour=0, until_s=time_spec.duration_s)
         for outage in self._fleet.outages:
             environment.process(operator.take_out(outage))
-        self._limits.start()
+        self._limits.start(client.closing)
         environment.process(record.report_progress(self._on_progress))
         yield driving | self._limits.or_aborted(environment.timeout(self._fleet.end_s))
         client.closing.succeed()

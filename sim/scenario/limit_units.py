@@ -40,11 +40,11 @@ UNITS = {
 _OF_FIGURES = UNITS | {"count": Unit(COUNT), "minor": Unit("money"), "years": Unit("years"), "mean": Unit(_MEAN)}
 _UNIT_OF_ENDING = {"ms": "ms", "s": "s", "w": "W", "share": "%", "minor": "minor", "years": "years"}
 """The unit of a figure, by the last word of the figure's name. Other figures are counts, except those of ``_UNIT_OF_NAME``."""
+_INDEXES = ("jain_fairness", "gini", "simultaneity")
+"""Figures from 0 to 1 that may be compared with a percentage, but are usually given as plain numbers."""
 _UNIT_OF_NAME = {
     "utilisation": "%",
-    "jain_fairness": "%",
-    "gini": "%",
-    "simultaneity": "%",
+    **dict.fromkeys(_INDEXES, "%"),
     "attempts_per_intent": "mean",
 }
 _WHOLE_OF = dict.fromkeys((*COUNTS.keys() - {"offered"}, "double_bookings"), "offered")
@@ -185,6 +185,25 @@ def count_warning(comparison: Comparison, text: str) -> str | None:
     if not is_like_percentage and not 0 < bound.value < 1:
         return None
     return f"this limit counts requests; for a share of the requests, write '{_in_percent(comparison, text, bound)}'"
+
+
+def demands_a_count(comparison: Comparison) -> bool:
+    """Whether a limit is a lower bound on a count, which a longer run would have raised."""
+    side, bound = _side_and_bound(comparison)
+    return isinstance(bound, Number) and _dimension(side) == COUNT and _is_lower_bound(comparison)
+
+
+def shown_unit(comparison: Comparison) -> str:
+    """Return the unit in which a limit's values are shown, such as ``ms`` or ``%``; empty for counts and plain ratios."""
+    side, bound = _side_and_bound(comparison)
+    if isinstance(bound, Number) and bound.unit not in ("", "%"):
+        return bound.unit
+    if isinstance(side, Term) and side.is_error_rate:
+        return "%"
+    first = figures_in(side)[0] if figures_in(side) else None
+    if first is None or first.name in _INDEXES or _dimension(side) != _dimension(first):
+        return ""
+    return unit_of(first) if unit_of(first) in (*UNITS, "years") else ""
 
 
 def _side_and_bound(comparison: Comparison) -> tuple[Value, Value]:

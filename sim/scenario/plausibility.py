@@ -5,8 +5,7 @@ from collections.abc import Iterator
 from nodes.documents import Path
 from nodes.points.draft import USUAL_POWER_W_MIN
 from sim.scenario.fleet import CROWD_KEYS
-from sim.scenario.limit_terms import Figure, Number
-from sim.scenario.limit_units import count_warning
+from sim.scenario.limit_warnings import limit_warnings
 from sim.scenario.schema import Scenario
 from sim.scenario.tariffs import tariff_mistakes, tariffs_of
 from sim.wording import count, numeral
@@ -38,16 +37,7 @@ def probable_mistakes(scenario: Scenario) -> Iterator[Finding]:
     yield from _amounts(scenario)
     yield from _energy_prices(scenario)
     for number, limit in enumerate(scenario.slo):
-        if limit.comparison.mismatch is not None:
-            yield ("slo", number), f"this limit can't hold: {limit.comparison.mismatch}"
-        elif warning := count_warning(limit.comparison, limit.limit):
-            yield ("slo", number), warning
-        if any((figure.function or "").startswith("p0_") for figure in limit.comparison.figures):
-            yield ("slo", number), "percentiles go up to 100; for the quantile 0.95, write p95"
-        match limit.comparison.left, limit.comparison.right:
-            case (Figure(name=name), Number(value=value)) | (Number(value=value), Figure(name=name)):
-                if name in ("peak_w", "peak_15min_w") and 0 < value < USUAL_POWER_W_MIN:
-                    yield ("slo", number), f"{numeral(value)} W is below 1 kW; the unit of {name} is watts"
+        yield from ((("slo", number), warning) for warning in limit_warnings(limit, scenario))
 
 
 def _powers(scenario: Scenario) -> Iterator[Finding]:

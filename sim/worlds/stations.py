@@ -303,6 +303,7 @@ class StationFleet(ABC):
 
     async def _send_drivers_away(self) -> None:
         """Tell drivers to leave, station by station as in the ramp: all at once would be a storm of its own."""
+        self.messages.tidying_from_s = self.messages.now_s()
         span_s = min(self._settings.ramp_s, self._scenario.time.drain_s)
         loop = asyncio.get_running_loop()
         began_s = loop.time()

@@ -35,8 +35,8 @@ def test_a_node_that_is_killed_by_hand_is_in_the_report_and_in_a_virtual_run(chr
         page.get_by_text(" left.").wait_for()
         page.get_by_role("button", name="End the run").click()
         said = running.end()
-    assert (said.code, said.err) == (0, ""), said.out
-    assert page.inner_text(".verdict").startswith("PASS: ")
+    assert (said.code, said.err) == (3, ""), said.out
+    assert page.inner_text(".verdict").startswith("INVALID: ")
     assert page.locator("td[data-state]").all_inner_texts() == ["up", "up"]
     report = json.loads((tmp_path / "live/report.json").read_bytes())
     requests = sum(kind["total"]["offered"] for kind in report["operations"].values())

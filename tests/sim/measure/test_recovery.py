@@ -1,5 +1,7 @@
 """What the drivers' responses say about the recovery from a fault that ends at second 100."""
 
+from random import Random
+
 import pytest
 
 from sim.measure.faults import Faults
@@ -41,3 +43,25 @@ def test_a_recovery_is_measured_or_has_no_value(kind, responses, crash_s, recove
     for sent_s, response in responses.items():
         faults.symptoms.take(sent_s, response, is_decided=response["status"] < 429)
     assert faults.longest_recovery_s() == recovery_s
+
+
+def recovery_with_noise(rng, symptom, usual_share, lingering_share, lingers_s):
+    """Return the recovery from a crash, at 20 requests a second of which a share has a symptom even without faults."""
+    faults = Faults()
+    for sent_s in (number / 20 for number in range(20 * 160)):
+        for at_s, state in ((50, "broken"), (100, "mending"), (100, "mended")):
+            if sent_s == at_s:
+                faults.add("crash", "server1", at_s * 10**9, 0, {"state": state})
+        share = lingering_share if 50 <= sent_s < 100 + lingers_s else usual_share
+        response = symptom if rng.random() < share else FRESH
+        faults.symptoms.take(sent_s, response, is_decided=response is not FAILED)
+    return faults.longest_recovery_s()
+
+
+@pytest.mark.parametrize("symptom", [STALE, FAILED])
+@pytest.mark.parametrize(("usual_share", "lingering_share"), [(0.01, 0.3), (0.25, 1)])
+def test_a_recovery_ends_when_symptoms_are_as_frequent_as_without_faults(symptom, usual_share, lingering_share):
+    rng = Random(1)
+    for lingers_s in (0, 0, 0, 5, 30):
+        found_s = recovery_with_noise(rng, symptom, usual_share, lingering_share, lingers_s)
+        assert found_s == pytest.approx(lingers_s, abs=2)

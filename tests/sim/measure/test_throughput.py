@@ -119,7 +119,7 @@ def test_every_rate_and_peak_agrees_with_the_history(tmp_path: Path, seed: int) 
         assert (float(mean), int(peak)) == (pytest.approx(recount.mean(name), rel=0.006), recount.peak(name))
 
     page = (out / "report.html").read_text()
-    assert f"peak {recount.peak('sent')} sent, {recount.peak('decided')} decided" in page
+    assert f"Requests per second (peak {recount.peak('sent')})" in page
     assert f"peak {recount.peak('sent', 'reserve')} per second" in page
 
 

@@ -30,6 +30,7 @@ DEFECTS = {
     "failed_check": ("FAIL", {"checks": [CheckResult(name="mine", violation_count=1)]}),
     "wrong_balance": ("INVALID", {"balance_problems": ["The balance doesn't add up."]}),
     "failed_generator": ("INVALID", {"generator": LATE}),
+    "ended_early": ("INVALID", {"is_cut_by_hand": True}),
     "no_station": ("INVALID", {"is_unplayed": True, "has_stations": True}),
     "no_decision": ("INVALID", {"is_undecided": True}),
     "no_promise": ("INVALID", {"promises": {"P1": UNCHECKED}}),
@@ -42,7 +43,7 @@ ALTERNATIVES = (
     ("failed_limit",),
     ("failed_check", "unfinished_check"),
     ("wrong_balance",),
-    ("failed_generator", "no_station", "no_decision", "no_arrival"),
+    ("failed_generator", "ended_early", "no_station", "no_decision", "no_arrival"),
 )
 
 

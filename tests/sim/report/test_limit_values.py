@@ -12,7 +12,7 @@ def failed(limit):
     )
 
 
-@pytest.mark.parametrize(("limit", "shown"), [("rate(goodput) > 5/s", "4 /s"), ("goodput > 5/s", "\N{EN DASH}")])
+@pytest.mark.parametrize(("limit", "shown"), [("rate(goodput) > 5/s", "4/s"), ("goodput > 5/s", "\N{EN DASH}")])
 def test_a_count_is_not_shown_in_the_unit_of_a_rate(limit, shown):
     assert limit_value(failed(limit), 4) == shown
 

@@ -34,7 +34,7 @@ def test_plain_output_can_be_read_by_programs(tmp_path: Path) -> None:
     text = _printed(tmp_path, ordinary(), KEPT, terminal=False, width=40)
     lines = text.splitlines()
     assert lines[-1].startswith("PASS: made: ")
-    assert "4 promises were kept: no charger was booked twice" in lines[-1]
+    assert lines[-1].removeprefix("PASS: made: ") == next(line[6:] for line in lines if line.startswith("PASS  "))
     assert "\x1b" not in text
     assert f"Report: {tmp_path / 'run' / 'report.html'}" in lines
     assert "Again: recarga run made.yaml --seed 7" in lines
@@ -115,7 +115,7 @@ def test_limits_are_told_with_figure_and_margin(reported: Reported) -> None:
         for line in text[text.index("\nLimits") :].partition("\n\n")[0].splitlines()
         if line.startswith("  ")
     }
-    assert lines["p99(reserve.latency_ms) < 250"][-4] == "PASS"
+    assert lines["p99(reserve.latency_ms) < 250"][-7] == "PASS"
     assert lines["gini < 0.001 (not strict)"][-4] == "FAIL"
     assert lines["offered > 100"][-3:] == ["2,800", "100", "2,700"]
     assert report.verdict == "PASS"
@@ -125,8 +125,8 @@ def test_what_could_not_be_measured_is_told_and_fails(reported: Reported) -> Non
     report, folder = reported("everything_fails")
     text = _summary(report, folder, terminal=False)
     assert report.verdict == "FAIL"
-    assert "recovery_s < 10 has no data" in text
-    assert text.splitlines()[-1].count("The limit ") == 3
+    assert re.search(r"recovery_s < 10 +NO DATA .* there is no data for recovery_s", text)
+    assert "P2" in text.splitlines()[-1]
 
 
 def test_races_that_nobody_could_win_test_nothing(tmp_path: Path) -> None:

@@ -27,7 +27,7 @@ def test_a_run_ends_when_a_limit_fails_after_its_time(tmp_path: Path) -> None:
     report, trace = _played(tmp_path / "one", "limit: reserve.refused < 20, abort_after_s: 600")
     assert report.verdict == "FAIL"
     assert report.run.aborted_by == "reserve.refused < 20"
-    assert "The run was ended early by the limit reserve.refused < 20." in report.explanation
+    assert "The limit reserve.refused < 20 ended the run at 10 min: it was " in report.explanation
     assert report.generator.verdict == "PASS"
     assert 0 < (report.generator.unfinished or 0) < 60
     assert report.bookings.refused >= 20

@@ -1,0 +1,61 @@
+"""Limits that are valid, but that are probably mistakes, or that no run of their scenario can test."""
+
+from collections.abc import Iterator
+
+from nodes.points.draft import USUAL_POWER_W_MIN
+from sim.scenario.limit_terms import Comparison, Figure, Number
+from sim.scenario.limit_units import count_warning
+from sim.scenario.limits import Limit
+from sim.scenario.schema import Scenario
+from sim.wording import duration, numeral
+
+
+def limit_warnings(limit: Limit, scenario: Scenario) -> Iterator[str]:
+    """Yield the warnings about one limit of a scenario."""
+    comparison = limit.comparison
+    if comparison.mismatch is not None:
+        yield f"this limit can't hold: {comparison.mismatch}"
+    elif warning := count_warning(comparison, limit.limit):
+        yield warning
+    if any((figure.function or "").startswith("p0_") for figure in comparison.figures):
+        yield "percentiles go up to 100; for the quantile 0.95, write p95"
+    match comparison.left, comparison.right:
+        case (Figure(name=name), Number(value=value)) | (Number(value=value), Figure(name=name)):
+            if name in ("peak_w", "peak_15min_w") and 0 < value < USUAL_POWER_W_MIN:
+                yield f"{numeral(value)} W is below 1 kW; the unit of {name} is watts"
+    yield from _about_missing_data(comparison, scenario)
+
+
+def _about_missing_data(comparison: Comparison, scenario: Scenario) -> Iterator[str]:
+    figures = comparison.figures
+    load_s = scenario.time.duration_s
+    if (window_s := figures[0].window_s) is not None and window_s[0] >= load_s:
+        yield (
+            f"the window begins at {duration(window_s[0])}, but the load ends at {duration(load_s)}. A window without "
+            "requests has no data; begin the window earlier, or raise time.duration_s"
+        )
+    unsent = _unsent_kinds(scenario)
+    for kind in dict.fromkeys(figure.kind for figure in figures if figure.kind in unsent):
+        yield f"this scenario sends no {kind} request, so the limit measures nothing; such requests need {unsent[str(kind)]}"
+    has_faults = scenario.fault_kinds or scenario.virtual.crash_at_commit_share
+    if not has_faults and any(figure.name == "recovery_s" for figure in figures):
+        yield (
+            "recovery_s is measured after a fault, and this scenario has none. To test the recovery from a spike, give a "
+            "limit a window that begins after the spike, such as 'p99 < 250ms from 40s'"
+        )
+
+
+def _unsent_kinds(scenario: Scenario) -> dict[str, str]:
+    """Return the kinds of request that no client of a scenario sends, each with the setting that would send them."""
+    if any(key.endswith("_per_hour") for key in scenario.virtual.model_fields_set):
+        return {}  # the clients of explorations send every kind
+    has_drivers = scenario.has_vehicles or scenario.network.stations.per_node > 0
+    classes = scenario.fleet.classes if scenario.has_vehicles else []
+    needs = {
+        "start meter stop": (has_drivers, "vehicles"),
+        "trip cancel_trip": (any(kind.trip_share for kind in classes), "a class with trip_share"),
+        "move": (any(kind.move_share or kind.behaviour for kind in classes), "a class with move_share"),
+        "leave": (any(kind.asks_for == "line" for kind in classes), "a class with asks_for: line"),
+        "operate": (scenario.network.has_outages, "chargers with mtbf_h or out_of_service"),
+    }
+    return {kind: setting for kinds, (is_sent, setting) in needs.items() if not is_sent for kind in kinds.split()}
