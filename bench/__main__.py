@@ -39,6 +39,7 @@ BENCHMARKS = {
     "lists": "requests and CPU time that a driver's lists cost each of 10 nodes (1 min)",
     "commands": "CPU time of run, validate and --help, compared with the first release (6 min)",
     "release": "a node's start, make run and a simulated day, compared with the last release (25 min)",
+    "gate": "how often recarga compare fails unchanged real nodes, and a slowed node (7 min)",
     "worlds": "whether vehicles fare alike with and without nodes, --mode model (3 min)",
     "profiles": "energy and charging profiles of a site through OCPP, compared with the optimum (15 min)",
     "trip": "a trip of three stops on three nodes, compared with a single reservation (2 min)",

@@ -20,10 +20,9 @@ Side: TypeAlias = Run | Sweep | str | os.PathLike[str]
 class Comparison:
     """The differences between two runs or two sweeps, as returned by ``compare``."""
 
-    def __init__(self, before: Side, after: Side, tolerance: float) -> None:
+    def __init__(self, before: Side, after: Side, tolerance: float | None) -> None:
         self._sides = before, after
         self._folders = _folder(before), _folder(after)
-        self._tolerance = tolerance
         self._found = comparison.compare(*self._folders, tolerance)
 
     @property
@@ -51,7 +50,8 @@ class Comparison:
         """A data frame with a row per figure, and per setting of a sweep.
 
         ``verdict`` is ``better``, ``same``, ``worse`` or ``unclear``.
-        ``difference`` ± ``half_width`` is the 95 % confidence interval; single runs have none. Revenue is in the minor unit of
+        ``difference`` ± ``half_width`` holds the confidence interval; single runs have none, unless they are load tests.
+        Revenue is in the minor unit of
         ``currency``, and has no row if the currencies differ.
 
         ::
@@ -83,14 +83,15 @@ class Comparison:
         temporary = TemporaryFolder()
         path = temporary.path / "comparison.html"
         with readable_errors():
-            write_comparison(self._found, *self._folders, self._tolerance, path)
+            write_comparison(self._found, *self._folders, self._found.tolerances.usual, path)
         return page_at(path, temporary)
 
 
-def compare(before: Side, after: Side, *, tolerance: float = 0.05) -> Comparison:
+def compare(before: Side, after: Side, *, tolerance: float | None = None) -> Comparison:
     """Compare two runs, or two sweeps setting by setting. Both sides are results of this package, or folders.
 
-    ``tolerance``: how much worse a figure may become, as a share of the value before. Raises ``Error``.
+    ``tolerance``: how much worse a figure may become, as a share of the value before. The default is 0.05, and wider
+    for the latencies and the rate of load tests on real nodes. Raises ``Error``.
 
     ::
 

@@ -1,5 +1,6 @@
 """The command ``recarga compare``."""
 
+from contextlib import suppress
 from hashlib import sha256
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated
@@ -11,7 +12,8 @@ from sim.cli.terminal import ExitCode, JsonOption, console, foreseen, say, warn
 if TYPE_CHECKING:
     from rich.table import Table
 
-    from sim.experiments.comparison import Change, Comparison
+    from sim.experiments.changes import Change
+    from sim.experiments.comparison import Comparison
 
 _PATHS_MAX = 5
 """Maximum number of printed paths at which two scenarios differ."""
@@ -26,8 +28,14 @@ def compare(
         bool, typer.Option("--fail-on-regression", help="Exit with code 99 if there is a regression.")
     ] = False,
     tolerance: Annotated[
-        float, typer.Option(min=0, max=10, help="Allowed worsening of a figure, as a share of its baseline value.")
-    ] = 0.05,
+        float | None,
+        typer.Option(
+            min=0,
+            max=10,
+            help="Allowed worsening of a figure, as a share of its baseline value. Default: 0.05. Load tests on "
+            "real nodes get at least 0.25 for medians and the rate, and 0.5 for p95 and p99.",
+        ),
+    ] = None,
     json: JsonOption = False,
     out: Annotated[
         Path | None,
@@ -41,14 +49,16 @@ def compare(
 
     A regression is a newly failing run, or a figure whose whole confidence interval is worse by more than the
     tolerance. Exit code: 0, or 1 error; with --fail-on-regression 99 if there is a regression, else 3 if a run proves
-    nothing.
+    nothing, or if no figure of two load tests could be judged.
     """
     from sim.experiments.comparison import compare as compare_folders
     from sim.experiments.comparison_results import results_folder
 
     with foreseen(json=json):
+        path = out or _default_page(before, after)
+        _remove_earlier(path)
         found = compare_folders(before, after, tolerance)
-        page = _write_page(found, before, after, tolerance, out, json=json)
+        page = _write_page(found, before, after, path, is_required=out is not None, json=json)
         if json:
             _say(found, page)
         else:
@@ -59,22 +69,36 @@ def compare(
         raise typer.Exit(int(_exit_code(found) if fail_on_regression else ExitCode.PASS))
 
 
+def _default_page(before: Path, after: Path) -> Path:
+    both = [before.resolve(), after.resolve()]
+    digest = sha256("\n".join(map(str, both)).encode()).hexdigest()[:8]
+    return Path("runs") / f"{both[0].name}-{both[1].name}-comparison-{digest}.html"
+
+
+def _remove_earlier(page: Path) -> None:
+    """Remove the files of an earlier comparison with the same page."""
+    from sim.experiments.comparison_results import results_folder
+    from sim.report.ci_files import remove_ci_files
+
+    with suppress(OSError, ValueError):  # writing the page reports the problem
+        if results_folder(page).is_dir():
+            remove_ci_files(results_folder(page))
+            page.unlink()
+
+
 def _write_page(
-    found: "Comparison", before: Path, after: Path, tolerance: float, out: Path | None, *, json: bool
+    found: "Comparison", before: Path, after: Path, page: Path, *, is_required: bool, json: bool
 ) -> Path | None:
     """Write the page and return the path. If the default path can't be written, only warn: the result matters more."""
     from sim.errors import ExperimentError
     from sim.experiments.comparison_page import write_comparison
     from sim.experiments.comparison_results import write_results
 
-    both = [before.resolve(), after.resolve()]
-    digest = sha256("\n".join(map(str, both)).encode()).hexdigest()[:8]
-    page = out or Path("runs") / f"{both[0].name}-{both[1].name}-comparison-{digest}.html"
     try:
-        write_comparison(found, before, after, tolerance, page)
+        write_comparison(found, before, after, found.tolerances.usual, page)
         write_results(found, page)
     except ExperimentError as error:
-        if out is not None:
+        if is_required:
             raise
         warn([f"no page was written: {error}"], json=json)
         return None
@@ -84,7 +108,7 @@ def _write_page(
 def _exit_code(found: "Comparison") -> ExitCode:
     if found.has_regressed:
         return ExitCode.VIOLATION
-    return ExitCode.INVALID if found.proves_nothing else ExitCode.PASS
+    return ExitCode.INVALID if found.is_invalid else ExitCode.PASS
 
 
 def _say(found: "Comparison", page: Path | None) -> None:
@@ -102,6 +126,9 @@ def _say(found: "Comparison", page: Path | None) -> None:
             paired=change.paired,
             verdict=change.verdict,
             agreement=change.agreement,
+            low=None if change.difference.half_width is None else change.difference.low,
+            high=None if change.difference.half_width is None else change.difference.high,
+            note=change.note,
         )
     say(
         event="result",
@@ -122,15 +149,22 @@ def _say(found: "Comparison", page: Path | None) -> None:
         modes=found.modes,
         disagreements=[[change.cell, change.measure.name] for change in found.disagreements],
         page=page,
+        judged_nothing=found.has_judged_nothing,
+        tolerance=found.tolerances.usual,
+        tail_tolerance=found.tolerances.tails,
     )
 
 
 def _print(found: "Comparison", *, fail_on_regression: bool) -> None:
-    from sim.experiments.comparison import SAME
+    from sim.experiments.changes import SAME
     from sim.experiments.comparison_page import agreement_words
+    from sim.experiments.load_comparison_page import change_table
+    from sim.report.terminal import print_tables
     from sim.report.wording import count
 
-    if found.spans_worlds:
+    if found.is_of_load_tests:
+        print_tables(console(), change_table(found))
+    elif found.spans_worlds:
         console().print(_table(found.changes, found.modes))
     elif any(change.verdict != SAME for change in found.changes):
         console().print(_table([change for change in found.changes if change.verdict != SAME]))
@@ -154,9 +188,18 @@ def _print(found: "Comparison", *, fail_on_regression: bool) -> None:
         console().print(agreement_words(found))
         if not fail_on_regression:  # regressions between two worlds matter only as the reason for an exit code
             return
+    _print_result(found)
+
+
+def _print_result(found: "Comparison") -> None:
+    from sim.experiments.changes import SAME
+    from sim.experiments.load_comparison_page import load_verdict
+
     if found.has_regressed:
         console().print(f"regressions: {len(found.regressions) + len(found.newly_broken)}")
-    else:
+    if found.is_of_load_tests:
+        console().print(": ".join(load_verdict(found)), markup=False, soft_wrap=True)
+    elif not found.has_regressed:
         same = all(change.verdict == SAME for change in found.changes)
         which = "all other figures" if found.notes else "all figures"
         console().print(f"{which} are the same" if same else "no regression")

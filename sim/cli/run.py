@@ -215,10 +215,12 @@ def run(
     99 a promise was broken or a limit failed. In scenarios with `race`,
     a broken promise gives 1, and a wrong target or adapter gives 2.
     """  # noqa: D301 - the backspace keeps typer from joining the examples' lines
+    from sim.report.ci_files import remove_earlier_results
     from sim.runs.run_folder import RunFolder
     from sim.scenario.load import load_scenario
 
     with foreseen(json=json):
+        remove_earlier_results(out)
         if scenario is None:
             raise BadOption(_HOW_TO_BEGIN)
         remote = RemoteOptions(tuple(target or ()), token_file, auth_keys, cluster, stations, compose)
@@ -242,12 +244,7 @@ def run(
         except FileExistsError as error:
             # With races, the exit code 1 means a violation.
             raise (CommandError if loaded.scenario.race is None else BadOption)(str(error)) from error
-        warn(loaded.warnings(mode.value), json=json)
-        starts_servers = loaded.scenario.race is not None and loaded.scenario.race.servers
-        if mode in (Mode.LOCAL, Mode.COMPOSE) or starts_servers:
-            warn_of_variables(json=json)
-        if mode is not Mode.REMOTE and remote != RemoteOptions():
-            warn(["--token-file, --auth-keys and --cluster have no effect without --target"], json=json)
+        _warn_before_run(loaded, mode, remote, json=json)
         command = rerun_command(
             scenario,
             change,
@@ -280,6 +277,15 @@ def run(
                 play(loaded, folder, command, mode, broker, spread, json=json, planted=planted, spectator=spectator)
             exit_code = report_on(folder, json=json, details=details, runs_checks=True)
         raise typer.Exit(int(exit_code))
+
+
+def _warn_before_run(loaded: "LoadedScenario", mode: Mode, remote: RemoteOptions, *, json: bool) -> None:
+    warn(loaded.warnings(mode.value), json=json)
+    starts_servers = loaded.scenario.race is not None and loaded.scenario.race.servers
+    if mode in (Mode.LOCAL, Mode.COMPOSE) or starts_servers:
+        warn_of_variables(json=json)
+    if mode is not Mode.REMOTE and remote != RemoteOptions():
+        warn(["--token-file, --auth-keys and --cluster have no effect without --target"], json=json)
 
 
 def _size_changes(duration: str | None, vehicles: str | None) -> list[str]:
@@ -338,8 +344,10 @@ def _reporting_if_interrupted(folder: "RunFolder", *, json: bool, details: bool)
 def report_on(folder: "RunFolder", *, json: bool, details: bool = False, runs_checks: bool = False) -> ExitCode:
     """Audit a run, write the report, print the summary, and return the exit code. See ``audit_and_report``."""
     from sim.report.audited import audit_and_report
+    from sim.report.ci_files import remove_earlier_results
     from sim.report.terminal import print_report
 
+    remove_earlier_results(folder.path)
     report = audit_and_report(folder.path, runs_checks=runs_checks)
     if json:
         paths = {"folder": str(folder.path), "report": str(folder.report_html)}

@@ -98,8 +98,10 @@ def sweep(
     from sim.cli.sweep_call import Sweeping, cores, settings_of
     from sim.errors import BadSweep
     from sim.experiments.measuring import MEASURES
+    from sim.report.ci_files import remove_earlier_results
 
     with foreseen(json=json):
+        remove_earlier_results(out)
         for name in measure or ():
             if name not in MEASURES:
                 raise BadOption(f"--measure {name}: there is no such figure; there are {', '.join(MEASURES)}")

@@ -9,8 +9,11 @@ from markupsafe import Markup
 
 from sim.errors import ExperimentError
 from sim.experiments.agreement import AGREES, DIFFERS, WORDS
-from sim.experiments.comparison import BETTER, SAME, UNCLEAR, WORSE, Change, Comparison, is_sweep
+from sim.experiments.changes import BETTER, SAME, UNCLEAR, WORSE, Change
+from sim.experiments.comparison import Comparison, is_sweep
 from sim.experiments.figures import format_difference, format_value
+from sim.experiments.load_comparison_page import load_context, load_sentences, load_verdict
+from sim.experiments.load_measures import MAIN_FIGURES
 from sim.experiments.measuring import REVENUE, SHARE
 from sim.experiments.page import page_environment, style_of_pages
 from sim.experiments.summary import interval_of
@@ -64,7 +67,10 @@ def write_comparison(found: Comparison, before: Path, after: Path, tolerance: fl
 
 def render(found: Comparison, sides: Sequence[Side], tolerance: float) -> str:
     """Return the page's HTML. ``sides`` are the folders before and after."""
-    return visible(page_environment().get_template("comparison.html").render(_context(found, sides, tolerance)))
+    context = _context(found, sides, tolerance)
+    if found.runs is None:
+        return visible(page_environment().get_template("comparison.html").render(context))
+    return visible(page_environment().get_template("load_comparison.html").render({**context, **load_context(found)}))
 
 
 def _side(folder: Path, beside: Path) -> Side:
@@ -111,6 +117,8 @@ def _main_figures(found: Comparison, most: int) -> list[str]:
 
     Revenue is included if it differs: a new price changes no other figure.
     """
+    if found.is_of_load_tests:
+        return list(MAIN_FIGURES)
     names = [name for name in _HEADLINES if any(change.measure.name == name for change in found.changes)]
     measured = {change.measure.name for change in found.changes}
     if "peak_w" in measured:
@@ -143,6 +151,9 @@ def difference_words(change: Change) -> str:
 
 def _verdict(found: Comparison) -> tuple[str, str]:
     """Return the word at the top, and its CSS class."""
+    if found.is_of_load_tests:
+        word, _ = load_verdict(found)
+        return word, {"WORSE": "fail", "INVALID": "invalid", "UNCLEAR": "invalid"}.get(word, "pass")
     if found.spans_worlds and not found.newly_broken:
         if found.proves_nothing:
             return "INVALID", "invalid"
@@ -169,6 +180,8 @@ def _has_agreeing_figure(found: Comparison) -> bool:
 
 
 def _reasons(found: Comparison) -> list[Reason]:
+    if found.is_of_load_tests:
+        return [Reason(_verdict(found)[1], words) for words in load_sentences(found)]
     reasons = [Reason("fail", f"{name} fails, and did not before: {why}") for name, why in found.newly_broken.items()]
     if found.spans_worlds:
         reasons.append(Reason(_agreement(found)[1], sentence(agreement_words(found))))

@@ -109,6 +109,7 @@ def page_environment(*packages: str) -> Environment:
         "capitalize_first": lambda words: words[:1].upper() + words[1:],
         "duration": wording.duration,
         "count": wording.count,
+        "sentence": wording.sentence,
         "typeset": wording.typeset,
         "flow_text": flow_text,
         "percent": percent,
@@ -118,7 +119,8 @@ def page_environment(*packages: str) -> Environment:
 
 def style_of_pages() -> Markup:
     """Return the style sheet of a run's report, with the additions for sweeps."""
-    return Markup(_text(_STYLE_OF_RUNS / "report.css") + _text(_OURS / "sweep.css"))  # noqa: S704 - files of ours
+    sheets = (_STYLE_OF_RUNS / "report.css", _STYLE_OF_RUNS / "load.css", _OURS / "sweep.css")
+    return Markup("".join(map(_text, sheets)))  # noqa: S704 - files of ours
 
 
 def render(report: SweepReport) -> str:

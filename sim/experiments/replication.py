@@ -158,7 +158,7 @@ _OWNER = ".sweep"
 """File among the results that identifies the sweep."""
 _NEEDED = "a sweep needs a new or empty folder, or its own"
 _RESULT_NAME = re.compile(r"[0-9a-f]{16}\.json")
-_SWEEP_NAMES = {_RESULTS, _REPORTS, "sweep.json", "sweep.csv", "sweep.html"}
+_SWEEP_NAMES = {_RESULTS, _REPORTS, "sweep.json", "sweep.csv", "sweep.html", "junit.xml", "summary.md"}
 
 
 class Results:

@@ -28,8 +28,10 @@ from sim.experiments.replication import Result, Results, Task, task_of
 from sim.experiments.running import OnProgress, SweepRunner
 from sim.experiments.schedule import CellState, Schedule, StoppingRule
 from sim.experiments.summary import SweepOptions, summarise
+from sim.experiments.sweep_results import write_sweep_results
 from sim.fleet.fleet import Fleet
 from sim.processes.python import usable_cores
+from sim.report.ci_files import remove_earlier_results
 from sim.scenario.load import load_sweep
 from sim.scenario.modes import (
     check_local,
@@ -116,6 +118,7 @@ class SweepPlan:
         warm_up = _usual_warm_up(cells) if chosen is None else chosen
         _check_length(warm_up, cells)
         folder = self.out or Path("runs") / self._folder_name(cells[0], axes, warm_up)
+        remove_earlier_results(folder)
         results = Results(folder, self._identity(cells[0], axes))
         options = self._options(axes, warm_up)
 
@@ -141,6 +144,7 @@ class SweepPlan:
             others = [text for text in report.warnings if not text.startswith(named)]
             report = replace(report, answer="", warnings=[*no_effect, *others])
         write_sweep(report, folder)
+        write_sweep_results(report, folder)
         return PlayedSweep(report, folder, schedule.reused)
 
     @property

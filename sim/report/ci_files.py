@@ -3,6 +3,7 @@
 import re
 from collections import Counter
 from collections.abc import Iterable, Sequence
+from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 from xml.etree.ElementTree import Element, SubElement, indent, tostring
@@ -13,6 +14,7 @@ from sim.measure.run_metadata import FAIL, INVALID, PASS
 from sim.report.text_table import Table
 from sim.report.wording import visible
 
+_FILES = ("junit.xml", "summary.md")
 _TAGS = {PASS: "system-out", FAIL: "failure", INVALID: "error"}
 """The element for a test case's message, by the verdict. A case with any other verdict is skipped."""
 _NOT_XML = re.compile("[\ud800-\udfff\ufffe\uffff]")
@@ -35,8 +37,21 @@ def write_ci_files(folder: Path, name: str, verdict: str, cases: Sequence[Case],
     blocks = [f"## {verdict}: {_as_text(name)}"]
     blocks += (_as_text(part) if isinstance(part, str) else _markdown_table(part) for part in parts)
     summary = "\n\n".join(filter(None, blocks))
-    for file, text in (("junit.xml", _junit(name, cases)), ("summary.md", summary)):
+    for file, text in zip(_FILES, (_junit(name, cases), summary), strict=True):
         replace_file(folder / file, _NOT_XML.sub("?", visible(f"{text}\n")).encode(), ReportError)
+
+
+def remove_ci_files(folder: Path) -> None:
+    """Remove both files of an earlier command, so that CI can't publish them as the result of a command that fails."""
+    for name in _FILES:
+        with suppress(OSError):  # writing the new files reports the problem
+            (folder / name).unlink()
+
+
+def remove_earlier_results(folder: Path | None) -> None:
+    """Do ``remove_ci_files`` if a folder holds the results of a run or a sweep, and not somebody else's files."""
+    if folder is not None and any((folder / name).exists() for name in ("report.json", "sweep.json")):
+        remove_ci_files(folder)
 
 
 def case_table(title: str, cases: Iterable[Case]) -> Table:
@@ -47,11 +62,11 @@ def case_table(title: str, cases: Iterable[Case]) -> Table:
 def _junit(name: str, cases: Sequence[Case]) -> str:
     tags = [_TAGS.get(case.verdict, "skipped") for case in cases]
     counts = Counter(tags)
-    totals = {"tests": str(len(cases)), "failures": str(counts["failure"]), "errors": str(counts["error"])}
+    totals = {"tests": str(len(cases)), "failures": str(counts["failure"]), "errors": str(counts["error"]), "time": "0"}
     suites = Element("testsuites", totals)
     suite = SubElement(suites, "testsuite", totals, name=name, skipped=str(counts["skipped"]))
     for case, tag in zip(cases, tags, strict=True):
-        test = SubElement(suite, "testcase", classname=f"{name}.{case.group}", name=case.name)
+        test = SubElement(suite, "testcase", classname=f"{name}.{case.group}", name=case.name, time="0")
         SubElement(test, tag, {} if case.verdict == PASS else {"message": case.message}).text = case.message
     indent(suites)
     return tostring(suites, encoding="unicode", xml_declaration=True)

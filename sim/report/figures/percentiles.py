@@ -36,13 +36,22 @@ _LEAST_MS = 0.01
 
 
 def percentiles_figure(
-    report: Report, latency: LatencyOverTime, size: Size, label: str, span_s: float | None = None
+    report: Report,
+    latency: LatencyOverTime,
+    size: Size,
+    label: str,
+    span_s: float | None = None,
+    earlier: LatencyOverTime | None = None,
 ) -> Markup:
-    """Draw a line for each percentile. The axis is logarithmic, because a fault can slow requests a thousandfold."""
+    """Draw a line for each percentile. The axis is logarithmic, because a fault can slow requests a thousandfold.
+
+    With the latency of an ``earlier`` run, both runs get a line for p50 and p99.
+    """
     columns = latency.columns
+    all_columns = columns if earlier is None else [*columns, *earlier.columns]
     span_s = span_s or max(min(report.run.duration_s, report.timeline.span_s), columns[-1].from_s + latency.column_s)
-    lowest_ms = max(_LEAST_MS, min(column.p50_ms for column in columns))
-    low_ms, high_ms = log_bounds(lowest_ms, max(column.p99_ms for column in columns))
+    lowest_ms = max(_LEAST_MS, min(column.p50_ms for column in all_columns))
+    low_ms, high_ms = log_bounds(lowest_ms, max(column.p99_ms for column in all_columns))
     x = Scale(0, span_s, _LEFT, size.width - _RIGHT)
     y = Scale(log10(low_ms), log10(high_ms), _BOTTOM, _TOP)
     parts = [
@@ -56,9 +65,11 @@ def percentiles_figure(
             line(x.at_low, height, x.at_high, height, "grid"),
             text(numeral(tick_ms), _LEFT - 6, height + 4, "tick", "end"),
         ]
-    parts += (
-        element("path", d="".join(_steps(latency, name, x, y)), class_=f"curve ink-{name}") for name in PERCENTILES
-    )
+    names = PERCENTILES if earlier is None else ("p50", "p99")
+    for drawn, style in ((earlier, " earlier"), (latency, "")):
+        if drawn is not None:
+            paths = {name: "".join(_steps(drawn, name, x, y)) for name in names}
+            parts += (element("path", d=path, class_=f"curve ink-{name}{style}") for name, path in paths.items())
     parts += (_column_to_point_at(report, column, latency.column_s, x) for column in columns)
     civil_x = Scale(0, span_s * report.run.scale, x.at_low, x.at_high)
     parts.append(clock_axis(report.run.axis_start, civil_x, _BOTTOM, scale=report.run.scale))

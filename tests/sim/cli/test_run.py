@@ -131,14 +131,15 @@ def test_show_and_audit_come_to_the_same_again(smoke: FinishedRun) -> None:
     assert "Requests" in text
 
 
-def test_a_folder_that_holds_a_run_is_refused(smoke: FinishedRun) -> None:
-    """And not touched."""
-    before = {path: path.stat().st_mtime_ns for path in smoke.folder.rglob("*")}
-    said = recarga("run", SMOKE, "--out", smoke.folder, "--json")
+def test_a_folder_that_holds_a_run_is_refused(smoke: FinishedRun, tmp_path: Path) -> None:
+    """Only the results for CI are removed, so that a job doesn't publish them as its own."""
+    folder = shutil.copytree(smoke.folder, tmp_path / "run")
+    before = {path: path.stat().st_mtime_ns for path in folder.rglob("*") if path.stem not in ("junit", "summary")}
+    said = recarga("run", SMOKE, "--out", folder, "--json")
     (event,) = said.events
     assert (said.code, event["exit_code"]) == (1, 1)
-    assert said.err == f"recarga: {smoke.folder} already contains a run\n"
-    assert {path: path.stat().st_mtime_ns for path in smoke.folder.rglob("*")} == before
+    assert said.err == f"recarga: {folder} already contains a run\n"
+    assert {path: path.stat().st_mtime_ns for path in folder.rglob("*")} == before
 
 
 def audited(smoke: FinishedRun, folder: Path, history: list[bytes], change: str = "") -> Said:

@@ -197,8 +197,19 @@ def test_a_sweep_of_the_scenarios_own_section(tmp_path: Path) -> None:
 def test_two_runs_are_compared_and_a_regression_has_its_exit_code(tmp_path: Path) -> None:
     """For the CI of who uses it: 99 only where it is asked for."""
     path = scenario_file(tmp_path, QUICK.replace("points_per_node: 2", "points_per_node: 6"))
-    for name, points in (("good", 6), ("bad", 1)):
-        made = recarga("run", path, "--set", f"network.points_per_node={points}", "--out", tmp_path / name)
+    for name, points in (("good", 30), ("bad", 1)):
+        made = recarga(
+            "run",
+            path,
+            "--set",
+            f"network.points_per_node={points}",
+            "--vehicles",
+            "40",
+            "--set",
+            "fleet.classes.0.patience_s=0",
+            "--out",
+            tmp_path / name,
+        )
         assert made.code == 0, made.err
     good = tmp_path / "good"
     bad = tmp_path / "bad"
@@ -211,7 +222,7 @@ def test_two_runs_are_compared_and_a_regression_has_its_exit_code(tmp_path: Path
     back = recarga("compare", bad, good, "--json").events[-1]
     assert ["quick", "served_share"] not in back["regressions"], "better is no regression"
     same = recarga("compare", good, good, "--fail-on-regression")
-    assert (same.code, same.out.strip()) == (0, "all figures are the same")
+    assert (same.code, same.out.splitlines()[-1][:5]) == (0, "SAME:")
     page = tmp_path / "comparison.html"
     written = recarga("compare", good, bad, "--out", page)
     results = page.with_name("comparison-results")

@@ -128,4 +128,4 @@ def test_a_short_load_fills_its_charts_and_another_seed_is_no_regression(tmp_pat
     assert len(report.activity.charging) * report.activity.civil_bucket_ms >= report.run.duration_s * 1000
     for comparison in (compare(one, two, 0), compare(two, one, 0)):
         assert not comparison.has_regressed
-        assert "may be chance" in comparison.notes[0]
+        assert not any(change.verdict == "better" for change in comparison.changes)

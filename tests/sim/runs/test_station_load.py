@@ -135,7 +135,9 @@ async def test_whatever_a_central_system_does_is_counted_and_the_run_ends(tmp_pa
     assert "CALLERROR InternalError" in found["MeterValues"]
     assert "connection lost" in found["StatusNotification"]
     assert "unanswered at the end" in found["StopTransaction"]
-    assert [each.calls for each in load.actions if each.action == "StopTransaction"] == [1]  # the others were tidying up
+    assert [each.calls for each in load.actions if each.action == "StopTransaction"] == [
+        1
+    ]  # the others were tidying up
     assert load is not None
     assert (load.accepted, load.lost) == (8, 1)
     assert {each.action: each.errors for each in load.commands} == {

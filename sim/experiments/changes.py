@@ -1,0 +1,45 @@
+"""The change of one figure between the two sides of a comparison, and its verdict."""
+
+from dataclasses import dataclass
+
+from sim.experiments.measuring import Measure
+from sim.statistics.estimate import Estimate
+
+BETTER = "better"
+SAME = "same"
+WORSE = "worse"
+UNCLEAR = "unclear"
+
+
+@dataclass(frozen=True, slots=True)
+class Change:
+    """One figure of one setting, before and after."""
+
+    cell: str
+    measure: Measure
+    before: float
+    after: float
+    difference: Estimate
+    """After minus before, with a confidence interval if there are replications, or enough requests of a load test."""
+    paired: bool
+    """Whether replications with the same seeds were compared in pairs."""
+    verdict: str
+    """``better``, ``same``, ``worse``, or ``unclear``: the difference may be chance, or is within the tolerance."""
+    agreement: str | None = None
+    """``agrees``, ``differs``, ``zero`` or ``depends`` (on the machine), if one side is simulated and the other side is real."""
+    note: str = ""
+    """Why the figure could not be judged, such as too few requests; empty if the figure was judged."""
+
+    def exceeds(self, share: float) -> bool:
+        """Whether the figure has moved in its bad direction by more than a share of the value before."""
+        return -self.measure.better * self.difference.value > share * abs(self.before)
+
+
+def verdict_of(found: Estimate, better: int, allowed: float, negligible: float) -> str:
+    """Judge a difference. ``better`` is the good direction. Without an interval only the ``allowed`` size counts."""
+    low, high = (found.value, found.value) if found.half_width is None else (found.low, found.high)
+    if better and low * better > allowed and high * better > allowed:
+        return BETTER
+    if better and low * better < -allowed and high * better < -allowed:
+        return WORSE
+    return SAME if found.value == 0 or (-negligible <= low and high <= negligible) else UNCLEAR
