@@ -216,8 +216,11 @@ class LoadComparison:
         early, late = (run.report.service for run in (self.before, self.after))
         if early is None or late is None or not (early.served and late.vehicles):
             return None
+        before, after = (service.served / service.vehicles for service in (early, late))
         found = share_difference(early.served, early.vehicles, late.served, late.vehicles, CONFIDENCE)
-        return self._change(main_measure(SERVED), early.served / early.vehicles, late.served / late.vehicles, found)
+        if self._is_repeat:  # The same drivers came in both runs.
+            found = Estimate(after - before, None, 1)
+        return self._change(main_measure(SERVED), before, after, found)
 
     def _why_too_few(self) -> str:
         fewest = min(run.requests.total.outcomes.offered for run in (self.before, self.after))
