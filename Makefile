@@ -4,7 +4,7 @@ VENV := .venv
 BIN := $(VENV)/bin
 # The versions that were tested, for Python 3.11 to 3.14 on Linux and macOS.
 LOCK := requirements.lock
-SCENARIO ?= scenarios/city_evening.yaml
+SCENARIO ?= scenarios/match_night.yaml
 # Another scenario may be one that can have no control run.
 RUN_ARGS ?= $(if $(filter file,$(origin SCENARIO)),--control)
 PYTEST_ARGS ?=
@@ -37,7 +37,7 @@ INTERACTIVE = $(TRIO) run --rm --service-ports --use-aliases
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z0-9 -]+:.*## / {split($$1, names, " "); for (i = 1; i in names; i++) printf "%-17s%s\n", names[i], $$2}' $(MAKEFILE_LIST)
 
-run: $(VENV)/.run ## run scenarios/city_evening.yaml with a control run (or SCENARIO=... without), audit it and write a report
+run: $(VENV)/.run ## run scenarios/match_night.yaml with a control run (or SCENARIO=... without), audit it and write a report
 	@echo "The command is $(BIN)/recarga: $(BIN)/recarga --help lists what it can do."
 	$(BIN)/recarga run $(SCENARIO) $(RUN_ARGS)
 

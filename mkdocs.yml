@@ -44,6 +44,7 @@ nav:
           - tutorials/find_a_race.md
           - guides/write_a_scenario.md
       - Test under load:
+          - guides/choose_a_load_test.md
           - guides/measure_capacity.md
           - reference/report.md
           - guides/sweep_and_compare.md

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import subprocess
 import sys
 import tempfile
@@ -67,9 +68,10 @@ def _start_with_broker_cpu_s(tree: Path) -> float:
 
 
 def _first_run_wall_s(tree: Path) -> float:
+    [scenario] = re.findall(r"(?m)^SCENARIO \?= (.+)$", (tree / "Makefile").read_text())
     with tempfile.TemporaryDirectory(prefix="recarga-run-") as out:
         began_s = time.monotonic()
-        _python(tree, "sim", "run", "scenarios/city_evening.yaml", "--control", "--out", out)
+        _python(tree, "sim", "run", scenario, "--control", "--out", out)
         return time.monotonic() - began_s
 
 

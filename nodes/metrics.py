@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterable
 from itertools import accumulate
 from typing import Protocol
 
-from prometheus_client import generate_latest
+from prometheus_client import ProcessCollector, generate_latest
 from prometheus_client.core import CounterMetricFamily, GaugeMetricFamily, HistogramMetricFamily, Metric
 from prometheus_client.registry import Collector
 
@@ -71,7 +71,7 @@ class NodeMetrics:
         The argument is the reason, from a fixed set of names.
         """
         self._node = node
-        self._collectors = (_State(node), self._answers, self._refusals, _Turns(node.fair_queue))
+        self._collectors = (_State(node), _PROCESS, self._answers, self._refusals, _Turns(node.fair_queue))
 
     def text(self) -> bytes:
         """Return all metrics in Prometheus' text format."""
@@ -88,6 +88,19 @@ class NodeMetrics:
             await let_others_run()
             parts.append(generate_latest(collector))
         return b"".join(parts)
+
+
+class _Process(ProcessCollector):
+    """Reads the usual figures of a process, which only Linux tells.
+
+    Among them are ``process_resident_memory_bytes`` and ``process_open_fds``. The CPU time is left to ``CPU_METRICS``, which every system has.
+    """
+
+    def collect(self) -> Iterable[Metric]:
+        return [family for family in super().collect() if family.name != "process_cpu_seconds"]
+
+
+_PROCESS = _Process(registry=None)
 
 
 class _Answers(Collector):

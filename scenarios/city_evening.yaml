@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=scenario.schema.json
-# Races for chargers and a killed node; 'make run' runs it.
+# An evening with races for chargers and a killed node.
 name: city_evening
 description: >-
   An evening in a city: three companies, 180 points, 1,000 drivers. Taxis race for the few fast chargers.

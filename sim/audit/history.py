@@ -17,6 +17,7 @@ from typing import Any, NoReturn
 
 from sim.audit.rows import Witness
 from sim.audit.run_metadata import OnDisk, RunMetadata, read_on_disk
+from sim.audit.sharing import share_members, shared
 from sim.errors import AuditError
 from sim.history import FUNCTIONS, HistoryError, Json, read_history
 
@@ -41,6 +42,7 @@ class Members(dict[str, Any]):
 
     def __init__(self, value: object, path: Path, index: int) -> None:
         super().__init__(value if isinstance(value, dict) else ())
+        share_members(self)
         self._path = path
         self._index = index
         if "stops" in self and isinstance(stops := self.pop("stops"), list):
@@ -200,7 +202,9 @@ class Pairing:
                 self._text(line, name)
         if point is None and f not in _OF_NO_POINT:
             point = _point_in(asked)
-        operation = Operation(line["index"], line["time_ns"], process, f, asked, node, point, key)
+        operation = Operation(
+            line["index"], line["time_ns"], process, shared(f), asked, *map(shared, (node, point, key))
+        )
         operation.trip = trip
         operation.worker = line.get("worker")
         if operation.worker is not None and type(operation.worker) is not int:
@@ -233,7 +237,7 @@ class Pairing:
             if operation.point is not None:
                 raise self._differs(line, "point", operation.point, operation)
             operation.point = self._text(line, "point")
-        operation.outcome = kind
+        operation.outcome = shared(kind)
         operation.end_index = line["index"]
         operation.end_ns = line["time_ns"]
         operation.told = Members(line.get("value"), self._path, line["index"])

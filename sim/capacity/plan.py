@@ -103,13 +103,13 @@ class CapacityPlan:
         """
         has_connections = self.mode == "virtual" or "connections_max" in scenario.client.model_fields_set
         has_cpu = self.mode != "virtual" or "cpu" in scenario.virtual.model_fields_set
+        given = [key for key in ("users", "rate_per_s") if getattr(scenario.fleet, key)]
         return [
             *self.changes,
             *([] if has_cpu else ["virtual.cpu=default"]),
             f"fleet.rate_per_h={rate * 3_600 / scale:f}",
             "fleet.arrivals=[{from_s: 0, weight: 1}]",
-            "fleet.ramp=null",
-            "fleet.only=null",
+            *(f"fleet.{key}=null" for key in ("ramp", "only", *given)),
             f"time.duration_s={self.load_s * scale:f}",
             "time.drain_s=0",
             f"time.scale={scale:f}",

@@ -90,7 +90,7 @@ def init(
         mode += " --target URL" if re.search(r"(?m)^race:", text) else ""
         commands = {f"recarga run {quoted}{mode}": "simulate it, and write a report"}
         has_crowds = re.search(r"(?m)^ +crowds", text) is not None
-        is_load_test = has_crowds or re.search(r"(?m)^ +ramp:", text) is not None
+        is_load_test = has_crowds or re.search(r"(?m)^ +(ramp|users|rate_per_s):", text) is not None
         if has_crowds:
             commands[f"recarga run {quoted} --control"] = "also run it without the mailbox, to see double bookings"
         if is_load_test:

@@ -50,7 +50,9 @@ def _validate(path: Path, changes: list[str], *, json: bool) -> None:
         return
     points = f"{count(len(fleet.city.points), 'point')} on {count(len(fleet.city.node_ids), 'node')}"
     stations = f", {count(len(fleet.city.stations), 'station')}" if fleet.city.stations else ""
-    typer.echo(f"{path}: valid ({count(fleet.size, 'vehicle')}, {points}{stations})")
+    users = scenario.fleet.peak_users
+    drivers = count(users, "user") if users else count(fleet.size, "vehicle")
+    typer.echo(f"{path}: valid ({drivers}, {points}{stations})")
 
 
 def version(json: JsonOption = False) -> None:

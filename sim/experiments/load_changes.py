@@ -43,6 +43,9 @@ _LATE_MS_MIN = 1.0
 """Lateness of the load generator that timers cause even on an idle machine."""
 _MACHINE_NOISE_MS = 10.0
 """Latency that other work on a real machine may add to the requests of a whole stretch."""
+_GROSS_TOLERANCE = 4.0
+_GROSS_MS = 100.0
+"""A percentile of the whole run that has risen by this multiple of itself, and this much more, needs no blocks."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -147,17 +150,20 @@ class LoadComparison:
         needed = REQUESTS_MIN[percent]
         fewest = min(len(early.due_s), len(late.due_s))
         found: Estimate | str = f"needs {needed} decided requests, and a run has {fewest}"
-        if fewest >= needed and self._is_repeat:
-            samples = (early.between(-inf, inf), late.between(-inf, inf))
-            found = percentile_difference(*samples, share, CONFIDENCE).around(after - before)
-        elif fewest >= needed:
+        if fewest >= needed and not self._is_repeat:
             edges = _edges([*early.due_s, *late.due_s], min(_BLOCKS, fewest * _BLOCKS_MIN // needed))
             blocks = ((early.between(*period), late.between(*period)) for period in pairwise(edges))
             pairs = [(percentile(one, share), percentile(other, share)) for one, other in blocks if one and other]
             found = f"needs requests at {_BLOCKS_MIN} different times, and the runs have {len(pairs)} in common"
             if len(pairs) >= _BLOCKS_MIN:
                 found = ratio_difference(before, after, pairs, CONFIDENCE)
-        return self._change(latency_measure(kind, percent), before, after, found)
+        what = latency_measure(kind, percent)
+        if fewest >= needed:
+            of_whole = percentile_difference(early.between(-inf, inf), late.between(-inf, inf), share, CONFIDENCE)
+            # A few stalls raise a tail in too few blocks for an interval.
+            is_gross = of_whole.low > max(_GROSS_TOLERANCE, self.tolerances.of_measure(what)) * before + _GROSS_MS
+            found = of_whole.around(after - before) if self._is_repeat or is_gross else found
+        return self._change(what, before, after, found)
 
     def _worst_stretch(self, kind: str, early: _Latencies, late: _Latencies) -> Change | None:
         """Return the stretch whose median is furthest above twice the baseline's p90 around that time, if there is one."""
@@ -191,13 +197,15 @@ class LoadComparison:
         is_moderate = max(before, after) < 2 * min(before, after)
         if change.verdict in (BETTER, WORSE) and is_moderate and not self._is_repeat:
             by_blocks = paired_difference(_error_shares(self.before), _error_shares(self.after))
-            if by_blocks is None or by_blocks.holds(0):
-                return replace(change, verdict=UNCLEAR)
+            if by_blocks is not None and by_blocks.holds(0):
+                return replace(change, difference=by_blocks.around(after - before), verdict=UNCLEAR)
         return change
 
     def _rate(self) -> Change:
         before, after = (run.figures[DECIDED] or 0.0 for run in (self.before, self.after))
-        found: Estimate | str = self._why_too_few() or rate_note(self.before.figures[SENT], self.after.figures[SENT])
+        has_same_users = 0 < self.before.report.run.users == self.after.report.run.users
+        other_load = "" if has_same_users else rate_note(self.before.figures[SENT], self.after.figures[SENT])
+        found: Estimate | str = self._why_too_few() or other_load
         if not found:
             pairs = [pair for pair in zip(_decisions(self.before), _decisions(self.after), strict=True) if all(pair)]
             has_interval = len(pairs) >= _BLOCKS_MIN and not self._is_repeat

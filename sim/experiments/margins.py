@@ -17,11 +17,11 @@ from sim.measure.power import limits_of_run, sites_power
 from sim.measure.vehicle_outcomes import VehicleOutcomes
 from sim.report.run_files import RunFiles
 from sim.scenario.economics import OF_ECONOMICS, is_yearly
-from sim.scenario.limit_terms import OF_STATIONS
+from sim.scenario.limit_terms import OF_STATIONS, OF_USAGE
 from sim.scenario.limits import Limit
 from sim.scenario.site_limits import OF_POWER
 
-_WITHOUT_WARM_UP = ("staleness_ms", "double_bookings", *OF_STATIONS)
+_WITHOUT_WARM_UP = ("staleness_ms", "double_bookings", *OF_STATIONS, *OF_USAGE)
 """Figures that are always taken over the whole run, including the warm-up."""
 _OF_POINTS = ("gini", "utilisation", "charging_share", "idle_share")
 """Figures that are computed from the figures of each point."""

@@ -16,7 +16,7 @@ from sim.experiments.replication import Result, Task
 from sim.history import select_history
 from sim.measure.recording import SharedReading
 from sim.measure.run_metadata import MODEL, generator_health
-from sim.report.answers import explanation_words
+from sim.report.answers import explanation_words, failures_of
 from sim.report.build import is_unplayed, report_of
 from sim.report.check_runner import run_checks
 from sim.report.findings import Facts, Finding, decide
@@ -119,6 +119,7 @@ def _played(task: Task, loaded: LoadedScenario, folder: RunFolder, started_s: fl
         "verdict": report.verdict,
         "explanation": explanation_words(report),
         "trace_hash": trace_hash,
+        "failures": failures_of(report),
     }
     return _result(
         task, loaded, found, started_s, report.findings, **verdict, margins=margins, notes=report.notes, report=page

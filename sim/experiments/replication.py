@@ -115,6 +115,8 @@ class Result:
     """``vehicles_present`` of a pilot run; empty for other runs."""
     worst_finding: str | None = None
     """The kind of the run's worst finding (``sim.report.findings``); None if the run passed."""
+    failures: dict[str, str] = field(default_factory=dict)
+    """A sentence for each promise, strict limit and check that has failed, by its name."""
 
     @property
     def failed(self) -> bool:

@@ -4,6 +4,7 @@ from collections.abc import Sequence
 
 from sim.fleet.fleet import Fleet
 from sim.history import Json
+from sim.scenario.fleet import LOAD_KEYS
 from sim.scenario.load import scenario_from_data
 
 _BASELINE: Json = {
@@ -61,14 +62,14 @@ def with_faults(data: Json, faults: Sequence[Json]) -> Json:
 
 
 def vehicles_of(data: Json) -> list[int]:
-    """Return the numbers of the vehicles that take part."""
+    """Return the numbers of the vehicles that take part. The visits of users have none in advance, and all stay."""
     fleet = data.get("fleet") or {}
     only = fleet.get("only")
     if only is not None:
         return list(only)
-    if not _has_sites(data) and fleet.get("rate_per_h") is None and fleet.get("ramp") is None:
+    if not _has_sites(data) and not any(fleet.get(key) for key in LOAD_KEYS if key != "vehicles"):
         return list(range(fleet.get("vehicles", 100)))
-    return list(range(Fleet(scenario_from_data(data, "scenario").scenario).numbers))
+    return list(range(Fleet(scenario_from_data(data, "scenario").scenario).size))
 
 
 def _has_sites(data: Json) -> bool:

@@ -25,13 +25,13 @@ Arrival = tuple[float, int]
 
 
 def count_vehicles(fleet: Fleet, duration_s: float, randomness: Randomness) -> int:
-    """Return the number of vehicles: the fleet's own, or, for a rate, one drawn from a Poisson process.
+    """Return the number of vehicles: the fleet's own, or, for a rate, one drawn from a Poisson process. Users plan none.
 
     Counts exponential steps up to the expected number, so that under the same seed a higher rate adds vehicles and
     keeps all others.
     """
     if not fleet.has_drawn_size:
-        return fleet.vehicles or 0
+        return 0 if fleet.user_ramp else fleet.vehicles or 0
     return draw_poisson(fleet.mean_vehicles(duration_s), randomness.stream("vehicles"))
 
 
@@ -48,7 +48,7 @@ def draw_poisson(mean: float, rng: Random) -> int:
 def arrival_times(
     fleet: Fleet, duration_s: float, randomness: Randomness, steps: Sequence[Step] | None = None
 ) -> Iterator[Arrival]:
-    """Yield the arrival of every vehicle of ``fleet.vehicles`` or ``fleet.rate_per_h``, sorted by time.
+    """Yield the arrival of every vehicle of ``fleet.vehicles`` or of a rate, sorted by time.
 
     ``steps``: the rates over time (``Scenario.arrival_steps``); needed if the fleet's are by clock time, or a ramp.
     """

@@ -31,9 +31,10 @@ from sim.fleet.recorded_sessions import (
     stations_of,
 )
 from sim.fleet.site_visitors import SiteVisitors, visitors_of, warnings_of
+from sim.fleet.users import Users
 from sim.own_code.loading import check_own_code, load
 from sim.own_code.processes import start_process
-from sim.scenario.schema import Scenario
+from sim.scenario.schema import VEHICLES_MAX, Scenario
 from sim.scenario.size import check_size
 from sim.scenario.tariffs import uses_done_charging
 from sim.scenario.visits import VisitBounds
@@ -91,8 +92,7 @@ class Fleet:
             if timetable := timetables.get(site.name):
                 site.returns = timetable.first_week()
                 site.timetable_s = timetable.partial_span_s()
-        duration_s = scenario.time.duration_s
-        count = len(self._sessions) or count_vehicles(scenario.fleet, duration_s, self._randomness)
+        count = len(self._sessions) or count_vehicles(scenario.fleet, scenario.time.duration_s, self._randomness)
         self._visitors: list[SiteVisitors] = visitors_of(scenario, self.city.sites, self._randomness, count)
         drawn = count + sum(len(visitors.vehicles) for visitors in self._visitors)
         self._own = own_plans(scenario, self.city, self._randomness, drawn, timetables)
@@ -102,12 +102,13 @@ class Fleet:
         self.city.warnings += [*warnings, *warnings_of(scenario, self.city)]
         self.outages: list[Outage] = outages_of(scenario, self.city, self._randomness, self.end_s)
         """When chargers are out of service, in virtual runs and those without nodes."""
-        if replay is None and count and not scenario.fleet.near_points:
+        if replay is None and (count or scenario.fleet.user_ramp) and not scenario.fleet.near_points:
             places = [point.place for point in self.city.points]
             self.city.warnings += far_points_warnings(network.area, scenario.fleet.look_radius_m, places)
         self.departed = 0
         """Number of vehicles that have finished."""
         self._prepared: Iterator[Plan] | None = None
+        self._part = (0, 1)
 
     def _visit_bounds(self) -> VisitBounds:
         fleet = self._scenario.fleet
@@ -125,26 +126,34 @@ class Fleet:
 
     @property
     def numbers(self) -> int:
-        """Number of vehicles that the scenario defines, numbered from 0. ``fleet.only`` may select some of them."""
-        return self._count
+        """Number of vehicles that the scenario defines, numbered from 0. ``fleet.only`` may select some of them.
+
+        For users, who make as many visits as they can, the result is an upper bound.
+        """
+        return VEHICLES_MAX if self._scenario.fleet.user_ramp else self._count
 
     @property
     def size(self) -> int:
-        """Number of vehicles that take part."""
+        """Number of planned vehicles that take part. The visits of users aren't planned."""
         only = self._scenario.fleet.only
-        return self.numbers if only is None else sum(vehicle < self.numbers for vehicle in only)
+        return self._count if only is None else sum(vehicle < self._count for vehicle in only)
 
     def last_departure_s(self) -> float:
         """Estimate when the last vehicle leaves if none has to wait. Of a large fleet, only a sample is planned."""
+        fleet = self._scenario.fleet
+        if fleet.user_ramp:
+            return min(self.end_s, self._scenario.time.duration_s + max(kind.usual_visit_s for kind in fleet.classes))
         sample = self._plans(range(0, self.numbers, self.numbers // _SAMPLE_MAX + 1))
-        departures_s = (plan.arrival_s + (0 if plan.walks_up else plan.lead_s) + plan.stay_s for plan in sample)
+        steered = {kind.name for kind in fleet.classes if kind.behaviour}
+        departures_s = (plan.arrival_s + (0 if plan.class_name in steered else plan.visit_s) for plan in sample)
         return min(self.end_s, max(departures_s, default=0))
 
     def prepare(self, index: int = 0, count: int = 1) -> None:
         """Draw all arrival times now: at the start of a live run they would make the first vehicles late.
 
-        Only every ``count``-th vehicle will be started, from the number ``index`` on.
+        Only every ``count``-th vehicle or user will be started, from the number ``index`` on.
         """
+        self._part = (index, count)
         plans = _drawn_ahead(self._plans(range(index, self.numbers, count)))
         self._prepared = chain(list(islice(plans, 1)), plans)
 
@@ -157,7 +166,13 @@ class Fleet:
                 client.behaviours[steered.name] = steered.behaviour, load(steered.behaviour, "behaviour")
                 # SimPy has no hook for new processes, and binds ``process`` to each instance in this way itself.
                 client.environment.process = partial(start_process, client.environment)  # type: ignore[method-assign]
+        if self._scenario.fleet.user_ramp:
+            return Users(client, partial(self._visit, client, kind or Vehicle), *self._part).start()
         return client.environment.process(self._send_off(client, kind or Vehicle))
+
+    def _visit(self, client: "FleetClient", kind: "type[Vehicle]", plan: Plan) -> Generator[Event, Any, None]:
+        yield from kind(plan, client).run()
+        self.departed += 1
 
     def _plans(self, part: range | None = None) -> Iterator[Plan]:
         """Yield the plans of the vehicles that take part, by arrival. Each depends only on the vehicle's number and

@@ -54,6 +54,8 @@ class Vehicle:
         """Return the kind of visit that the plan asks for. Most drivers make a ``ReservedVisit``."""
         if own := self._client.behaviours.get(self._plan.class_name):
             return OwnVisit(self._driver, *own).make()
+        if self._plan.looks_only:
+            return self._look()
         if self._plan.trip_stops:
             return Journey(self._driver).make()
         if self._plan.walks_up:
@@ -68,6 +70,11 @@ class Vehicle:
             return None
         is_alone = drawn[0] not in self._client.city.site_ids
         return None if is_alone and self._plan.asks_for == "site" else Asker(self._driver, drawn[0])
+
+    def _look(self) -> Generator[Event, Any, None]:
+        """Search for points that are free at the wished time, and leave."""
+        yield from self._driver.find_points(self._plan.wished_s)
+        self._driver.end("looked")
 
     def _walk_in(self) -> Generator[Event, Any, None]:
         """Charge without a reservation."""

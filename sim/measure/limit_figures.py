@@ -14,12 +14,14 @@ from sim.measure.power import ClassEnergy, SitePower, over_sites
 from sim.measure.race_count import count_races
 from sim.measure.recording import Recording
 from sim.measure.throughput import RequestTimes, counted_rows
+from sim.measure.usage import Usage
 from sim.measure.vehicle_outcomes import NO_SHOW, ClassOutcomes
 from sim.scenario.economics import OF_ECONOMICS
 from sim.scenario.limit_terms import (
     COUNTS,
     OF_REQUESTS,
     OF_STATIONS,
+    OF_USAGE,
     RATE,
     Figure,
     quantile_of,
@@ -62,6 +64,7 @@ class Measured:
     """Whether requests without a completion are left out. After a run, their outcome is unknown, which is an error."""
     rows: Sequence[int] | None = None
     """The only requests that count, such as the requests of a capacity's step. None: all requests."""
+    usage: Usage | None = None
 
     def value(self, figure: Figure) -> float | None:
         """Return the value of a figure, or None if there is no data."""
@@ -73,6 +76,8 @@ class Measured:
             return self._of_count(figure)
         if figure.function is not None:
             return self._of_distribution(figure)
+        if figure.name in OF_USAGE:
+            return None if self.usage is None else self.usage.highest(figure.name)
         if figure.name in OF_POWER:
             return over_sites(figure.name, self._sites(figure))
         if figure.name in OF_ECONOMICS:

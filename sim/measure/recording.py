@@ -2,7 +2,7 @@
 
 from collections import Counter, defaultdict
 from collections.abc import Callable
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 from nodes.domain.ids import owner_of
@@ -87,8 +87,13 @@ class Recording:
 
     @property
     def vehicles(self) -> int:
-        """Number of vehicles that the drivers' shares refer to: in a run that was cut short, only those that had arrived."""
-        return min(len(self.arrived), self.begin.vehicles) if self.is_cut_short else self.begin.vehicles
+        """Number of vehicles that the drivers' shares refer to: in a run that was cut short, only those that had arrived.
+
+        Drivers who only looked are left out.
+        """
+        planned = self.begin.vehicles or len(self.arrived)  # Users plan no visits.
+        came = min(len(self.arrived), planned) if self.is_cut_short else self.begin.vehicles
+        return came - len(self.vehicle_outcomes.looks_ms)
 
     def civil_ms(self, at_ns: int) -> int:
         """Return the scenario's time at a moment of the history."""
@@ -217,6 +222,8 @@ class Recorder:
             recording.resources = [ProcessUse(name, **used) for name, used in line["value"].items()]
         elif line["f"] == "end":
             recording.end = facts_from(RunEnd, line["value"])
+            if recording.begin.users:
+                recording.begin = replace(recording.begin, vehicles=recording.end.departed + recording.end.unfinished)
 
     def _take_restart(self, node_id: str, restart: Json) -> None:
         recording = self.recording

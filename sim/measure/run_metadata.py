@@ -54,6 +54,8 @@ class RunBegin:
     """Name of the CPU profile of a virtual run, or None if computing took no time."""
     marks_crowds: bool = False
     """Whether each request of a crowd names its crowd. False without nodes, and in histories of older versions."""
+    users: int = 0
+    """The highest number of users in a closed model. ``vehicles`` is then their number of visits, known only at the end."""
 
     @property
     def has_nodes(self) -> bool:

@@ -21,6 +21,8 @@ FATES = (SERVED, GAVE_UP, "canceled", NO_SHOW, "refused_at_start", "left", "lost
 In order, the driver: charged; found no point; cancelled; didn't come; was refused at the point; was sent away when the
 run ended; got no clear response; was refused by the points' terms; found no price acceptable.
 """
+LOOKED = "looked"
+"""The outcome of a driver who wanted no charge. Such a driver counts in no figure of drivers."""
 GOT_ONE = (SERVED, "canceled", NO_SHOW)
 NO_ANSWER_KEY = "client"
 """Key in ``limited_by`` of a driver who gave up after a last request that no node decided."""
@@ -220,9 +222,14 @@ class VehicleOutcomes:
         """Number of vehicles with a reservation that could not plug in, by error."""
         self.full_ms: dict[tuple[str, int], int] = {}
         """Time at which a vehicle that stayed plugged in was done charging, by the session's point and start."""
+        self.looks_ms: list[tuple[int, int]] = []
+        """When each visit of a driver who only looked began and ended, in civil time."""
 
     def add(self, class_name: str, value: Mapping[str, Any], ended_ms: int | None = None) -> None:
         """Add one vehicle; ``ended_ms`` is the scenario's time at its end."""
+        if value["fate"] == LOOKED:
+            self.looks_ms.append((value["decided_ms"], ended_ms or value["decided_ms"]))
+            return
         sums = self._classes[class_name]
         sums.fates[str(value["fate"])] += 1
         is_served = value["fate"] == SERVED

@@ -19,7 +19,7 @@ from sim.report.crowds import OVERLOAD_KEYS
 from sim.report.findings import LIMITS_NAMED_MAX, VERDICTS
 from sim.report.model import Report
 from sim.report.stations import NOT_CHECKED
-from sim.report.verdict import PROMISES, Promise, kept_sentence, why_failed
+from sim.report.verdict import PROMISES, Promise, failed_words, kept_sentence, why_failed
 from sim.report.wording import (
     count,
     duration,
@@ -346,6 +346,16 @@ def _about_promises(report: Report) -> Iterator[Reason]:
 def _kept_promises(report: Report) -> list[str]:
     """Return the names of the promises that were put to the test, and were kept."""
     return [name for name, promise in report.promises.items() if promise.shown_verdict == PASS]
+
+
+def failures_of(report: Report) -> dict[str, str]:
+    """Return a sentence for each promise, strict limit and check that has failed, by its name."""
+    broken = {name: promise for name, promise in report.promises.items() if promise.verdict == FAIL}
+    return (
+        {name: f"{name} was broken: {promise.damage}." for name, promise in broken.items()}
+        | {limit.limit: f"The limit {failed_words(limit)}." for limit in report.slo if limit.fails_the_run}
+        | {check.name: check.words for check in report.checks if check.verdict == FAIL}
+    )
 
 
 def explanation_words(report: Report) -> str:

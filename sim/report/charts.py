@@ -23,6 +23,7 @@ from sim.report.figures.latency import latency_figure, limit_marks, nines_of, ra
 from sim.report.figures.occupancy import occupancy_figure
 from sim.report.figures.over_time import staleness_figure, throughput_figure, waiting_figure
 from sim.report.figures.percentiles import percentiles_figure
+from sim.report.figures.usage import usage_strips
 from sim.report.model import Report
 from sim.report.wording import moment
 from sim.scenario.limits import parse_limit
@@ -215,15 +216,18 @@ def _demand(report: Report) -> Markup:
     return joined(demand_figure(report, size, label) for size in (WIDE, NARROW))
 
 
-def _load_charts(report: Report) -> dict[str, Markup]:
-    """Return the two charts of a load report, which share their time axis."""
+def _load_charts(report: Report) -> dict[str, object]:
+    """Return the charts of a load report, which share their time axis."""
     throughput = report.throughput
     requests = report.requests
     if throughput is None or requests is None or not is_about_servers(report):
         return {}
     span_s = _load_axis_s(throughput, report.load_s, requests.span_s)
     label = f"{captions.throughput_caption(throughput)}."
-    charts = {"rates": joined(throughput_figure(report, throughput, span_s, size, label) for size in (WIDE, NARROW))}
+    charts: dict[str, object] = {
+        "rates": joined(throughput_figure(report, throughput, span_s, size, label) for size in (WIDE, NARROW)),
+        "usage": usage_strips(report, span_s),
+    }
     if (latency := requests.latency_over_time) is not None:
         label = "Latency of all requests over time. The table below has the percentiles of the whole run."
         charts["latency"] = joined(percentiles_figure(report, latency, size, label, span_s) for size in (WIDE, NARROW))

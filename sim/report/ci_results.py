@@ -30,10 +30,12 @@ def write_ci_results(report: Report, run_dir: Path) -> None:
     shown = [case for name, case in promises.items() if report.promises[name].applies and report.run.has_nodes]
     parts: list[str | Table] = [
         *load_summary.verdict_sentences(report),
+        load_summary.users_words(report),
         Table("", ["Figure", "Value", "Details"], figures, words=3),
         load_summary.limit_table(report),
         *(f"Warning: {text}" for text in report.warnings),
         load_summary.kind_table(report),
+        load_summary.error_table(report),
         load_summary.node_table(report),
         load_summary.fault_table(report),
         case_table("Promise", shown),

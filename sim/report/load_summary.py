@@ -1,9 +1,13 @@
 """The parts of a load report as text, which the page, the terminal and ``summary.md`` share."""
 
+from collections import Counter, defaultdict
+
+from sim.measure.columns import Outcome
 from sim.measure.faults import Fault
 from sim.measure.limits import LimitVerdict
 from sim.measure.request_figures import RequestFigures
 from sim.measure.run_metadata import FAIL, NO_DATA, PASS
+from sim.measure.usage import NodeUsage
 from sim.report.answers import MISSED, Figure, headline
 from sim.report.findings import LIMITS_NAMED_MAX
 from sim.report.model import Report
@@ -131,20 +135,47 @@ def _kind_row(name: str, figures: RequestFigures) -> list[str]:
     return [request_name(name), whole(outcomes.offered), rate, *counts, *latencies]
 
 
-def node_table(report: Report) -> Table:
-    """Return the requests that were sent to each node, their p99, and the node's use of a core."""
-    by_node = {} if report.requests is None else report.requests.by_node
-    cpu = {
-        used.name: f"{figure(used.cpu_s)} s" if used.busy_share is None else share(used.busy_share, 1)
-        for used in report.resources
-    }
-    slowest = sorted(by_node, key=lambda node: -(by_node[node].p99_ms or 0))[:_ROWS_MAX]
+def error_table(report: Report) -> Table:
+    """Return the reasons of errors, each with its kinds of request, the most frequent first."""
+    errors: defaultdict[str, Counter[str]] = defaultdict(Counter)
+    for kind, counts in report.operations.items():
+        for reason in counts.reasons:
+            if reason.outcome in (Outcome.UNAVAILABLE.word, Outcome.UNKNOWN.word):
+                errors[reason.error or "no error named"][request_name(kind)] += reason.count
     rows = [
-        [node, whole(by_node[node].outcomes.offered), cpu.get(node, NOTHING), _ms(by_node[node].p99_ms)]
-        for node in sorted(slowest, key=lambda node: (len(node), node))
+        [error, ", ".join(f"{number:,} {kind}" for kind, number in kinds.most_common()), whole(kinds.total())]
+        for error, kinds in sorted(errors.items(), key=lambda item: -item[1].total())
     ]
-    of_all = f" (slowest {len(rows)} of {len(by_node):,})" if len(rows) < len(by_node) else ""
-    return Table("Requests by node", [f"Node{of_all}", "Requests", "CPU", "p99"], rows)
+    return Table("Reasons of errors", ["Reason of errors", "Requests", "Count"], rows, words=2)
+
+
+def node_table(report: Report) -> Table:
+    """Return the requests that were sent to each node, their p99, and the node's use of a core and of memory."""
+    by_node = {} if report.requests is None else report.requests.by_node
+    usage = {} if report.usage is None else report.usage.nodes
+    busy_shares = {node: used.mean_cpu_share for node, used in usage.items()}
+    busy_shares |= {used.name: used.busy_share for used in report.resources if used.busy_share is not None}
+    cpu = {used.name: f"{figure(used.cpu_s)} s" for used in report.resources}
+    cpu |= {node: share(busy_share, 1) for node, busy_share in busy_shares.items() if busy_share is not None}
+    slowest = sorted(by_node, key=lambda node: -(by_node[node].p99_ms or 0))[:_ROWS_MAX]
+    nodes = sorted(slowest, key=lambda node: (len(node), node))
+    peaks = [usage.get(node, NodeUsage()) for node in nodes]
+    of_all = f" (slowest {len(nodes)} of {len(by_node):,})" if len(nodes) < len(by_node) else ""
+    columns = {
+        f"Node{of_all}": nodes,
+        "Requests": [whole(by_node[node].outcomes.offered) for node in nodes],
+        "CPU": [cpu.get(node, NOTHING) for node in nodes],
+        "p99": [_ms(by_node[node].p99_ms) for node in nodes],
+    }
+    if usage:
+        columns["Peak CPU"] = [
+            NOTHING if used.peak_cpu_share is None else share(used.peak_cpu_share, 1) for used in peaks
+        ]
+    if any(used.peak_memory_mb for used in peaks):
+        columns["Peak memory"] = [
+            f"{used.peak_memory_mb:,.0f} MB" if used.peak_memory_mb else NOTHING for used in peaks
+        ]
+    return Table("Requests by node", list(columns), [list(row) for row in zip(*columns.values(), strict=True)])
 
 
 def fault_table(report: Report) -> Table:
@@ -176,10 +207,22 @@ def _fault_cells(report: Report, fault: Fault) -> list[str]:
 
 
 def per_vehicle_words(report: Report) -> str:
-    """Return a sentence that converts the scenario's vehicles to requests; empty without vehicles."""
+    """Return a sentence that converts the scenario's vehicles or users to requests; empty without vehicles."""
     if report.requests is None or report.requests.per_vehicle is None:
         return ""
+    if report.run.users:
+        return f"A user's visit made {report.requests.per_vehicle:.1f} requests on average."
     return f"The scenario's rates count vehicles, and a vehicle made {report.requests.per_vehicle:.1f} requests on average."
+
+
+def users_words(report: Report) -> str:
+    """Return the caveat of a closed model; empty for other loads."""
+    if not report.run.users:
+        return ""
+    return (
+        f"{count(report.run.users, 'user')} made {count(report.run.vehicles, 'visit')}, one after another. Such users slow "
+        "down with the server, so that latencies look better than at a fixed rate."
+    )
 
 
 def _ms(value: float | None) -> str:

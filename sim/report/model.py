@@ -6,6 +6,7 @@ from zoneinfo import ZoneInfo
 
 from pydantic import BaseModel, ConfigDict
 
+from sim.measure.active_drivers import ActiveDrivers
 from sim.measure.columns import Tally
 from sim.measure.companies import CompanyCharges
 from sim.measure.contention import Concentration, Fairness
@@ -29,6 +30,7 @@ from sim.measure.run_metadata import MODEL, VIRTUAL, Agreed, Gauge, GeneratorHea
 from sim.measure.staleness import RefusedByView, StalenessFigures
 from sim.measure.throughput import Throughput
 from sim.measure.timeline import Heatmap, LatencyOverTime, Timeline
+from sim.measure.usage import Usage
 from sim.measure.vehicle_outcomes import ClassOutcomes, HourlyService, Service
 from sim.report.control import Control
 from sim.report.diagram import Diagram
@@ -106,8 +108,10 @@ class Run(BaseModel):
     """Name of the CPU profile of a virtual run, or None if computing took no time."""
     time_zone: str | None = None
     """The scenario's time zone, or None if all times have the offset of ``civil_start``."""
+    users: int = 0
+    """The highest number of users in a closed model, whose visits ``vehicles`` counts; otherwise 0."""
     has_ramp: bool = False
-    """Whether the rate of arrivals follows ``fleet.ramp``."""
+    """Whether the load follows ``fleet.ramp``."""
     has_times_of_day: bool = True
     """Whether times are shown as times of day. If false, they are shown as the scenario's time since the start."""
 
@@ -279,6 +283,10 @@ class Report(BaseModel):
     """The layout of the page and of the summary: ``load`` leads with requests, and ``site`` with drivers and power."""
     requests: Requests | None = None
     """Counts, rates and latencies of the requests, or None if no node was asked or the file is of an older version."""
+    usage: Usage | None = None
+    """CPU and memory of each node over time; None without nodes, without a CPU profile, and in files of older versions."""
+    active_drivers: ActiveDrivers | None = None
+    """Drivers and users over time; None without requests to nodes, and in files of older versions."""
 
     @property
     def load_s(self) -> float:

@@ -369,6 +369,9 @@ def held_sentence(limits: Sequence[LimitVerdict]) -> str:
 def held_words(limits: Sequence[LimitVerdict]) -> str:
     """Return ``held_sentence`` as a clause."""
     held = sum(limit.verdict == PASS and limit.tested for limit in limits)
+    untested = sum(not limit.tested for limit in limits)
+    if held and held + untested == len(limits) > held:
+        return f"{count(held, 'limit')} held ({untested} not tested)"
     if held < len(limits):
         return f"{held} of {count(len(limits), 'limit')} held"
     return {0: "", 1: "The limit held", 2: "Both limits held"}.get(held, f"All {held} limits held")

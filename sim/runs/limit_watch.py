@@ -8,7 +8,7 @@ from simpy.events import Event
 
 from sim.history import Json
 from sim.measure.limit_figures import Measured
-from sim.measure.limits import judge_limit
+from sim.measure.limits import judge_limit, may_end_run
 from sim.measure.recording import Recorder
 from sim.measure.run_metadata import FAIL
 from sim.scenario.schema import Scenario
@@ -89,8 +89,7 @@ class LimitWatch:
             return
         measured = Measured(self._recorder.recording, load_s=self._load_s, is_live=True)
         for limit in self._limits:
-            assert limit.abort_after_s is not None
-            if self._environment.now < limit.abort_after_s:
+            if not may_end_run(limit, self._environment.now):
                 continue
             result = judge_limit(limit, measured)
             if result.verdict == FAIL and result.margin is not None:

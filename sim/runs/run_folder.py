@@ -45,6 +45,7 @@ from nodes.documents.own_functions import copy_with_siblings
 from nodes.version import VERSION
 from sim.client.fleet_client import FleetClient
 from sim.fleet.fleet import Fleet
+from sim.fleet.users import VISITS
 from sim.runs.progress import OnProgress, Progress
 from sim.scenario.faults import Fault, plain_fault
 from sim.scenario.load import LoadedScenario
@@ -129,6 +130,11 @@ class RunFolder:
     def gossip(self) -> Path:
         """The samples of the nodes' counters of gossip messages."""
         return self.path / "gossip.json"
+
+    @property
+    def usage(self) -> Path:
+        """The CPU and memory of each node over time."""
+        return self.path / "usage.json"
 
     @property
     def control(self) -> Path:
@@ -253,6 +259,11 @@ class RunRecord:
         self._fleet = fleet
         self._client = client
 
+    @property
+    def _vehicles(self) -> int:
+        """Number of vehicles that are planned, or whose visits users have begun."""
+        return self._fleet.size + self._client.counts[VISITS]
+
     def begin(self, mode: str, command: str, scale: float, **more: Any) -> None:
         """Record the start of the run, with the scenario's identity, the software's versions and changed limits."""
         value = {
@@ -271,6 +282,8 @@ class RunRecord:
             "warnings": self._fleet.city.warnings,
             "marks_crowds": self._client.has_nodes,
         }
+        if users := self._scenario.fleet.peak_users:
+            value["users"] = users
         if mode == "virtual":
             defaults = Limits()
             limits = self._scenario.virtual.limits
@@ -346,7 +359,7 @@ class RunRecord:
         value = {
             "civil_s": self._client.environment.now,
             "departed": self._fleet.departed,
-            "unfinished": self._fleet.size - self._fleet.departed,
+            "unfinished": self._vehicles - self._fleet.departed,
             "late_ms_p99": lateness.percentile_ms(0.99),
             "late_ms_max": lateness.max_ms,
             "late_ms_p99_max": self._scenario.generator.late_ms_p99_max,
@@ -372,7 +385,7 @@ class RunRecord:
                 min(self._client.environment.now, self._fleet.end_s),
             ),
             departed=self._fleet.departed,
-            vehicles=self._fleet.size,
+            vehicles=self._vehicles,
             requests=self._client.requests,
             reserved=counts["reserve.ok"],
             refused=counts["reserve.fail"],

@@ -3,6 +3,7 @@
 from collections.abc import Iterator
 
 from sim.scenario.faults import Crash, Partition
+from sim.scenario.fleet import LOAD_KEYS
 from sim.scenario.overridden import overriding
 from sim.scenario.plausibility import Finding
 from sim.scenario.quantities import NOT_NODES
@@ -31,13 +32,23 @@ def deviations(scenario: Scenario, mode: str) -> Iterator[Finding]:
 
 def _of_fleet(scenario: Scenario) -> Iterator[Finding]:
     fleet = scenario.fleet
-    for key in ("vehicles", "rate_per_h", "ramp", "arrivals", "classes"):
+    for key in (*LOAD_KEYS, "pause_s", "arrivals", "classes"):
         is_given = key in fleet.model_fields_set and getattr(fleet, key)
         if is_given and (override := overriding(scenario, f"fleet.{key}", has_nodes=True)):
-            yield ("fleet", key), f"has no effect, because {override.reason}"
+            removal = (
+                f"; to remove that key, write {fleet.load_key}: null under fleet, or --set fleet.{fleet.load_key}=null"
+            )
+            is_removable = key in LOAD_KEYS and fleet.replay is None
+            yield ("fleet", key), f"has no effect, because {override.reason}{removal if is_removable else ''}"
     end_s = scenario.time.duration_s
     if fleet.ramp and fleet.ramp[-1].at_s > end_s:
         yield ("fleet", "ramp"), f"is cut after {duration(end_s)}, before its last point; raise time.duration_s"
+    if fleet.user_ramp and (slow := [kind for kind in fleet.classes if kind.usual_visit_s > end_s]):
+        message = (
+            f"a visit of the class {slow[0].name} takes about {duration(slow[0].usual_visit_s)}, longer than the load, and "
+            "its user begins no other; use classes with short visits, as in: recarga show users"
+        )
+        yield ("fleet", fleet.load_key), message
 
 
 def _late_faults(scenario: Scenario) -> Iterator[Finding]:

@@ -111,6 +111,11 @@ class Distribution(ScenarioModel):
         numbers = shape[:1] if self.lognormal is not None else shape if isinstance(shape, tuple) else (shape,)
         return self._clamped(min(numbers)), self._clamped(max(numbers))
 
+    @property
+    def middle(self) -> float:
+        """A usual value: the middle between the least and the greatest parameter."""
+        return sum(self.parameter_range()) / 2
+
     def drawn_range(self) -> tuple[float, float]:
         """Return the least and the greatest value that can be drawn.
 

@@ -1,17 +1,23 @@
 """The section ``fleet`` of a scenario: the vehicles and their arrivals."""
 
+from statistics import fmean
 from typing import Annotated
 
 from pydantic import Field, model_validator
 
 from sim.scenario.crowds import Crowd
+from sim.scenario.distribution import Distribution, DurationS
 from sim.scenario.quantities import PerHour, ScenarioModel, Seconds
-from sim.scenario.ramp import RATE_PER_S_MAX, RampPoint, vehicles_of_ramp
+from sim.scenario.ramp import RATE_PER_S_MAX, USERS_MAX, RampPoint, vehicles_of_ramp
 from sim.scenario.replay import Replay
 from sim.scenario.vehicle_class import VehicleClass
 from sim.scenario.week import ByTime
 
 VEHICLES_MAX = 10_000_000
+PAUSE_S_MIN = 0.001
+"""Shortest pause of a user. Without a pause, time would stand still for visits that take none."""
+LOAD_KEYS = ("ramp", "users", "rate_per_s", "rate_per_h", "vehicles")
+"""The keys of ``fleet`` that set how many vehicles are generated. The first that is given applies."""
 
 CROWD_KEYS = ("crowds_per_hour", "crowd_size")
 """Keys of ``fleet`` that are also accepted under ``virtual``."""
@@ -44,9 +50,18 @@ class Fleet(ScenarioModel):
     """
     rate_per_h: Annotated[float, Field(gt=0, le=3_600 * RATE_PER_S_MAX, allow_inf_nan=False)] | None = None
     """Mean arrivals per hour of ``time.duration_s``, as a Poisson process. If given, ``vehicles`` is ignored."""
+    rate_per_s: Annotated[float, Field(gt=0, le=RATE_PER_S_MAX, allow_inf_nan=False)] | None = None
+    """Mean arrivals per second, like ``rate_per_h``. If given, ``vehicles`` and ``rate_per_h`` are ignored."""
+    users: Annotated[int, Field(ge=1, le=USERS_MAX)] | None = None
+    """Number of users, each of whom makes one visit after another until the load ends: a closed model, like k6's ``vus``.
+
+    If given, ``vehicles``, the rates and ``arrivals`` are ignored.
+    """
+    pause_s: DurationS = Distribution(constant=1)
+    """Time from the end of a user's visit to the beginning of the user's next visit."""
     ramp: Annotated[list[RampPoint], Field(min_length=1, max_length=1_000)] | None = None
-    """Arrivals per second over time, as a Poisson process: linear from point to point, constant before the first and after
-    the last. If given, ``vehicles``, ``rate_per_h`` and ``arrivals`` are ignored."""
+    """Arrivals per second, as a Poisson process, or users over time: linear from point to point, constant before the first
+    and after the last. If given, ``vehicles``, ``users``, the rates and ``arrivals`` are ignored."""
     arrivals: list[RateStep] | ByTime = [RateStep(from_s=0, weight=1)]
     """Arrival rate over time, in relative weights: by weekday and clock time, such as ``{Mo-Fr 07:00-09:00: 3, Sa: 1}``,
     or in steps by seconds after the start. Within a step arrivals are uniformly distributed."""
@@ -90,14 +105,36 @@ class Fleet(ScenarioModel):
     change."""
 
     @property
+    def load_key(self) -> str:
+        """The key that sets how many vehicles are generated."""
+        return next((key for key in LOAD_KEYS if getattr(self, key) is not None), "vehicles")
+
+    @property
+    def user_ramp(self) -> list[RampPoint]:
+        """The number of users over time. Empty if vehicles arrive regardless of each other."""
+        ramp = self.ramp or ([RampPoint(at_s=0, users=self.users)] if self.users else [])
+        return ramp if ramp and ramp[0].users is not None and self.replay is None else []
+
+    @property
+    def peak_users(self) -> int:
+        """The highest number of users; 0 if vehicles arrive regardless of each other."""
+        return max((point.users or 0 for point in self.user_ramp), default=0)
+
+    @property
     def has_drawn_size(self) -> bool:
         """Whether the number of vehicles follows from a rate, and so differs from seed to seed."""
-        return self.rate_per_h is not None or self.ramp is not None
+        return self.load_key != "vehicles" and not self.user_ramp
 
     def mean_vehicles(self, duration_s: float) -> float:
-        """Return the expected number of vehicles in ``duration_s``."""
+        """Return the expected number of vehicles in ``duration_s``. For users, the result is a rough estimate."""
+        if self.user_ramp:
+            visits_s = (kind.usual_visit_s for kind in self.classes)
+            visit_s = fmean(visits_s, [kind.share for kind in self.classes])
+            return vehicles_of_ramp(self.user_ramp, duration_s) / (visit_s + self.pause_s.middle)
         if self.ramp is not None:
             return vehicles_of_ramp(self.ramp, duration_s)
+        if self.rate_per_s is not None:
+            return self.rate_per_s * duration_s
         return float(self.vehicles or 0) if self.rate_per_h is None else self.rate_per_h * duration_s / 3_600
 
     @model_validator(mode="before")
@@ -114,6 +151,8 @@ class Fleet(ScenarioModel):
             raise ValueError("classes: expected different names")
         if self.ramp is not None and (times := [step.at_s for step in self.ramp]) != sorted(times):
             raise ValueError("ramp: expected points in rising order of at_s")
+        if len({point.users is None for point in self.ramp or ()}) > 1:
+            raise ValueError("ramp: expected rate_per_s in all points, or users in all points")
         if isinstance(self.arrivals, dict):
             return self
         starts = [step.from_s for step in self.arrivals]
@@ -121,4 +160,18 @@ class Fleet(ScenarioModel):
             raise ValueError("arrivals: expected steps in rising order of from_s")
         if not any(step.weight > 0 for step in self.arrivals):
             raise ValueError("arrivals: expected a weight above 0")
+        return self
+
+    @model_validator(mode="after")
+    def _suits_users(self) -> "Fleet":
+        if not self.user_ramp:
+            return self
+        if self.only is not None:
+            raise ValueError("only: not possible with users, whose visits depend on each other; use a rate instead")
+        for number, kind in enumerate(self.classes):
+            if kind.group is not None:
+                raise ValueError(
+                    f"classes[{number}].group: not possible with users, because a group's drivers are listed before the "
+                    "run; use a rate instead"
+                )
         return self

@@ -1,10 +1,16 @@
 """Drops the inherited keys of ``fleet`` that a later file or an override has replaced by another key."""
 
 from nodes.documents import Document
+from sim.scenario.fleet import LOAD_KEYS
 
-_RATES = ("vehicles", "rate_per_h", "arrivals")
-_REPLACED_BY = {"rate_per_h": ("vehicles",), "ramp": _RATES, "replay": (*_RATES, "ramp", "classes")}
-"""The keys that have no effect beside each key."""
+_REPLACED_BY = {
+    "rate_per_h": ("vehicles", "rate_per_s", "users", "pause_s"),
+    "rate_per_s": (*LOAD_KEYS, "pause_s"),
+    "users": (*LOAD_KEYS, "arrivals"),
+    "ramp": (*LOAD_KEYS, "arrivals"),
+    "replay": (*LOAD_KEYS, "arrivals", "classes"),
+}
+"""The inherited keys that each key replaces."""
 
 
 def drop_replaced_keys(document: Document) -> None:

@@ -117,6 +117,7 @@
     replications_max: 100
     measures: [waiting_mean_s]
     warm_up: 3600
+- fleet: {ramp: [{at_s: 0, users: 0}, {at_s: 10, users: 50}]}
 - fleet: {replay: {path: sessions.csv, columns: {energy_wh: Energy (Wh)}}}
 - fleet: {replay: {path: sessions.xlsx, sheet: March, columns: {site: Car park}}}
 - time: {time_zone: Europe/Lisbon, duration_s: 86400}

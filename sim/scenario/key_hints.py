@@ -18,19 +18,21 @@ _SYNONYMS = {
     "time.drain_s": "gracefulstop gracefulrampdown stoptimeout",
     "network.nodes": "servers replicas instances",
     "network.points_per_node": "points chargers chargingpoints",
-    "fleet.vehicles": "vus maxvus preallocatedvus users iterations rampusers drivers cars clients",
-    "fleet.rate_per_h": "rate rps spawnrate hatchrate arrivalrate constantuserspersec throttle throughput",
-    "fleet.ramp": "stages rampup rampuserspersec inject injection shape executor",
+    "fleet.vehicles": "iterations rampusers drivers cars clients",
+    "fleet.users": "vus constantconcurrentusers",
+    "fleet.pause_s": "waittime sleep pause",
+    "fleet.rate_per_s": "rate arrivalrate constantuserspersec",
+    "fleet.ramp": "rampup rampuserspersec inject injection shape executor",
     "fleet.crowds": "crowd races contention spike burst atonceusers concurrency",
     "fleet.crowds[].drivers": "size",
     "fleet.crowds[].every_s": "rate rps interval",
     "fleet.crowds[].at_s": "after from",
     "fleet.arrivals[].from_s": "after",
     "fleet.classes": "scenarios tasks userclasses",
-    "fleet.classes[].think_s": "waittime thinktime sleep pause pace",
     "fleet.classes[].share": "weight",
-    "fleet.ramp[].at_s": "duration during at time",
-    "fleet.ramp[].rate_per_s": "target rate users vus",
+    "fleet.ramp[].at_s": "at time",
+    "fleet.ramp[].rate_per_s": "rate",
+    "fleet.ramp[].users": "vus",
     "faults": "chaos failures crash crashes kill",
     "faults[].kind": "type fault action",
     "faults[].at_s": "time when start starttime after from",
@@ -41,6 +43,25 @@ _SYNONYMS = {
     "the option --target URL": "host hosts url baseurl target",
 }
 """The words that people try for each key, in lower case, without underscores and without a unit."""
+
+_STAGES = (
+    "a stage such as {duration: 40s, target: 50} is two points of fleet.ramp, whose times count from the start: "
+    "[{at_s: 0s, rate_per_s: 0}, {at_s: 40s, rate_per_s: 50}]; for VUs, write users instead of rate_per_s"
+)
+_OTHER_MEANINGS = {
+    _STAGES: "stages startrate startvus ramp.duration ramp.during ramp.target",
+    "to add 5 users a second up to 50, write under fleet: ramp: [{at_s: 0s, users: 0}, {at_s: 10s, users: 50}]": (
+        "spawnrate hatchrate rampconcurrentusers"
+    ),
+    "rates count vehicles, which make several requests each; 50 vehicles a second are fleet.rate_per_s: 50": (
+        "rps throttle throughput"
+    ),
+    "a rate needs no pool of users, so leave this key out; for a closed model, write fleet.users": "maxvus preallocatedvus",
+    "fleet.pause_s is a user's pause between visits, and a class's think_s is the wait after a refusal": (
+        "thinktime pace classes.waittime classes.sleep classes.pause"
+    ),
+}
+"""Advice for the words of other tools that no key replaces alone. A word may be limited to the items of a list."""
 
 _UNKNOWN_KIND = re.compile(r"expected one of .*, found '([\w -]+)'.*")
 _FAULT_SYNONYMS = {
@@ -63,9 +84,11 @@ def with_hint(problem: Problem) -> Problem:
     path = re.sub(r"\[\d+\]", "[]", problem.path)
     is_key_of_other_faults = path in all_paths()
     is_misspelt = similar_key is not None and _is_misspelling(key, similar_key)
+    section = path.rpartition(".")[0]
+    if advice := _advice_for(key, section):
+        return replace(problem, message=f"{complaint}; {advice}")
     if is_key_of_other_faults or is_misspelt:
         return problem
-    section = path.rpartition(".")[0]
     same_name = _paths_with_name(key, section)
     meant = _in_section(same_name, section) or _paths_for_synonym(key, section) or same_name
     if meant:
@@ -91,6 +114,14 @@ def _is_misspelling(key: str, real_key: str) -> bool:
 def _plain_word(key: str) -> str:
     """Return a key without its unit and its style of spelling: ``maxduration`` for ``max_duration_s`` and ``maxDuration``."""
     return re.sub(r"[_-]", "", _UNIT_SUFFIX.sub("", key.lower()))
+
+
+def _advice_for(key: str, section: str) -> str:
+    """Return the advice for a word that means something else in other tools, or an empty string."""
+    if section.partition(".")[0] not in ("", "fleet") or section == "fleet.crowds[]":
+        return ""
+    names = {_plain_word(key), f"{section.removeprefix('fleet.').removesuffix('[]')}.{_plain_word(key)}"}
+    return next((advice for advice, words in _OTHER_MEANINGS.items() if not names.isdisjoint(words.split())), "")
 
 
 def _paths_for_synonym(key: str, section: str) -> list[str]:

@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator
 from dataclasses import dataclass, field
-from typing import Literal
+from typing import Literal, NamedTuple
 
 from sim.scenario.economics import OF_ECONOMICS, PAYBACK
 from sim.scenario.site_limits import OF_POWER
@@ -56,34 +56,66 @@ ACTIONS = (
     "Connect", "BootNotification", "Heartbeat", "StatusNotification", "Authorize", "StartTransaction", "MeterValues",
     "StopTransaction", "TransactionEvent",
 )  # fmt: skip
+
+
+class Scalar(NamedTuple):
+    """The declaration of a figure with a single value for the run. ``sim.measure.limit_figures`` computes the value."""
+
+    description: str
+    unit: str
+    """A key of ``sim.scenario.limit_units.UNITS``, or else ``count``, ``mean``, or ``index`` for a number from 0 to 1."""
+    needs: Literal["anything", "nodes", "real nodes"] = "anything"
+    """What a run needs to have the figure. In a run without that, a limit on the figure doesn't count."""
+    is_live: bool = False
+    """Whether the figure is known during the run, so that a limit on it can end the run."""
+
+
+OF_RUN = {
+    "jain_fairness": Scalar(
+        "Jain's index of the shares of each class's vehicles that got a charger; 1: all classes alike",
+        "index",
+        is_live=True,
+    ),
+    "gini": Scalar("Gini coefficient of the demand for points: 0: all alike, 1: one point had all", "index"),
+    "attempts_per_intent": Scalar("reservations or points that a vehicle tried, on average", "mean", is_live=True),
+    "served_share": Scalar("of the vehicles that are done, the share that charged", "%", is_live=True),
+    "satisfied_share": Scalar(
+        "of the vehicles that are done, the share that left with the energy that they wanted", "%", is_live=True
+    ),
+    "no_show_share": Scalar(
+        "of the vehicles that are done, the share that reserved and didn't come", "%", is_live=True
+    ),
+    "energy_share": Scalar("of the energy that vehicles wanted, the share that they got", "%"),
+    "utilisation": Scalar(
+        "of the points' time, the share in which they were reserved or a vehicle was plugged in", "%"
+    ),
+    "charging_share": Scalar("of the points' time, the share in which a vehicle took energy", "%"),
+    "idle_share": Scalar(
+        "of the points' time, the share in which a vehicle had its energy and was still plugged in", "%"
+    ),
+    "recovery_s": Scalar(
+        "longest time from a fault's end to full recovery, by the history's clock", "s", "nodes", is_live=True
+    ),
+    "double_bookings": Scalar(
+        "reservations that were granted although another reservation held some of their time", "count", "nodes"
+    ),
+    "races": Scalar("groups of simultaneous requests for overlapping, free time at one point", "count", "nodes"),
+    "peak_cpu_share": Scalar("highest share of a core that a node used in a step of the load", "%", "nodes"),
+    "peak_memory_mb": Scalar("highest resident memory of a node during the load", "MB", "real nodes"),
+    "memory_growth_mb": Scalar("greatest growth of a node's memory in the second half of the load", "MB", "real nodes"),
+}
+"""The figures with a single value that belong to no site."""
+OF_USAGE = ("peak_cpu_share", "peak_memory_mb", "memory_growth_mb")
+"""Figures of the nodes' processes."""
 _OF_NODES = (
     OF_REQUESTS
     | set(OF_STATIONS)
-    | {"unavailable", "unknown", "timed_out", "retried", "goodput", "staleness_ms", "recovery_s"}
-    | {"double_bookings", "races"}
+    | {"unavailable", "unknown", "timed_out", "retried", "goodput", "staleness_ms"}
+    | {name for name, scalar in OF_RUN.items() if scalar.needs != "anything"}
 )
-SCALARS: dict[str, str] = {
-    "jain_fairness": "Jain's index of the shares of each class's vehicles that got a charger; 1: all classes alike",
-    "gini": "Gini coefficient of the demand for points: 0: all alike, 1: one point had all",
-    "attempts_per_intent": "reservations or points that a vehicle tried, mean over vehicles",
-    "served_share": "of the vehicles that are done, the share that charged",
-    "satisfied_share": "of the vehicles that are done, the share that left with the energy that they wanted",
-    "no_show_share": "of the vehicles that are done, the share that reserved and didn't come",
-    "energy_share": "of the energy that vehicles wanted, the share that they got",
-    "utilisation": "of the points' time, the share in which they were reserved or a vehicle was plugged in",
-    "charging_share": "of the points' time, the share in which a vehicle took energy",
-    "idle_share": "of the points' time, the share in which a vehicle had its energy and was still plugged in",
-    "recovery_s": "longest time from a fault's end to full recovery, by the history's clock",
-    "double_bookings": "reservations that were granted although another reservation held some of their time",
-    "races": "groups of simultaneous requests for overlapping, free time at one point",
-    **OF_POWER,
-    **OF_ECONOMICS,
-}
-"""Figures with a single value for the run."""
-LIVE_SCALARS = frozenset(
-    {"jain_fairness", "attempts_per_intent", "served_share", "satisfied_share", "no_show_share", "recovery_s"}
-)
-"""Scalars that are known during the run; the others are computed from the nodes' databases afterwards."""
+SCALARS = {name: scalar.description for name, scalar in OF_RUN.items()} | OF_POWER | OF_ECONOMICS
+"""Descriptions of all figures with a single value for the run."""
+LIVE_SCALARS = frozenset(name for name, scalar in OF_RUN.items() if scalar.is_live)
 LIVE_DISTRIBUTIONS = OF_REQUESTS | {"waited_s"}
 """Distributions that are known during the run."""
 
@@ -153,6 +185,11 @@ class Figure:
     def needs_nodes(self) -> bool:
         """Whether the figure concerns latencies or faults, and so has no data in a run without nodes."""
         return self.name in _OF_NODES
+
+    @property
+    def needs_real_nodes(self) -> bool:
+        """Whether the figure has no data in virtual time."""
+        return self.name in OF_RUN and OF_RUN[self.name].needs == "real nodes"
 
     @property
     def is_live(self) -> bool:

@@ -5,7 +5,7 @@ from dataclasses import replace
 from math import isclose
 from typing import NamedTuple
 
-from sim.scenario.limit_terms import COUNTS, RATE, Comparison, Figure, Number, Term, Value, figures_in
+from sim.scenario.limit_terms import COUNTS, OF_RUN, RATE, Comparison, Figure, Number, Term, Value, figures_in
 from sim.scenario.thousands import GROUPED
 from sim.wording import numeral
 
@@ -31,6 +31,8 @@ UNITS = {
     "h": Unit("a time", 3_600),
     "W": Unit("a power"),
     "kW": Unit("a power", 1_000),
+    "MB": Unit("an amount of memory"),
+    "GB": Unit("an amount of memory", 1_000),
     "/s": Unit(_PER_TIME),
     "/m": Unit(_PER_TIME, 1 / 60),
     "/min": Unit(_PER_TIME, 1 / 60),
@@ -39,14 +41,10 @@ UNITS = {
 """The units that a number may have."""
 _OF_FIGURES = UNITS | {"count": Unit(COUNT), "minor": Unit("money"), "years": Unit("years"), "mean": Unit(_MEAN)}
 _UNIT_OF_ENDING = {"ms": "ms", "s": "s", "w": "W", "share": "%", "minor": "minor", "years": "years"}
-"""The unit of a figure, by the last word of the figure's name. Other figures are counts, except those of ``_UNIT_OF_NAME``."""
-_INDEXES = ("jain_fairness", "gini", "simultaneity")
+"""The unit of a figure outside ``OF_RUN``, by the last word of the figure's name. Other figures are counts."""
+_INDEXES = ("simultaneity", *(name for name, scalar in OF_RUN.items() if scalar.unit == "index"))
 """Figures from 0 to 1 that may be compared with a percentage, but are usually given as plain numbers."""
-_UNIT_OF_NAME = {
-    "utilisation": "%",
-    **dict.fromkeys(_INDEXES, "%"),
-    "attempts_per_intent": "mean",
-}
+_UNIT_OF_NAME = {name: scalar.unit for name, scalar in OF_RUN.items()} | dict.fromkeys(_INDEXES, "%")
 _WHOLE_OF = dict.fromkeys((*COUNTS.keys() - {"offered"}, "double_bookings"), "offered")
 _WHOLE_OF |= dict.fromkeys(("ocpp.refused", "ocpp.errors"), "ocpp.calls")
 """The counts that may stand beside a percentage, each with the count of which it is a share then."""
@@ -187,10 +185,11 @@ def count_warning(comparison: Comparison, text: str) -> str | None:
     return f"this limit counts requests; for a share of the requests, write '{_in_percent(comparison, text, bound)}'"
 
 
-def demands_a_count(comparison: Comparison) -> bool:
-    """Whether a limit is a lower bound on a count, which a longer run would have raised."""
+def demands_a_count(comparison: Comparison, *, or_rate: bool = False) -> bool:
+    """Whether a limit is a lower bound on a count, or also on a rate, which a longer run could have raised."""
     side, bound = _side_and_bound(comparison)
-    return isinstance(bound, Number) and _dimension(side) == COUNT and _is_lower_bound(comparison)
+    is_amount = _dimension(side) == COUNT or (or_rate and _dimension(side) == _PER_TIME)
+    return isinstance(bound, Number) and is_amount and _is_lower_bound(comparison)
 
 
 def shown_unit(comparison: Comparison) -> str:

@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 
 from nodes.points.draft import USUAL_POWER_W_MIN
-from sim.scenario.limit_terms import Comparison, Figure, Number
+from sim.scenario.limit_terms import OF_STATIONS, Comparison, Figure, Number
 from sim.scenario.limit_units import count_warning
 from sim.scenario.limits import Limit
 from sim.scenario.schema import Scenario
@@ -37,6 +37,8 @@ def _about_missing_data(comparison: Comparison, scenario: Scenario) -> Iterator[
     unsent = _unsent_kinds(scenario)
     for kind in dict.fromkeys(figure.kind for figure in figures if figure.kind in unsent):
         yield f"this scenario sends no {kind} request, so the limit measures nothing; such requests need {unsent[str(kind)]}"
+    if not scenario.network.stations.per_node and any(figure.name in OF_STATIONS for figure in figures):
+        yield "this scenario has no stations, so the limit has no data; set network.stations.per_node"
     has_faults = scenario.fault_kinds or scenario.virtual.crash_at_commit_share
     if not has_faults and any(figure.name == "recovery_s" for figure in figures):
         yield (
@@ -49,10 +51,11 @@ def _unsent_kinds(scenario: Scenario) -> dict[str, str]:
     """Return the kinds of request that no client of a scenario sends, each with the setting that would send them."""
     if any(key.endswith("_per_hour") for key in scenario.virtual.model_fields_set):
         return {}  # the clients of explorations send every kind
-    has_drivers = scenario.has_vehicles or scenario.network.stations.per_node > 0
-    classes = scenario.fleet.classes if scenario.has_vehicles else []
+    classes = [kind for kind in scenario.fleet.classes if scenario.has_vehicles and not kind.looks_only]
+    has_drivers = classes or scenario.network.stations.per_node
     needs = {
-        "start meter stop": (has_drivers, "vehicles"),
+        "reserve cancel": (has_drivers or scenario.has_crowds, "a class without looks_only"),
+        "start meter stop": (has_drivers, "vehicles that charge"),
         "trip cancel_trip": (any(kind.trip_share for kind in classes), "a class with trip_share"),
         "move": (any(kind.move_share or kind.behaviour for kind in classes), "a class with move_share"),
         "leave": (any(kind.asks_for == "line" for kind in classes), "a class with asks_for: line"),

@@ -73,7 +73,7 @@ _PLAYED_IN: dict[str, frozenset[str]] = {
     **_each("network.kinds[]", "ocpp", _VIRTUAL),
     **_each("network.sites[].chargers", "ocpp", _VIRTUAL),
     **_each("fleet", "vehicles rate_per_h arrivals popularity_zipf_s candidates look_radius_m meter_every_s", _ALL),
-    **_each("fleet", "ramp classes replay only near_points", _ALL),
+    **_each("fleet", "rate_per_s users pause_s ramp classes replay only near_points", _ALL),
     **_each("fleet", "crowds crowds_per_hour crowd_size", _WITH_NODES),
     **_each("fleet", "greedy_bursts_per_hour greedy_burst_size", _VIRTUAL),
     **_each("", "faults report", _WITH_NODES),

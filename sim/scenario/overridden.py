@@ -6,9 +6,10 @@ Settings that have no effect because of the run's mode are handled in ``sim.scen
 from collections.abc import Iterator
 from dataclasses import dataclass
 
+from sim.scenario.fleet import LOAD_KEYS, Fleet
 from sim.scenario.schema import Scenario
 
-_GENERATED_VEHICLES = ("vehicles", "rate_per_h", "ramp", "arrivals", "classes", "candidates", "look_radius_m")
+_GENERATED_VEHICLES = (*LOAD_KEYS, "pause_s", "arrivals", "classes", "candidates", "look_radius_m")
 """Keys of ``fleet`` that only generated vehicles use."""
 _RESERVING = (
     "lead_s",
@@ -67,15 +68,22 @@ def _overridden(scenario: Scenario, *, has_nodes: bool) -> Iterator[Overridden]:
     if fleet.replay is not None:
         yield from _by_replay(scenario, has_others=has_others, has_only_files=has_only_files)
         return
-    if fleet.ramp is not None:
-        replaced = ("fleet.vehicles", "fleet.rate_per_h", "fleet.arrivals")
-        yield Overridden(replaced, "fleet.ramp takes precedence", "vary its rates, such as fleet.ramp.1.rate_per_s")
-    if fleet.rate_per_h is not None:
-        yield Overridden(("fleet.vehicles",), "fleet.rate_per_h takes precedence", "vary that, or remove it")
+    yield from _by_load_key(fleet)
     if network.points_per_node is None and kinds:
         yield Overridden(kinds, "sites have their own chargers", "vary those, such as network.sites.0.chargers")
     if not fleet.mean_vehicles(scenario.time.duration_s) and scenario.visited_sites:
         yield from _by_sites(scenario, () if has_others else ("network.points_per_node", *kinds))
+
+
+def _by_load_key(fleet: Fleet) -> Iterator[Overridden]:
+    key = fleet.load_key
+    replaced = [*LOAD_KEYS[LOAD_KEYS.index(key) + 1 :], *(["arrivals"] if key in ("ramp", "users") else [])]
+    advice = "vary that, or remove it"
+    if key == "ramp":
+        advice = "vary its points, such as fleet.ramp.1." + ("users" if fleet.user_ramp else "rate_per_s")
+    yield Overridden(tuple(f"fleet.{other}" for other in replaced), f"fleet.{key} takes precedence", advice)
+    if not fleet.user_ramp:
+        yield Overridden(("fleet.pause_s",), "only users pause between visits", "set fleet.users")
 
 
 def _by_replay(scenario: Scenario, *, has_others: bool, has_only_files: bool) -> Iterator[Overridden]:

@@ -14,7 +14,7 @@ def report_kind(scenario: Scenario, mode: str) -> ReportKind:
         return "site"
     if scenario.report is not None:
         return scenario.report
-    if scenario.has_crowds or scenario.fleet.ramp is not None:
+    if scenario.has_crowds or scenario.fleet.load_key in ("ramp", "users", "rate_per_s"):
         return "load"
     if network.power is not None or any(site.power or site.economics for site in network.sites):
         return "site"

@@ -182,7 +182,13 @@ class Scenario(ScenarioModel):
     @model_validator(mode="after")
     def _has_playable_crowds(self) -> "Scenario":
         check_schedule(self.fleet.crowds, self.time.duration_s)
-        if self.fleet.crowds and not self.has_vehicles and "scale" not in self.time.model_fields_set:
+        return self
+
+    @model_validator(mode="after")
+    def _default_scale(self) -> "Scenario":
+        fleet = self.fleet
+        counts_seconds = fleet.user_ramp or fleet.load_key == "rate_per_s" or (fleet.crowds and not self.has_vehicles)
+        if counts_seconds and "scale" not in self.time.model_fields_set:
             # The model is frozen, and the key must not count as given.
             object.__setattr__(
                 self, "time", Time.model_construct(self.time.model_fields_set, **dict(self.time, scale=1))
@@ -222,11 +228,11 @@ class Scenario(ScenarioModel):
 
     @property
     def arrival_steps(self) -> list[Step]:
-        """Weights of the arrivals of ``fleet.vehicles`` or ``fleet.rate_per_h``, by seconds after the start."""
+        """Weights of the arrivals of ``fleet.vehicles`` or of a rate, by seconds after the start."""
         arrivals = self.fleet.arrivals
         time = self.time
-        if self.fleet.ramp is not None:
-            return steps_of_ramp(self.fleet.ramp, time.duration_s)
+        if ramp := self.fleet.ramp or self.fleet.user_ramp:
+            return steps_of_ramp(ramp, time.duration_s)
         if isinstance(arrivals, dict):
             return steps_by_time(arrivals, time.start, time.duration_s, time.zone)
         return [(step.from_s, step.weight) for step in arrivals]
@@ -283,10 +289,15 @@ class Scenario(ScenarioModel):
         if mean and not any(weight > 0 and from_s < time.duration_s for from_s, weight in self.arrival_steps):
             raise ValueError("fleet.arrivals: expected a weight above 0 before time.duration_s")
         if fleet.ramp is not None and not mean:
-            raise ValueError("fleet.ramp: expected a rate_per_s above 0 before time.duration_s")
-        if mean > VEHICLES_MAX:
-            key = "rate_per_h" if fleet.ramp is None else "ramp"
-            raise ValueError(f"fleet.{key}: expected at most {VEHICLES_MAX} vehicles in time.duration_s")
+            level = "users" if fleet.user_ramp else "a rate_per_s"
+            raise ValueError(f"fleet.ramp: expected {level} above 0 before time.duration_s")
+        if mean > VEHICLES_MAX and not fleet.user_ramp:
+            raise ValueError(f"fleet.{fleet.load_key}: expected at most {VEHICLES_MAX} vehicles in time.duration_s")
+        if visited and fleet.user_ramp:
+            raise ValueError(
+                f"fleet.{fleet.load_key}: users can't be combined with the vehicles that come to {visited[0].name} "
+                "regardless of each other; use a rate instead, or remove the site's demand"
+            )
         if not self.has_vehicles and not self.has_crowds and not self.network.stations.per_node:
             raise ValueError("fleet.vehicles: expected at least 1, as the scenario has no crowds and no stations")
         if visited and fleet.replay is not None:
@@ -346,6 +357,8 @@ class Scenario(ScenarioModel):
     def _has_valid_own_fleets(self) -> "Scenario":
         for number, kind in enumerate(self.fleet.classes):
             is_own = any(site.owns(kind.name) for site in self.network.sites)
+            if is_own and kind.looks_only:
+                raise ValueError(f"fleet.classes[{number}].looks_only: expected false, as a site's own vehicles charge")
             if is_own and kind.walk_up_share < 1:
                 raise ValueError(
                     f"fleet.classes[{number}].walk_up_share: expected 1, as a site's own vehicles don't reserve"

@@ -4,11 +4,13 @@ import os
 from collections.abc import Callable, Iterator
 from contextlib import suppress
 from pathlib import Path
+from statistics import fmean
 from typing import NamedTuple
 
 from nodes.documents import DocumentError, Problem
 from sim.scenario.plausibility import Finding
 from sim.scenario.schema import Scenario
+from sim.scenario.vehicle_class import VehicleClass
 from sim.scenario.week import mean_arrivals
 from sim.wording import duration, numeral
 
@@ -20,11 +22,18 @@ class _Cost(NamedTuple):
     memory_kb: float
 
 
-_WITH_NODES = {"vehicle": _Cost(14, 70), "request": _Cost(1, 4), "point": _Cost(0.6, 16), "view": _Cost(0.1, 1.3)}
-"""A request is a crowd's, and a view is one node's copy of a point."""
+_WITH_NODES = {
+    "vehicle's request": _Cost(1.4, 6),
+    "crowd's request": _Cost(1, 4),
+    "point": _Cost(0.6, 16),
+    "view": _Cost(0.1, 1.3),
+}
+"""A view is one node's copy of a point."""
 _WITHOUT_NODES = {"vehicle": _Cost(0.8, 4), "point": _Cost(0.2, 7)}
 _VIEWS_MAX = 10
 """Most copies of a point: in a large network, a node knows only the points of some map cells."""
+_READINGS_MAX = 7
+"""Most meter readings that a visit is taken to send. A higher guess could refuse a run that fits."""
 _LONG_S = 600
 _ERROR_FACTOR = 2
 """Factor by which the estimate of memory may be wrong, in either direction."""
@@ -41,7 +50,7 @@ def size_warnings(scenario: Scenario, *, has_nodes: bool) -> Iterator[Finding]:
 def check_size(scenario: Scenario, locate: Callable[[tuple[str], str], Problem], *, has_nodes: bool) -> None:
     """Raise ``DocumentError`` if a run can't fit into this machine's memory."""
     section, _, memory_gb = _estimate(scenario, has_nodes=has_nodes)
-    if memory_gb > _ERROR_FACTOR * _machine_gb():
+    if memory_gb > _ERROR_FACTOR * _machine_gb() and not scenario.fleet.user_ramp:  # users' visits are only guessed
         needs = f"roughly {memory_gb:,.0f} GB of memory, and this machine has {numeral(_machine_gb(), 1)} GB"
         without_nodes = ", or --mode model, which runs without nodes" if has_nodes else ""
         message = f"the run can't fit: it needs {needs}; use a smaller {section}{without_nodes}"
@@ -67,12 +76,20 @@ def _numbers(scenario: Scenario) -> dict[str, float]:
     vehicles = fleet.mean_vehicles(duration_s) + sum(mean_arrivals(rates, duration_s) for rates in site_rates)
     listed = sum(crowd.drivers * crowd.count(duration_s) for crowd in fleet.crowds)
     points = len(network.node_ids) * (network.points_per_node or 0)
+    vehicles = vehicles if fleet.only is None else len(fleet.only)
+    requests = (_requests_of_visit(kind, fleet.meter_every_s) for kind in fleet.classes)
     return {
-        "vehicle": vehicles if fleet.only is None else len(fleet.only),
-        "request": listed + scenario.crowd_size * scenario.crowds_per_hour * duration_s / 3_600,
+        "vehicle": vehicles,
+        "vehicle's request": vehicles * fmean(requests, [kind.share for kind in fleet.classes]),
+        "crowd's request": listed + scenario.crowd_size * scenario.crowds_per_hour * duration_s / 3_600,
         "point": points,
         "view": points * min(len(network.node_ids), _VIEWS_MAX),
     }
+
+
+def _requests_of_visit(kind: VehicleClass, meter_every_s: float) -> float:
+    """Estimate the requests of a visit: a search, a reservation, a start, a stop, and some meter readings."""
+    return 1 if kind.looks_only else 4 + min(_READINGS_MAX, kind.usual_stay_s / meter_every_s)
 
 
 def _machine_gb() -> float:

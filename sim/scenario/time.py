@@ -88,7 +88,10 @@ class Time(ScenarioModel):
     """How long after ``duration_s`` vehicles may go on charging, in seconds of civil time. Then all must unplug.
     If the key is left out, the default is raised until the last vehicle has left."""
     scale: Annotated[float, Field(gt=0, le=10_000, allow_inf_nan=False)] = 60
-    """Seconds of civil time per second of wall-clock time, on real nodes. Default with ``fleet.crowds`` and no vehicles: 1."""
+    """Seconds of civil time per second of wall-clock time, on real nodes.
+
+    Default with users, with ``fleet.rate_per_s``, and with ``fleet.crowds`` and no vehicles: 1.
+    """
 
     @model_validator(mode="before")
     @classmethod

@@ -11,6 +11,7 @@ from sim.scenario.sites import ConnectorName
 from sim.scenario.week import DailyTimes
 
 _Price = Annotated[Distribution, Within(0)]
+_REQUEST_S = 0.01
 
 
 class Battery(ScenarioModel):
@@ -45,6 +46,9 @@ class VehicleClass(ScenarioModel):
     behaviour: OwnCode | None = None
     """A function of yours that steers each vehicle of this class, as ``file.py:function``
     (docs/guides/bring_your_own_code.md). Of the other keys, only ``name``, ``share`` and ``battery`` then shape a visit."""
+    looks_only: bool = False
+    """Whether these drivers search for free points once, and leave. They are left out of the figures of drivers, such as
+    the share that charged."""
     lead_s: DurationS = Distribution(uniform=(0, 3_600))
     """Time from the decision to charge to the wished start."""
     stay_s: DurationS = Distribution(triangular=(900, 1_800, 3_600))
@@ -164,6 +168,27 @@ class VehicleClass(ScenarioModel):
     """
     trip_give_back_share: Share = 0.1
     """Share of trips of which a single stop is cancelled. ``cancel_share`` applies to whole trips."""
+
+    @property
+    def usual_stay_s(self) -> float:
+        """A rough estimate of the time at a charger, on average over all drivers of the class."""
+        battery = self.battery
+        room_wh = battery.capacity_wh.middle * (1 - battery.soc_at_arrival.middle)
+        wanted_wh = room_wh if self.wanted_wh is None else min(room_wh, self.wanted_wh.middle)
+        return min(self.stay_s.middle, wanted_wh * 3_600 / battery.max_power_w.middle) * (1 - self.cancel_share)
+
+    @property
+    def usual_visit_s(self) -> float:
+        """A rough estimate of a visit's length. A behaviour's visit counts as a single request."""
+        if self.looks_only or self.behaviour is not None:
+            return _REQUEST_S
+        return _REQUEST_S + self.lead_s.middle * (1 - self.walk_up_share) + self.usual_stay_s
+
+    @model_validator(mode="after")
+    def _has_one_kind_of_visit(self) -> "VehicleClass":
+        if self.looks_only and self.behaviour is not None:
+            raise ValueError("looks_only: not possible with a behaviour, which decides itself what its drivers do")
+        return self
 
     @model_validator(mode="after")
     def _has_simple_trips(self) -> "VehicleClass":

@@ -71,6 +71,14 @@ def resource_usage(pid: int | None) -> dict[str, Any] | None:
     return {"cpu_s": round(cpu_s, 2), "rss_peak_bytes": peak_kb * 1024}
 
 
+def resident_bytes(pid: int) -> int | None:
+    """Return the present resident memory of a running process from ``/proc``; None where that is not available."""
+    try:
+        return int(Path(f"/proc/{pid}/statm").read_bytes().split()[1]) * os.sysconf("SC_PAGE_SIZE")
+    except OSError:
+        return None
+
+
 def ending_with_parent(signal_name: str) -> list[str]:
     """Return a command prefix that makes the kernel signal the process when its parent ends; empty without
     ``setpriv``.

@@ -1,5 +1,6 @@
 """The metrics of responses, points, journal, gossip and event streams."""
 
+import sys
 from collections.abc import AsyncIterator
 from pathlib import Path
 
@@ -30,6 +31,14 @@ async def test_answers_are_counted_by_operation_and_status(client: Client) -> No
     assert told["recarga_answer_seconds_count operation=reserve"] == 3
     assert told["recarga_answer_seconds_sum operation=reserve"] > 0
     assert told["recarga_answer_seconds_bucket le=+Inf operation=reserve"] == 3
+
+
+@pytest.mark.skipif(sys.platform != "linux", reason="only Linux tells a process's memory")
+async def test_the_usual_figures_of_a_process_are_there_once(client: Client) -> None:
+    told = await metrics(client)
+    assert told["process_resident_memory_bytes"] > 20e6
+    assert told["process_open_fds"] > 3
+    assert client.node.metrics.text().count(b"\nprocess_cpu_seconds_total ") == 1
 
 
 async def test_gauges_show_the_present_state(client: Client) -> None:

@@ -32,14 +32,14 @@ def has_plain_visits(scenario: Scenario) -> bool:
     All chargers work, and drivers either repeat recorded sessions, or walk in and leave at the announced time.
     """
     fleet = scenario.fleet
-    if scenario.network.has_outages:
+    if scenario.network.has_outages or fleet.user_ramp:
         return False
     if fleet.replay is not None:
         return True
     may_overstay = fleet.mean_vehicles(scenario.time.duration_s) > 0  # those who come to a site don't
     return all(
         kind.walk_up_share == 1
-        and kind.behaviour is None
+        and not (kind.behaviour or kind.looks_only)
         and not (
             kind.trip_share or kind.elsewhere_share or kind.open_ended_share or (may_overstay and kind.overstay_share)
         )

@@ -233,13 +233,14 @@ def test_smoke_fails_without_locking():
 @pytest.mark.nightly_except("1")
 @pytest.mark.parametrize("seed", range(1, 21))
 def test_the_first_run_could_have_failed(seed):
-    said, report = run("city_evening", "--control", "--seed", str(seed))
+    said, report = run("match_night", "--control", "--seed", str(seed))
     assert said.code == 0
     assert report["run"]["vehicles"] >= 1000
-    assert report["service"]["served"] > 600
+    assert report["service"]["served"] > 0.7 * report["run"]["vehicles"]
     assert report["races"]["won"] >= 50
     assert report["control"]["double_bookings"] >= 10
-    assert report["faults"][0]["interrupted"] > 0
+    assert report["faults"][0]["meanwhile"]["unavailable"] > 0
+    assert report["promises"]["P10"]["challenge"]["count"] > 0
     if seed == 1:
         assert (report["staleness"]["behind"] > 0, "WARNING" in said.out) == (True, False)
     [shown] = [text for kind, text in blocks("../../README.md") if kind == "text"]

@@ -30,7 +30,10 @@ class Nodes:
     """Share of the requests that take 100 ms more."""
     spike_ms: float = 0
     """Additional latency in two seconds of the load."""
+    pause_s: float = 0
+    """Length of two pauses of the nodes."""
     has_crash: bool = False
+    users: int = 0
     is_virtual: bool = False
     seed: int | None = None
 
@@ -50,13 +53,14 @@ def drawn_run(rng, nodes):
         ms *= nodes.factor_of_reads if kind == "read" else 1
         ms += 100 * (rng.random() < nodes.late_share) + nodes.spike_ms * (12 <= due_s < 14)
         ms += 1000 * (resumes_s - due_s) * (stall_s <= due_s < resumes_s)
+        ms += sum(1000 * (at_s + nodes.pause_s - due_s) for at_s in (5.5, 14.3) if 0 <= due_s - at_s < nodes.pause_s)
         is_error = rng.random() < nodes.error_share or (nodes.has_crash and 5 <= due_s < restarts_s)
         row = operations.send(kind, "server1", "", round(due_s * 1e9), round(due_s * 1e9))
         outcome = Outcome.UNAVAILABLE if is_error else Outcome.ACCEPTED
         operations.complete(row, outcome, "", round(due_s * 1e9 + (0.3 if is_error else ms) * 1e6))
     requests = request_figures(SimpleNamespace(operations=operations, arrived=()), LOAD_S, LOAD_S)
     report = SimpleNamespace(
-        run=SimpleNamespace(is_virtual=nodes.is_virtual, seed=nodes.seed or rng.random(), scale=1),
+        run=SimpleNamespace(is_virtual=nodes.is_virtual, seed=nodes.seed or rng.random(), scale=1, users=nodes.users),
         load_s=LOAD_S,
         generator=SimpleNamespace(late_ms_p99=2),
         resources=[],
@@ -110,6 +114,16 @@ def test_a_given_tolerance_holds_for_every_latency():
 
 def test_latencies_are_not_worse_because_quick_errors_are_gone():
     assert failing_share(Nodes(error_share=0.6), Nodes(), 3) == 0
+
+
+def test_two_short_pauses_are_a_regression_with_other_seeds():
+    assert failing_share(WORLDS["seeds"], replace(WORLDS["seeds"], pause_s=0.45), 3) == 1
+
+
+def test_fewer_requests_are_a_regression_only_for_the_same_users():
+    assert failing_share(Nodes(), Nodes(requests=600), 2) == 0
+    assert failing_share(Nodes(users=50), Nodes(users=25, requests=600), 2) == 0
+    assert failing_share(Nodes(users=50), Nodes(users=50, requests=600), 2) == 1
 
 
 def test_too_few_requests_are_unclear_and_say_how_many_would_do():
@@ -179,3 +193,27 @@ def test_sweeps_of_load_tests_write_results_for_ci_and_are_judged_by_their_reque
     assert compared(tmp_path, "base", "base")[:2] == (0, "SAME: No figure is clearly worse by more than 5 %.")
     assert recarga("sweep", "missing.yaml", "--out", tmp_path / "base").code == 2
     assert not (tmp_path / "base/junit.xml").exists()
+
+
+@pytest.mark.slow
+def test_a_baseline_that_fails_hides_no_new_failure(tmp_path):
+    failing = {"fleet": {"rate_per_s": 8}, "slo": ["p50 < 1ms"]}
+    play(tmp_path / "base", 5, **failing)
+    play(tmp_path / "bug", 5, "--planted", "cost-off-by-one", **failing)
+    assert compared(tmp_path, "base", "base")[0] == 0
+    assert compared(tmp_path, "bug", "base")[0] == 0
+    code, _, page, _ = compared(tmp_path, "base", "bug")
+    assert code == 99
+    assert "P9 was broken" in page
+
+
+@pytest.mark.slow
+def test_two_replications_show_errors_that_every_run_has(tmp_path):
+    crash = "[{kind: crash, node: server1, at_s: 2, for_s: 1}]"
+    for name, faults in (("calm", "[]"), ("crash", crash)):
+        scenario = tmp_path / f"{name}.yaml"
+        scenario.write_text(f"name: s\nextends: short_visits\ntime: {{duration_s: 6s}}\nslo: []\nfaults: {faults}")
+        said = recarga("sweep", scenario, "--replications", "2", "--workers", "1", "--out", tmp_path / name)
+        assert said.code == 0, said.err
+    code, line, _, _ = compared(tmp_path, "calm", "crash")
+    assert (code, line[:13]) == (99, "WORSE: Errors")

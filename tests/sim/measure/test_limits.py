@@ -106,7 +106,7 @@ def test_what_cannot_be_measured_fails_the_run(measured: Measured) -> None:
     """A typo in a scenario must not look like success."""
     found = _judge(measured, "p99(trip.latency_ms) < 5")
     assert (found.verdict, found.figure, found.margin) == (NO_DATA, None, None)
-    assert found.note == "there is no data for latency_ms"
+    assert found.note == "there is no data for latency_ms, because no trip request was sent"
     assert found.fails_the_run
     assert _judge(measured, "1 / trip.offered < 5").note == "it divides by 0"
     assert not judge_limit(Limit(limit="gini < 1", strict=False), measured).fails_the_run

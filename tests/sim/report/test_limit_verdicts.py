@@ -132,6 +132,16 @@ def test_no_run_is_ended_by_a_limit_that_has_seen_nothing_or_by_requests_in_flig
 
 
 @pytest.mark.slow
+def test_an_abort_blames_no_figure_of_the_whole_load_and_waits_for_a_count(tmp_path):
+    cut_off = ["satisfied_share > 30 %", "rate(goodput) > 400/s", "recovery_s < 5"]
+    counted = {"limit": "goodput > 500", "abort_after_s": 0}
+    crash = {"kind": "crash", "node": "server1", "at_s": 2, "for_s": 10}
+    limits = [{"limit": "error_rate < 1 %", "abort_after_s": 1}, counted, *cut_off, "double_bookings == 0"]
+    _, report = play(tmp_path / "run", 20, slo=limits, faults=[crash])
+    assert report["run"]["aborted_by"] == "error_rate < 1 %"
+    assert [limit["limit"] for limit in report["slo"] if not limit["reached"]] == ["goodput > 500", *cut_off]
+
+
 def test_visits_after_the_arrivals_count_but_dilute_no_rate(tmp_path):
     limits = [
         f"{figure} from 2s until {until}" for figure in ("rate(errors) < 1", "errors < 1") for until in ("5s", "3m")
@@ -149,6 +159,7 @@ def test_visits_after_the_arrivals_count_but_dilute_no_rate(tmp_path):
         ("errors == 0 from 30s", "begins at 30 s, but the load ends at 20 s", {"time": {"duration_s": "40s"}}),
         ("trip.errors == 0", "sends no trip request", {"fleet": {"classes": [{"trip_share": 0.5}]}}),
         ("p95(move) < 1s", "a class with move_share", {"fleet": {"classes": [{"move_share": 0.5}]}}),
+        ("ocpp.errors == 0", "has no stations", {"network": {"stations": {"per_node": 1}}}),
         ("recovery_s < 5", "give a limit a window", {"faults": [CRASH]}),
     ],
 )

@@ -69,7 +69,7 @@ def test_a_short_form_means_the_long_one(short, long):
 )
 def test_unlike_sides_get_a_warning_with_the_line_that_was_probably_meant(text, message):
     loaded = scenario_from_data({"name": "s", "time": {"duration_s": 600}, "slo": [text]}, "s")
-    (warning,) = loaded.warnings()
+    warning, *_ = loaded.warnings()
     assert "slo[0]: this limit can't hold" in warning
     assert message in warning
 

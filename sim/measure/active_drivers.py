@@ -1,0 +1,40 @@
+"""How many drivers were in a visit, and how many users there were, in each step of the load."""
+
+from dataclasses import dataclass
+from itertools import chain
+from math import ceil
+
+from sim.measure.drivers import mean_number
+from sim.measure.recording import Recording
+from sim.measure.usage import usage_step_s
+from sim.scenario.fleet import Fleet
+from sim.scenario.ramp import periods_at_level
+
+
+@dataclass(frozen=True, slots=True)
+class ActiveDrivers:
+    """Mean numbers in each step of the load. The drivers of crowds and of stations are left out."""
+
+    step_s: float
+    """Length of a step, in the history's time."""
+    visiting: list[float]
+    """Drivers between their first request and their outcome, including the drivers who only look."""
+    users: list[float]
+    """Users of a closed model, in a visit or in a pause; empty for other loads."""
+
+
+def active_drivers(fleet: Fleet, recording: Recording, load_s: float) -> ActiveDrivers:
+    """Return the active drivers of a load that lasted ``load_s`` of the scenario's time."""
+    scale = recording.begin.scale
+    step_s = usage_step_s(load_s / scale)
+    step_ms = max(1, round(step_s * scale * 1000))
+    steps = ceil(load_s * 1000 / step_ms)
+    outcomes = recording.vehicle_outcomes
+    visits_ms = chain(outcomes.looks_ms, ((vehicle.decided_ms, vehicle.ended_ms) for vehicle in outcomes.times()))
+    periods_s = (period for user in range(fleet.peak_users) for period in periods_at_level(fleet.user_ramp, user + 1))
+    periods_ms = ((round(from_s * 1000), round(min(until_s, load_s) * 1000)) for from_s, until_s in periods_s)
+    return ActiveDrivers(
+        step_s,
+        mean_number(visits_ms, recording.begin.civil_start_ms, step_ms, steps),
+        mean_number(periods_ms, 0, step_ms, steps) if fleet.peak_users else [],
+    )
