@@ -2,7 +2,7 @@
 # A load test with a mix of requests: 90 % reads.
 name: browsing
 description: Most drivers only look for a free charger. Do their searches slow down the few who book?
-time: {duration_s: 60s, scale: 1}
+time: {duration_s: 60s, drain_s: 10s, scale: 1}
 network:
   nodes: 1
   points_per_node: 400
@@ -18,7 +18,7 @@ fleet:
       walk_up_share: 0
       lead_s: 1s
       cancel_share: 1
-      think_s: 0.2s
+      attempts_max: 1
 slo:
   - p95(read) < 100ms
   - p95(reserve) < 100ms

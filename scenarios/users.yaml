@@ -2,7 +2,7 @@
 # A load test with a fixed number of users.
 name: users
 description: Fifty users make one visit after another. How many requests a second do they get through?
-time: {duration_s: 60s, scale: 1}
+time: {duration_s: 60s, drain_s: 10s, scale: 1}
 network:
   nodes: 1
   points_per_node: 400
@@ -12,11 +12,11 @@ fleet:
   pause_s: {uniform: [0.5s, 1.5s]}
   popularity_zipf_s: 0.5
   classes:                        # short visits, because a user is busy until the vehicle has left
-    - {name: canceller, walk_up_share: 0, lead_s: 1s, stay_s: 5m, cancel_share: 1, think_s: 0.2s}
+    - {name: canceller, walk_up_share: 0, lead_s: 1s, stay_s: 5m, cancel_share: 1, attempts_max: 1}
     - name: charger
       walk_up_share: 1
       overstay_share: 0
-      think_s: 0.2s
+      attempts_max: 1
       battery: {capacity_wh: 1000, soc_at_arrival: 0.99, taper_from: 1}   # room for 10 Wh
 slo:
   - rate(goodput) > 50/s          # users slow down with the server, so the rate is a result
