@@ -27,7 +27,9 @@ def could_differ(session: Session, tariff: Tariff, doubt: TimeDoubt) -> bool:
     others = [_moved(session, by_ms, by_ms)]
     if doubt.is_of_duration:
         stretch_ms = min(abs(by_ms), _STRETCH_MS_MAX)
-        others += [_moved(session, 0, stretch_ms), _moved(session, -stretch_ms, 0)]
+        # The node may have ended the session before its last reading, by a time that a wrong clock doesn't share.
+        whole = replace(session, ended_ms=max(session.ended_ms or 0, session.metered_ms or 0))
+        others += [_moved(whole, 0, stretch_ms), _moved(whole, -stretch_ms, 0)]
     amount_minor = priced(session, tariff).incl_minor
     return any(priced(other, tariff).incl_minor != amount_minor for other in others)
 

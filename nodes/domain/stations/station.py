@@ -181,6 +181,8 @@ class Station:
     """Ids of the sessions whose start by app was called off, and whose driver has presented a card here since."""
     clock_shift_ms: Annotated[int | None, Layout(is_public=False, since=26)] = None
     """How far the station's clock was measured to be behind; negative if it is ahead. None: no error is known."""
+    suspected_lag_ms: Annotated[int | None, Layout(is_public=False, since=27)] = None
+    """An error that the station's clock has had since it was last seen to be right, such as the shift before a boot."""
     is_deleted: Annotated[bool, IN_MEMORY] = False
     """Makes the store delete the row."""
 

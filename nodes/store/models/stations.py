@@ -41,6 +41,7 @@ class StationRow(Row, table=True):
     withdrawal: int | None = None
     shown_after: str | None = Field(default=None, sa_type=JSON_TEXT)
     clock_shift_ms: int | None = None
+    suspected_lag_ms: int | None = None
 
 
 class StationEventRow(Row, table=True):

@@ -41,7 +41,7 @@ HARMLESS = {
 }
 HARMLESS_CHANGES = {
     "bill": {"folded_driver"},  # derived from driver_id
-    "station": {"last_seen_ms"},  # moves with every connection
+    "station": {"last_seen_ms", "suspected_lag_ms"},  # both change without anybody's act
     "journal": {"delete"},  # retention
     "reading": {"delete"},
 }
