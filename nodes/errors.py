@@ -182,6 +182,13 @@ class StoreCorrupt(StoreError):
         self.detail = detail
 
 
+class StoreLogForeign(StoreCorrupt):
+    """The write-ahead log beside the file belongs to another file. Both files may be sound."""
+
+    def __init__(self, path: str, detail: str) -> None:
+        StoreError.__init__(self, path, detail)
+
+
 class StoreReadOnly(StoreError):
     """The file or its folder cannot be written."""
 

@@ -15,7 +15,7 @@ from typing import Any
 from sqlalchemy import URL, Connection, Engine, NullPool, create_engine, inspect, text
 
 from nodes.domain.billing.bill import Bill
-from nodes.errors import ConfigError, StoreCorrupt
+from nodes.errors import ConfigError, StoreCorrupt, StoreLogForeign
 from nodes.store.medium import Medium
 from nodes.store.models import HOLDS_WINDOW, JournalRow, Row
 from nodes.store.queries import journal_event_from
@@ -88,6 +88,7 @@ class Checked:
     ver: int | None = None
     findings: list[str] = field(default_factory=list)
     left_out: list[str] = field(default_factory=list)
+    has_foreign_log: bool = False
 
 
 def check_database(place: Path | URL, node_id: str | None) -> Checked:
@@ -100,6 +101,7 @@ def check_database(place: Path | URL, node_id: str | None) -> Checked:
         with engine.connect() as connection:
             _check(connection, node_id, checked)
     except StoreCorrupt as foreign:
+        checked.has_foreign_log = isinstance(foreign, StoreLogForeign)
         checked.findings.append(foreign.detail)
     except medium.errors as error:
         failure = medium.error(error)

@@ -90,7 +90,7 @@ def check(
 ) -> None:
     """Check a node's database or a backup completely, also while the node runs.
 
-    Exit code 0: it is sound; 1: it is damaged; 2: it could not be checked.
+    Exit code 0: it is sound; 1: it is damaged, or doesn't fit its log; 2: it could not be checked.
     """
     from nodes.store.check import check_database
     from nodes.store.postgres.url import parse_database_url
@@ -104,7 +104,9 @@ def check(
             own = data / f"{checked_node_id(node_id, '--id')}.db"
             checked = check_database(parse_database_url(database_url) if database_url else own, node_id)
     verdict = f"sound ({checked.node}, up to ver {checked.ver})"
-    if checked.findings:
+    if checked.has_foreign_log:
+        verdict = "can't be opened with its log (docs/guides/back_up_and_restore.md)"
+    elif checked.findings:
         advice = "keep a copy of it, and restore a backup" if file is None else "restore only from a sound backup"
         verdict = f"damaged; {advice} (docs/guides/back_up_and_restore.md)"
     details = [*checked.findings, *(f"not checked: {left_out}" for left_out in checked.left_out)]
