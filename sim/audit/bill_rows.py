@@ -98,6 +98,8 @@ class PartnerBillRow(NamedTuple):
     booking_id: str | None = None
     document: str | None = None
     """The bill as JSON. Set only in a home's copy."""
+    spent: str | None = None
+    """The id of the authorization that a home's copy has used up. For a booking, ``charge`` or ``fee`` follows."""
     cancels: str | None = None
     """The ``id`` of the copy that this credit cancels. Set only in the copy of a credit."""
 

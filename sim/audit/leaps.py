@@ -59,8 +59,8 @@ class Clocks:
         return self.written_ns(self._first_events[event.node, event.epoch]._replace(ver=0))
 
     def had_fault(self, event: Event) -> bool:
-        """Whether the run has recorded a fault of the clock at an event's node."""
-        return self._metadata.clock_error_ms(event.node) > 0
+        """Whether the run has recorded a fault of the clock at an event's node, which had begun by the event."""
+        return any(self._metadata.clock_error_range_ms(event.node, -inf, self.written_ns(event) + _UNSURE_NS))
 
     def may_hold(self, event: Event) -> bool:
         """Whether the node may have held overdue bookings when it wrote an event."""
@@ -78,7 +78,9 @@ class Clocks:
             for time_ns in (operation.time_ns - _UNSURE_NS, (operation.end_ns or 0) + _UNSURE_NS)
         )
         is_holding = any(from_ms <= answered_ms and sent_ms <= until_ms for from_ms, until_ms in self.holds[owner])
-        error_ms = 0 if last and self._is_right_since(last, operation) else metadata.clock_error_ms(owner)
+        # A mended fault counts too, because a point's time doesn't follow a small step back.
+        _, ahead_ms = metadata.clock_error_range_ms(owner, -inf, (operation.end_ns or 0) + _UNSURE_NS)
+        error_ms = 0 if last and self._is_right_since(last, operation) else ahead_ms
         return answered_ms + error_ms if is_holding else -inf
 
     def _is_right_since(self, event: Event, operation: Operation) -> bool:

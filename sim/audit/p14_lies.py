@@ -54,7 +54,7 @@ def check_untrue_copies(audit_input: AuditInput, companies: Companies, untrue: U
                 message = f"{name} is disputed, but {home} has no alert about {copy.partner}"
                 findings.violated("alert-missing", copy.point_id, message)
         elif real is None:
-            if not _has_spare_authorization(copy, books):
+            if not _has_spare_authorization(audit_input, companies, copy, books):
                 message = f"{name} is invented, but is owed without a dispute"
                 findings.violated("untrue-bill-owed", copy.point_id, message, facts=[str(copy.document)])
         elif copy.currency != real.currency or copy.incl_minor > real.incl_minor:
@@ -69,11 +69,11 @@ def _in_force(books: Books) -> list[PartnerBillRow]:
     return [row for row in books.partner_bills if row.is_payable and row.incl_minor > 0 and row.id not in cancelled]
 
 
-def _has_spare_authorization(copy: PartnerBillRow, books: Books) -> bool:
+def _has_spare_authorization(audit_input: AuditInput, companies: Companies, copy: PartnerBillRow, books: Books) -> bool:
     """Whether an unused authorization could explain an invented bill.
 
     The home must owe nothing else for the bill's session, and no more bills at the bill's point than the home has
-    authorized.
+    authorized. A free cancellation deletes a reservation's authorization, which still counts if a bill had used it up.
     """
     owed = [
         other
@@ -81,7 +81,7 @@ def _has_spare_authorization(copy: PartnerBillRow, books: Books) -> bool:
         if (other.contract_id, other.point_id) == (copy.contract_id, copy.point_id) and not other.is_refused
     ]
     is_repeated = sum(other.booking_id == copy.booking_id for other in owed) > 1
-    of_same_kind = [other for other in owed if _is_fee(other) == _is_fee(copy) and not other.dispute]
+    of_same_kind = [other for other in owed if _is_fee(other) == _is_fee(copy)]
     authorizations = [
         authorization
         for authorization in books.authorizations
@@ -91,7 +91,15 @@ def _has_spare_authorization(copy: PartnerBillRow, books: Books) -> bool:
     if bill["place"]["station_id"] is None:
         authorizations = [authorization for authorization in authorizations if authorization.point_id is not None]
     is_in_time = any(bill["started_ms"] <= authorization.until_ms + _CLOCK_ERROR_MS for authorization in authorizations)
-    return is_in_time and not is_repeated and len(of_same_kind) <= len(authorizations)
+    driver_id = companies.revealed(copy.contract_id)
+    cancelled = {
+        row.id
+        for row in audit_input.reservations.values()
+        if (row.driver_id, row.point_id, row.status) == (driver_id, copy.point_id, "CANCELED")
+    }
+    spent = {(other.spent or "").partition(" ")[0] for other in of_same_kind}
+    given = {authorization.id for authorization in authorizations} | (spent & cancelled)
+    return is_in_time and not is_repeated and len(of_same_kind) <= len(given)
 
 
 def _is_fee(copy: PartnerBillRow) -> bool:

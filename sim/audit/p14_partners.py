@@ -21,7 +21,7 @@ from sim.audit.audit_input import AuditInput
 from sim.audit.bill_rows import BillRow, PartnerBillRow
 from sim.audit.companies import Companies
 from sim.audit.p14_lies import Untrue, check_untrue_copies, untrue_copies
-from sim.audit.run_metadata import RunMetadata
+from sim.audit.received import FILE, read_received
 from sim.audit.verdicts import Findings
 
 _ANYWHERE = "near"
@@ -30,6 +30,8 @@ _CARD_CHECK_MS = 1_800_000
 """Time after a card's check in which the card's charge may begin."""
 _CLOCK_TOLERANCE_MS = 3_600_000
 """Difference between two companies' clocks that a home must tolerate."""
+_LAG_NS = 30e9
+"""Allowed time between a record and a node's reading of its clock. A home asks the issuer for prices before it judges."""
 _IN_COPY = ("sequence", "month", "contract_id", "point_id", "credits", "currency", "incl_minor")
 
 _Problems = Iterator[tuple[str, str]]
@@ -107,7 +109,7 @@ def _is_accident(audit_input: AuditInput, companies: Companies, bill: BillRow, c
     Either a card's charge began on an earlier check after the home had ended the agreement. Or no price was confirmed, and
     the point has also published another. Or a wrong clock makes the bill look impossible.
     """
-    if is_by_wrong_clock(audit_input.metadata, bill, copy):
+    if is_by_wrong_clock(audit_input, bill, copy):
         return True
     if copy.is_refused:
         session = audit_input.sessions.get(bill.session_id or "")
@@ -122,13 +124,37 @@ def _is_accident(audit_input: AuditInput, companies: Companies, bill: BillRow, c
     return len(plain_prices) > 1
 
 
-def is_by_wrong_clock(metadata: RunMetadata, bill: BillRow, copy: PartnerBillRow) -> bool:
-    """Whether a recorded fault of a clock has dated a refused bill after the run, or has made a bill seem early to its home."""
+def is_by_wrong_clock(audit_input: AuditInput, bill: BillRow, copy: PartnerBillRow) -> bool:
+    """Whether a recorded fault of a clock explains a home's objection to a bill.
+
+    A refused bill must be dated after the run, by an issuer whose clock was that far ahead at an event of the booking. A
+    bill that seems early must have arrived while the home's clock was behind by more than the tolerance.
+    """
+    metadata = audit_input.metadata
     if copy.is_refused:
         ahead_ms = bill.started_ms - (metadata.civil_ms(metadata.end_ns) or 0)
-        return _CLOCK_TOLERANCE_MS < ahead_ms <= metadata.clock_error_ms(copy.partner)
+        events = audit_input.events_about(bill.point_id, bill.session_id or bill.reservation_id)
+        return any(
+            _CLOCK_TOLERANCE_MS
+            < ahead_ms
+            <= metadata.clock_error_range_ms(copy.partner, at_ns - _LAG_NS, at_ns + _LAG_NS)[1]
+            for at_ns in map(audit_input.clocks.written_ns, events)
+        )
+    home = copy.contract_id.partition("@")[2]
     seems_early = copy.dispute == "it has arrived before its booking's start"
-    return seems_early and metadata.clock_error_ms(copy.contract_id.partition("@")[2]) > _CLOCK_TOLERANCE_MS
+    return seems_early and any(
+        metadata.clock_error_range_ms(home, at_ns, at_ns + _LAG_NS)[0] < -_CLOCK_TOLERANCE_MS
+        for at_ns in _arrivals_ns(audit_input, home, copy)
+    )
+
+
+def _arrivals_ns(audit_input: AuditInput, home: str, copy: PartnerBillRow) -> Iterator[float]:
+    """Yield the times at which a reply has brought a bill to its home. No database has these times."""
+    # The copy's id begins with the bill's id as it was sent, which a restore may have changed.
+    mark = f'"bill":{{"id":"{copy.id.partition(" ")[0]}"'.encode()
+    for line in read_received(audit_input.history.path.with_name(FILE), is_whole=audit_input.metadata.ended):
+        if line.source == home.encode() and mark in line.text:
+            yield float(line.time_s) * 1e9
 
 
 def _wrong_rows(

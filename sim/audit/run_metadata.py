@@ -39,6 +39,10 @@ class Fault(_FaultTuple):
     """Largest error of the node's clock that the fault causes; only in the record of its beginning."""
     jump_s: float = 0.0
     """Size of a jump of the clock, with its sign; only in the record of its beginning."""
+    drift_s: float = 0.0
+    """Error that a drift of the clock has reached at the drift's end, with its sign; only in the record of its beginning."""
+    at_s: float | None = None
+    """The fault's time in the scenario, which tells the records of overlapping faults of one kind apart."""
     is_from_boot: bool = False
     """Whether the node has started with the wrong clock, and so has seen only the correction."""
     sides: Sequence[Sequence[str]] = ()
@@ -235,6 +239,17 @@ class RunMetadata:
         """Return how wrong the dates of a node's records may be. Only events have a true time."""
         return round(1000 * sum(fault.clock_error_s for fault in self.faults if fault.node == node_id))
 
+    def clock_error_range_ms(self, node_id: str, from_ns: float, until_ns: float) -> tuple[float, float]:
+        """Return the lowest and the highest error that a node's clock may have had during a period.
+
+        A negative error means that the clock was behind. The range includes 0, and a drift counts with its final error.
+        """
+        own = [fault for fault in self.faults if fault.node == node_id]
+        mended = {(fault.kind, fault.at_s) for fault in own if fault.state == "mended" and fault.time_ns < from_ns}
+        begun = [fault for fault in own if fault.is_from_boot or fault.time_ns <= until_ns]
+        errors_ms = [1000 * (fault.jump_s + fault.drift_s) for fault in begun if (fault.kind, fault.at_s) not in mended]
+        return sum(min(0, error_ms) for error_ms in errors_ms), sum(max(0, error_ms) for error_ms in errors_ms)
+
     def periods(self, node_id: str | None, kind: str) -> list[tuple[float, float]]:
         """Return the periods in which a node had faults whose kind begins with ``kind``."""
         own = [fault for fault in self.faults if fault.node == node_id and fault.kind.startswith(kind)]
@@ -375,10 +390,11 @@ def _fault(line: Json, value: Json) -> Fault:
     fault = Fault(line["index"], line["time_ns"], line["f"], _member(line, "node", str | None), value.get("state"))
     fault.cuts_only_broker = _cuts_only_broker(value)
     fault.sides = value.get("groups") or [value[end] for end in ("from", "to") if value.get(end)]
+    fault.at_s = value.get("at_s")
     if fault.state == "broken":
-        drift_s = _member(value, "ppm", Real, 0) / 1e6 * _member(value, "for_s", Real, 0)
+        fault.drift_s = _member(value, "ppm", Real, 0) / 1e6 * _member(value, "for_s", Real, 0)
         fault.jump_s = _member(value, "by_s", Real, 0)
-        fault.clock_error_s = abs(fault.jump_s) + abs(drift_s)
+        fault.clock_error_s = abs(fault.jump_s) + abs(fault.drift_s)
         fault.is_from_boot = value.get("from_boot") is True
     return fault
 
