@@ -60,7 +60,7 @@ class AdmittingHttpProtocol(LimitedHttpProtocol):
         reception = self.reception.current
         cycle: Any = self.cycle  # uvicorn has none before the first request
         is_serving = cycle is not None and not cycle.response_complete
-        if is_serving or reception is None or reception.admission.try_begin():
+        if is_serving or self.is_spare or reception is None or reception.admission.try_begin():
             LimitedHttpProtocol.data_received(self, data)
         elif self._in_head or self._in_body:
             self._wait_without_deadline(reception.admission, data)

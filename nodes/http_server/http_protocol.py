@@ -4,7 +4,7 @@
 """
 
 import asyncio
-from collections import Counter
+import logging
 from functools import partial
 from typing import Any, Self
 
@@ -13,65 +13,10 @@ from uvicorn.protocols.http.httptools_impl import HttpToolsProtocol
 
 from nodes.auth.rate_limits import address_name
 from nodes.config import Limits
-from nodes.http_server.forwarded import caller_of, is_trusted
+from nodes.http_server.connection_counter import ConnectionCounter, WebSocketCount
+from nodes.http_server.forwarded import FORWARDED_FOR, caller_of, is_trusted
 
-_STATIONS = "stations"
-"""The name under which accepted stations are counted, instead of by address."""
-
-
-class ConnectionCounter:
-    """Counts the connections of a server by source address, from the moment of acceptance."""
-
-    def __init__(self, limits: Limits) -> None:
-        self._limits = limits
-        self._by_address: Counter[str] = Counter()
-        self._all = 0
-
-    def add(self, peer: tuple[Any, ...] | None) -> tuple[str, bool]:
-        """Count a connection. Returns the name of the counter used, and whether the connection is within the limits."""
-        address = address_name(peer[0]) if peer else "unknown"
-        self._by_address[address] += 1
-        self._all += 1
-        limits = self._limits
-        fits = self._by_address[address] <= limits.connections_per_address_max
-        if not fits and peer:  # a proxy's connections are counted again for the callers of their requests
-            fits = is_trusted(peer[0], limits.trusted_proxies)
-        return address, fits and self._all <= limits.connections_max
-
-    def remove(self, address: str) -> None:
-        """Remove a connection."""
-        self._all -= 1
-        self._by_address[address] -= 1
-        if not self._by_address[address]:
-            del self._by_address[address]
-
-    def _rename(self, old: str, new: str) -> None:
-        self.remove(old)
-        self._all += 1
-        self._by_address[new] += 1
-
-
-class _WebSocketCount:
-    """Counts a WebSocket for the source address, except while an accepted station uses the WebSocket.
-
-    A node has few enough accepted stations.
-    """
-
-    def __init__(self, counter: ConnectionCounter, address: str) -> None:
-        self._counter = counter
-        self._address = address
-        self._name: str | None = address
-
-    def exempt(self, is_exempt: bool) -> None:
-        name = _STATIONS if is_exempt else self._address
-        if self._name is not None and self._name != name:
-            self._counter._rename(self._name, name)  # noqa: SLF001 - this module's own
-            self._name = name
-
-    def leave(self) -> None:
-        if self._name is not None:
-            self._counter.remove(self._name)
-            self._name = None
+_log = logging.getLogger(__name__)
 
 
 class CoalescingTransport(asyncio.Transport):
@@ -149,6 +94,14 @@ _TOO_LONG = _refusal("414 URI Too Long")
 _TOO_SLOW = _refusal("408 Request Timeout")
 _TOO_MANY = _refusal("503 Service Unavailable\r\nRetry-After: 1")
 _NO_TUNNELS = _refusal("400 Bad Request")
+_PROBE_PATHS = (b"/healthz", b"/readyz", b"/availablez", b"/v1/ping")
+"""The paths of health checks and of peers' pings, which pass the limits of connections."""
+SPARE_TIMEOUT_S = 2.0
+"""Time in which a connection over the limits must show that it is a probe."""
+
+
+def _is_probe(target: bytes) -> bool:
+    return target.partition(b"?")[0] in _PROBE_PATHS
 
 
 class LimitedHttpProtocol(HttpToolsProtocol):
@@ -162,6 +115,8 @@ class LimitedHttpProtocol(HttpToolsProtocol):
 
     limits = Limits()
     connection_counter: ConnectionCounter
+    _has_named_proxy = False
+    """Whether the server has logged that a proxy isn't trusted."""
 
     # Python reads attributes more slowly from an object that has over 29 outside of slots, and uvicorn's own are 29.
     __slots__ = (
@@ -176,12 +131,15 @@ class LimitedHttpProtocol(HttpToolsProtocol):
         "_send_held",
         "_unread",
         "address",
+        "is_spare",
     )
 
     def __init__(self, *arguments: Any, **options: Any) -> None:
         super().__init__(*arguments, **options)
         self.address: str | None = None
         """The name under which this connection is counted; None: not counted yet."""
+        self.is_spare = False
+        """Whether the connection is over the limits, and has yet to show that it is a probe."""
 
         self._proxy: str | None = None
         """The peer's address, if the peer is a trusted proxy."""
@@ -208,7 +166,7 @@ class LimitedHttpProtocol(HttpToolsProtocol):
     def connection_made(self, transport: asyncio.Transport) -> None:  # type: ignore[override] # as in uvicorn: a narrower type than BaseProtocol's
         """Wrap the transport to join writes, and count the connection.
 
-        Over the limit, the connection gets a 503 and is closed.
+        Over the limit, the connection gets a 503 and is closed, unless it may be a probe.
         """
         coalescing = CoalescingTransport(transport, self.loop)
         self._send_held = coalescing._send  # noqa: SLF001 - this module's own
@@ -216,10 +174,25 @@ class LimitedHttpProtocol(HttpToolsProtocol):
         self._awaited_s = self.loop.time()
         if self.limits.trusted_proxies and self.client and is_trusted(self.client[0], self.limits.trusted_proxies):
             self._proxy = self.client[0]
-        if self.address is None:
-            self.address, fits = self.connection_counter.add(transport.get_extra_info("peername"))
-            if not fits:
-                self._close(_TOO_MANY)
+        if self.address is None and not self.count(transport.get_extra_info("peername")):
+            self._close(_TOO_MANY)
+
+    def count(self, peer: tuple[Any, ...] | None) -> bool:
+        """Count the new connection, and return whether it is within the limits or has got a spare place."""
+        self.address, fits = self.connection_counter.add(peer)
+        if not fits:
+            self.address, self.is_spare = self.connection_counter.move_to_spare(self.address)
+        return fits or self.is_spare
+
+    def _let_probe_pass(self, data: bytes) -> None:
+        """Take the first bytes of a spare connection: serve a probe as the last request, and refuse anything else."""
+        self.is_spare = False
+        line, line_end, rest = data.partition(b"\r\n")
+        _, _, target = line.partition(b" HTTP/")[0].partition(b" ")
+        if line_end and _is_probe(target):
+            self.data_received(line + b"\r\nConnection: close\r\n" + rest)
+        else:
+            self._close(_TOO_MANY)
 
     def connection_lost(self, exc: Exception | None) -> None:
         """Remove the connection from the count, and let uvicorn clean up."""
@@ -234,6 +207,9 @@ class LimitedHttpProtocol(HttpToolsProtocol):
         Bytes count towards ``head_bytes_max`` only if the request is still incomplete afterwards; ``on_body`` subtracts
         the bytes of the body.
         """
+        if self.is_spare:
+            self._let_probe_pass(data)
+            return
         self._idle_s = None
         self._unset_keepalive_if_required()
         for begin in range(0, len(data), _PIECE_BYTES):
@@ -283,7 +259,7 @@ class LimitedHttpProtocol(HttpToolsProtocol):
         address = self.address
         self.address = None
         assert address is not None
-        count = _WebSocketCount(self.connection_counter, address)
+        count = WebSocketCount(self.connection_counter, address)
         protocol: Any = self.config.ws_protocol_class  # it takes more arguments than uvicorn's own
         self.ws_protocol_class = partial(  # type: ignore[assignment] # uvicorn calls it like the class
             protocol,
@@ -326,6 +302,8 @@ class LimitedHttpProtocol(HttpToolsProtocol):
             return
         if self._proxy is not None:
             self._count_for_caller(caller_of(self._proxy, self.headers, self.limits.trusted_proxies))
+        elif self.cycle is None and not self._has_named_proxy:
+            self._name_untrusted_proxy()
         self._framing_bytes = 0
         self._in_head = False
         self._in_body = True
@@ -335,13 +313,23 @@ class LimitedHttpProtocol(HttpToolsProtocol):
             # Trailers go to a list that nobody reads. They must not change the headers that authentication has read.
             self.headers = []
 
+    def _name_untrusted_proxy(self) -> None:
+        """Log what to set, if a connection's first request has come through a proxy."""
+        if self.client and any(name == FORWARDED_FOR for name, _ in self.headers):
+            type(self)._has_named_proxy = True  # noqa: SLF001 - each server has a class of its own
+            _log.warning(
+                "%s sends X-Forwarded-For, but is no trusted proxy, so all its callers share the limits of one address. "
+                "If it is your proxy, name it or its network in --trusted-proxy (in the Helm chart: trustedProxies)",
+                self.client[0],
+            )
+
     def _count_for_caller(self, caller: str) -> None:
         """Attribute the request, and the proxy's connection until the next request, to the address ``caller``."""
         self.scope["client"] = caller, 0
         if not self._is_pooled:
             cycle: Any = self.cycle  # uvicorn has none before the first request
             self._is_pooled = cycle is not None and self.address != address_name(caller)
-        if not self._count_for(caller):
+        if not self._count_for(caller) and not _is_probe(self.url):
             self._close(_TOO_MANY)
 
     def _count_for(self, host: str) -> bool:
@@ -391,7 +379,9 @@ class LimitedHttpProtocol(HttpToolsProtocol):
         """
         if self._awaited_s is not None and not self.flow.read_paused and not self.transport.is_closing():
             timeout_s = self.limits.body_timeout_s if self._in_body else self.limits.head_timeout_s
-            if now_s - self._awaited_s > timeout_s:
+            if self.is_spare and now_s - self._awaited_s > SPARE_TIMEOUT_S:
+                self._close(_TOO_MANY)
+            elif now_s - self._awaited_s > timeout_s:
                 # Browsers open connections in advance; one on which no request has begun is closed without a response.
                 self._close(_TOO_SLOW if self._in_head or self._in_body else b"")
         if self._idle_s is not None and now_s - self._idle_s > self.config.timeout_keep_alive:

@@ -10,7 +10,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-from nodes.http_server.http_protocol import LimitedHttpProtocol
+from nodes.http_server.http_protocol import SPARE_TIMEOUT_S, LimitedHttpProtocol
 from nodes.http_server.listener import Listener
 
 _log = logging.getLogger(__name__)
@@ -30,7 +30,7 @@ def mutual_tls_context(tls: tuple[Path, Path], authorities: Path, password: str 
 class TlsListener(Listener):
     """Accepts connections, performs the handshake within ``head_timeout_s`` and then starts the HTTP protocol.
 
-    Connections over the limit are closed before the handshake.
+    Connections over the limit are closed before the handshake, unless they get a spare place for probes.
     """
 
     def __init__(
@@ -47,11 +47,12 @@ class TlsListener(Listener):
 
     async def _connect(self, connection: socket.socket, peer: tuple[Any, ...], /) -> None:
         http = self._make_http()
-        http.address, fits = http.connection_counter.add(peer)
+        fits = http.count(peer)
+        timeout_s = SPARE_TIMEOUT_S if http.is_spare else http.limits.head_timeout_s
         try:
             if fits:
                 await self._loop.connect_accepted_socket(
-                    lambda: http, connection, ssl=self.context, ssl_handshake_timeout=http.limits.head_timeout_s
+                    lambda: http, connection, ssl=self.context, ssl_handshake_timeout=timeout_s
                 )
         except ssl.SSLCertVerificationError as error:
             _log.info("the client certificate of %s is refused: %s", http.address, error.verify_message)

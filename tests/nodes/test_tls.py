@@ -131,7 +131,7 @@ async def test_the_web_client_is_served_over_https(tmp_path: Path, certificates:
 
 @pytest.mark.slow
 async def test_silent_connections_count_before_their_handshake_and_lose_their_place(
-    tmp_path: Path, certificates: Path
+    tmp_path: Path, certificates: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Each holds a file of the node's: one address has no more of them than of others, and has each for the time of a head."""
     server1 = certificates / "server1"
@@ -144,6 +144,10 @@ async def test_silent_connections_count_before_their_handshake_and_lose_their_pl
             return await asyncio.open_connection("127.0.0.1", port, local_addr=("127.0.0.9", 0))
 
         silent = [await connect() for _ in range(8)]
+        async with aiohttp.ClientSession(connector=aiohttp.TCPConnector(local_addr=("127.0.0.9", 0))) as http:
+            async with http.get(f"https://localhost:{port}/healthz", ssl=trusting) as response:
+                assert response.status == 200
+        monkeypatch.setattr("nodes.http_server.tls_listener.SPARE_TIMEOUT_S", 0.01)
         count_request, writer = await connect()
         async with asyncio.timeout(2.5):  # at once, and not when its handshake has taken too long
             with suppress(ConnectionResetError):

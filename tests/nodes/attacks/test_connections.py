@@ -185,18 +185,20 @@ async def test_one_address_does_not_take_all_connections(patient: NodesWithKeys)
     """P10: over the bound it is 503 at once; others get in, and so does this one when it has let go."""
     held = [await connect(patient, "127.0.0.9") for _ in range(LIMITS.connections_per_address_max)]
     reader, writer = await connect(patient, "127.0.0.9")
+    writer.write(b"GET /v1/points HTTP/1.1\r\nHost: x\r\n\r\n")
     assert (await rest(reader)).startswith(b"HTTP/1.1 503")
     writer.close()
+    assert (await patient.guest().get("/v1/points")).status == 401
     assert (await patient.guest().get("/healthz")).status == 200
     for _, each in held:
         each.close()
     async with asyncio.timeout(SLACK_S):
         while True:
             reader, writer = await connect(patient, "127.0.0.9")
-            writer.write(b"GET /healthz HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n")
+            writer.write(b"GET /v1/points HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n")
             said = await rest(reader)
             writer.close()
-            if said.startswith(b"HTTP/1.1 200"):
+            if said.startswith(b"HTTP/1.1 401"):
                 break
             await asyncio.sleep(0.05)
 

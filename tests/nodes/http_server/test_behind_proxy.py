@@ -11,6 +11,7 @@ from pathlib import Path
 import pytest
 
 from nodes.config import Limits
+from nodes.http_server import connection_counter, http_protocol
 from nodes.http_server.forwarded import parse_proxies
 from nodes.util.process import allow_connections
 from nodes.util.tasks import end
@@ -48,10 +49,19 @@ class Servers:
         body = {"registration": "ACCEPTED", **more}
         assert (await self._net.caller("operator", "root").send("PUT", f"/v1/stations/{name}", body)).status < 300
 
-    async def get(self, path: str, *lines: str, host: str = HOST) -> int:
+    async def connect(self, host: str = HOST) -> tuple[asyncio.StreamReader, asyncio.StreamWriter]:
         port = int(self.url.rpartition(":")[2])
         reader, writer = await asyncio.open_connection("127.0.0.1", port, local_addr=(host, 0))
         self._clients.callback(writer.close)
+        return reader, writer
+
+    async def all_answers(self, requests: bytes) -> bytes:
+        reader, writer = await self.connect()
+        writer.write(requests)
+        return await reader.read()
+
+    async def get(self, path: str, *lines: str, host: str = HOST) -> int:
+        reader, writer = await self.connect(host)
         writer.write("\r\n".join([f"GET {path} HTTP/1.1", "Host: localhost", *lines, "", ""]).encode())
         try:
             return int((await reader.readline()).split()[1])
@@ -80,9 +90,45 @@ async def test_only_accepted_stations_do_not_count_for_their_address(servers: Se
     for n in range(6):
         await servers.accept(f"CP{n}")
         assert await servers.station(f"CP{n}") == 101
-    assert await servers.get("/readyz") == 200
+    assert await servers.get("/v1/points") == 401
     assert [await servers.station(f"STRANGER{n}") for n in range(3)] == [101, 101, 503]
-    assert await servers.get("/readyz", host="127.0.0.8") == 200
+    assert await servers.get("/v1/points", host="127.0.0.8") == 401
+
+
+@WAYS
+async def test_only_probes_pass_the_limit_of_an_address(servers: Servers, limits, web) -> None:
+    await servers.start(limits, web)
+    assert [await servers.station(f"STRANGER{n}") for n in range(4)] == [101, 101, 101, 503]
+    assert [await servers.get(path) for path in ("/healthz", "/readyz?a=b", "/v1/points", "/v1/points?/healthz")] == [
+        200, 200, 503, 503,
+    ]  # fmt: skip
+    assert await servers.station("healthz") == 503
+    answers = await servers.all_answers(
+        b"GET /healthz HTTP/1.1\r\nHost: a\r\n\r\nGET /docs HTTP/1.1\r\nHost: a\r\n\r\n"
+    )
+    assert (answers.count(b"HTTP/1.1 "), answers[9:12]) == (1, b"200")
+
+
+async def test_silent_connections_hold_the_spare_places_only_for_a_moment(servers: Servers, monkeypatch) -> None:
+    monkeypatch.setattr(connection_counter, "_SPARE_MAX", 1)
+    await servers.start(LIMITS)
+    assert [await servers.station(f"STRANGER{n}") for n in range(3)] == [101] * 3
+    monkeypatch.setattr(http_protocol, "SPARE_TIMEOUT_S", 300)
+    silent, _ = await servers.connect()
+    assert await servers.get("/healthz") == 503
+    monkeypatch.setattr(http_protocol, "SPARE_TIMEOUT_S", 0)
+    assert (await silent.read())[9:12] == b"503"
+    monkeypatch.setattr(http_protocol, "SPARE_TIMEOUT_S", 300)
+    assert await servers.get("/healthz") == 200
+
+
+@pytest.mark.parametrize(("limits", "hints"), [(LIMITS, 1), (TRUSTING, 0)])
+async def test_an_untrusted_proxy_is_named_once(servers: Servers, limits, hints, caplog) -> None:
+    await servers.start(limits)
+    await servers.get("/healthz")
+    for _ in range(2):
+        await servers.get("/healthz", "X-Forwarded-For: 192.0.2.1", host="127.0.0.1")
+    assert caplog.text.count("127.0.0.1 sends X-Forwarded-For") == caplog.text.count("--trusted-proxy") == hints
 
 
 @WAYS
@@ -101,7 +147,7 @@ async def test_a_station_that_is_accepted_later_stops_counting(servers: Servers,
     assert [await servers.station(f"CP{n}") for n in range(3)] == [101] * 3
     await servers.accept("CP0")
     async with asyncio.timeout(30):
-        while await servers.get("/readyz") != 200:
+        while await servers.get("/v1/points") == 503:
             await asyncio.sleep(0.1)
 
 
@@ -110,6 +156,7 @@ async def test_a_trusted_proxys_connections_and_requests_count_for_their_callers
     for caller in ("192.0.2.1", "192.0.2.2"):
         statuses = [await servers.get("/v1/points", f"X-Forwarded-For: {caller}", host="127.0.0.1") for _ in range(4)]
         assert statuses == [401, 401, 429, 503]
+        assert await servers.get("/healthz", f"X-Forwarded-For: {caller}", host="127.0.0.1") == 200
 
 
 @pytest.mark.parametrize(

@@ -11,6 +11,8 @@ from pathlib import Path
 import aiohttp
 import pytest
 
+from bench import proxies
+from nodes.config import Limits
 from nodes.http_server.uvicorn_server import listen
 from sim.worlds.process import free_port
 from tests import refusing
@@ -69,6 +71,25 @@ async def test_the_shipped_haproxy_keeps_the_names_of_the_handshake_on_ipv4_and_
             names = {line.partition(b":")[0] for line in (await reader.readuntil(b"\r\n\r\n")).splitlines()}
             writer.close()
             assert {b"Upgrade", b"Connection", b"Sec-WebSocket-Accept", b"Sec-WebSocket-Protocol"} <= names
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("way", ["haproxy", "nginx"])
+async def test_a_shipped_proxy_tells_the_node_that_a_caller_has_left(tmp_path: Path, way: str) -> None:
+    if proxies.program_of(way) is None:
+        pytest.skip(f"{way} is not installed")
+    path = b"/charging/v1/events" if way == "nginx" else b"/v1/events"
+    async with running_node(tmp_path, limits=Limits(streams_max=1)) as client:
+        with getattr(proxies, way)(int(client.url.rpartition(":")[2]), 50) as proxy:
+            accepted = 0
+            async with asyncio.timeout(12):  # the stream's own ping comes after 15 s
+                while accepted < 3:
+                    reader, writer = await asyncio.open_connection("127.0.0.1", proxy.port)
+                    writer.write(b"GET %s HTTP/1.1\r\nHost: localhost\r\n\r\n" % path)
+                    accepted += b" 200 " in await reader.read(65_536)
+                    writer.write_eof()  # unlike a close with unread bytes, this sends no reset
+                    await reader.read()
+                    writer.close()
 
 
 @pytest.mark.parametrize("has_ipv6", [True, False])
