@@ -27,6 +27,11 @@ _PATTERNS = (
     (re.compile(r"gb.?t.*\bdc\b"), Connector.GBT_DC),
     (re.compile(r"gb.?t.*\bac\b"), Connector.GBT_AC),
 )  # fmt: skip
+OTHER_SOCKET = re.compile(
+    r"schuko|schutzkontakt|haushalt|steckdose|household|domesti|tomada|wall (outlet|socket)|3.pin|nema|\bcee|60309|bs.?1363|typ[eo]? ?[e-gj-n]\b",
+    re.IGNORECASE,
+)
+"""Matches household and industrial sockets, which points can't have."""
 FASTEST_FIRST = (
     Connector.MCS,
     Connector.IEC_62196_T2_COMBO,

@@ -13,10 +13,11 @@ from nodes.domain.amounts import minor_digits
 from nodes.domain.fields import MAX_POWER_W
 from nodes.domain.ids import slug_from
 from nodes.domain.point import Connector
-from nodes.points.columns import SYMBOLS, Column
+from nodes.points.columns import Column, currency_code, written_price
 from nodes.points.context import UNUSABLE, Context
 from nodes.points.draft import Draft, exact
 from nodes.points.free_text import (
+    OTHER_SOCKET,
     Price,
     combo_at,
     connectors_in,
@@ -24,7 +25,6 @@ from nodes.points.free_text import (
     degrees_mark,
     is_no_value,
     power_in,
-    price_in,
     read_amount,
 )
 from nodes.points.stations import Plug, Station, drafts_of
@@ -108,10 +108,6 @@ _NATIVE = {
 }
 
 
-_SOCKET = re.compile(
-    r"schuko|schutzkontakt|haushalt|steckdose|household|domesti|tomada|wall (outlet|socket)|3.pin|nema|\bcee|60309|bs.?1363|typ[eo]? ?[e-gj-n]\b",
-    re.IGNORECASE,
-)
 _AMOUNT = re.compile(r"[\d.,' ]+")
 
 
@@ -160,7 +156,7 @@ class _Reader:
     def is_household_socket(self, row: Row) -> bool:
         """Whether a row names a household or industrial socket, and no connector that points can have."""
         text = self._text(row, "connector")
-        return _SOCKET.search(text) is not None and not connectors_in(text)
+        return OTHER_SOCKET.search(text) is not None and not connectors_in(text)
 
     def station(self, row: Row) -> Station:
         self._faulty = set[str]()
@@ -302,15 +298,15 @@ class _Reader:
     def _currency(self, row: Row) -> str | None:
         """Return the currency of a row's price: the row's own, the column's, or the only currency in other rows."""
         price = self._columns.get("price")
-        return _code(self._text(row, "currency")) or (price and price.currency) or self._usual_currency
+        return currency_code(self._text(row, "currency")) or (price and price.currency) or self._usual_currency
 
     def _only_currency(self) -> str | None:
         """Return the currency that rows name; None if there is none, or several."""
         named = set[str]()
         if (column := self._columns.get("currency")) is not None:
-            named.update(_code(text) for text in self._table.column(column.index) if not is_no_value(text))
+            named.update(currency_code(text) for text in self._table.column(column.index) if not is_no_value(text))
         if (column := self._columns.get("price")) is not None:
-            prices = (_written_price(text) for text in self._table.column(column.index) if not _AMOUNT.fullmatch(text))
+            prices = (written_price(text) for text in self._table.column(column.index) if not _AMOUNT.fullmatch(text))
             named.update(price.currency for price in prices if price is not None and price.currency)
         return named.pop() if len(named) == 1 else None
 
@@ -325,7 +321,7 @@ class _Reader:
                 return None
             digits = minor_digits(currency or self._default_currency) if self._columns["price"].is_minor else 0
             price = Price(exact(amount) / 10**digits, currency)
-        elif (written := _written_price(text)) is not None:
+        elif (written := written_price(text)) is not None:
             price = written
         else:
             self._fault(row, "price", f"expected a price per kWh such as 0.39, found {found(text)}")
@@ -336,13 +332,3 @@ class _Reader:
 def _is_unknown(name: str, text: str) -> bool:
     """Whether a field's cell stands for no value. Any text is a good name or address."""
     return name not in ("id", "name", "address") and is_no_value(text)
-
-
-def _code(text: str) -> str:
-    """Return the code of the currency in a cell, which may hold its sign."""
-    return SYMBOLS.get(text.upper(), text.upper())
-
-
-def _written_price(text: str) -> Price | None:
-    """Return the price in a cell with more than a number, such as ``0,39 €`` or ``free``."""
-    return price_in(text) or price_in(f"{text}/kWh")

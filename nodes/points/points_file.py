@@ -2,6 +2,7 @@
 
 import hashlib
 import os
+import re
 from collections.abc import Iterable, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
@@ -18,6 +19,7 @@ from nodes.documents.validation import split_field
 from nodes.domain.amounts import NO_CURRENCY
 from nodes.domain.fields import MAX_NAME_CHARS
 from nodes.domain.point import Connector, PointSpec
+from nodes.points.columns import is_required, option_of
 from nodes.points.context import UNUSABLE, Context
 from nodes.points.draft import DEFAULTS_KEY, USUAL_POWER_W_MIN, Draft, connector_from, defaults_of
 from nodes.points.geojson import FEATURES_KEY, read_geojson
@@ -39,6 +41,7 @@ from nodes.util.names import named
 MAX_POINTS = 20_000  # twice what a node was measured with
 _COLUMNS_ADVICE = "name the columns in another points file: {{file: {file}, columns: {{name: …, power_kw: …}}}}"
 _SKIP_ADVICE = "another points file can leave such rows out: {{file: {file}, invalid_rows: skip}}"
+_LIST_INDEX = re.compile(r"\[\d+]")
 DIGEST_CHARS = 16  # 64 bits: among 20,000 entries, one mistaken match in 10^11 files
 
 
@@ -142,8 +145,10 @@ def _read(source: Source, context: Context) -> PointsFile:
     entries = _entries(drafts, tariffs, problems, context)
     catalog = tariffs.finish()
     problems += _duplicates(drafts)
-    _add_way_on(problems, document, kind, has_valid_entries=bool(entries))
+    _add_way_on(problems, source, kind, has_valid_entries=bool(entries))
     problems += _lacking_problems(lacking)
+    if problems and (lacking or not drafts):  # an ignored column may be why a field is missing
+        problems += (document.problem((), note) for note in source.column_notes)
     company = _company(own, problems)
     if problems:
         raise DocumentError(problems)
@@ -156,14 +161,15 @@ def _read(source: Source, context: Context) -> PointsFile:
         _price_warning(entries),
     )
     of_table = document.table.warnings if isinstance(document, TableDocument) else ()
-    warnings = [*of_table, *context.notes.texts(), *(warning for warning in unusual if warning)]
+    warnings = [*of_table, *source.column_notes, *context.notes.texts(), *(warning for warning in unusual if warning)]
     has_sites = own is not None and isinstance(own.data, dict) and SITES_KEY in own.data
     sites = read_sites(own, tariffs.sites, {entry.slug for entry in entries}, warnings) if own and has_sites else []
     return PointsFile(entries, kind, warnings, source.column_names(), source.ignored_columns(), sites, catalog, company)
 
 
-def _add_way_on(problems: list[Problem], document: Document, kind: str, *, has_valid_entries: bool) -> None:
+def _add_way_on(problems: list[Problem], source: Source, kind: str, *, has_valid_entries: bool) -> None:
     """Add advice to the first problem of a table, of GeoJSON or of a JSON list, for users who can't edit the file."""
+    document = source.document
     first = min((problem for problem in problems if problem.file == document.path), default=None)
     if first is None:
         return
@@ -176,7 +182,18 @@ def _add_way_on(problems: list[Problem], document: Document, kind: str, *, has_v
     else:
         return
     message = f"{first.message}; {advice.format(file=FilePath(document.path).name)}"
-    problems[problems.index(first)] = replace(first, message=message)
+    problems[problems.index(first)] = replace(first, message=message + _null_advice(source, first))
+
+
+def _null_advice(source: Source, problem: Problem) -> str:
+    """Return the advice to ignore a problem's column, if the column is guessed and optional; else an empty text."""
+    for name, column in source.columns.items():
+        # In JSON, the paths of a column's cells differ in the index of the row.
+        first_cell = source.document.problem((1, column.index), "")
+        is_in_column = _LIST_INDEX.sub("", first_cell.path) == _LIST_INDEX.sub("", problem.path)
+        if is_in_column and column.is_guessed and not is_required(name, source.columns):
+            return f", or ignore the column with columns: {{{option_of(name)}: null}}"
+    return ""
 
 
 def _table_advice(document: Document) -> str:

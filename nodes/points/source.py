@@ -1,6 +1,7 @@
 """Opens a points file: YAML, JSON, a table, or a small YAML file that names another file and adds to it."""
 
 import os
+from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 from pathlib import Path as FilePath
 from typing import Annotated, Literal
@@ -14,7 +15,7 @@ from nodes.documents.tables import Table, read_content, read_table
 from nodes.documents.validation import value_at
 from nodes.documents.workbooks import is_workbook
 from nodes.point_search.places import Near
-from nodes.points.columns import Column, columns_of, fields_of
+from nodes.points.columns import Column, columns_of, fields_of, is_required
 from nodes.points.draft import defaults_of
 from nodes.points.geojson import FEATURES_KEY, PLACE_COLUMNS, with_feature_columns
 from nodes.points.ocpi import is_location
@@ -61,8 +62,8 @@ class SourceModel(_Strict):
     """The sheet to read, in a workbook with several tables of points."""
     defaults: dict[str, object] = {}
     near: NearModel | None = None
-    columns: dict[Option, str] = {}
-    """The column's name for each field whose column isn't recognised automatically."""
+    columns: dict[Option, str | None] = {}
+    """The column's name for each field whose column isn't recognised automatically; None if there is no column."""
     invalid_rows: Literal["error", "skip"] = "error"
     """Whether a table's invalid rows are errors, or are left out with a warning."""
     sites: list[object] = []
@@ -85,6 +86,8 @@ class Source:
     register: Register | None = None
     """The public register that the table comes from, if any."""
     skips_invalid_rows: bool = False
+    column_notes: list[str] = field(default_factory=list)
+    """A note for each guessed column that is ignored because no cell is usable."""
 
     def defaults(self, problems: list[Problem]) -> dict[str, Plain]:
         """Return the defaults that the naming file adds."""
@@ -133,16 +136,24 @@ def open_points_file(path: str | os.PathLike[str]) -> Source:
     if isinstance(table, JsonTable):
         if table.at == (FEATURES_KEY,):
             table = with_feature_columns(table)
-            columns = columns if "coordinates" in columns else PLACE_COLUMNS | columns
-        table = table.with_nested(columns.values())
-    return replace(_table(TableDocument(table, document), document, near, columns), skips_invalid_rows=skips)
+            columns = columns if columns.get("coordinates") else PLACE_COLUMNS | columns
+        table = table.with_nested(filter(None, columns.values()))
+    source = _table(TableDocument(table, document), document, near, columns)
+    for option, header in columns.items():
+        if header is None and is_required(option, source.columns):
+            message = f"expected a column's name, found null; {option} is required, as no other column replaces it"
+            raise document.error(("columns", option), message)
+    return replace(source, skips_invalid_rows=skips)
 
 
-def _table(document: TableDocument, adds: Document | None, near: Near | None, columns: dict[str, str]) -> Source:
+def _table(
+    document: TableDocument, adds: Document | None, near: Near | None, columns: Mapping[str, str | None]
+) -> Source:
     register = None if columns else register_of(document.table)
     if register is not None:
         return Source(TableDocument(document.table.without_broken_rows(), adds), adds, near, register=register)
-    return Source(document, adds, near, columns_of(document.table, columns))
+    notes: list[str] = []
+    return Source(document, adds, near, columns_of(document.table, columns, notes), column_notes=notes)
 
 
 def _open(name: str) -> Document:

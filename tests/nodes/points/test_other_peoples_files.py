@@ -48,8 +48,8 @@ def test_cells_without_a_value_take_the_defaults_and_are_counted(read, word):
 
 
 def test_invalid_rows_are_refused_until_they_are_skipped(read):
-    table = f"{HEADER}a,1,2,Magnet,,,,\nb,1,2,,,,,\nc,4140562,2,,,,,\n"
-    with pytest.raises(DocumentError, match=r"found 'Magnet'; .*\{file: a.csv, invalid_rows: skip}\n.*at most 90"):
+    table = f"{HEADER}a,1,2,Magnet,,,,\nb,1,2,CCS2,,,,\nc,4140562,2,,,,,\n"
+    with pytest.raises(DocumentError, match=r"found 'Magnet'; .*\{file: a.csv, invalid_rows: skip}.*\n.*at most 90"):
         read("a.csv", table)
     file = read("a.csv", table, invalid_rows="skip")
     assert facts(file) == [("b", 11_000, 1, 2)]
@@ -71,7 +71,13 @@ def test_the_mapping_of_columns_serves_properties(read, geometry):
 
 def test_a_fault_in_a_property_has_its_place(read):
     with pytest.raises(DocumentError, match=r"a.geojson:1:\d\d\d: features\[0\].Stecker: expected a connector"):
-        read("a.geojson", features(ROWS[0] | {"Stecker": "blue"}), columns={"name": "Standort"})
+        read("a.geojson", features(ROWS[0] | {"Stecker": "blue"}), columns={"connector": "Stecker"})
+
+
+def test_null_ignores_a_property(read):
+    content = features({"name": "Quay", "connector": "CCS2"})
+    (entry,) = read("a.geojson", content, columns={"connector": None, "coordinates": None}).entries
+    assert (entry.spec.connector, entry.spec.location.lat) == ("IEC_62196_T2", 48.1)
 
 
 def test_the_only_list_of_a_json_file_is_a_table(read):
@@ -93,7 +99,7 @@ def test_a_quantity_is_never_changed_in_silence(read):
         "rows with the quantity 0 are left out (line 3)",
     ]
     with pytest.raises(DocumentError, match=r"expected a whole number from 0, found '2\.5'"):
-        read("a.csv", f"{HEADER}a,1,2,,,,,2.5\n")
+        read("a.csv", f"{HEADER}a,1,2,,,,,2.5\nb,1,2,,,,,2\n")
 
 
 def test_a_features_quantity_is_not_ignored_in_silence(read):
@@ -115,7 +121,7 @@ def test_hemispheres_tell_the_order_of_coordinates(read, place):
 def test_an_exponent_is_never_taken_for_the_power(read):
     assert facts(read("a.csv", "id,lat,lon,power\na,1,2,1.5e+02 kW\n")) == [("a", 150_000, 1, 2)]
     with pytest.raises(DocumentError, match=r"found '1e\+05 W'"):
-        read("a.csv", "id,lat,lon,power\na,1,2,1e+05 W\n")
+        read("a.csv", "id,lat,lon,power\na,1,2,1e+05 W\nb,1,2,22 kW\n")
 
 
 def test_stations_of_openstreetmap_without_ids_are_named_by_their_places(read):

@@ -84,7 +84,7 @@ def test_columns_are_recognised_by_their_usual_names(folder: Path) -> None:
 def test_names_of_columns_are_recognised_by_their_words(folder: Path, field: str | None, headers: str) -> None:
     """In any order of words and spelling; other charges are no price per kWh."""
     for header in headers.split("|"):
-        (folder / "p.csv").write_text(f"{header},remarks\na,b\n", encoding="utf-8")
+        (folder / "p.csv").write_text(f"{header},remarks\n,b\n", encoding="utf-8")
         assert list(columns_of(read_table(folder / "p.csv"), {})) == ([] if field is None else [field]), header
 
 
@@ -119,7 +119,8 @@ def test_a_power_that_the_connector_cannot_have_is_named(folder: Path) -> None:
     ("content", "message"),
     [
         ("id,lat,lon,power,plug\na,1.5,2.5,22,Type 2\nb,1.5,2.5,7400,Type 2\n", "p.csv:1:4: power: 22 and 7400 can't be in one unit; name it in the header, power_kw or power_w"),
-        ("id,lat,lon,kw,plug\na,1.5,2.5,22,AC\n", "p.csv:2:5: plug: expected a connector such as Type 2 or CCS2, found 'AC'"),
+        ("id,lat,lon,kw,plug\na,1.5,2.5,22,AC\nb,1,2,22,CCS2\n", ("p.csv:2:5: plug: expected a connector such as Type 2 or CCS2, found 'AC'; "
+        "another points file can leave such rows out: {file: p.csv, invalid_rows: skip}, or ignore the column with columns: {connector: null}")),
         ("id,lat,lon,power_kw,plug\na,1.5,2.5,22000,CCS2\n", "p.csv:2:4: power_kw: expected kilowatts, found 22000; a column of watts is named power_w"),
         ("id,gps,kw,plug\na,here,22,CCS2\n", "p.csv:2:2: gps: expected latitude and longitude such as 48.137, 11.575, found 'here'"),
         ("id,lat,lon,kw,plug\na,91.5,2.5,22,CCS2\n", "p.csv:2:2: lat: expected at most 90, found 91.5"),
@@ -140,7 +141,8 @@ def test_absurd_amounts_are_errors(folder: Path) -> None:
         cells = {"id": "a", "lat": "1", "lon": "2", "kw": "3", "plug": "CCS2", "price": "1", "quantity": "1"} | {
             header: "9" * 400
         }
-        assert "expected a smaller number" in problem(folder, ",".join(cells) + "\n" + ",".join(cells.values()) + "\n")
+        rows = [",".join(cells), ",".join(cells.values()), "b,1,2,3,CCS2,1,1"]
+        assert "expected a smaller number" in problem(folder, "\n".join(rows))
 
 
 def test_points_without_ids_are_named_by_their_site(folder: Path) -> None:
