@@ -2,6 +2,7 @@
 
 import re
 import sys
+from dataclasses import replace
 from itertools import islice
 from json import loads
 from pathlib import Path
@@ -13,6 +14,7 @@ from sim.cli.terminal import BadOption, console, say
 from sim.wording import numeral
 
 if TYPE_CHECKING:
+    from nodes.documents import Problem
     from nodes.documents.tables import Table
 
 _Kind: TypeAlias = Literal["scenario", "points", "sessions", "series"]
@@ -48,6 +50,7 @@ _TIMETABLE_ADVICE = (
     "this looks like a timetable; name it in a site's own_vehicles.duties, and check the scenario with 'recarga validate'. "
     "If it has charging sessions instead:"
 )
+_KIND_ADVICE = "if the file holds something else, say what with --as points or --as sessions"
 _ROWS_COMPARED = 20
 _ROWS = 10
 """Number of a file's rows that are printed."""
@@ -102,9 +105,29 @@ def _show_table(path: Path, kind: _Kind, changes: list[str], *, json: bool) -> N
     except DocumentError as error:
         if _is_timetable(path):
             raise BadOption(f"{path}: {_TIMETABLE_ADVICE}\n{error}") from None
-        if not reads_as_series(path):
+        if reads_as_series(path):
+            show_series(path, changes, json=json)
+            return
+        first, *others = error.problems
+        if changes or not _lacks_columns(path, kind, first):
             raise
-        show_series(path, changes, json=json)
+        raise DocumentError([replace(first, message=f"{first.message}; {_KIND_ADVICE}"), *others]) from None
+
+
+def _lacks_columns(path: Path, kind: _Kind, problem: "Problem") -> bool:
+    """Whether a table was refused for want of the columns of its guessed kind, so that the guess may be wrong."""
+    from nodes.documents import DocumentError
+    from nodes.documents.table_json import read_records
+    from sim.recordings.session_columns import has_sessions
+    from sim.scenario.schema import ReplayColumns
+
+    try:
+        table = read_records(str(path))
+    except DocumentError:
+        return False
+    if kind == "sessions":
+        return not has_sessions(table, ReplayColumns())
+    return problem == table.problem(table.header_line, None, problem.message)
 
 
 def _is_timetable(path: Path) -> bool:
@@ -208,6 +231,8 @@ def _kind_of_rows(table: "Table") -> _Kind:
     if has_sessions(table, ReplayColumns()):
         return "sessions"
     if register_of(table) is not None or {"evses", "AddressInfo", "addressInfo"} & set(table.header):
+        return "points"
+    if has_places(table) and not has_arrivals(table):
         return "points"
     rows = [row.cells for row in islice(table.rows(), _ROWS_COMPARED)]
     describes_points = has_places(table) or {"power", "connector"} <= fields_of(table.header)

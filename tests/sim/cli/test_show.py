@@ -137,7 +137,6 @@ def test_points_with_a_name_or_a_time_are_points(tmp_path: Path, name: str, cont
     ("name", "content"),
     [
         ("s.csv", "Paal;Connector;Van;Tot;Price\na;1;2.3.2026 8:00;2.3.2026 9:00;3\n"),
-        ("s.csv", "Paal;lat;lon;Van;Tot;Geladen (kWh)\na;52,1;4,3;2.3.2026 8:00;2.3.2026 9:00;3\n"),
         ("s.json", '[{"paal": "a", "van": "2026-03-02T08:00Z", "tot": "2026-03-02T09:00Z", "geladen": 3}]'),
     ],
 )
@@ -167,3 +166,26 @@ def test_the_advice_for_sessions_without_stations_survives_a_long_header_and_wor
     shown = recarga("show", file, "--set", "fleet.replay.site=Garage").out
     (tmp_path / "day.yaml").write_text(shown.partition("busiest day:")[2])
     assert recarga("validate", tmp_path / "day.yaml").code == 0
+
+
+@pytest.mark.parametrize(
+    "content",
+    [
+        "ID,DateCreated,Place.Latitude,Place.Longitude\n11,2025-02-03T10:00:00Z,38.7,-9.1\n",
+        "Paal;lat;lon;Van;Tot;Geladen (kWh)\na;52,1;4,3;2.3.2026 8:00;2.3.2026 9:00;3\n",
+    ],
+)
+def test_an_unclear_table_gets_advice_for_both_kinds_until_the_user_names_one(tmp_path, content):
+    file = tmp_path / "t.csv"
+    file.write_text(content)
+    assert "--as points or --as sessions" in recarga("show", file).err
+    assert "found no column for" in recarga("show", file, "--as", "points").err
+    assert "fleet.replay.columns.arrival" in recarga("show", file, "--as", "sessions").err
+    for options in (("--as", "points"), ("--as", "sessions"), ZONE):
+        assert "--as" not in recarga("show", file, *options).err
+
+
+def test_a_table_with_coordinates_and_without_arrivals_has_points(tmp_path):
+    file = tmp_path / "places.csv"
+    file.write_text("id,lat,lon,kW,plug,updated,Energy (kWh)\nquay,38.7,-9.1,22,Type 2,2026-03-01 08:00,5120\n")
+    assert len(recarga("show", file, "--json").events[0]["points"]) == 1
