@@ -9,7 +9,7 @@ import asyncio
 import shutil
 import sqlite3
 from collections import Counter
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from contextlib import closing
 from contextvars import Context
 from pathlib import Path
@@ -19,7 +19,7 @@ from typing import Protocol
 
 from nodes.domain.timekeeping import ClockMark
 from nodes.errors import StoreFull
-from nodes.ports import Batch, Recovered
+from nodes.ports import Batch, Loader, Recovered
 from nodes.store.batch import rows_of
 from nodes.store.database import SqliteDatabase
 from nodes.store.sqlite.batch_writer import SqliteBatchWriter
@@ -268,14 +268,14 @@ class VirtualDisk:
         batch, _ = self._writing
         return tear(ClosedDatabase(path, self._node_id, self._retention_ms), batch, rng)
 
-    def recover_copy(self, now_ms: int) -> Recovered:
+    def recover_copy(self, now_ms: int, loaders: Sequence[Loader] = ()) -> Recovered:
         """Return what a new process would recover from a copy of the database."""
         with TemporaryDirectory(dir=self.database.path.parent) as folder:
             retention_s = self._retention_ms // 1000
             copy = SqliteDatabase(Path(folder), self._node_id, answer_retention_s=retention_s, settings=FLEETING)
             self._copy(copy.path)
             with closing(copy):
-                return copy.open(now_ms, ())
+                return copy.open(now_ms, loaders)
 
     def install_backup(self) -> None:
         """Set the current database aside and put the backup in its place. No process may use the database meanwhile."""

@@ -1,0 +1,98 @@
+"""Judges each response of a simulated node as a whole: its time, and its likeness to an earlier response."""
+
+import asyncio
+from collections.abc import Callable, Container
+
+from nodes.domain.frozen import replaced
+from nodes.domain.ids import owner_of
+from nodes.requests.request import (
+    AskDirectory,
+    AskPartner,
+    ReadBookings,
+    ReadJournal,
+    ReadSnapshot,
+    Request,
+    SearchHeld,
+    TripAction,
+)
+from nodes.responses.answer import Answer
+from sim.client.target import ALL_NODES, PointSearch
+from sim.errors import LaboratoryError
+from sim.worlds.virtual.node_adapter import NodeAdapter
+
+_LATE_S = 0.5
+"""Allowed time after a deadline. A node looks at its deadlines only now and then."""
+_WAITING_FOR_DISK = TripAction | ReadBookings | ReadJournal | ReadSnapshot | SearchHeld | AskDirectory | AskPartner
+"""The requests that a node may answer late unless it forwards them.
+
+A response about a trip names a state that must be on disk. The others ask a node as a whole, which first waits for its disk.
+"""
+
+Successes = dict[tuple[object, ...], tuple[Request, Answer]]
+"""A run's first successes, by idempotency key, version and body."""
+
+
+class WrongResponse(LaboratoryError):
+    """A node's response has come after its deadline, or differs from the first response to the same request."""
+
+
+class CheckingAdapter:
+    """Passes requests on, and raises ``WrongResponse``. Implements ``NodeAdapter``."""
+
+    def __init__(
+        self,
+        adapter: NodeAdapter,
+        node_id: str,
+        partners: Container[str],
+        pauses: Callable[[], int],
+        successes: Successes,
+    ) -> None:
+        """``partners`` are the nodes of other companies. ``pauses`` returns how often a fault has suspended the process."""
+        self._adapter = adapter
+        self._node_id = node_id
+        self._partners = partners
+        self._pauses = pauses
+        self._successes = successes
+
+    async def ask(self, request: Request, timeout_ms: int, forwarded_by: str | None) -> Answer:
+        """Execute a request, and check its response."""
+        loop = asyncio.get_running_loop()
+        deadline_s = loop.time() + timeout_ms / 1000
+        pauses = self._pauses()
+        answer = await self._adapter.ask(request, timeout_ms, forwarded_by)
+        late_s = loop.time() - deadline_s
+        if late_s > _LATE_S and pauses == self._pauses() and not self._may_be_late(request):
+            raise WrongResponse(f"{self._node_id} has answered {late_s:.1f} s after the deadline of {request}")
+        if request.key is not None and answer.status in (200, 201):
+            self._check_repetition(request, replaced(answer, timing=None, epoch=None))
+        return answer
+
+    async def search_points(self, search: PointSearch) -> Answer:
+        """Search for points. A search has no deadline."""
+        return await self._adapter.search_points(search)
+
+    async def read_view(self, point_id: str) -> Answer:
+        """Return the node's view of a point."""
+        return await self._adapter.read_view(point_id)
+
+    async def nodes(self) -> Answer:
+        """Return the node's membership list."""
+        return await self._adapter.nodes()
+
+    def _may_be_late(self, request: Request) -> bool:
+        owner = owner_of(request.point_id)
+        if (
+            owner in self._partners
+        ):  # a home writes an authorization, and gives each node that it asks the whole timeout
+            return True
+        return isinstance(request.action, _WAITING_FOR_DISK) and owner in (self._node_id, ALL_NODES)
+
+    def _check_repetition(self, request: Request, answer: Answer) -> None:
+        """Check that responses with one key, version and body also have the same status and headers.
+
+        The audit (P4) judges version and body, which may differ after the key has expired.
+        """
+        name = request.key, answer.witness, answer.body
+        first_request, first = self._successes.setdefault(name, (request, answer))
+        if first != answer and first_request.action == request.action:
+            raise WrongResponse(f"{self._node_id} has answered the key {request.key} with {answer}, after {first}")
