@@ -55,6 +55,7 @@ from nodes.requests.request import (
     Request,
 )
 from nodes.responses.answer import Answer
+from nodes.store.queries import refuse_features_records
 from nodes.util.fair_queue import FairQueue
 from nodes.util.hooks import ExtensionPoint, Hook
 from nodes.util.trusted_clock import TrustedClock
@@ -106,7 +107,7 @@ class Core:
         bus: Bus | None,
         peers: Peers,
         *,
-        loaders: Sequence[Loader],
+        loaders: Sequence[Loader] = (refuse_features_records,),
         url: str,
         buggify: Buggify = never,
         transactions: MakeTransactions | None = None,

@@ -2,30 +2,16 @@
 
 import asyncio
 from collections.abc import Sequence
-from typing import Any, TypeVar
 
 from nodes.core import Core
 from nodes.feature import Feature
-from nodes.ports import Loader
-from nodes.store.queries import refuse_features_records
-
-F = TypeVar("F", bound=Feature)
 
 
 class CoreNode(Core):
     """A node that reserves, forwards, charges and gossips. ``nodes.node.Node`` describes the arguments and the life cycle."""
 
-    def __init__(self, *arguments: Any, loaders: Sequence[Loader] = (refuse_features_records,), **options: Any) -> None:
-        super().__init__(*arguments, loaders=loaders, **options)
-        self.features: list[Feature] = []
-        """The features, in the order in which they start. A feature depends only on earlier features."""
-        self.events.fenced.add(self._refuse_service)
-        self.events.forked.add(lambda _reason: self._refuse_service())
-
-    def _add(self, feature: F) -> F:
-        self.features.append(feature)
-        self.metric_sources.append(feature.metrics)
-        return feature
+    features: Sequence[Feature] = ()
+    """The features, in the order in which they start. A feature depends only on earlier features."""
 
     async def check_for_rollback(self) -> None:
         """Ask the peers whether the store is an outdated copy. Call this before anything else is awaited.
@@ -89,8 +75,3 @@ class CoreNode(Core):
     def _hang_up(self) -> None:
         for feature in reversed(self.features):
             feature.on_hang_up()
-
-    def _refuse_service(self) -> None:
-        """Let no feature write anything more, because the node is fenced or forked."""
-        self._hang_up()
-        self._halt()

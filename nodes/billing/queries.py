@@ -43,6 +43,8 @@ from nodes.util.names import folded
 _bill_from = row_reader(Bill)
 _FILTERS = ("number", "session_id", "id_tag", "driver_id", "point_id", "site_id")
 """The columns by which bills can be filtered, the most selective first."""
+_ALL_ROWS = 10**15
+"""A limit that no query reaches. It keeps the database from moving an outer filter into a subquery of few rows."""
 _LATER = BillRow.__table__.alias("later")
 _REPLACING = select(_LATER.c.id).where(_LATER.c.replaces == BillRow.id)
 
@@ -205,13 +207,17 @@ def list_charges(connection: Connection, query: ChargeQuery) -> tuple[list[Charg
 
 
 def _recent(connection: Connection, query: ChargeQuery) -> Subquery:
-    """Return the sessions that are running, waiting for a first bill, or invalid. There are few such sessions."""
+    """Return the charges without a bill that fit a query: running ones, invalid ones, and those that wait for a bill.
+
+    Such sessions are few. So the inner query finds all of them by their ids, and only the outer query filters them.
+    """
     has_bill = select(col(BillRow.number)).where(col(BillRow.session_id) == DueBillRow.id).exists()
     is_old = select(_OLD.id).where(_OLD.id == DueBillRow.id).exists()
-    ids = union_all(select(_SESSION.id).where(NOT_COMPLETED), select(col(DueBillRow.id)).where(~has_bill, ~is_old))
-    is_running, is_invalid = (
-        _SESSION.status == status.value for status in (SessionStatus.ACTIVE, SessionStatus.INVALID)
-    )
+    running_or_invalid = select(_SESSION.id).where(NOT_COMPLETED)
+    waiting_for_bill = select(col(DueBillRow.id)).where(~has_bill, ~is_old)
+    ids = union_all(running_or_invalid, waiting_for_bill)
+    is_running = _SESSION.status == SessionStatus.ACTIVE.value
+    is_invalid = _SESSION.status == SessionStatus.INVALID.value
     status = case(
         (is_running, ChargeStatus.RUNNING.value),
         (is_invalid, ChargeStatus.INVALID.value),
@@ -223,8 +229,7 @@ def _recent(connection: Connection, query: ChargeQuery) -> Subquery:
         status.label("status"),
         case((is_running, _SESSION.started_ms + RUNNING_MS), else_=_SESSION.ended_ms).label("at_ms"),
     ).where(_SESSION.id.in_(ids), *([is_running] if query.is_running else []))
-    # The limit keeps the filters from choosing an index of all sessions.
-    found = sessions.limit(RUNNING_MS).subquery()
+    found = sessions.limit(_ALL_ROWS).subquery()
     conditions = _charge_conditions(found.c, func.coalesce(found.c.ended_ms, query.now_ms), query)
     if (part := query.bills.driver_contains) is not None:
         names = connection.scalars(select(found.c.driver_id).distinct())

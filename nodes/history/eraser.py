@@ -23,11 +23,11 @@ from nodes.drivers.blocks import Blocks
 from nodes.drivers.queries import load as load_drivers
 from nodes.errors import StoreError, StoreUnreadable
 from nodes.history import personal_data, queries
-from nodes.history.models import REWRITTEN
 from nodes.ports import Clock, Store
 from nodes.requests.request import Ask, Request
 from nodes.stations.erasure import erase_at_stations
 from nodes.stations.gateway import StationGateway
+from nodes.store.models.history_writes import REWRITTEN
 from nodes.tariffs.catalog import TariffCatalog
 from nodes.trips.service import Trips
 from nodes.util.backoff import backoff

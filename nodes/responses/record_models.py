@@ -25,6 +25,8 @@ __all__ = ["ClientModelOf", "FieldRule", "ModelOf", "TypedAs", "described", "fie
 FieldRule = Callable[[Member], tuple[Any, Any] | None]
 """Returns a member's type and default (``...``: required) for ``create_model``; None leaves the member out."""
 
+# These three classes build a base class while the program runs, which a type checker can't follow. The checker reads each
+# as ``Annotated`` instead, and so takes ``ModelOf[Base, …]`` for its first parameter, ``Base``.
 if TYPE_CHECKING:
     from typing import Annotated as ClientModelOf
     from typing import Annotated as ModelOf

@@ -120,12 +120,16 @@ class Link(ABC):
         self.slot.change(disobeys=False)
 
     def _step(self, event: Event) -> None:
+        """Move the link to the state that ``transitions`` names for an event. Any other event leaves the state."""
         self.slot.state = self.transitions[self.slot.state].get(event, self.slot.state)
 
     def _raise_default(self, counts: dict[str, Count], now_ms: int) -> bool:
-        """Raise the point's default to its reserved share, if that fits. Returns whether the default was raised."""
+        """Raise the power that the point may draw without a grant to the share that the site reserves for the point.
+
+        Returns False if that power is as high already, or if the site's limits leave no room for it yet.
+        """
         slot = self.slot
-        default_w = self.slot.allotment.default_w
+        default_w = slot.allotment.default_w
         if default_w is None or default_w >= slot.reserved_w:
             return False
         raised = safety.with_default(slot.allotment, slot.reserved_w)

@@ -385,26 +385,33 @@ class StationGateway(StationCalls):
 
     def on_durable(self, events: Sequence[JournalEvent]) -> None:
         """Pass the points' committed events to the components that instruct and watch the stations."""
-        connectors = self.registry.connectors
-        if not connectors:
+        if not (connectors := self.registry.connectors):
             return
         for journal_event in events:
-            point_id = journal_event.point_id
-            event = journal_event.event
-            if point_id not in connectors:
-                continue
-            if isinstance(event, SessionStateChanged) or (isinstance(event, SessionStarted) and event.tariff_id):
-                self._costs.watch(self.actor(connectors[point_id][0]))
-            if isinstance(event, (SessionMetered, SessionStateChanged, SessionClockNoted, StationStateChanged)):
-                continue
-            if isinstance(event, (SessionStarted, SessionAttached, SessionRecorded)) and event.station_id is not None:
-                self._app_tags.on_used(event.station_id, point_id, event.id_tag, event.transaction_id)
-            if isinstance(event, SessionStarted) and (place := self._connector_of(point_id)) is not None:
-                self._forgotten.on_started(*place)
-            if isinstance(event, SessionSettled) and (point := self._node_actor.point(point_id)) is not None:
-                self._states.on_late_reading(point, event.session_id)
-            if not isinstance(event, SessionSettled) or self.instructions.stops.is_pending(point_id):
-                self.instructions.update(point_id)
+            if journal_event.point_id in connectors:
+                self._on_event(journal_event.point_id, journal_event.event)
+
+    def _on_event(self, point_id: str, event: object) -> None:
+        """Pass on a committed event of a point that has a station."""
+        # 1. A station's display shows the running cost of a charge with a tariff.
+        if isinstance(event, SessionStateChanged) or (isinstance(event, SessionStarted) and event.tariff_id):
+            self._costs.watch(self.actor(self.registry.connectors[point_id][0]))
+
+        # 2. These events only record what the station has reported, so the station needs no instruction.
+        if isinstance(event, (SessionMetered, SessionStateChanged, SessionClockNoted, StationStateChanged)):
+            return
+
+        # 3. A session has begun, which may use up an app's tag; or a session's last reading has come after its end.
+        if isinstance(event, (SessionStarted, SessionAttached, SessionRecorded)) and event.station_id is not None:
+            self._app_tags.on_used(event.station_id, point_id, event.id_tag, event.transaction_id)
+        if isinstance(event, SessionStarted) and (place := self._connector_of(point_id)) is not None:
+            self._forgotten.on_started(*place)
+        if isinstance(event, SessionSettled) and (point := self._node_actor.point(point_id)) is not None:
+            self._states.on_late_reading(point, event.session_id)
+
+        # 4. Tell the station what the point now wants. A late reading changes that only by ending a pending stop.
+        if not isinstance(event, SessionSettled) or self.instructions.stops.is_pending(point_id):
+            self.instructions.update(point_id)
 
     def is_charging(self, point_id: str, id_tag: str) -> bool:
         """Whether a card is charging at a point.

@@ -5,7 +5,7 @@ import random
 import time
 from collections.abc import Awaitable, Callable, Sequence
 from http import HTTPStatus
-from itertools import cycle, islice
+from itertools import count, cycle, islice
 from math import inf
 
 from sim.outside.holding import check_holding
@@ -110,11 +110,14 @@ class Racer:
         return race
 
     async def play_crowd(self, race: Race, calls: list[Call]) -> None:
-        """Send the calls of a race at the same moment, and check the resulting state of the points."""
+        """Send the calls of a race at the same moment, and check the resulting state of the points.
+
+        Each call gets a driver who holds no booking at the contested point, so that no call repeats a booking.
+        """
         contested = race.points[0]
         holders = {call.driver for call in contested.holders()}
-        drivers = (driver for driver in map(letter, range(len(calls) + len(holders))) if driver not in holders)
-        for call, driver in zip(calls, drivers, strict=False):
+        new_drivers = (driver for driver in map(letter, count()) if driver not in holders)
+        for call, driver in zip(calls, new_drivers, strict=False):
             call.driver = driver
         if await self.are_listed(race):
             async with self.turn:

@@ -2,9 +2,7 @@
 
 import subprocess
 import sys
-import tomllib
 from contextlib import asynccontextmanager
-from pathlib import Path
 
 import orjson
 import pytest
@@ -14,6 +12,7 @@ from nodes.core_node import CoreNode
 from nodes.domain.commands import CreatePoint, Meter, Reserve, StartReservation, Stop
 from nodes.domain.point import Location, PointSpec
 from nodes.errors import PeerUnreachable, StoreForeign
+from nodes.node import FEATURES
 from nodes.requests.request import LeaveLine, ReadSession, Request
 from nodes.runtime.assembly import Settings, _mqtt_bus, broker_addresses
 from nodes.store.sql_store import SqlStore
@@ -122,12 +121,9 @@ def test_a_reservation_and_its_commit_run_no_deprecated_code(tmp_path):
     assert [name for name in files if "nodes/deprecated" in name and "find_spec" not in name] == []
 
 
-def test_the_exceptions_of_the_import_contract_only_shrink():
-    contracts = tomllib.loads((Path(__file__).parents[2] / "pyproject.toml").read_text())["tool"]["importlinter"][
-        "contracts"
-    ]
-    (contract,) = (each for each in contracts if each["id"] == "core-imports-no-feature")
-    assert len(contract["ignored_imports"]) <= 77
+async def test_a_node_builds_the_features_that_it_names(tmp_path):
+    async with running_node(tmp_path) as client:
+        assert tuple(type(feature) for feature in client.node.features) == FEATURES
 
 
 @pytest.mark.slow

@@ -1,6 +1,6 @@
 """The tables of a node's database, as SQLModel classes, with one module per feature.
 
-Only the node writes, but anybody may read::
+A node has all tables, whichever features it runs. Only the node writes, but anybody may read::
 
     with Session(create_engine("sqlite:///data/server1.db")) as database:
         charges = database.exec(select(SessionRow).where(SessionRow.driver_id == "ana")).all()
@@ -10,9 +10,6 @@ model needs a migration (``nodes.store.migrations``). New columns go last, where
 """
 
 # ruff: noqa: F403 - the package offers every model, and importing all modules completes ``Row.metadata``
-
-from importlib import import_module
-from pathlib import Path
 
 from nodes.store.models.alerts import *
 from nodes.store.models.base import *
@@ -29,7 +26,3 @@ from nodes.store.models.stations import *
 from nodes.store.models.tariffs import *
 from nodes.store.models.trips import *
 from nodes.store.models.waiting import *
-
-# A node has one schema, whichever features it runs. So every feature's own ``models.py`` is loaded too.
-for _file in sorted(Path(__file__).parents[2].glob("*/models.py")):
-    import_module(f"nodes.{_file.parent.name}.models")

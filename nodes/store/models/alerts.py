@@ -10,6 +10,7 @@ class AlertRow(Row, table=True):
     """An alert that is open, or has just closed."""
 
     record = Alert
+    deletes_rows = True
     __tablename__ = "alert"
 
     id: str = Field(primary_key=True)
@@ -25,6 +26,7 @@ class WebhookMessageRow(Row, table=True):
     """A webhook message that the receiver hasn't confirmed yet."""
 
     record = WebhookMessage
+    deletes_rows = True
     __tablename__ = "webhook_message"
 
     id: str = Field(primary_key=True)

@@ -30,6 +30,8 @@ class Row(SQLModel):
     __table__: ClassVar[Table]
     record: ClassVar[type | None] = None
     """The class of the records stored in this table. The store writes a record whenever an event has changed it."""
+    deletes_rows: ClassVar[bool] = False
+    """Whether the store deletes the row of a record whose ``is_deleted`` is set."""
 
     @classmethod
     def __table_cls__(cls, name: str, metadata: MetaData, *parts: Any, **options: Any) -> Table:

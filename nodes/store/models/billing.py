@@ -6,7 +6,7 @@ from sqlmodel import Field
 from nodes.domain.billing.bill import Bill, DueBill
 from nodes.store import prepared
 from nodes.store.models.base import IN_ORDER_OF_IDS, JSON_TEXT, Row, counter_key
-from nodes.store.prepared import WRITE_RULES, WriteRule, Writes
+from nodes.store.prepared import WriteRule, Writes
 from nodes.store.row_conversion import row_format, snapshot
 from nodes.util.names import folded
 
@@ -97,6 +97,7 @@ class DueBillRow(Row, table=True):
     """A session that is over and waits for a bill."""
 
     record = DueBill
+    deletes_rows = True
     __tablename__ = "bill_due"
     __table_args__ = IN_ORDER_OF_IDS
 
@@ -116,4 +117,4 @@ def _issues(bills: list[Bill]) -> Writes:
         yield _DELETE_OLD_CHARGE, (bill.session_id,)
 
 
-WRITE_RULES.append(WriteRule((Bill,), (_ADD_BILL, _DELETE_OLD_CHARGE), _issues, replaces_row=True))
+ISSUE_RULE = WriteRule((Bill,), (_ADD_BILL, _DELETE_OLD_CHARGE), _issues, replaces_row=True)

@@ -10,6 +10,7 @@ class ContactRow(Row, table=True):
     """A driver's address for mail."""
 
     record = Contact
+    deletes_rows = True
     __tablename__ = "contact"
 
     id: str = Field(primary_key=True)
@@ -25,6 +26,7 @@ class SentMailRow(Row, table=True):
     """A sent mail that is recent, or that is about a booking that isn't over."""
 
     record = SentMail
+    deletes_rows = True
     __tablename__ = "sent_mail"
 
     id: str = Field(primary_key=True)

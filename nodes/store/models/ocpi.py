@@ -37,6 +37,7 @@ class PushedTokenRow(Row, table=True):
     """A card or app of an outside party's driver."""
 
     record = PushedToken
+    deletes_rows = True
     __tablename__ = "ocpi_token"
     __table_args__ = (Index("ocpi_token_uid", "uid"), Index("ocpi_token_registration", "partner", "registration"))
 
@@ -55,6 +56,7 @@ class PassRow(Row, table=True):
     """An outside party's consent to one charge."""
 
     record = Pass
+    deletes_rows = True
     __tablename__ = "ocpi_pass"
     __table_args__ = (Index("ocpi_pass_card", "id_tag", "is_open"),)
 

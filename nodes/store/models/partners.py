@@ -49,6 +49,7 @@ class AuthorizationRow(Row, table=True):
     """A booking or card check that this node has vouched for at a partner."""
 
     record = Authorization
+    deletes_rows = True
     __tablename__ = "partner_authorization"
     __table_args__ = (
         Index("partner_authorization_contract", "contract_id", "until_ms"),

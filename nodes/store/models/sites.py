@@ -12,6 +12,7 @@ class SiteRow(Row, table=True):
     """Points that share a grid connection."""
 
     record = Site
+    deletes_rows = True
     __tablename__ = "site"
 
     id: str = Field(primary_key=True)
@@ -41,6 +42,7 @@ class AllotmentRow(Row, table=True):
     """The limits that may be in force at a point of a site."""
 
     record = Allotment
+    deletes_rows = True
     __tablename__ = "allotment"
     __table_args__ = IN_ORDER_OF_IDS
 

@@ -9,13 +9,14 @@ from nodes.domain.stations.history import EVENTS_KEPT, SPANS_KEPT, EventKind, No
 from nodes.domain.stations.station import Card, Station, Withdrawal
 from nodes.store import prepared
 from nodes.store.models.base import IN_ORDER_OF_IDS, JSON_TEXT, Row, counter_key
-from nodes.store.prepared import WRITE_RULES, WriteRule, Writes
+from nodes.store.prepared import WriteRule, Writes
 
 
 class StationRow(Row, table=True):
     """A charging station that connects by OCPP."""
 
     record = Station
+    deletes_rows = True
     __tablename__ = "station"
     __table_args__ = IN_ORDER_OF_IDS
 
@@ -116,6 +117,7 @@ class WithdrawalRow(Row, table=True):
     """A card that stations must not keep in their caches and local lists."""
 
     record = Withdrawal
+    deletes_rows = True
     __tablename__ = "card_withdrawal"
 
     id: str = Field(primary_key=True)
@@ -141,10 +143,8 @@ def _trims(records: Iterable[object]) -> Writes:
             yield _TRIM_SPANS, (record.id, 0)
 
 
-WRITE_RULES.append(
-    WriteRule(
-        (StationEvent, OnlineSpan, NodeRun, Station),
-        (_TRIM_EVENTS, _TRIM_SPANS, _TRIM_RUNS),
-        lambda records: dict.fromkeys(_trims(records)),
-    )
+TRIM_RULE = WriteRule(
+    (StationEvent, OnlineSpan, NodeRun, Station),
+    (_TRIM_EVENTS, _TRIM_SPANS, _TRIM_RUNS),
+    lambda records: dict.fromkeys(_trims(records)),
 )

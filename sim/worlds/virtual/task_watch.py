@@ -16,8 +16,8 @@ class TaskWatch:
         self._buggify = buggify
         self._disturbed: set[str] = set()
         """The names of the tasks that have had their fault. Further faults would lengthen the pauses to 30 s."""
-        self._failed: dict[asyncio.Task[Any], str] = {}
-        """The tasks whose work hasn't completed, with their names."""
+        self._unfinished: dict[asyncio.Task[Any], str] = {}
+        """The names of the tasks whose work is running or has failed."""
 
     def around(self, name: str, work: Work) -> Work:
         """Return watched work, for ``Supervisor.around_restarting``."""
@@ -25,14 +25,14 @@ class TaskWatch:
 
     def dead(self) -> list[str]:
         """Return the names of the tasks that have ended after a failure, although nobody has cancelled them."""
-        return [name for task, name in self._failed.items() if task.done() and not task.cancelling()]
+        return [name for task, name in self._unfinished.items() if task.done() and not task.cancelling()]
 
     async def _attempt(self, name: str, work: Work) -> None:
         task = asyncio.current_task()
         assert task is not None
-        self._failed[task] = name
+        self._unfinished[task] = name
         if name not in self._disturbed and self._buggify("store.unreadable"):
             self._disturbed.add(name)
             raise StoreUnreadable(name, "injected: there is no free connection")
         await work()
-        del self._failed[task]
+        del self._unfinished[task]

@@ -16,8 +16,8 @@ from sqlalchemy import String
 from sqlalchemy.engine import make_url
 
 from nodes.config import Limits
-from nodes.history.models import REWRITTEN
 from nodes.store.models import Row
+from nodes.store.models.history_writes import REWRITTEN
 from nodes.store.sqlite.writer_program import Checkpoints
 from tests.nodes.history.erasures import columns_with, erased, files_with
 from tests.nodes.running import MINUTE, running_node

@@ -75,3 +75,9 @@ def test_a_database_that_lacks_a_table_is_refused_at_the_start(tmp_path: Path) -
             database.open(NOW, LOADERS)
     finally:
         Row.metadata.remove(later)
+
+
+def test_a_record_that_can_be_deleted_has_a_model_that_deletes_or_marks_its_row():
+    for model in Row.__subclasses__():
+        is_deletable = hasattr(model.record, "is_deleted")
+        assert model.deletes_rows + ("is_deleted" in model.model_fields) == is_deletable, model

@@ -8,9 +8,9 @@ from typing import Any
 
 from nodes.domain.fields import MS_MAX
 from nodes.domain.history.erasure import Erasure, name_digest
-from nodes.history.models import REWRITTEN
 from nodes.history.personal_data import find_person, next_rewrite
 from nodes.ports import Batch
+from nodes.store.models.history_writes import REWRITTEN
 from nodes.store.sqlite.file import FLEETING, open_engine
 from sim.audit import audit
 from sim.audit.companies import Companies, read_companies

@@ -6,7 +6,7 @@ from nodes.domain.history.erasure import Rewrite
 from nodes.domain.history.retention import Removal
 from nodes.store import prepared
 from nodes.store.models import OF_SETTINGS, JournalRow, ReadingRow, Row, SessionRow, StationEventRow
-from nodes.store.prepared import WRITE_RULES, Statement, WriteRule, Writes
+from nodes.store.prepared import Statement, WriteRule, Writes
 
 _REMOVE_EVENTS = prepared.delete_where(
     JournalRow.__table__, f"ver between {{}} and {{}} and not {OF_SETTINGS.text}", low=BigInteger(), high=BigInteger()
@@ -66,9 +66,9 @@ def _removals(removals: list[Removal]) -> Writes:
         yield from ((_REMOVE_STATION_EVENTS, event) for event in removal.station_events)
 
 
-WRITE_RULES.append(
-    WriteRule((Rewrite,), (*_REWRITE.values(), *_ERASE.values(), _ERASE_SIGNED_VALUES), _rewrites, replaces_row=True)
+REWRITE_RULE = WriteRule(
+    (Rewrite,), (*_REWRITE.values(), *_ERASE.values(), _ERASE_SIGNED_VALUES), _rewrites, replaces_row=True
 )
-WRITE_RULES.append(
-    WriteRule((Removal,), (_REMOVE_EVENTS, _REMOVE_READINGS, _REMOVE_STATION_EVENTS), _removals, replaces_row=True)
+REMOVAL_RULE = WriteRule(
+    (Removal,), (_REMOVE_EVENTS, _REMOVE_READINGS, _REMOVE_STATION_EVENTS), _removals, replaces_row=True
 )
