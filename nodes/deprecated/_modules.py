@@ -188,7 +188,6 @@ _MOVED: dict[str, str] = {
     "nodes.store.backup": "nodes.store.restore",
     "nodes.store.commands": "nodes.store.cli",
     "nodes.store.database": "nodes.store.migrate",
-    "nodes.store.models.history_writes": "nodes.history.models",
     "nodes.store.postgres.connection_watch": "nodes.store.session_watch",
     "nodes.store.postgres.schema": "nodes.store.postgres_schema",
     "nodes.store.postgres.text": "nodes.store.plain_text",

@@ -144,6 +144,7 @@ FURTHER_TESTS = {
     "nodes/cluster/peers/circuit_breaker.py": ["nodes/contracts/test_breaker_contract.py"],
     "nodes/cluster/rivals.py": ["nodes/partners"],
     "nodes/domain/billing": _BILLING_TESTS,
+    "nodes/domain/billing/time_doubt.py": ["nodes/stations/test_station_days.py"],
     "nodes/domain/billing/usage.py": ["nodes/domain/test_leap_rules.py", "nodes/timekeeping"],
     "nodes/domain/drivers.py": _ACCESS_TESTS,
     "nodes/domain/leap_rules.py": ["nodes/timekeeping"],
