@@ -61,7 +61,7 @@ def restore(
         kept = None if done.kept is None else str(done.kept)
         kept_log = done.kept_log and str(done.kept_log)
         if kept_log:
-            before += f"; the write-ahead log, which belongs to another file, is kept as {kept_log}"
+            before += f"; the write-ahead log, which belongs to another file and may hold later changes, is kept as {kept_log}"
         say(
             json,
             f"{database}: restored up to ver {done.ver}{before}",

@@ -35,9 +35,7 @@ def _of_fleet(scenario: Scenario) -> Iterator[Finding]:
     for key in (*LOAD_KEYS, "pause_s", "arrivals", "classes"):
         is_given = key in fleet.model_fields_set and getattr(fleet, key)
         if is_given and (override := overriding(scenario, f"fleet.{key}", has_nodes=True)):
-            removal = (
-                f"; to remove that key, write {fleet.load_key}: null under fleet, or --set fleet.{fleet.load_key}=null"
-            )
+            removal = f"; delete this key, or use it by writing {fleet.load_key}: null under fleet (--set fleet.{fleet.load_key}=null)"
             is_removable = key in LOAD_KEYS and fleet.replay is None
             yield ("fleet", key), f"has no effect, because {override.reason}{removal if is_removable else ''}"
     end_s = scenario.time.duration_s

@@ -92,6 +92,31 @@ async def test_a_shipped_proxy_tells_the_node_that_a_caller_has_left(tmp_path: P
                     writer.close()
 
 
+@pytest.mark.long
+async def test_the_shipped_haproxy_answers_400_only_to_a_request_without_effect(tmp_path: Path) -> None:
+    if proxies.program_of("haproxy") is None:
+        pytest.skip("haproxy is not installed")
+
+    async def status(request: bytes, *, half_closes: bool) -> bytes:
+        reader, writer = await asyncio.open_connection("127.0.0.1", proxy.port)
+        writer.write(request)
+        if half_closes:
+            writer.write_eof()
+        line = await reader.readline()
+        writer.close()
+        return line[9:12]
+
+    body = b'{"point_id": "server1.p1", "driver_id": "ana", "duration_s": 600}'
+    head = b"POST /v1/reservations HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\n"
+    rest = b"Content-Length: %d\r\n\r\n%s" % (len(body), body)
+    async with running_node(tmp_path) as client:
+        with proxies.haproxy(int(client.url.rpartition(":")[2]), 50) as proxy:
+            assert await status(b"rubbish\r\n\r\n", half_closes=False) == b"400"
+            assert await status(head + rest, half_closes=False) == b"400"  # from the node, for want of a key
+            with_key = head + b"Idempotency-Key: a\r\n" + rest
+            assert b"400" not in [await status(with_key, half_closes=True) for _ in range(10)]
+
+
 @pytest.mark.parametrize("has_ipv6", [True, False])
 def test_all_addresses_include_ipv4_with_and_without_ipv6(has_ipv6: bool, monkeypatch: pytest.MonkeyPatch) -> None:
     has_ipv6 &= socket.has_dualstack_ipv6()

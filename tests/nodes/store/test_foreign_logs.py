@@ -101,7 +101,7 @@ def test_the_advice_for_a_newer_file_loses_nothing(folders):
     [
         ("", "is older than .* put the original file back"),
         ("UPDATE node SET created_ms = 1, ver = 99", "neither is known to be newer"),
-        ("DROP TABLE node", "neither is known to be newer"),
+        ("DROP TABLE node", "is older than"),
     ],
 )
 def test_another_file_is_never_called_newer(folders, change, advice):
