@@ -125,6 +125,10 @@ class Operation:
         found = self.asked.get("reservation_id") if self.f == "start" else self.asked.get("id")
         return found if isinstance(found, str) else None
 
+    def allows_end(self, end_ms: int) -> bool:
+        """Whether a move may result in this end: the move asks for that end, or only for another start."""
+        return self.asked.get("end_ms") in (None, end_ms)
+
 
 def owner_of(operation: Operation) -> str:
     """Return the owner of the requested point."""
@@ -133,7 +137,7 @@ def owner_of(operation: Operation) -> str:
 
 _ASKED: dict[str, tuple[tuple[str, ...], ...]] = {
     "reserve": (("driver_id", "start_ms", "end_ms"), ("driver_id", "duration_s")),
-    "move": (("id", "end_ms"),),
+    "move": (("id", "end_ms"), ("id", "start_ms")),
     "cancel": (("id",),),
     "start": (("reservation_id",), ("driver_id",)),
     "meter": (("id", "energy_wh"),),

@@ -1,9 +1,11 @@
 """P2, continued: a driver's list shows every booking that was acknowledged before it was asked for, or names the booking's node
-as missing. Reported as ``not-listed``. No booking is ``listed-twice``. Lists with further pages aren't checked.
+as missing. Reported as ``not-listed``. No booking is ``listed-twice``. The pages of a list are judged together, and only a list
+that was read to its end must be complete.
 """
 
 from collections import defaultdict
 from collections.abc import Iterator
+from dataclasses import replace
 from hashlib import sha256
 from typing import NamedTuple
 
@@ -36,11 +38,8 @@ class _Booking(NamedTuple):
 
 
 def check_lists(audit_input: AuditInput, findings: Findings) -> None:
-    """Check the lists that tabs have read."""
-    pages = (
-        read for read in audit_input.acknowledged("read") if read.asked.get("what") in ("reservations", "sessions")
-    )
-    lists = [page for page in pages if page.told["is_whole"]]
+    """Check the lists that drivers have read."""
+    lists = _joined_pages(audit_input)
     if not lists:
         return
     booked: defaultdict[tuple[str, str], dict[str, _Booking]] = defaultdict(dict)
@@ -55,6 +54,8 @@ def check_lists(audit_input: AuditInput, findings: Findings) -> None:
         if len(set(read.told["ids"])) < len(read.told["ids"]):
             message = f"{read.node} lists one of the {what} of {driver_id} twice"
             findings.violated("listed-twice", None, message, operations=[read])
+        if not read.told["is_whole"]:
+            continue
         for booking in booked[what, driver_id].values():
             owner = booking.id.partition(".")[0]
             is_earlier = (booking.told_by.latest_index or 0) < read.index
@@ -65,6 +66,24 @@ def check_lists(audit_input: AuditInput, findings: Findings) -> None:
             if not findings.excuses("unregistered", read, when=may_be_unregistered):
                 message = f"{read.node} lists the {what} of {driver_id} without {booking.id}, and doesn't miss {owner}"
                 findings.violated("not-listed", booking.told_by.point, message, operations=(booking.told_by, read))
+
+
+def _joined_pages(audit_input: AuditInput) -> list[Operation]:
+    """Return the read of each list's first page, with the ids and missing nodes of the further pages added.
+
+    A read with a cursor (``before``) continues the driver's latest list of that kind.
+    """
+    lists: defaultdict[tuple[str, str], list[Operation]] = defaultdict(list)
+    for page in audit_input.acknowledged("read"):
+        if page.asked.get("what") not in ("reservations", "sessions"):
+            continue
+        reads = lists[page.asked["what"], page.asked["driver_id"]]
+        if "before" not in page.asked:
+            reads.append(page)
+        elif reads:
+            joined = {name: reads[-1].told[name] + page.told[name] for name in ("ids", "missing")}
+            reads[-1] = replace(reads[-1], told=page.told | joined)
+    return [read for reads in lists.values() for read in reads]
 
 
 def _acknowledged(audit_input: AuditInput) -> Iterator[_Booking]:

@@ -181,7 +181,7 @@ def objection_to_grant(state: PointState, operation: Operation, held_at_ms: floa
     if state.out_of_service:
         return "the point was out of service"
     told = operation.told
-    if operation.f == "move" and told["end_ms"] != operation.asked["end_ms"]:
+    if operation.f == "move" and not operation.allows_end(told["end_ms"]):
         return f"the request was for the end {civil(operation.asked['end_ms'])}"
     if operation.f in ("reserve", "move"):
         taken = state.in_force.overlapping(told["start_ms"], told["end_ms"], but=told["id"])
@@ -214,6 +214,8 @@ def _window_taken(state: PointState, operation: Operation) -> Objection:
     own = _named_reservation(state, operation) if operation.f == "move" else None
     if own is not None and start_ms is None:
         start_ms = own.start_ms
+    if own is not None and end_ms is None:
+        end_ms = own.end_ms
     if operation.f not in ("reserve", "move") or not isinstance(start_ms, int) or not isinstance(end_ms, int):
         return None if len(state.in_force) else "no window was reserved"
     if state.in_force.overlapping(start_ms, end_ms, but=None if own is None else own.id):
@@ -427,7 +429,7 @@ def _not_done(state: PointState, operation: Operation) -> str | None:
         window = None if held is None else (held.start_ms, held.end_ms)
         if held is not None and held.price_per_kwh_minor != told["price_per_kwh_minor"]:
             return f"{held.id} had the price {held.price_per_kwh_minor}"
-        is_done = window == (told["start_ms"], told["end_ms"]) and told["end_ms"] == operation.asked["end_ms"]
+        is_done = window == (told["start_ms"], told["end_ms"]) and operation.allows_end(told["end_ms"])
         return None if is_done else f"{told['id']} {'did not exist' if window is None else f'had {span(*window)}'}"
     if operation.f == "cancel":
         held = state.reservations.get(told["id"])

@@ -213,7 +213,7 @@ class Callers:
                 return [*self.about("cancel", data["reservation_id"]), *self.about("cancel_trip", trip)]
             case "reservation.moved":
                 moves = self.about("move", data["reservation_id"])
-                return [request for request in moves if request.attempts[0].asked["end_ms"] == data["end_ms"]]
+                return [request for request in moves if request.attempts[0].allows_end(data["end_ms"])]
             case "session.started":
                 key = None if reservation is None else reservation.idempotency_key
                 if (

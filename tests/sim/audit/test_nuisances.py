@@ -6,6 +6,7 @@ from typing import Any
 import pytest
 
 from sim.audit import Verdict
+from tests.sim.audit.laboratory import Laboratory
 from tests.sim.audit.mutation import expect
 from tests.sim.audit.run_folder import ANSWER, Row, RunFolder
 from tests.sim.audit.scripted_run import C, Script, at, scripted_run
@@ -182,6 +183,37 @@ def test_a_calendar_read_wrong_is_found(script: Script, tmp_path: Path, busy: ob
     """A missing window, a wrong one, or no list at all."""
     look(script, {"what": "calendar", "from_ms": at(0), "until_ms": at(300), "limit": 9}, {"busy": busy})
     expect(script.run, tmp_path, "P5", "read-unexplained")
+
+
+@pytest.mark.parametrize(
+    ("pages", "is_read_to_end", "expected"),
+    [
+        ("ab", True, []),
+        ("a", False, []),
+        ("a-", True, ["not-listed"]),
+        ("aab", True, ["listed-twice"]),
+        ("aa", False, ["listed-twice"]),
+    ],
+)
+def test_the_pages_of_a_list_are_judged_together(
+    tmp_path: Path, pages: str, is_read_to_end: bool, expected: list[str]
+) -> None:
+    """Each character is a page, with one of the driver's two reservations or with none."""
+    laboratory = Laboratory()
+    laboratory.add_node("server1", "c")
+    run = laboratory.finish()
+    ids: dict[str, list[str]] = {"-": []}
+    for name, minute in (("a", 10), ("b", 30)):
+        row = run.add_reservation("server1.c", at(0), at(minute), at(minute + 10))
+        row["driver_id"] = "ana"
+        run.acknowledge(row)
+        ids[name] = [row["id"]]
+    asked: Row = {"what": "reservations", "driver_id": "ana"}
+    for number, name in enumerate(pages, 1):
+        told = {"ids": ids[name], "missing": [], "is_whole": is_read_to_end and number == len(pages)}
+        run.add_operation("read", "server1.c", asked, "ok", asked_node="server1", value=told)
+        asked = asked | {"before": [at(0), name]}
+    assert [check for check in verdicts(run, tmp_path) if "listed" in check] == expected
 
 
 def _shown(held: Row) -> Row:
