@@ -1,11 +1,13 @@
 """A client that takes random steps, as a stateful property test does.
 
 Besides ordinary requests, the client acts on others' bookings and on ended bookings, reuses idempotency keys, and sends
-outdated ``If-Match`` versions. At the end of a visit it gives its bookings back, as far as the terms allow.
+outdated ``If-Match`` versions. The client reads lists page by page. At the end of a visit it gives its bookings back, as
+far as the terms allow.
 """
 
 from collections.abc import Generator
 from contextlib import suppress
+from dataclasses import replace
 from itertools import count
 from random import Random
 from typing import Any, ClassVar
@@ -17,14 +19,18 @@ from nodes.domain.ids import owner_of
 from nodes.requests.request import Request, is_command
 from nodes.responses.answer import Witness
 from sim.background.background_client import BackgroundClient
-from sim.background.random_steps import STEPS, Step, Visit
+from sim.background.random_steps import STEPS, Step, Visit, next_page, variations
 from sim.client.fleet_client import FleetClient
 from sim.client.request_outcome import RequestOutcome
 
 _STEPS_PER_VISIT = 14
 _PAUSE_S = (0.0, 1.0)
 _REUSE_SHARE = 0.15
+_VARIED_SHARE = 0.6
+"""Share of the requests under a used key that differ from the key's first request in one field."""
 _CONDITIONAL_SHARE = 0.4
+_PAGES_MAX = 5
+"""Maximum number of pages read of one list, so that a cursor that doesn't advance can't prolong a visit."""
 
 _Process = Generator[Event, Any, None]
 
@@ -47,12 +53,13 @@ class MisbehavingClient(BackgroundClient):
             step = self._draw_step(visit)
             if granted and rng.random() < _REUSE_SHARE:
                 earlier, key, _ = rng.choice(granted)
-                yield from self._send(self._resembling(earlier, step), key)
+                yield from self._send(self._resembling(visit, earlier, step), key)
                 continue
             versions = [version for earlier, _, version in granted if earlier.point_id == step.point_id]
-            is_conditional = versions and isinstance(step.action, Reserve) and rng.random() < _CONDITIONAL_SHARE
+            if versions and isinstance(step.action, Reserve) and rng.random() < _CONDITIONAL_SHARE:
+                step = step._replace(if_match=rng.choice(versions))
             key = self._new_key()
-            outcome = yield from self._send(step, key, rng.choice(versions) if is_conditional else None)
+            outcome = yield from self._send(step, key)
             if outcome.kind == "ok":
                 _remember(visit, step, outcome)
                 if is_command(step.action):
@@ -74,25 +81,41 @@ class MisbehavingClient(BackgroundClient):
             with suppress(IndexError):  # the step needs a booking that the visit hasn't made yet
                 return self._rng.choice(list(STEPS.values()))(visit)
 
-    def _resembling(self, earlier: Step, drawn: Step) -> Step:
-        """Return a step for a used key: another command at the key's node, or the same command, perhaps at another point."""
-        owner = owner_of(earlier.point_id)
-        # Companies' nodes have keys, and so keep each driver's idempotency keys apart.
-        shares_keys = self._client.city.companies is None or drawn.value.get("driver_id") == earlier.value["driver_id"]
-        if shares_keys and is_command(drawn.action) and owner_of(drawn.point_id) == owner and self._rng.random() < 0.5:
-            return drawn
-        siblings = [point.id for point in self._client.city.points if owner_of(point.id) == owner]
-        return earlier._replace(point_id=self._rng.choice(siblings)) if earlier.f == "reserve" else earlier
+    def _resembling(self, visit: Visit, earlier: Step, drawn: Step) -> Step:
+        """Return a step for a used key: the earlier step with one field changed, another command, or the same step."""
+        if self._rng.random() < _VARIED_SHARE:
+            siblings = [
+                point.id for point in self._client.city.points if owner_of(point.id) == owner_of(earlier.point_id)
+            ]
+            same_kind = STEPS[type(earlier.action)](replace(visit, points=siblings))
+            steps = list(variations(earlier, same_kind))
+        else:
+            steps = [drawn, earlier]
+        return self._rng.choice([step for step in steps if self._shares_keys(earlier, step)] or [earlier])
 
-    def _send(self, step: Step, key: str, if_match: Witness | None = None) -> Generator[Event, Any, RequestOutcome]:
-        """Send a request once, to any node, after a short pause."""
+    def _shares_keys(self, earlier: Step, step: Step) -> bool:
+        """Whether a step is a command whose key is looked up among the same keys as the earlier step's key."""
+        if not is_command(step.action) or owner_of(step.point_id) != owner_of(earlier.point_id):
+            return False
+        # Companies' nodes have keys, and so keep each driver's idempotency keys apart.
+        return self._client.city.companies is None or step.value["driver_id"] == earlier.value["driver_id"]
+
+    def _send(self, step: Step, key: str) -> Generator[Event, Any, RequestOutcome]:
+        """Send a request once, to any node, after a short pause. Read a list's further pages from the same node."""
         client = self._client
-        yield client.environment.timeout(self._rng.uniform(*_PAUSE_S))
         node_id = self._rng.choice(client.city.node_ids)
-        request = Request(step.point_id, step.action, None if step.f == "read" else key, if_match)
-        value = step.value | ({} if if_match is None else {"if_match": list(if_match)})
-        outcome: RequestOutcome = yield client.send_as_event(self._identities.new(), step.f, node_id, request, value)
-        return outcome
+        pages = 1
+        while True:
+            yield client.environment.timeout(self._rng.uniform(*_PAUSE_S))
+            request = Request(step.point_id, step.action, None if step.f == "read" else key, step.if_match)
+            value = step.value | ({} if step.if_match is None else {"if_match": list(step.if_match)})
+            identity = self._identities.new()
+            outcome: RequestOutcome = yield client.send_as_event(identity, step.f, node_id, request, value)
+            following = next_page(step, outcome.body) if outcome.kind == "ok" else None
+            if following is None or pages == _PAGES_MAX:
+                return outcome
+            step = following
+            pages += 1
 
     def _new_key(self) -> str:
         return f"{self._client.run_id}-{next(self._names)}"

@@ -1,7 +1,7 @@
 """The requests of a client that takes random steps. Each step draws its arguments from what the client has seen."""
 
-from collections.abc import Callable
-from dataclasses import dataclass, field
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass, field, fields, replace
 from random import Random
 from typing import NamedTuple
 
@@ -9,18 +9,25 @@ from nodes.domain.commands import Cancel, Meter, MoveReservation, PlugIn, Reserv
 from nodes.domain.ids import owner_of
 from nodes.requests.request import (
     Action,
+    BookingKind,
     CancelTrip,
     PlanTrip,
+    ReadBookings,
     ReadCalendar,
     ReadPoint,
     ReadReservation,
     ReadTrip,
     StopWish,
 )
+from nodes.responses.answer import Witness
+from sim.client.target import ALL_NODES
 from sim.history import Json
 
 _GRID_WINDOWS = 4
 _STRANGER_SHARE = 0.2
+_OPTIONAL_SHARE = 0.5
+_PAGE_SIZES = (1, 1, 100)
+_BOOKING_FIELDS = frozenset({"reservation_id", "session_id"})
 
 
 class Step(NamedTuple):
@@ -30,6 +37,7 @@ class Step(NamedTuple):
     point_id: str
     action: Action
     value: Json
+    if_match: Witness | None = None
 
 
 @dataclass(slots=True)
@@ -50,6 +58,22 @@ class Visit:
         start_ms = self.first_ms + self.rng.randrange(2 * _GRID_WINDOWS) * self.length_ms // 2
         return {"start_ms": start_ms, "end_ms": start_ms + self.length_ms}
 
+    def duration_s(self) -> int:
+        """Draw the length of one or two windows."""
+        return self.rng.choice((1, 2)) * self.length_ms // 1000
+
+    def energy_wh(self) -> int:
+        """Draw an energy that a session of a few seconds can reach."""
+        return self.rng.randrange(4)
+
+    def optional(self, **values: object) -> Json:
+        """Draw which of these optional fields a request has."""
+        return {name: given for name, given in values.items() if self.rng.random() < _OPTIONAL_SHARE}
+
+    def needs(self, **others: object) -> Json:
+        """Draw which of a driver's needs, and of the other optional fields, a request has."""
+        return self.optional(departure_ms=self.window()["end_ms"], wanted_wh=self.energy_wh(), **others)
+
     def at_any_point(self, f: str, kind: Callable[..., Action], **value: object) -> Step:
         """Return a step of any driver at any point."""
         value["driver_id"] = self.rng.choice(self.drivers)
@@ -62,14 +86,64 @@ class Visit:
         is_stranger = bookings is not self.trips and self.rng.random() < _STRANGER_SHARE
         value["driver_id"] = self.rng.choice(self.drivers) if is_stranger else booking["driver_id"]
         action = kind(booking["id"], **{name: given for name, given in value.items() if name != "what"})
-        value["reservation_id" if f == "start" else "id"] = booking["id"]
+        value[_booking_member(f)] = booking["id"]
         return Step(f, booking.get("point_id") or booking["id"], action, value)
 
 
+def _booking_member(f: str) -> str:
+    """Return the member of the history's ``value`` that has the id of a request's booking."""
+    return "reservation_id" if f == "start" else "id"
+
+
+def variations(earlier: Step, drawn: Step) -> Iterator[Step]:
+    """Yield the earlier step with one field of the command, the point or the version taken from a step of the same kind.
+
+    A field is replaced only if both commands have it, because the API accepts only some combinations of optional fields.
+    A booking's id contains its point, so these two change together.
+    """
+    names = [declared.name for declared in fields(earlier.action)]
+    for name in names:
+        old = getattr(earlier.action, name)
+        new = getattr(drawn.action, name)
+        if old == new or None in (old, new):
+            continue
+        is_booking = name in _BOOKING_FIELDS
+        member = _booking_member(earlier.f) if is_booking else name
+        point_id = drawn.point_id if is_booking else earlier.point_id
+        action = replace(earlier.action, **{name: new})
+        yield earlier._replace(point_id=point_id, action=action, value=earlier.value | {member: new})
+    if drawn.point_id != earlier.point_id and _BOOKING_FIELDS.isdisjoint(names):
+        yield earlier._replace(point_id=drawn.point_id)
+    if drawn.if_match != earlier.if_match:
+        yield earlier._replace(if_match=drawn.if_match)
+
+
+def next_page(step: Step, page: Json) -> Step | None:
+    """Return the step that reads the page after a successful response, or None if no page follows."""
+    position: Json
+    match step.action:
+        case ReadCalendar() if page["known_until_ms"] < step.action.until_ms:
+            position = {"from_ms": page["known_until_ms"]}
+        case ReadBookings() if page["next_cursor"] is not None:
+            made_ms, _, booking_id = page["next_cursor"].partition("_")
+            position = {"before": (int(made_ms), booking_id)}
+        case _:
+            return None
+    return step._replace(action=replace(step.action, **position), value=step.value | position)
+
+
 def _read_calendar(visit: Visit) -> Step:
-    window = visit.window()
-    span = {"from_ms": window["start_ms"], "until_ms": window["end_ms"], "limit": visit.rng.choice((1, 100))}
+    from_ms = visit.window()["start_ms"]
+    until_ms = from_ms + visit.rng.choice((1, _GRID_WINDOWS)) * visit.length_ms
+    span = {"from_ms": from_ms, "until_ms": until_ms, "limit": visit.rng.choice(_PAGE_SIZES)}
     return Step("read", visit.rng.choice(visit.points), ReadCalendar(**span), {"what": "calendar", **span})
+
+
+def _read_bookings(visit: Visit) -> Step:
+    booking = visit.rng.choice(visit.reservations + visit.sessions)
+    kind = BookingKind.SESSIONS if booking in visit.sessions else BookingKind.RESERVATIONS
+    action = ReadBookings(kind, visit.rng.choice(_PAGE_SIZES), booking["driver_id"])
+    return Step("read", ALL_NODES, action, {"what": kind.value, "driver_id": action.driver_id})
 
 
 def _plan_trip(visit: Visit) -> Step:
@@ -83,23 +157,41 @@ def _plan_trip(visit: Visit) -> Step:
     return Step("trip", coordinator, PlanTrip(driver_id, wishes), value)
 
 
-def _stop(visit: Visit) -> Step:
-    reading: Json = visit.rng.choice(({}, {"energy_wh": visit.rng.randrange(4)}))
-    return visit.about(visit.sessions, "stop", Stop, **reading)
+def _plug_in(visit: Visit) -> Step:
+    ends: list[Json] = [{"end_ms": visit.window()["end_ms"]}, {"duration_s": visit.duration_s()}, {}]
+    needs = visit.needs(max_energy_wh=visit.energy_wh())
+    return visit.at_any_point("start", PlugIn, **visit.rng.choice(ends), **needs)
+
+
+def _start(visit: Visit) -> Step:
+    needs = visit.needs(max_energy_wh=visit.energy_wh())
+    return visit.about(visit.reservations, "start", StartReservation, **needs)
+
+
+def _move(visit: Visit) -> Step:
+    window = visit.window()
+    edges = visit.optional(**window) or window
+    return visit.about(visit.reservations, "move", MoveReservation, **edges)
+
+
+def _meter(visit: Visit) -> Step:
+    state = visit.optional(state=visit.rng.choice(("charging", "idle", "paused")))
+    return visit.about(visit.sessions, "meter", Meter, energy_wh=visit.energy_wh(), **state)
 
 
 STEPS: dict[type, Callable[[Visit], Step]] = {
-    Reserve: lambda visit: visit.at_any_point("reserve", Reserve, **visit.window()),
-    ReserveNow: lambda visit: visit.at_any_point("reserve", ReserveNow, duration_s=visit.length_ms // 1000),
-    PlugIn: lambda visit: visit.at_any_point("start", PlugIn, end_ms=visit.window()["end_ms"]),
+    Reserve: lambda visit: visit.at_any_point("reserve", Reserve, **visit.window(), **visit.needs()),
+    ReserveNow: lambda visit: visit.at_any_point("reserve", ReserveNow, duration_s=visit.duration_s(), **visit.needs()),
+    PlugIn: _plug_in,
     Cancel: lambda visit: visit.about(visit.reservations, "cancel", Cancel),
-    MoveReservation: lambda visit: visit.about(visit.reservations, "move", MoveReservation, **visit.window()),
-    StartReservation: lambda visit: visit.about(visit.reservations, "start", StartReservation),
-    Meter: lambda visit: visit.about(visit.sessions, "meter", Meter, energy_wh=visit.rng.randrange(4)),
-    Stop: _stop,
+    MoveReservation: _move,
+    StartReservation: _start,
+    Meter: _meter,
+    Stop: lambda visit: visit.about(visit.sessions, "stop", Stop, **visit.optional(energy_wh=visit.energy_wh())),
     ReadPoint: lambda visit: Step("read", visit.rng.choice(visit.points), ReadPoint(), {"what": "point"}),
     ReadCalendar: _read_calendar,
     ReadReservation: lambda visit: visit.about(visit.reservations, "read", ReadReservation, what="reservation"),
+    ReadBookings: _read_bookings,
     PlanTrip: _plan_trip,
     CancelTrip: lambda visit: visit.about(visit.trips, "cancel_trip", CancelTrip),
     ReadTrip: lambda visit: visit.about(visit.trips, "read", ReadTrip)._replace(value={"what": "trip"}),
