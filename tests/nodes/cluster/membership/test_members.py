@@ -48,6 +48,22 @@ def test_a_node_that_does_not_respond_is_suspected_and_then_dead() -> None:
     assert one.changes[-2:] == [("b", NodeState.SUSPECT), ("b", NodeState.DEAD)]
 
 
+def test_a_second_suspicion_gets_the_whole_timeout_again() -> None:
+    """A healthy node that misses a probe now and then must have time to refute each suspicion."""
+    one, other = two()
+    one.wait(10)
+    one.suspect("b")
+    one.talk(other)
+    one.wait(3_600)
+    assert one.state("b") is NodeState.ALIVE
+    one.members.fail("b", 2, one.now)
+    one.wait(suspicion_s(2, 0, LIMITS) - 1)
+    assert one.state("b") is NodeState.SUSPECT
+    one.talk(other)
+    assert one.state("b") is NodeState.ALIVE
+    assert ("b", NodeState.DEAD) not in one.changes
+
+
 def test_a_suspected_node_refutes_by_a_higher_incarnation() -> None:
     """Only the node itself can raise it."""
     one, other = two()
