@@ -14,6 +14,7 @@ lost broker         in a fifth of the seeds one node can't reach the broker for 
 single fault        in a fifth of the seeds one fault lasts five minutes, without other faults, so that the audit can check
                     P7's time limits: a node is down, the broker is lost, or nodes are cut apart
 old backup          in 4 % of the seeds a node restarts from a backup that is 15 to 30 minutes old, without other faults.
+                    A booking right after the backup makes the backup lack a change that the peers have confirmed.
                     With companies, only a node whose company has a second node, which stops the outdated node
 network, disk       one of a few profiles each, from a rack to another continent, from NVMe to a disk with long pauses
 clocks              correct in half of the seeds, else wrong by tens of milliseconds or by seconds

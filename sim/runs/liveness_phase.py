@@ -103,7 +103,7 @@ class LivenessPhase:
         )
 
     async def book_at_restored(self, node_id: str) -> None:
-        """Reserve and cancel at a node that is restarting from an old backup, from which the node must not serve."""
+        """Reserve and cancel at a node that has just been backed up, or is restarting from that backup."""
         self._restores += 1
         if node_id in self._client.city.owners:
             await asyncio.sleep(_PAUSE_S[0])

@@ -13,6 +13,8 @@ from nodes.node import Node
 from nodes.requests.request import ReadPoint, Request
 from nodes.responses.answer import Answer
 from nodes.trips.answers import slug_of
+from sim.explore.one_seed import play
+from sim.explore.task import Task
 from sim.scenario.faults import Crash, DiskSlow, GossipForge, GossipLoss, Restore
 from sim.worlds.virtual.host import Host
 from tests.sim.worlds.virtual.small_world import SmallWorld
@@ -222,3 +224,19 @@ def test_a_single_lost_event_is_noticed_after_a_minute_and_a_crash_is_no_restore
         assert running(other).anti_entropy.questions == questions, "a quiet node is left alone"
 
     SmallWorld(tmp_path).play(body)
+
+
+def test_an_exploration_makes_a_quiet_nodes_backup_lack_a_change_that_the_peers_have_confirmed(tmp_path: Path) -> None:
+    """Otherwise the backup might lack only the changes of the last seconds, whose loss no node can notice."""
+    scenario = {
+        "name": "quiet",
+        "time": {"duration_s": 30, "drain_s": 5},
+        "network": {"nodes": 2, "points_per_node": 1},
+        "fleet": {"vehicles": 1, "arrivals": [{"from_s": 0, "weight": 0}, {"from_s": 29, "weight": 1}]},
+        "virtual": {"shuffle": True, "boot_s": 0.05, "limits": {"attest_events": 1}},
+        "faults": [{"kind": "restore", "node": "server1", "at_s": 1, "for_s": 26, "old_s": 20}],
+    }
+    outcome = play(Task(1, scenario, swarm=False, folder=str(tmp_path / "run")))
+    assert not outcome.failed
+    log = (tmp_path / "run" / "nodes" / "nodes.log").read_text()
+    assert "server1 refuses requests, because its database is an outdated copy" in log
