@@ -150,7 +150,7 @@ def _line(line: Json) -> str:
 def _fault(line: Json) -> str:
     value = dict(line.get("value") or {})
     state = value.pop("state", "broken")
-    words = _FAULT_TEXTS.get(line["f"], line["f"])
+    words = "gets SIGTERM" if value.pop("graceful", False) else _FAULT_TEXTS.get(line["f"], line["f"])
     node = line.get("node")
     if state != "broken":
         return f"{line['f']}{f' of {node}' if node else ''}: {state}"

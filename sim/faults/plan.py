@@ -27,6 +27,7 @@ _DRAWN_DECIMALS = {"share": 4, "old_s": 3, "factor": 2, "by_s": 3, "ppm": 1, "pe
 """Parameters that are drawn from a distribution of the same name, with the number of decimals to round to."""
 _RATE_OF_AIMED: dict[str, type[Rate]] = {
     "crash": NodeRate,
+    "stop": NodeRate,
     "pause": NodeRate,
     "partition": Rate,
     "one_way": Rate,
@@ -74,6 +75,8 @@ def _draw_aimed(rate: AimedRate, node_ids: Sequence[str], rng: Random) -> dict[s
     shared_members = {name: value for name, value in rate if name in rate_class.model_fields}
     drawn = draw_parameters(kind, rate_class.model_construct(**shared_members), node_ids, rng)
     drawn |= {"kind": kind, "moment": rng.choice(rate.moments)}
+    if kind == "stop":
+        drawn |= {"kind": "crash", "graceful": True}
     if "node" not in drawn or rng.random() < _OTHER_NODE_SHARE:
         second_group = (drawn.get("groups") or [drawn.get("to", [])])[-1]
         cut_off = [host for host in second_group if host in node_ids]

@@ -37,6 +37,7 @@ _AIMED_KINDS = {
     "clock_jump": 0.1,
     "takeover": 0.1,
     "store_lock": 0.15,
+    "stop": 0.5,
 }
 """The share of seeds that aim each kind of fault."""
 _MOMENT_SHARE = 0.4

@@ -22,7 +22,7 @@ def deviations(scenario: Scenario, mode: str) -> Iterator[Finding]:
     yield from _of_fleet(scenario)
     if mode == "model":
         return
-    of_mode = (_late_faults, _cut_faults) if mode == "virtual" else (_unaimed_crashes,)
+    of_mode = (_late_faults, _cut_faults) if mode == "virtual" else (_virtual_crash_options,)
     for find in (*of_mode, _unlisted_hosts):
         if found := list(find(scenario)):
             path, message = found[0]
@@ -67,10 +67,12 @@ def _cut_faults(scenario: Scenario) -> Iterator[Finding]:
             yield ("faults", number, "for_s"), message
 
 
-def _unaimed_crashes(scenario: Scenario) -> Iterator[Finding]:
+def _virtual_crash_options(scenario: Scenario) -> Iterator[Finding]:
     for number, fault in enumerate(scenario.faults):
         if isinstance(fault, Crash) and fault.during_commit:
             yield ("faults", number, "during_commit"), "has no effect on real nodes, where the crash begins at at_s"
+        if isinstance(fault, Crash) and fault.graceful:
+            yield ("faults", number, "graceful"), "has no effect on real nodes, where the node is killed"
 
 
 def _unlisted_hosts(scenario: Scenario) -> Iterator[Finding]:

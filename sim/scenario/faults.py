@@ -118,6 +118,8 @@ class Crash(NodeFault):
 
     Virtual runs only.
     """
+    graceful: bool | None = None
+    """Whether the node gets SIGTERM instead, so that it finishes its requests before it exits. Virtual runs only."""
 
     @property
     def aim(self) -> Aim | None:

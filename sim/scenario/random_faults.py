@@ -102,6 +102,7 @@ class ForgeRate(Rate):
 
 AimedKind = Literal[
     "crash",
+    "stop",
     "pause",
     "partition",
     "one_way",
@@ -118,7 +119,10 @@ class AimedRate(SlowRate):
     """Rate of faults that are aimed at moments in a node's work. Each draws a kind and a ``moment``."""
 
     kinds: Annotated[list[AimedKind], Field(min_length=1)] = ["crash", "pause", "partition"]
-    """Kinds of fault that may be drawn. Their parameters have the defaults of that kind's rate."""
+    """Kinds of fault that may be drawn. Their parameters have the defaults of that kind's rate.
+
+    ``stop`` is a ``crash`` with ``graceful``.
+    """
     moments: Annotated[list[Moment], Field(min_length=1)] = list(get_args(Moment))
     """Moments that may be drawn."""
 

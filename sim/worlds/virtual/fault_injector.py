@@ -71,9 +71,14 @@ class FaultInjector:
         host = self._hosts[fault.node]
         self._acquire("crash", fault.node)
         host.is_kept_down = True
-        host.kill()
+        node = host.node
+        if fault.graceful:
+            host.terminate()
+        else:
+            host.kill()
 
         async def mend() -> None:
+            await _until(lambda: node is None or host.node is not node)  # a graceful stop may outlast the fault
             if self._release("crash", fault.node):
                 host.is_kept_down = False
                 host.start_later()

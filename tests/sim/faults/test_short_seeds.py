@@ -26,7 +26,7 @@ def test_the_seeds_aim_every_kind_of_fault_at_every_moment_and_draw_every_limit(
     data = core()
     seeds = [Scenario.model_validate_json(json.dumps(swarm(data, seed))) for seed in range(1, 151)]
     aimed = [fault for seed in seeds for fault in seed.faults if fault.aim is not None]
-    assert {fault.kind for fault in aimed} == set(get_args(AimedKind))
+    assert {"stop" if getattr(fault, "graceful", False) else fault.kind for fault in aimed} == set(get_args(AimedKind))
     assert {fault.moment for fault in aimed} == set(get_args(Moment))
     limits = Counter(name for seed in seeds for name in seed.virtual.limits)
     assert limits.keys() == {*TINY, *TINY_IN_SHORT_SEEDS, "small_network_nodes"}

@@ -26,6 +26,7 @@ def _warnings(folder: Path, text: str, mode: str = "virtual", *changes: str) -> 
         (f"faults: [{CRASH % (1200, 1)}, {CRASH % (1300, 1)}]", "virtual", "(likewise 1 other fault)"),
         ("faults: [{kind: crash, node: server1, at_s: 1, during_commit: true}]", "local", "has no effect on real nodes"),
         ("faults: [{kind: crash, node: server1, at_s: 1, during_commit: true}]", "virtual", None),
+        ("faults: [{kind: crash, node: server1, at_s: 1, graceful: true}]", "local", "where the node is killed"),
         (PARTITION % "[[server1], [server2]]", "local", "cuts server2 off from the broker and the vehicles"),
         (PARTITION % "[[server1], [server2]]", "model", None),
         (PARTITION % "[[vehicles, broker], [server2]]", "virtual", None),
