@@ -77,6 +77,8 @@ def _draw_aimed(rate: AimedRate, node_ids: Sequence[str], rng: Random) -> dict[s
     drawn |= {"kind": kind, "moment": rng.choice(rate.moments)}
     if kind == "stop":
         drawn |= {"kind": "crash", "graceful": True}
+        if "backlog" in rate.moments:  # a stop that meets no waiting request has nothing to finish
+            drawn["moment"] = "backlog"
     if "node" not in drawn or rng.random() < _OTHER_NODE_SHARE:
         second_group = (drawn.get("groups") or [drawn.get("to", [])])[-1]
         cut_off = [host for host in second_group if host in node_ids]

@@ -11,6 +11,7 @@ limits          also those of ``TINY_IN_SHORT_SEEDS``. Half of the seeds count a
 strategy        ``row_lock`` and ``optimistic`` in a tenth of the seeds each
 API             in a twentieth of the seeds requests pass through the HTTP API
 drivers         in half of the seeds windows lie on a grid, and in half some walk-ins try points that look taken
+busy stops      in a sixth of the seeds crowds meet slow, small commits, and half of the aimed faults are graceful stops
 long crash      in an eighth of the seeds nodes are off for over five minutes after most drivers have booked, without other faults
 other clients   crowds, late repeats, a hoarder, the operator, the misbehaving client and readers, several times a minute or not at all
 ==============  ======================================================================================================
@@ -37,7 +38,7 @@ _AIMED_KINDS = {
     "clock_jump": 0.1,
     "takeover": 0.1,
     "store_lock": 0.15,
-    "stop": 0.5,
+    "stop": 0.15,
 }
 """The share of seeds that aim each kind of fault."""
 _MOMENT_SHARE = 0.4
@@ -55,6 +56,10 @@ _DISKS: tuple[tuple[Json, Json, float], ...] = (
     ({"exponential": 400, "at_most": 2_000}, {"uniform": [0.5, 20]}, 5),
 )
 """Profiles of a disk: the duration of a commit, the duration of a read, and the factor of a slow phase."""
+_BUSY_STOPS_SHARE = 1 / 6
+_BUSY_STOPS_DISK: tuple[Json, Json, float] = ({"uniform": [100, 400]}, {"uniform": [0.5, 20]}, 15)
+"""A disk that is slow enough for requests to queue, and fast enough for the queue to empty before the requests' deadlines."""
+_BUSY_STOPS_CROWDS_PER_HOUR = 360.0
 _CLIENTS_PER_HOUR = {
     "crowds_per_hour": (0.0, 60.0, 180.0),
     "late_repeats_per_hour": (0.0, 600.0, 1_200.0),
@@ -79,7 +84,8 @@ def with_short_seed_settings(data: Json, randomness: Randomness) -> Json:
     def rng(name: str) -> Random:
         return randomness.stream("short_seed", name)
 
-    fsync_ms, read_ms, slow_factor = rng("disk").choice(_DISKS)
+    has_busy_stops = rng("busy_stops").random() < _BUSY_STOPS_SHARE
+    fsync_ms, read_ms, slow_factor = _BUSY_STOPS_DISK if has_busy_stops else rng("disk").choice(_DISKS)
     given = data.get("virtual") or {}
     limits = draw_limits(randomness, {**TINY, **TINY_IN_SHORT_SEEDS})
     if "answer_retention_s" in limits:  # a response in memory would hide what the store has kept
@@ -88,6 +94,12 @@ def with_short_seed_settings(data: Json, randomness: Randomness) -> Json:
         limits["small_network_nodes"] = 2
     virtual: Json = {name: rng(name).choice(rates) for name, rates in (_CLIENTS_PER_HOUR | _HABITS).items()}
     virtual["through_api"] = rng("through_api").random() < _THROUGH_API_SHARE
+    aimed = _aimed_rate(rng("aimed"), slow_factor)
+    if has_busy_stops:
+        limits["segment_records"] = 1
+        virtual["crowds_per_hour"] = _BUSY_STOPS_CROWDS_PER_HOUR
+        aimed["kinds"] += ["stop"] * len(aimed["kinds"])
+        aimed["moments"].append("backlog")
     virtual |= {
         "fsync_ms": fsync_ms,
         "read_ms": read_ms,
@@ -96,7 +108,7 @@ def with_short_seed_settings(data: Json, randomness: Randomness) -> Json:
         "limits": limits | given.get("limits", {}),
     }
     rates = _other_rates(randomness, data["time"]["duration_s"]) | data["random_faults"]
-    rates["aimed"] = _aimed_rate(rng("aimed"), slow_factor) | rates["aimed"]
+    rates["aimed"] = aimed | rates["aimed"]
     rates["move"] = {"per_hour": 0} | rates.get("move", {})
     network = {"strategy": rng("strategy").choice(_STRATEGIES), **(data.get("network") or {})}
     return data | {"network": network, "virtual": virtual, "random_faults": rates}

@@ -24,6 +24,7 @@ Moment = Literal[
     "trip_cancelling",
     "snapshot",
     "timer",
+    "backlog",
 ]
 """The moments in a node's work at which a fault can be aimed. ``BaseFault.moment`` describes them."""
 _MOMENT_WAIT_S = 30.0
@@ -53,7 +54,7 @@ class BaseFault(ScenarioModel):
     and its responses aren't sent yet. ``trip_prepared``: a stop is on its owner's disk, and the coordinator doesn't know.
     ``trip_decided``: the coordinator has confirmed a trip in memory. ``trip_confirmed`` and ``trip_cancelling``: the confirmation
     or cancellation is on the coordinator's disk, and no owner knows. ``snapshot``: another node is reading the node's points.
-    ``timer``: a point's timer is due within 0.2 s.
+    ``timer``: a point's timer is due within 0.2 s. ``backlog``: a request waits in a point's mailbox, because the journal is full.
     """
     moment_node: NodeId | None = None
     """The node at which ``moment`` is awaited. Default: the fault's ``node``."""

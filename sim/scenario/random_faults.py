@@ -121,7 +121,7 @@ class AimedRate(SlowRate):
     kinds: Annotated[list[AimedKind], Field(min_length=1)] = ["crash", "pause", "partition"]
     """Kinds of fault that may be drawn. Their parameters have the defaults of that kind's rate.
 
-    ``stop`` is a ``crash`` with ``graceful``.
+    ``stop`` is a ``crash`` with ``graceful``, which waits for the moment ``backlog`` if ``moments`` has that moment.
     """
     moments: Annotated[list[Moment], Field(min_length=1)] = list(get_args(Moment))
     """Moments that may be drawn."""

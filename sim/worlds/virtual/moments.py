@@ -5,7 +5,7 @@ comes, the node's process is held until the fault begins, at the same virtual in
 """
 
 import asyncio
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from typing import Protocol
 
@@ -27,6 +27,7 @@ _WHEN_DURABLE: dict[type, Moment] = {
 """The moment that comes when an event of each type has reached the disk."""
 _BEFORE_TIMER_MS = 200
 """Longest time by which the moment ``timer`` precedes the timer."""
+_BACKLOG_POLL_S = 0.05
 
 
 class Host(Protocol):
@@ -58,7 +59,12 @@ class Moments:
         """
         with suppress(TimeoutError):
             async with asyncio.timeout(at_most_s):
-                await (self._until_timer(node_id) if moment == "timer" else self._until_reported(node_id, moment))
+                if moment == "timer":
+                    await self._until_state(node_id, _is_timer_near, _BEFORE_TIMER_MS / 1000)
+                elif moment == "backlog":
+                    await self._until_state(node_id, _has_backlog, _BACKLOG_POLL_S)
+                else:
+                    await self._until_reported(node_id, moment)
             return True
         return False
 
@@ -109,12 +115,19 @@ class Moments:
             if not held.cancelled():
                 held.result().resume()
 
-    async def _until_timer(self, node_id: str) -> None:
-        while not self._is_timer_near(self._hosts[node_id]):  # noqa: ASYNC110 - waiting costs no time
-            await asyncio.sleep(_BEFORE_TIMER_MS / 1000)
+    async def _until_state(self, node_id: str, is_reached: Callable[[Host], bool], poll_s: float) -> None:
+        while not is_reached(self._hosts[node_id]):  # noqa: ASYNC110 - waiting costs no time
+            await asyncio.sleep(poll_s)
 
-    def _is_timer_near(self, host: Host) -> bool:
-        if host.node is None:
-            return False
-        soon_ms = host.clock.now_ms() + _BEFORE_TIMER_MS
-        return any(actor.is_due(soon_ms) for actor in host.node.actor.actors.values())
+
+def _is_timer_near(host: Host) -> bool:
+    if host.node is None:
+        return False
+    soon_ms = host.clock.now_ms() + _BEFORE_TIMER_MS
+    return any(actor.is_due(soon_ms) for actor in host.node.actor.actors.values())
+
+
+def _has_backlog(host: Host) -> bool:
+    if host.node is None or host.node.actor.journal.has_room:
+        return False
+    return any(len(actor.mailbox) for actor in host.node.actor.actors.values())

@@ -97,6 +97,17 @@ async def test_a_fault_at_the_timer_begins_just_before_a_window_begins(world):
     assert due_s - 0.21 <= began_s <= due_s
 
 
+@played("virtual.fsync_ms=300", "virtual.limits.segment_records=1")
+async def test_a_graceful_stop_at_a_backlog_answers_the_requests_in_the_mailbox(world):
+    fault = aim(world, Crash, kind="crash", node="server1", graceful=True, moment="backlog")
+    await asyncio.sleep(1)
+    (stop,) = world.stops(world.points()[0])
+    answers = await asyncio.gather(*(world.reserve(stop, f"key{number}") for number in range(4)))
+    await fault
+    assert sorted(answer.status for answer in answers) == [201, 409, 409, 409]
+    assert world.small.world.figures()["aimed"] == 1
+
+
 @played("virtual.limits.pull_items=1")
 async def test_a_fault_at_a_snapshot_waits_until_another_node_reads_the_points(world):
     network = world.small.world
