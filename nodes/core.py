@@ -326,11 +326,11 @@ class Core:
             await self.watchers.start_bus(self.bus_listener)
 
     async def _drain(self) -> None:
-        """Finish the requests for this node's points, and then the forwarded requests, within one ``drain_s``."""
+        """Finish the requests for this node's points, and then all other requests, within one ``drain_s``."""
         deadline_s = self.clock.monotonic_s() + self.config.limits.drain_s
         try:
             await self.actor.drain()
-            await self.dispatcher.finish_forwarding(deadline_s)
+            await self.dispatcher.finish_requests(deadline_s)
         except RecargaError as error:
             _log.error("the node stops without writing its last changes, which it hasn't acknowledged: %s", error)
 

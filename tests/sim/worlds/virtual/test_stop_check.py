@@ -59,6 +59,6 @@ def test_a_stopping_node_may_give_up_requests_after_drain_s(tmp_path: Path) -> N
 
 
 def test_a_node_that_stops_without_waiting_is_found(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(Dispatcher, "finish_forwarding", lambda *_: asyncio.sleep(0))
+    monkeypatch.setattr(Dispatcher, "finish_requests", lambda *_: asyncio.sleep(0))
     with pytest.raises(UnhandledError, match=r"DroppedRequests: server1 stopped .* without answering k1"):
         SmallWorld(tmp_path, SLOW_COMMITS).play(stop_while_forwarding)
