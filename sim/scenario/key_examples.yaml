@@ -44,6 +44,7 @@
       reserve_ahead_s: 0
   faults:
     - {at_s: 600, kind: crash, node: north, for_s: 120}
+    - {at_s: 900, kind: crash, node: south, graceful: true}
     - {at_s: 1200, kind: loss, share: 0.1, hosts: [north, vehicles]}
     - {at_s: 1200, kind: delay, delay_ms: {exponential: 200}}
     - {at_s: 1800, kind: disk_slow, node: south, factor: 20}
