@@ -123,7 +123,7 @@ class AimedRate(SlowRate):
 
     ``stop`` is a ``crash`` with ``graceful``, which waits for the moment ``backlog`` if ``moments`` has that moment.
     """
-    moments: Annotated[list[Moment], Field(min_length=1)] = list(get_args(Moment))
+    moments: Annotated[list[Moment], Field(min_length=1)] = [name for name in get_args(Moment) if name != "backlog"]
     """Moments that may be drawn."""
 
 
