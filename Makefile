@@ -140,7 +140,7 @@ node_modules/.package-lock.json: package-lock.json
 	$(BIN)/python -m tests.assignments
 	$(BIN)/python -m tests.unsupervised_tasks
 	$(BIN)/mypy
-	$(BIN)/lint-imports --config pyproject.toml
+	$(BIN)/lint-imports --config .importlinter
 	$(BIN)/python -m tests.vulnerabilities
 
 .check-documents:

@@ -6,7 +6,7 @@ Read the core first:
 - ``api.routes`` has the FastAPI routes, ``store.models`` the SQLModel tables, and ``cluster.gossip`` the MQTT gossip.
 
 Dependencies point one way: ``runtime -> application -> node -> features -> api -> core -> cluster -> actors -> store ->
-domain``. The features are packages such as ``billing`` and ``sites``, and ``pyproject.toml`` lists all layers.
+domain``. The features are packages such as ``billing`` and ``sites``, and ``.importlinter`` lists all layers.
 ``domain`` imports only the standard library. Nothing in this package imports ``sim``.
 """
 
