@@ -41,6 +41,27 @@ def test_the_first_change_fails_the_test_that_contributing_names(tmp_path: Path)
     assert "1 failed" in python(tmp_path, "-m", "pytest", test, exit_code=1)
 
 
+def test_the_import_contracts_notice_new_packages(tmp_path: Path) -> None:
+    """``tally`` is in no layer. ``survey`` is a layer above the core, but the core imports it."""
+    for name in ("nodes", "sim", "recarga"):
+        shutil.copytree(ROOT / name, tmp_path / name, ignore=shutil.ignore_patterns("__pycache__", "static", "assets"))
+    for package in ("nodes/tally", "sim/tally", "nodes/survey"):
+        (tmp_path / package).mkdir()
+        (tmp_path / package / "__init__.py").touch()
+    contracts = (ROOT / ".importlinter").read_text(encoding="utf-8")
+    with_survey = contracts.replace("\n    feature\n", "\n    survey\n    feature\n")
+    (tmp_path / ".importlinter").write_text(with_survey, encoding="utf-8")
+    with (tmp_path / "nodes/actors/node_actor.py").open("a", encoding="utf-8") as actor:
+        actor.write("import nodes.survey\n")
+
+    linter = Path(sys.executable).with_name("lint-imports")
+    output = python(tmp_path, linter, "--contract=layers-of-a-node", "--contract=flow-of-a-run", exit_code=1)
+
+    assert "- nodes.tally" in output
+    assert "- sim.tally" in output
+    assert "nodes.actors is not allowed to import nodes.survey" in output
+
+
 _SERVE = """
 import asyncio, sys
 from pathlib import Path
