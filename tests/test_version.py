@@ -44,7 +44,7 @@ def test_the_classifiers_the_readme_and_the_lock_name_the_same_pythons():
     minors = [int(minor) for minor in re.findall(r"Python :: 3\.(\d+)", project)]
     assert minors == list(range(minors[0], minors[-1] + 1))
     assert f'requires-python = ">=3.{minors[0]}"' in project
-    assert f"--python-version 3.{minors[0]} --fork-strategy" in (ROOT / "Makefile").read_text()
+    assert f"--python-version 3.{minors[0]} --fork-strategy" in (ROOT / "make/contributors.mk").read_text()
     for name in ("README.md", "CONTRIBUTING.md", "Makefile", "docs/guides/install.md"):
         ranges = re.findall(r"Python 3\.(\d+) to\s3\.(\d+)", (ROOT / name).read_text())
         assert set(ranges) == {(str(minors[0]), str(minors[-1]))}, name

@@ -15,7 +15,7 @@ from tests.deploy.engine import ROOT
 from tests.deploy.lock_file import LOCK, PIN, PINS
 
 PROJECT = tomllib.loads((ROOT / "pyproject.toml").read_text())["project"]
-EXTRAS = re.search(r"^IMAGE_EXTRAS := (.*)$", (ROOT / "Makefile").read_text(), re.MULTILINE)
+EXTRAS = re.search(r"^IMAGE_EXTRAS := (.*)$", (ROOT / "make/contributors.mk").read_text(), re.MULTILINE)
 
 
 def wanted() -> list[str]:

@@ -28,16 +28,20 @@ SEED = [
 
 def test_every_target_that_users_know_is_shown_with_what_it_does() -> None:
     """A target that nobody can find is as good as none."""
-    shown = dict(line.split(maxsplit=1) for line in run("make", "--silent", "help").splitlines())
+    lines = run("make", "--silent", "help").splitlines()
+    shown = dict(line.split(maxsplit=1) for line in lines if line.startswith(" "))
     assert set(SEED) <= shown.keys()
-    phony = re.search(r"^\.PHONY: ((?:.*\\\n)*.*)$", (ROOT / "Makefile").read_text(), re.MULTILINE)
-    assert phony is not None
-    assert shown.keys() == set(phony[1].replace("\\\n", " ").split())
+    makefiles = "".join(file.read_text() for file in (ROOT / "Makefile", *ROOT.glob("make/*.mk")))
+    phony = re.findall(r"^\.PHONY: (.*)$", makefiles.replace("\\\n", " "), re.MULTILINE)
+    assert shown.keys() == set(" ".join(phony).split())
+    assert list(shown)[:4] == ["run", "network", "test", "check"]
+    assert [line for line in lines if len(line) > 100] == []
 
 
 @pytest.mark.parametrize("hidden", ["o=", "go="], ids=["umask 027", "umask 077"])
 def test_the_mounted_files_become_readable_and_a_database_beside_them_does_not(tmp_path, hidden) -> None:
     shutil.copy(ROOT / "Makefile", tmp_path)
+    shutil.copytree(ROOT / "make", tmp_path / "make")
     shutil.copytree(ROOT / "docker", tmp_path / "docker")
     (tmp_path / "data").mkdir()
     for name in ("server1.yaml", "server2.yaml", "server3.yaml", "server1.db"):
@@ -54,6 +58,7 @@ def test_an_installation_falls_back_to_the_ranges_and_says_so(tmp_path, is_lock_
     """Scripts stand in for uv and pip, because the real programs would need a package index."""
     for name in ("Makefile", "pyproject.toml", "requirements.lock"):
         shutil.copy(ROOT / name, tmp_path)
+    shutil.copytree(ROOT / "make", tmp_path / "make")
     installer = f"""#!/bin/sh
     case "$*" in *config*) exit 0;; *--constraint*) {"true" if is_lock_installable else "exit 1"};; esac
     echo "$*" >>installed
@@ -82,4 +87,4 @@ def test_up_names_a_port_that_is_in_use_before_it_builds_anything() -> None:
 def test_the_ports_that_up_tries_are_the_servers_ports() -> None:
     services = yaml.safe_load((ROOT / "docker/compose.trio.yaml").read_text())["services"]
     ports = [f"{name}:{services[name]['ports'][0].split(':')[1]}" for name in ("server1", "server2", "server3")]
-    assert f"TRIO_PORTS := {' '.join(ports)}\n" in (ROOT / "Makefile").read_text()
+    assert f"TRIO_PORTS := {' '.join(ports)}\n" in (ROOT / "make/containers.mk").read_text()
