@@ -23,7 +23,7 @@ run: $(VENV)/.run ## run and audit match_night (or SCENARIO=FILE), and write a r
 network: $(VENV)/.run ## run three nodes and a broker on this machine, without Docker, until Ctrl-C
 	$(BIN)/recarga up
 
-# The number of workers follows the cores and the memory (tests/workers.py). The folder of a test that has passed is
+# The number of workers follows the cores and the memory (tests/support/workers.py). The folder of a test that has passed is
 # removed at once, or each run would write over a gigabyte to the disk.
 test: WORKERS = auto
 test: UNLOCKED_FILTERS = $$(test ! -e $(UNLOCKED) || echo -W default::DeprecationWarning -W default::FutureWarning)
@@ -42,11 +42,11 @@ check: $(VENV)/.dev ## check style, types, imports, generated documents and know
 .check-code:
 	$(BIN)/ruff check .
 	$(BIN)/ruff format --check .
-	$(BIN)/python -m tests.assignments
-	$(BIN)/python -m tests.unsupervised_tasks
+	$(BIN)/python -m tests.checks.assignments
+	$(BIN)/python -m tests.checks.unsupervised_tasks
 	$(BIN)/mypy
 	$(BIN)/lint-imports --config .importlinter
-	$(BIN)/python -m tests.vulnerabilities
+	$(BIN)/python -m tests.checks.vulnerabilities
 
 clean: ## remove .venv, build output and caches
 	rm -rf $(VENV) node_modules build dist .pytest_cache .mypy_cache .ruff_cache .hypothesis .import_linter_cache .cache

@@ -48,7 +48,7 @@ test-newest: $(VENV)/.dev ## run the quick tests with the newest allowed version
 	$(NEWEST_PYTHON) -m venv --clear --without-pip $(NEWEST)
 	$(UV) pip install --quiet --python $(NEWEST)/bin/python -e '.[test]'
 	$(UV) pip install --quiet --python $(NEWEST)/bin/python --upgrade -e .
-	$(NEWEST)/bin/python -m pytest -m 'not (long or slow or system)' -W error::DeprecationWarning --ignore tests/test_warning_filters.py $(PARALLEL) $(PYTEST_ARGS)
+	$(NEWEST)/bin/python -m pytest -m 'not (long or slow or system)' -W error::DeprecationWarning --ignore tests/repository/test_warning_filters.py $(PARALLEL) $(PYTEST_ARGS)
 
 # The second installation raises what only the tests' own tools hold back, because users of a wheel get those versions.
 NEWEST := build/newest
@@ -59,18 +59,18 @@ LOWEST_PYTHON ?= $(BIN)/python
 LATER_PYTHON = $(shell for python in python3.14 python3.13 python3.12 "$$(pyenv root 2>/dev/null)"/versions/3.1[2-4].*/bin/python $(PYTHON); \
 	do "$$python" -c "" 2>/dev/null && echo "$$python" && break; done)
 # at least one file for each dependency
-LOWEST_TESTS := tests/test_private_members.py $(addprefix tests/nodes/, api/test_points_and_sessions.py auth/test_keys.py \
+LOWEST_TESTS := tests/repository/test_private_members.py $(addprefix tests/nodes/, api/test_points_and_sessions.py auth/test_keys.py \
 	auth/test_tokens.py clients/terminal/test_app.py::test_the_application_is_translated_to_portuguese contracts/test_bus_contract.py \
 	contracts/test_store_contract.py stations/test_gateway_16.py stations/test_keepalive.py ocpp/test_wire.py \
 	sites/test_optimum.py runtime/test_traces.py store/test_migrations.py test_metrics.py) \
 	$(addprefix tests/sim/, cli/test_run.py cli/test_show_workbooks.py cli/test_sweep_dask.py queueing/test_ciw.py report/test_tables.py \
-	runs/test_virtual_run.py scenario/test_load.py) tests/recarga/test_frames.py tests/test_notebook.py
+	runs/test_virtual_run.py scenario/test_load.py) tests/recarga/test_frames.py tests/repository/test_notebook.py
 
 mutants: $(VENV)/.dev ## list the guards (all, or in MUTANTS=PATH) whose removal fails no test
 	$(BIN)/python -m tests.mutants $(MUTANTS)
 
 reach: $(VENV)/.dev ## list the core's branches and audit rules that 200 seeds (or SEEDS=A..B) miss
-	$(BIN)/python -m tests.reach $(or $(SEEDS),1..200)
+	$(BIN)/python -m tests.checks.reach $(or $(SEEDS),1..200)
 
 ##@ Explorations and long runs
 

@@ -20,7 +20,7 @@ import hypothesis.strategies
 import pytest
 
 from bench.postgres import Postgres, Unavailable, postgres
-from tests.quick_files import QUICK, has_only_slow_tests
+from tests.support.quick_files import QUICK, has_only_slow_tests
 
 _MAY_SKIP = (
     "does not apply",

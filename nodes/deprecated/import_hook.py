@@ -3,7 +3,7 @@
 ``import nodes.catalogue``, ``from nodes.actors.server import Server``, ``node.greet()`` and ``Mailbox(..., gate=journal)``
 go on working: an import hook finds the present names in the tables beside this module and in ``sim.deprecated``, and a
 ``DeprecationWarning`` says what to write instead. ``docs/reference/compatibility.md`` states the guarantee;
-``tests/test_released_names.py`` walks everything released.
+``tests/repository/test_released_names.py`` walks everything released.
 
 Modules are changed when they are loaded, so that a program pays only for those that it uses. Present names cost nothing,
 except that a function with renamed arguments is wrapped; ``REQUEST_ARGUMENTS`` avoids that for those that every request calls.

@@ -21,7 +21,6 @@ from ruamel.yaml import YAML
 from bench.postgres import Postgres
 from nodes.auth.algorithm import Algorithm
 from nodes.auth.keys import new_key
-from tests import refusing
 from tests.deploy.bookings import Driver, Ledger, kept
 from tests.deploy.control_plane import IN_NAMESPACE, ControlPlane, control_plane, require
 from tests.deploy.engine import ROOT
@@ -29,6 +28,7 @@ from tests.deploy.http import Server, session
 from tests.deploy.kubelet import MACHINES, PATH, Container, Kubelet, Pod, machines
 from tests.deploy.patience import PATIENCE_S, POLL_S
 from tests.deploy.stations import stations
+from tests.support import refusing
 from tests.support.waiting import until
 
 pytestmark = [pytest.mark.system, pytest.mark.long, pytest.mark.timeout(1500)]

@@ -12,10 +12,10 @@ from prometheus_client.parser import text_string_to_metric_families
 from ruamel.yaml import YAML
 
 from nodes.runtime.standby import _METRICS as STANDBY_METRICS
-from tests import refusing
 from tests.deploy.dashboard import DASHBOARD, EXPRESSIONS, MONITORING
 from tests.deploy.engine import ROOT
 from tests.nodes.running import running_node
+from tests.support import refusing
 from tests.support.waiting import until
 
 ALERTS = MONITORING / "alerts.yaml"

@@ -4,7 +4,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from nodes.cli import app
-from tests.cli_runner import CliRunner
+from tests.support.cli_runner import CliRunner
 
 
 @dataclass

@@ -22,12 +22,12 @@ from nodes.clients.times import now_ms
 from nodes.config import Limits
 from nodes.requests.principal import Role
 from sim.worlds.process import free_port
-from tests import refusing
 from tests.nodes.broker_acl.mosquitto import mosquitto
 from tests.nodes.forked import Forked
 from tests.nodes.running import running_node
 from tests.nodes.stations.stations import connected
 from tests.sim.cli.commands import recarga
+from tests.support import refusing
 from tests.support.waiting import until
 
 POINT = {"id": "a", "name": "A", "max_power_w": 22_000, "price_per_kwh_minor": 189}

@@ -15,8 +15,8 @@ from nodes.ports import Outcome
 from nodes.runtime.http_web import proxy_for
 from nodes.runtime.webhook_receivers import read_receivers
 from nodes.util.http_headers import retry_after_s
-from tests import refusing
 from tests.nodes.alerts.alerting import SECRET
+from tests.support import refusing
 
 ELSEWHERE = "http://hooks.invalid/hook"
 """An address whose name nobody looks up, because only the test's proxy gets the request."""

@@ -13,8 +13,8 @@ from nodes.cluster.membership.members import Now
 from nodes.config import Limits
 from nodes.domain.cluster import NodeState
 from nodes.requests.request import PING_PAYLOAD, Claim, PingPayload
-from tests import refusing
 from tests.nodes.running import Client
+from tests.support import refusing
 from tests.support.running_nodes import RunningNodes
 from tests.support.waiting import until
 

@@ -8,9 +8,9 @@ import pytest_asyncio
 
 from nodes.clients.commands import bills, driver_accounts
 from sim.cli import app
-from tests.cli_runner import CliRunner
 from tests.nodes.billing.charges import charge
 from tests.nodes.running import Client, running_node
+from tests.support.cli_runner import CliRunner
 
 pytestmark = pytest.mark.asyncio(loop_scope="module")
 

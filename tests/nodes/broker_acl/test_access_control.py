@@ -12,9 +12,9 @@ import pytest
 
 from nodes.broker_acl.files import AccessFolder
 from nodes.broker_acl.sync import AclSync
-from tests import refusing
 from tests.nodes.broker_acl.mosquitto import Mosquitto, mosquitto
 from tests.nodes.running import Client, ok, running_node
+from tests.support import refusing
 from tests.support.waiting import until
 
 POINTS = {"server1": {"server1.a", "server1.b"}, "server2": {"server2.a"}, "server10": {"server10.a"}}

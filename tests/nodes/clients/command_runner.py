@@ -7,8 +7,8 @@ from typing import Any
 from click.testing import Result
 
 from sim.cli import app
-from tests.cli_runner import CliRunner
 from tests.nodes.clients.processes import NodeProcess
+from tests.support.cli_runner import CliRunner
 
 
 class CommandRunner:

@@ -10,9 +10,9 @@ from click.testing import Result
 from nodes.requests.principal import Role
 from sim.cli import app
 from sim.worlds.process import free_port
-from tests.cli_runner import CliRunner
 from tests.nodes.auth.ring import Ring
 from tests.nodes.clients.processes import NodeProcess, write_points
+from tests.support.cli_runner import CliRunner
 
 
 @dataclass

@@ -7,10 +7,10 @@ import pytest
 
 from sim.cli import app
 from sim.worlds.process import free_port
-from tests import refusing
-from tests.cli_runner import CliRunner
 from tests.nodes.clients.command_runner import CommandRunner
 from tests.nodes.clients.processes import NodeProcess, get
+from tests.support import refusing
+from tests.support.cli_runner import CliRunner
 
 pytestmark = pytest.mark.system
 Nodes = tuple[NodeProcess, NodeProcess]

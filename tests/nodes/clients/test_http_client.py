@@ -17,9 +17,9 @@ from nodes.clients.errors import (
     Unreachable,
 )
 from nodes.clients.http_client import HttpClient, RetryPolicy, Token
-from tests import refusing
 from tests.nodes.clients.scripted_server import Handler, problem, server
 from tests.nodes.running import running_node
+from tests.support import refusing
 
 _SHORT = RetryPolicy(deadline_s=3, attempt_s=1.5, pause_first_s=0.01, pause_max_s=0.02)
 

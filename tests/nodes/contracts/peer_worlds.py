@@ -26,9 +26,9 @@ from sim.worlds.virtual.clock import VirtualClock
 from sim.worlds.virtual.connections import Connections
 from sim.worlds.virtual.network import Chance, Network
 from sim.worlds.virtual.peers import VirtualPeers
-from tests import refusing
 from tests.nodes.cluster.peers.strange_owner import StrangeOwner, answers, drop, hang, strange_owner
 from tests.nodes.contracts.playing import InVirtualTime, World, virtual_loop
+from tests.support import refusing
 
 REQUESTS_MAX = 2
 

@@ -16,9 +16,9 @@ from nodes.drivers.notices import _notice, _Statement
 from nodes.requests.principal import Role
 from nodes.util.clocks import MachineTime
 from sim.cli import app
-from tests.cli_runner import CliRunner
 from tests.nodes.drivers.companies import Companies, companies, cookie_of, kind_of, token_of
 from tests.nodes.drivers.grants import HOUR_MS, authority_of, is_taken, node_key, now_ms, token_from
+from tests.support.cli_runner import CliRunner
 from tests.support.waiting import until
 
 pytestmark = pytest.mark.asyncio(loop_scope="module")

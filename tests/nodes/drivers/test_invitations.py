@@ -18,8 +18,8 @@ from nodes.drivers.notices import _Statement
 from nodes.drivers.queries import load as load_drivers
 from nodes.requests.principal import Role
 from sim.cli import app
-from tests.cli_runner import CliRunner
 from tests.nodes.drivers.companies import NODES, OPEN, Companies, companies, cookie_of, kind_of, token_of
+from tests.support.cli_runner import CliRunner
 from tests.support.waiting import until
 
 pytestmark = pytest.mark.asyncio(loop_scope="module")

@@ -15,9 +15,9 @@ from bench import proxies
 from nodes.config import Limits
 from nodes.http_server.uvicorn_server import listen
 from sim.worlds.process import free_port
-from tests import refusing
 from tests.nodes.forked import Forked
 from tests.nodes.running import running_node
+from tests.support import refusing
 from tests.support.ports import listens
 from tests.support.waiting import until
 

@@ -9,7 +9,7 @@ import aiohttp
 
 from nodes.config import Limits
 from nodes.errors import StoreError
-from tests import refusing
+from tests.support import refusing
 
 NOWHERE = f"postgresql+psycopg://ana@{refusing.ADDRESS}/x"
 PATIENT = Limits(lease_renewal_s=0.05, lease_s=500, takeover_silence_s=600, fork_check_ms=600_000)

@@ -15,11 +15,11 @@ from sqlalchemy import make_url
 from bench.postgres import Postgres
 from nodes.config import Limits
 from sim.worlds.process import free_port
-from tests import refusing
 from tests.nodes.brokers import new_broker
 from tests.nodes.forked import Forked
 from tests.nodes.node_process import started
 from tests.nodes.running import running_node
+from tests.support import refusing
 
 pytestmark = pytest.mark.slow
 

@@ -10,8 +10,8 @@ import pytest
 from aiohttp import web
 from opentelemetry.proto.collector.trace.v1.trace_service_pb2 import ExportTraceServiceRequest
 
-from tests import refusing
 from tests.nodes.running import MINUTE, Client, running_node
+from tests.support import refusing
 
 pytestmark = pytest.mark.slow
 

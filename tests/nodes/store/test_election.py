@@ -12,10 +12,10 @@ from nodes.node import LOADERS
 from nodes.store.postgres.election import LockSession
 from nodes.store.postgres.url import each_host, parameters, parse_database_url, without_password
 from sim.worlds.postgres import replicated
-from tests import refusing
 from tests.nodes.contracts.author import NOW, numbered_batch
 from tests.nodes.store.elections import IMPATIENT, Compete, store_of
 from tests.nodes.store.postgres_stores import store_at
+from tests.support import refusing
 from tests.support.waiting import until
 
 

@@ -11,7 +11,7 @@ from nodes.config import Limits
 from nodes.errors import StoreFailed, StoreTooNew
 from nodes.store.postgres.election import LockSession
 from nodes.store.schema_version import SCHEMA_VERSION
-from tests import refusing
+from tests.support import refusing
 from tests.support.waiting import until
 
 PATIENT = Limits(lease_s=500, takeover_silence_s=600)

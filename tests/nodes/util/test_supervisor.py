@@ -11,8 +11,8 @@ from nodes.util.supervisor import Supervisor
 from sim.engine.loop import VirtualLoop
 from sim.errors import LaboratoryError
 from sim.runs.task_failures import check_no_task_failed
+from tests.checks.unsupervised_tasks import unsupervised_lines
 from tests.support.waiting import until
-from tests.unsupervised_tasks import unsupervised_lines
 
 
 async def fail():

@@ -10,9 +10,9 @@ from urllib.parse import urlsplit
 import pytest
 
 from nodes.web.proxy import BODY_BYTES_MAX, REQUESTS_MAX
-from tests import refusing
 from tests.nodes.web.browser_user import BrowserUser
 from tests.nodes.web.network import Process, WebNetwork, ask
+from tests.support import refusing
 
 pytestmark = [pytest.mark.system, pytest.mark.timeout(600)]
 

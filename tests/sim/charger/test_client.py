@@ -15,9 +15,9 @@ from sim.charger.client import Client, ProxyFailed
 from sim.charger.station import Model, Station
 from sim.charger.v16 import Dialect16
 from sim.cli import app
-from tests import refusing
-from tests.cli_runner import CliRunner
 from tests.sim.charger.library_central import central_system
+from tests.support import refusing
+from tests.support.cli_runner import CliRunner
 
 pytestmark = pytest.mark.system
 

@@ -15,8 +15,8 @@ import pytest
 
 from sim.cli import app
 from sim.worlds.process import free_port, reserve_port
-from tests.cli_runner import CliRunner
 from tests.costs import SERVER_NAME
+from tests.support.cli_runner import CliRunner
 
 PATIENCE_S = 240.0
 """After this a process counts as hanging; a busy machine stays far below."""

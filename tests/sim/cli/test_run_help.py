@@ -5,7 +5,7 @@ import json
 import pytest
 
 from sim.cli import app
-from tests.cli_runner import CliRunner
+from tests.support.cli_runner import CliRunner
 
 
 @pytest.mark.parametrize("command", [[], ["run"], ["node"], ["client", "point"], ["keys"]])

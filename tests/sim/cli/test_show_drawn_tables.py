@@ -18,7 +18,7 @@ import pytest
 import yaml
 
 from sim.cli import app
-from tests.cli_runner import CliRunner
+from tests.support.cli_runner import CliRunner
 
 pytestmark = pytest.mark.slow
 

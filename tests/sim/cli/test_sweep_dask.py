@@ -5,9 +5,9 @@ from pathlib import Path
 
 import pytest
 
-from tests import refusing
 from tests.sim.cli.commands import command, recarga
 from tests.sim.experiments.made import scenario_file
+from tests.support import refusing
 from tests.support.dask_cluster import cluster
 
 pytest.importorskip("distributed", reason="distributed is not installed")

@@ -9,9 +9,9 @@ import pytest
 from typer.testing import Result
 
 from sim.cli import app
-from tests.cli_runner import CliRunner
 from tests.sim.cli.traces import slices_of
 from tests.sim.measure.made_run import MadeRun
+from tests.support.cli_runner import CliRunner
 
 
 def _trace(*arguments: object) -> Result:

@@ -11,8 +11,8 @@ import pytest
 
 from sim.cli import app
 from sim.scenario.load import load_scenario
-from tests.cli_runner import CliRunner
 from tests.sim.scenario.scenario_files import SMALLEST, write
+from tests.support.cli_runner import CliRunner
 
 BUG = ("--planted", "fairness-switched-off")
 

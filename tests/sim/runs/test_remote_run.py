@@ -29,7 +29,7 @@ from sim.scenario.load import load_scenario
 from sim.worlds.credentials import Credentials, token_issuer
 from sim.worlds.local import LocalWorld
 from sim.worlds.remote import RemoteError, save_export
-from tests import refusing
+from tests.support import refusing
 
 pytestmark = pytest.mark.system
 SCENARIO = Path(__file__).parents[3] / "scenarios" / "remote_rush.yaml"

@@ -37,8 +37,8 @@ from sim.scenario.overridden import overriding
 from sim.worlds.credentials import Credentials, token_issuer
 from sim.worlds.local import LocalWorld
 from sim.worlds.process import free_port
-from tests.cli_runner import CliRunner
 from tests.sim.runs.central_system import central_system, now
+from tests.support.cli_runner import CliRunner
 
 SCENARIO = Path(__file__).parents[3] / "scenarios" / "station_load.yaml"
 SETTINGS_OF_POINTS = "id", "name", "maintenance", "price_per_kwh_minor", "terms"

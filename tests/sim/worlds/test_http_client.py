@@ -11,9 +11,9 @@ import pytest
 from sim.client.target import NoAnswerError, NotSentError
 from sim.worlds import http_client
 from sim.worlds.http_client import HttpClient, Response
-from tests import refusing
 from tests.nodes.cluster.peers.strange_owner import Behaviour, StrangeOwner, answers, drop, hang, says, strange_owner
 from tests.sim.cli.commands import recarga
+from tests.support import refusing
 
 OK = b"HTTP/1.1 200 OK\r\n"
 WHOLE = OK + b"Content-Length: 2\r\n\r\n{}"

@@ -11,10 +11,10 @@ from nodes.config import Limits
 from nodes.requests.request import Request
 from nodes.responses.answer import Answer
 from sim.worlds.process import free_port
-from tests import refusing
 from tests.nodes.cluster.peers.counting_relay import counting_relay
 from tests.nodes.cluster.peers.strange_owner import Behaviour, answers, drop, hang, says, strange_owner
 from tests.nodes.running import Client, Reply, running_node
+from tests.support import refusing
 
 FAR = {"point_id": "server2.a"}
 

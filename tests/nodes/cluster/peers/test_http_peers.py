@@ -11,8 +11,8 @@ from nodes.errors import NodeBusy, PeerTimeout, PeerUnreachable
 from nodes.requests.request import ReadPoint, Request
 from nodes.responses.answer import Answer
 from sim.worlds.process import free_port
-from tests import refusing
 from tests.nodes.cluster.peers.strange_owner import PROBLEM, Behaviour, answers, drop, hang, says, strange_owner
+from tests.support import refusing
 
 RESERVE = Request("server2.a", Reserve("ana", 1, 2), key="k")
 OK = answers("201 Created", b'{"id":1}', 'ETag: "1-2"', "Location: /v1/x")

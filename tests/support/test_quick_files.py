@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.quick_files import QUICK, has_only_slow_tests
+from tests.support.quick_files import QUICK, has_only_slow_tests
 
 
 @pytest.mark.parametrize(
@@ -36,4 +36,4 @@ def test_a_file_that_may_have_a_quick_test_is_imported(source):
 
 
 def test_the_makefile_selects_the_quick_tests_with_the_same_expression():
-    assert f"-m '{QUICK}'" in (Path(__file__).parents[1] / "Makefile").read_text(encoding="utf-8")
+    assert f"-m '{QUICK}'" in (Path(__file__).parents[2] / "Makefile").read_text(encoding="utf-8")

@@ -1,4 +1,4 @@
-"""``python -m tests.unsupervised_tasks``: list the places where a node starts a task without its supervisor.
+"""``python -m tests.checks.unsupervised_tasks``: list the places where a node starts a task without its supervisor.
 
 A comment ``# unsupervised: REASON`` allows the lines right below it, such as for a task that its own function awaits.
 """

@@ -25,7 +25,7 @@ from nodes.deprecated.import_hook import (
     REQUEST_ARGUMENTS,
     find_released,
 )
-from tests.list_released_names import commands_and_routes, listed, new_python_names
+from tests.checks.list_released_names import commands_and_routes, listed, new_python_names
 
 pytestmark = pytest.mark.filterwarnings("ignore:.* is deprecated. .*:DeprecationWarning")
 
@@ -40,7 +40,7 @@ RELEASED = [
 
 
 def test_every_released_command_option_and_route_exists():
-    present = commands_and_routes(Path(__file__).parents[1])
+    present = commands_and_routes(Path(__file__).parents[2])
     missing = [
         f"{subject} {name}"
         for subject, name, _ in LISTED

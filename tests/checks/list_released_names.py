@@ -1,4 +1,4 @@
-"""Print the lines that a release adds to ``released_names.txt``: ``python tests/list_released_names.py CHECKOUT``.
+"""Print the lines that a release adds to ``released_names.txt``: ``python tests/checks/list_released_names.py CHECKOUT``.
 
 A line has a module and its names; those with a leading dot are members of the class before them. Arguments look as in a
 definition, and ``=`` stands for a default. Other lines have a route and its methods, or ``$``, a command, its options and

@@ -15,9 +15,9 @@ from tempfile import TemporaryDirectory
 
 from coverage import Coverage
 
-from tests.reach_rules import Rules
+from tests.checks.reach_rules import Rules
 
-ROOT = Path(__file__).parents[1]
+ROOT = Path(__file__).parents[2]
 AUDIT = ROOT / "sim" / "audit"
 ACCEPTED = Path(__file__).with_name("reach_accepted.txt")
 CORE = ("actors/*", "store/journal.py", "dispatcher.py", "cluster/*", "trips/*")

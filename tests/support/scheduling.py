@@ -5,8 +5,8 @@ import os
 import pytest
 
 from sim.processes.python import usable_cores
-from tests.quick_files import QUICK
-from tests.workers import available_memory_bytes, worker_count
+from tests.support.quick_files import QUICK
+from tests.support.workers import available_memory_bytes, worker_count
 
 _FIRST = (
     "tests/nodes/store/",
@@ -24,7 +24,7 @@ _FIRST = (
     "tests/nodes/web/",
     "tests/nodes/clients/",
     "tests/nodes/runtime/",
-    "tests/test_",
+    "tests/repository/",
 )
 """The folders whose files take longest. At the end of a run, the other workers would wait for these files."""
 _LAST = "tests/nodes/domain/"

@@ -2,8 +2,8 @@
 
 import pytest
 
-from tests.reach import AUDIT, accepted_rules, audit_rules, rule_lines
-from tests.reach_rules import Rules
+from tests.checks.reach import AUDIT, accepted_rules, audit_rules, rule_lines
+from tests.checks.reach_rules import Rules
 
 SOURCE = """
 def check(rows, findings):

@@ -18,8 +18,8 @@ from nodes.redaction import redacted, redacted_url
 from nodes.web.proxy import Call, NoNodeAnswers, Upstream
 from sim.cli import app
 from sim.worlds.process import free_port
-from tests.cli_runner import CliRunner
 from tests.nodes.running import running_node
+from tests.support.cli_runner import CliRunner
 from tests.support.waiting import until
 
 SECRET = "s3cr3t"
@@ -27,7 +27,7 @@ TOKEN = f"eyJhbGciOiJFZERTQSJ9.{SECRET}.{SECRET}"
 KEYS = f'{{"keys": [{{"kty": "oct", "k": "{SECRET}"}}]}}'
 PASSWORDS = [SECRET, *(f"{SECRET}{sign}{SECRET}" for sign in "@/?#[ ="), f"12/{SECRET}", f"{SECRET * 30}"]
 """As people type them, without escapes."""
-SMOKE = str(Path(__file__).parents[1] / "scenarios" / "smoke.yaml")
+SMOKE = str(Path(__file__).parents[2] / "scenarios" / "smoke.yaml")
 NODE = ["node", "--id", "a", "--port", "0"]
 
 

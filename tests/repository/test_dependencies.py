@@ -9,7 +9,7 @@ import pytest
 
 pytestmark = pytest.mark.slow
 
-ROOT = Path(__file__).parent.parent
+ROOT = Path(__file__).parents[2]
 _PACKAGES = {"nodes", "sim", "recarga"}
 _OURS = ("test", "dev", "docs")
 """Extras that only we install; the others are for users, who may leave them out."""

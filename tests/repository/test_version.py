@@ -8,7 +8,7 @@ from packaging.version import Version
 
 from nodes.store.schema_version import SCHEMA_VERSION
 
-ROOT = Path(__file__).parents[1]
+ROOT = Path(__file__).parents[2]
 VERSION = Version(tomllib.loads((ROOT / "pyproject.toml").read_text())["project"]["version"])
 
 

@@ -11,7 +11,7 @@ from ocpp.v201.enums import Action
 
 from sim.cli import app
 
-ROOT = Path(__file__).parents[1]
+ROOT = Path(__file__).parents[2]
 PAGES = sorted([*ROOT.glob("*.md"), *ROOT.glob("docs/**/*.md"), *ROOT.glob("bench/*.md")])
 RECIPES = ROOT / "docs/contributing/recipes.md"
 _BLOCK = re.compile(r"^```.*?^```", re.MULTILINE | re.DOTALL)

@@ -1,4 +1,4 @@
-"""``python -m tests.vulnerabilities``: whether a vulnerability is known of anything that is installed here, or that the image
+"""``python -m tests.checks.vulnerabilities``: whether a vulnerability is known of anything that is installed here, or that the image
 installs (pip-audit).
 
 Exit code 0: none is known, or nobody could be asked, which is said. 1: one is known. A machine without a network can
@@ -13,7 +13,7 @@ from collections.abc import Sequence
 from pathlib import Path
 
 _PATIENCE_S = 300
-_LOCK = Path(__file__).parents[1] / "docker" / "requirements.lock"
+_LOCK = Path(__file__).parents[2] / "docker" / "requirements.lock"
 _ASKED = {
     "here": ("--skip-editable",),
     "in the image": ("--disable-pip", "--require-hashes", "-r", str(_LOCK)),

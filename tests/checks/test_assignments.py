@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.assignments import packed_lines
+from tests.checks.assignments import packed_lines
 
 
 @pytest.mark.parametrize("line", ["a, b = x, y", "self.a, b = 1, f(a)", "old, self.items = self.items, []"])

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-TESTS = Path(__file__).parent
+TESTS = Path(__file__).parents[1]
 CANDIDATE = re.compile(r"test_(?<!def test_)")
 """Only files with a match are parsed: parsing all would take seconds."""
 

@@ -7,7 +7,7 @@ import pytest
 
 import recarga
 
-GUIDES = Path(__file__).parents[1] / "docs/guides"
+GUIDES = Path(__file__).parents[2] / "docs/guides"
 
 pytestmark = pytest.mark.long
 

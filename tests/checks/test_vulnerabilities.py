@@ -6,8 +6,8 @@ import sys
 
 import pytest
 
-from tests import refusing
-from tests.vulnerabilities import report
+from tests.checks.vulnerabilities import report
+from tests.support import refusing
 
 SOUND = {"name": "good", "version": "1.0", "vulns": []}
 HURT = {"name": "bad", "version": "2.0", "vulns": [{"id": "PYSEC-1", "fix_versions": ["2.1"], "aliases": []}]}
@@ -38,7 +38,7 @@ def test_what_is_installed_and_what_is_deployed_is_asked_about_and_a_machine_wit
     """They are not the same packages. Nobody answers at that proxy."""
     pytest.importorskip("pip_audit", reason="pip-audit is not installed")
     nowhere = dict.fromkeys(("https_proxy", "http_proxy", "HTTPS_PROXY", "HTTP_PROXY"), refusing.URL)
-    command = [sys.executable, "-m", "tests.vulnerabilities"]
+    command = [sys.executable, "-m", "tests.checks.vulnerabilities"]
     asked = subprocess.run(command, env=os.environ | nowhere, capture_output=True, text=True, timeout=300)
     assert asked.returncode == 0, asked
     for line, where in zip(asked.stdout.splitlines(), ("here", "in the image"), strict=True):

@@ -1,4 +1,4 @@
-"""``python -m tests.assignments``: list the lines that assign several values at once, as in ``a, b = x, y``.
+"""``python -m tests.checks.assignments``: list the lines that assign several values at once, as in ``a, b = x, y``.
 
 ruff has no such rule. Unpacking one value is allowed, and so is a swap: a later value reads an earlier target.
 """

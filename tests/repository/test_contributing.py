@@ -14,7 +14,7 @@ from tests.support.manual import blocks
 
 pytestmark = pytest.mark.slow
 
-ROOT = Path(__file__).parents[1]
+ROOT = Path(__file__).parents[2]
 
 
 def copy_project(copy: Path) -> None:

@@ -10,7 +10,7 @@ from nbclient import NotebookClient
 
 pytestmark = pytest.mark.long
 
-NOTEBOOK = Path(__file__).parents[1] / "docs" / "supermarket.ipynb"
+NOTEBOOK = Path(__file__).parents[2] / "docs" / "supermarket.ipynb"
 
 
 @pytest.fixture(scope="module")

@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.workers import WORKER_BYTES, WORKERS_MAX, available_memory_bytes, worker_count
+from tests.support.workers import WORKER_BYTES, WORKERS_MAX, available_memory_bytes, worker_count
 
 
 @pytest.mark.parametrize(

@@ -1,0 +1,1 @@
+"""Tests of the repository as a whole: the manual, versions, dependencies, imports and released names."""
