@@ -133,14 +133,14 @@ def test_the_mailbox_is_light_and_the_recipes_table_is_written_and_loaded(tmp_pa
 import sys, pathlib, nodes.actors.mailbox
 assert sum(name.startswith("nodes") for name in sys.modules) <= 15
 {blocks("../contributing/recipes.md")[1][1]}
+vars(nodes.store.models).update(Count=Count, CountRow=CountRow)  # as the package's import of the module would
+{blocks("../contributing/recipes.md")[2][1]}
 from nodes.ports import Batch
 from nodes.store.database import SqliteDatabase
-from nodes.store.queries import all_records
 
-load = lambda start: all_records(start.connection, Count, CountRow)
 for expected in ([], [Count("all", 7)]):
     database = SqliteDatabase(pathlib.Path(sys.argv[1]), "a", answer_retention_s=60)
-    assert database.open(0, [load]).loaded[load] == expected
+    assert database.open(0, Tally.loaders).loaded[load] == expected
     batch = Batch()
     batch.register(Count("all", 7))
     database.append(batch)
