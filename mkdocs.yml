@@ -65,6 +65,7 @@ nav:
   - Sites:
       - Plan:
           - tutorials/plan_a_site.md
+          - guides/describe_a_site.md
           - guides/size_a_grid_connection.md
           - guides/add_solar_and_a_battery.md
           - guides/charge_a_fleet_by_timetable.md
