@@ -3,6 +3,7 @@
 import asyncio
 from collections.abc import Callable, Container
 
+from nodes.actors.strategies import RESERVING
 from nodes.domain.frozen import replaced
 from nodes.domain.ids import owner_of
 from nodes.requests.request import (
@@ -46,6 +47,8 @@ class CheckingAdapter:
         partners: Container[str],
         pauses: Callable[[], int],
         successes: Successes,
+        *,
+        has_mailbox: bool = True,
     ) -> None:
         """``partners`` are the nodes of other companies. ``pauses`` returns how often a fault has suspended the process."""
         self._adapter = adapter
@@ -53,6 +56,7 @@ class CheckingAdapter:
         self._partners = partners
         self._pauses = pauses
         self._successes = successes
+        self._has_mailbox = has_mailbox
 
     async def ask(self, request: Request, timeout_ms: int, forwarded_by: str | None) -> Answer:
         """Execute a request, and check its response."""
@@ -85,6 +89,8 @@ class CheckingAdapter:
             owner in self._partners
         ):  # a home writes an authorization, and gives each node that it asks the whole timeout
             return True
+        if isinstance(request.action, RESERVING) and owner == self._node_id and not self._has_mailbox:
+            return True  # the strategies for comparison hold a request until its transaction has ended
         return isinstance(request.action, _WAITING_FOR_DISK) and owner in (self._node_id, ALL_NODES)
 
     def _check_repetition(self, request: Request, answer: Answer) -> None:

@@ -268,6 +268,19 @@ async def test_a_wait_that_expired_and_is_then_given_up_leaves_no_error_behind()
     assert not unread
 
 
+async def test_a_request_is_answered_at_its_deadline_although_the_store_still_reads() -> None:
+    slow = start(
+        ManualClock(),
+        Disk(answers={"used": CachedResponse("used", "", Answer(201, b""), 0)}),
+        limits=Limits(request_timeout_ms=1),
+    )
+    await slow.ask(CreatePoint(SPEC))
+    slow.store.answer_find_answer = lambda _key: asyncio.Event().wait()  # type: ignore[method-assign]
+    with pytest.raises(DeadlineExceeded, match="not executed"):
+        await asyncio.wait_for(slow.reserve(60, "used"), 30)
+    assert not any(slow.actor.work_in_progress().values())
+
+
 async def test_a_command_whose_time_ran_out_in_the_mailbox_never_takes_effect() -> None:
     """The caller is told that nothing was done, so nothing may be done."""
     bench = start(ManualClock(), limits=Limits(segment_records=1))

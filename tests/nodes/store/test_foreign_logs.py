@@ -110,3 +110,17 @@ def test_another_file_is_never_called_newer(folders, change, advice):
     shutil.copy(folders / "backup.db", folders / "late/server1.db")
     with pytest.raises(StoreLogForeign, match=advice):
         check_log(folders / "late/server1.db")
+
+
+def test_a_log_without_its_file_is_kept_for_the_original(folders):
+    (folders / "late/server1.db").unlink()
+    with pytest.raises(StoreLogForeign, match=r"is missing, .* put the original file back"):
+        check_log(folders / "late/server1.db")
+
+
+def test_a_log_with_a_torn_header_has_no_commits(folders):
+    log, _ = log_files(folders / "late/server1.db")
+    content = log.read_bytes()
+    assert stamps_of_log(str(log))
+    log.write_bytes(content[:12] + b"torn" + content[16:])
+    assert stamps_of_log(str(log)) == []
