@@ -4,6 +4,7 @@ import asyncio
 
 from nodes.node import Node
 from sim.errors import LaboratoryError
+from sim.wording import numeral
 from sim.worlds.virtual.connections import Connections
 
 _SENDING_S = 0.001
@@ -30,4 +31,6 @@ async def stop_and_check(node: Node, machine: str, connections: Connections) -> 
     await asyncio.sleep(_SENDING_S)
     if dropped := accepted & connections.unanswered_at(machine):
         labels = ", ".join(sorted(call.label for call in dropped))
-        raise DroppedRequests(f"{node.id} stopped after {taken_s:.3f} s of {allowed_s:g} s without answering {labels}")
+        raise DroppedRequests(
+            f"{node.id} stopped after {taken_s:.3f} s of {numeral(allowed_s)} s without answering {labels}"
+        )
