@@ -52,6 +52,7 @@ def events_of(text: str) -> list[dict[str, Any]]:
 
 def recarga(*arguments: str | Path) -> Said:
     """Run a command in this process."""
+    assert "run" not in arguments or "--planted" not in arguments, "the bug would stay for later tests: use command"
     result = CliRunner().invoke(app, [str(argument) for argument in arguments])
     if result.exception is not None and not isinstance(result.exception, SystemExit):
         raise result.exception

@@ -81,12 +81,11 @@ def test_a_run_without_a_race_says_so_and_its_control_warns():
     ]
     assert "WARNING: The control run has no double booking" in said.out
     assert re.search("P4 .* not tested +no request was repeated", said.out)
-    assert "promises that this run tested" in said.out.splitlines()[-1]
     page = Path("r/report.html").read_text()
     assert "no two drivers raced for a point: set fleet.crowds" in page
     assert "no charger was booked twice" not in page
     assert report["promises"]["P1"]["verdict"] == "PASS", "programs read the same verdict as before"
-    assert f": {said.out.count('  PASS  ')} promises were kept" in said.out.splitlines()[-1]
+    assert f"kept the {said.out.count('  PASS  ')} promises that this run tested" in said.out.splitlines()[-1]
 
 
 @pytest.mark.parametrize(

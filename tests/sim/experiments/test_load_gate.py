@@ -11,7 +11,7 @@ import pytest
 from sim.experiments.load_changes import LoadComparison, LoadRun
 from sim.measure.columns import Operations, Outcome
 from sim.measure.request_figures import request_figures
-from tests.sim.cli.commands import recarga
+from tests.sim.cli.commands import command, recarga
 from tests.sim.report.load_tests import cases_of, plain, play
 
 PAIRS = int(os.environ.get("GATE_PAIRS", "50"))
@@ -197,9 +197,9 @@ def test_sweeps_of_load_tests_write_results_for_ci_and_are_judged_by_their_reque
 
 @pytest.mark.slow
 def test_a_baseline_that_fails_hides_no_new_failure(tmp_path):
-    failing = {"fleet": {"rate_per_s": 8}, "slo": ["p50 < 1ms"]}
-    play(tmp_path / "base", 5, **failing)
-    play(tmp_path / "bug", 5, "--planted", "cost-off-by-one", **failing)
+    play(tmp_path / "base", 5, fleet={"rate_per_s": 8}, slo=["p50 < 1ms"])
+    with command(tmp_path, "run", "base.yaml", "--out", "bug", "--planted", "cost-off-by-one") as planted:
+        assert planted.end().code == 99
     assert compared(tmp_path, "base", "base")[0] == 0
     assert compared(tmp_path, "bug", "base")[0] == 0
     code, _, page, _ = compared(tmp_path, "base", "bug")

@@ -39,7 +39,7 @@ def test_every_scenario_of_the_project_is_valid_and_names_its_schema(path: Path,
     assert loaded.scenario.name == path.stem
     assert loaded.scenario.description
     fleet = Fleet(loaded.scenario)
-    assert fleet.size + len(fleet.city.stations) >= 1 or "crowds:" in path.read_text()
+    assert fleet.size + len(fleet.city.stations) >= 1 or loaded.scenario.fleet.crowds or loaded.scenario.fleet.users
 
 
 @pytest.mark.parametrize("path", COMMITTED, ids=lambda path: path.stem)

@@ -5,28 +5,13 @@ from pathlib import Path
 
 import pytest
 
-from nodes.domain.commands import Reserve
 from nodes.requests.request import ReadPoint, Request
 from nodes.responses.answer import Answer
-from sim.worlds.virtual.host import Host
+from tests.sim.worlds.virtual.forwarding import reserve, two
 from tests.sim.worlds.virtual.small_world import SmallWorld
 from tests.support.waiting import until
 
-HOUR_MS = 3_600_000
 ADAPTERS = [pytest.param((), id="direct"), pytest.param(("virtual.through_api=true",), id="through the API")]
-
-
-def two(small: SmallWorld) -> tuple[Host, Host, str]:
-    """Return a node that forwards, the owner of a point, and the point's id."""
-    asked, owner = list(small.world.hosts.values())[:2]
-    return asked, owner, f"{owner.id}.{owner.entries[0][0]}"
-
-
-async def reserve(small: SmallWorld, number: int, timeout_ms: int = 5_000) -> Answer:
-    asked, _, point_id = two(small)
-    start_ms = (asked.clock.now_ms() // HOUR_MS + number) * HOUR_MS
-    request = Request(point_id, Reserve("ana", start_ms, start_ms + HOUR_MS), key=f"k{number}")
-    return await small.world.target.ask(asked.id, request, timeout_ms)
 
 
 @pytest.mark.parametrize("settings", ADAPTERS)

@@ -9,8 +9,8 @@ from nodes.dispatcher import Dispatcher
 from nodes.requests.request import Ping, Request
 from sim.engine.errors import UnhandledError
 from sim.scenario.faults import Crash, DiskSlow
+from tests.sim.worlds.virtual.forwarding import reserve, two
 from tests.sim.worlds.virtual.small_world import SmallWorld
-from tests.sim.worlds.virtual.test_forwarding import reserve, two
 from tests.support.waiting import until
 
 SLOW_COMMITS = "virtual.fsync_ms=10"
