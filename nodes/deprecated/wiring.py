@@ -173,8 +173,8 @@ def _route_all(dispatcher: Any, store: Any, point_index: Any) -> None:
 
 
 def _set_power(dispatcher: Any, handler: Any) -> None:
-    for kind in resolve_name("nodes.sites.feature:POWER_KINDS"):
-        dispatcher.routes[kind].handler = handler
+    for kind in ("ReadSession", "FollowPower", "Meter"):
+        _route(dispatcher, kind).handler = handler
 
 
 class _DriverCheck:

@@ -21,9 +21,6 @@ if TYPE_CHECKING:
 
     from nodes.api.request_handler import RequestHandler
 
-POWER_KINDS = (ReadSession, FollowPower, Meter)
-"""The kinds of request that involve a session's share of a site's power."""
-
 
 class SitesFeature(SiteRegistry, Feature):
     """The records of a node's sites."""
@@ -51,7 +48,8 @@ class PowerFeature(PowerControl, Feature):
     def __init__(self, core: Core, sites: SiteRegistry, stations: ControlledStations, *, has_threads: bool) -> None:
         super().__init__(sites, core.actor, core.clock, stations.profiles, has_threads=has_threads)
         stations.share_power(self)
-        core.dispatcher.take_over(POWER_KINDS, self.answer)
+        core.dispatcher.take_over([Meter], self.answer)
+        core.dispatcher.take_over([ReadSession, FollowPower], core.dispatcher.with_deadline(self.answer))
         core.events.durable.add(self.on_durable)
 
     def routers(self, handler: "RequestHandler") -> "Iterable[APIRouter]":

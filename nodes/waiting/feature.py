@@ -36,11 +36,12 @@ class WaitingFeature(Entries, Feature):
         super().__init__(actor, core.store, core.clock, sites)
         self._blocks = blocks
         chooser = Chooser(actor, core.clock, sites, self, blocks.check_driver)
-        core.dispatcher.route([ReserveAny], chooser.answer)
+        with_deadline = core.dispatcher.with_deadline
+        core.dispatcher.route([ReserveAny], with_deadline(chooser.answer))
         core.dispatcher.route([ReserveWeekly], Weekly(actor, sites, chooser).answer)
-        core.dispatcher.route([ReadEntry, LeaveLine], self.answer)
+        core.dispatcher.route([ReadEntry, LeaveLine], with_deadline(self.answer))
         moves = Moves(actor, core.clock)
-        core.dispatcher.route([MoveReservation], moves.answer)
+        core.dispatcher.route([MoveReservation], with_deadline(moves.answer))
         core.condition_sources.append(partial(displaced_drivers, actor))
         actor.booked.add(moves.on_booked)
         actor.booked.add(self.on_booked)
