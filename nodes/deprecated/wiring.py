@@ -152,7 +152,7 @@ def complete_dispatcher(cls: Any) -> None:
     init.__signature__ = released  # type: ignore[attr-defined] # read by inspect.signature
     cls.__init__ = init
     cls.answer_with_power = _property(
-        "Dispatcher.answer_with_power", "use routes", lambda self: _route(self, "ReadSession").handler, _set_power
+        "Dispatcher.answer_with_power", "use routes", lambda self: _route(self, "Meter").handler, _set_power
     )
     cls.check_driver = _property("Dispatcher.check_driver", "use guard", _get_driver_check, _set_driver_check)
 

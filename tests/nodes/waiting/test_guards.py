@@ -64,7 +64,7 @@ async def test_a_request_is_refused_with_a_condition_and_when_its_time_is_up(yar
     stored_answer = yard.node.actor.stored_answer
 
     async def slowly(request):
-        await asyncio.sleep(2)
+        await asyncio.sleep(1)
         return await stored_answer(request)
 
     yard.node.actor.stored_answer = slowly
