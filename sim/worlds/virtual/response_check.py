@@ -9,6 +9,8 @@ from nodes.domain.ids import owner_of
 from nodes.requests.request import (
     AskDirectory,
     AskPartner,
+    CallApi,
+    PlanTrip,
     ReadBookings,
     ReadJournal,
     ReadSnapshot,
@@ -23,7 +25,9 @@ from sim.worlds.virtual.node_adapter import NodeAdapter
 
 _LATE_S = 0.5
 """Allowed time after a deadline. A node looks at its deadlines only now and then."""
-_WAITING_FOR_DISK = TripAction | ReadBookings | ReadJournal | ReadSnapshot | SearchHeld | AskDirectory | AskPartner
+_WAITING_FOR_DISK = (
+    TripAction | ReadBookings | ReadJournal | ReadSnapshot | SearchHeld | AskDirectory | AskPartner | CallApi
+)
 """The requests that a node may answer late unless it forwards them.
 
 A response about a trip names a state that must be on disk. The others ask a node as a whole, which first waits for its disk.
@@ -85,13 +89,17 @@ class CheckingAdapter:
 
     def _may_be_late(self, request: Request) -> bool:
         owner = owner_of(request.point_id)
-        if (
-            owner in self._partners
-        ):  # a home writes an authorization, and gives each node that it asks the whole timeout
-            return True
+        if owner in self._partners:
+            return True  # a home writes an authorization, and gives each node that it asks the whole timeout
+        if isinstance(request.action, PlanTrip) and self._is_first_of_company(request):
+            return True  # this node coordinates a trip with a partner's point, whichever node the request names
         if isinstance(request.action, RESERVING) and owner == self._node_id and not self._has_mailbox:
             return True  # the strategies for comparison hold a request until its transaction has ended
         return isinstance(request.action, _WAITING_FOR_DISK) and owner in (self._node_id, ALL_NODES)
+
+    def _is_first_of_company(self, request: Request) -> bool:
+        nodes = None if request.caller is None else request.caller.principal.nodes
+        return nodes is not None and min(nodes) == self._node_id
 
     def _check_repetition(self, request: Request, answer: Answer) -> None:
         """Check that responses with one key, version and body also have the same status and headers.

@@ -6,7 +6,8 @@ from types import SimpleNamespace
 import pytest
 
 from nodes.domain.commands import Cancel
-from nodes.requests.request import ReadTrip, Request
+from nodes.requests.principal import Caller, Principal, Role
+from nodes.requests.request import PlanTrip, ReadTrip, Request
 from nodes.responses.answer import Answer, Timing
 from sim.worlds.virtual.response_check import CheckingAdapter, WrongResponse
 
@@ -33,6 +34,16 @@ async def test_a_suspended_process_a_trips_coordinator_and_a_home_may_be_late():
     assert await checking(FIRST, pauses=iter((0, 1)).__next__).ask(CANCEL, PAST_MS, None) == FIRST
     assert await checking(FIRST).ask(Request("server1.t1", ReadTrip("server1.t1")), PAST_MS, None) == FIRST
     assert await checking(FIRST).ask(Request("rival.p1", CANCEL.action), PAST_MS, None) == FIRST
+
+
+async def test_only_a_companys_first_node_coordinates_trips_that_name_another_node():
+    def trip(*company):
+        caller = Caller(Principal(Role.DRIVER, "ana", nodes=frozenset(company)), "token")
+        return Request("server2", PlanTrip("ana", ()), caller=caller)
+
+    assert await checking(FIRST).ask(trip("server1", "server2"), PAST_MS, None) == FIRST
+    with pytest.raises(WrongResponse, match="after the deadline"):
+        await checking(FIRST).ask(trip("server0", "server1", "server2"), PAST_MS, None)
 
 
 @pytest.mark.parametrize(
