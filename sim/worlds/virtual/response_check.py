@@ -34,7 +34,7 @@ A response about a trip names a state that must be on disk. The others ask a nod
 """
 
 Successes = dict[tuple[object, ...], tuple[Request, Answer]]
-"""A run's first successes, by idempotency key, version and body."""
+"""A run's first successes, by idempotency key, status, version and body."""
 
 
 class WrongResponse(LaboratoryError):
@@ -102,11 +102,11 @@ class CheckingAdapter:
         return nodes is not None and min(nodes) == self._node_id
 
     def _check_repetition(self, request: Request, answer: Answer) -> None:
-        """Check that responses with one key, version and body also have the same status and headers.
+        """Check that responses with one key, status, version and body also have the same headers.
 
-        The audit (P4) judges version and body, which may differ after the key has expired.
+        The audit (P4) judges status, version and body, because it knows when a key has expired.
         """
-        name = request.key, answer.witness, answer.body
+        name = request.key, answer.status, answer.witness, answer.body
         first_request, first = self._successes.setdefault(name, (request, answer))
         if first != answer and first_request.action == request.action:
             raise WrongResponse(f"{self._node_id} has answered the key {request.key} with {answer}, after {first}")

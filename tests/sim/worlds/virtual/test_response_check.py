@@ -48,7 +48,7 @@ async def test_only_a_companys_first_node_coordinates_trips_that_name_another_no
 
 @pytest.mark.parametrize(
     "changed",
-    [Answer(201, b"{}", (1, 5)), Answer(200, b"{}", (1, 5), FIRST.location)],
+    [Answer(201, b"{}", (1, 5)), Answer(201, b"{}", (1, 5), "/elsewhere")],
 )
 async def test_a_repetition_may_differ_only_in_its_timing(changed):
     adapter = checking(FIRST, Answer(201, b"{}", (1, 5), FIRST.location, timing=Timing(1, 1, 1), epoch=2), changed)
@@ -56,3 +56,10 @@ async def test_a_repetition_may_differ_only_in_its_timing(changed):
         await adapter.ask(CANCEL, 60_000, None)
     with pytest.raises(WrongResponse, match="the key key"):
         await adapter.ask(CANCEL, 60_000, None)
+
+
+async def test_a_start_whose_key_has_expired_may_find_its_session_running():
+    """The audit, which knows when keys expire, judges the status."""
+    running = Answer(200, FIRST.body, FIRST.witness)
+    adapter = checking(FIRST, running)
+    assert [await adapter.ask(CANCEL, 60_000, None) for _ in range(2)] == [FIRST, running]
