@@ -143,9 +143,14 @@ def first_change_of_a_row_wins(
     """When a batch changes a row several times, the first change is written instead of the last, so tables and journal
     differ.
 
-    Reported as ``row-differs``. A node refuses to start from such tables, so no node may crash in the test.
+    Reported as ``row-differs``. A node refuses to start from such tables, so no node may crash in the test. Sessions are
+    spared, because billing would stumble over a wrong row before the audit does.
     """
-    return original(reversed(list(events)))
+    from nodes.domain.session import Session
+
+    in_order = list(events)
+    first = [(kind, values) for kind, values in original(reversed(in_order)) if kind is not Session]
+    return first + [(kind, values) for kind, values in original(in_order) if kind is Session]
 
 
 @planted_bug(
