@@ -45,7 +45,7 @@ check: $(VENV)/.dev ## check style, types, imports, generated documents and know
 	$(BIN)/python -m tests.checks.assignments
 	$(BIN)/python -m tests.checks.unsupervised_tasks
 	$(BIN)/mypy
-	$(BIN)/lint-imports --config .importlinter
+	$(BIN)/lint-imports
 	$(BIN)/python -m tests.checks.vulnerabilities
 
 clean: ## remove .venv, build output and caches
