@@ -18,7 +18,7 @@ def play(task: Task) -> Callable[[], Outcome]:
     stays = [session.departure_s - session.arrival_s for session in sessions]
     gaps = [late - early for early, late in zip([0.0, *arrivals], arrivals, strict=False)]
     network = ciw.create_network(
-        arrival_distributions=[ciw.dists.Sequential([*gaps, float("inf")])],
+        arrival_distributions=[Gaps(gaps)],
         service_distributions=[_Stays(stays)],
         number_of_servers=[task.points],
     )
@@ -36,6 +36,18 @@ def play(task: Task) -> Callable[[], Outcome]:
         }
 
     return evaluate
+
+
+class Gaps(ciw.dists.Distribution):  # type: ignore[misc] # carries no types
+    """The times between the arrivals. Ciw can't copy its own ``Sequential`` on Python 3.14."""
+
+    def __init__(self, gaps: list[float]) -> None:
+        self._gaps = iter(gaps)
+
+    def sample(self, t: float | None = None, ind: Any = None) -> float:
+        """See ``ciw.dists.Distribution``. Nobody arrives after the last vehicle."""
+        del t, ind
+        return next(self._gaps, float("inf"))
 
 
 class _Stays(ciw.dists.Distribution):  # type: ignore[misc] # carries no types

@@ -107,6 +107,7 @@ async def _observe(
         target = HttpTarget(urls, _CONNECTIONS)
         stack.push_async_callback(target.close)
         loads = Loads(city, target)
+        stack.push_async_callback(loads.close)
         gossip = await stack.enter_async_context(aiomqtt.Client("127.0.0.1", broker_port))
         await gossip.subscribe([(topic, 0) for topic in subscriptions("recarga")])
         stack.callback(asyncio.create_task(_count_gossip(gossip, loads, list(urls))).cancel)

@@ -112,6 +112,10 @@ class Loads:
             begin = {"connectorId": 1, "idTag": f"C{number}", "meterStart": 0, "timestamp": _now()}
             self._stations.append((socket, (await self._call(socket, "StartTransaction", begin))["transactionId"]))
 
+    async def close(self) -> None:
+        """Disconnect the stations."""
+        await asyncio.gather(*(socket.close() for socket, _ in self._stations))
+
     def all(self) -> list[Load]:
         """Return all loads.
 

@@ -1,6 +1,6 @@
 """Programs for 0.3.0 and earlier call, override and patch a store's methods, and open it without loaders."""
 
-import asyncio
+import inspect
 from contextlib import asynccontextmanager
 from dataclasses import replace
 from threading import current_thread
@@ -92,7 +92,7 @@ async def test_the_released_methods_run_their_queries(tmp_path, canceled):
 
 @pytest.mark.parametrize("owner", [Store, Database, SqlStore, VirtualStore])
 def test_every_released_method_has_a_query_and_is_a_coroutine_function_in_stores(owner):
-    assert {asyncio.iscoroutinefunction(getattr(owner, name)) for name in QUERIES} == {owner is not Database}
+    assert {inspect.iscoroutinefunction(getattr(owner, name)) for name in QUERIES} == {owner is not Database}
 
 
 async def test_a_list_of_bills_takes_the_slow_readers_unless_it_is_a_lookup(tmp_path):

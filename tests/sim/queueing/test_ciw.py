@@ -25,6 +25,8 @@ _ROUNDED_S = 0.05
 
 def by_ciw(plans: list[tuple[float, float]], points: int, *, queues: bool) -> list[float | None]:
     """Return the wait of every vehicle; None: it was lost."""
+    from bench.simulators.play_ciw import Gaps  # only now, because that module needs Ciw
+
     arrivals = [arrival_s for arrival_s, _ in plans]
     gaps = [late - early for early, late in zip([0.0, *arrivals], arrivals, strict=False)]
 
@@ -33,7 +35,7 @@ def by_ciw(plans: list[tuple[float, float]], points: int, *, queues: bool) -> li
             return plans[ind.id_number - 1][1]
 
     network = ciw.create_network(
-        arrival_distributions=[ciw.dists.Sequential([*gaps, float("inf")])],
+        arrival_distributions=[Gaps(gaps)],
         service_distributions=[Stays()],
         number_of_servers=[points],
         queue_capacities=[float("inf") if queues else 0],
