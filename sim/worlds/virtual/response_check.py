@@ -91,7 +91,7 @@ class CheckingAdapter:
         owner = owner_of(request.point_id)
         if owner in self._partners:
             return True  # a home writes an authorization, and gives each node that it asks the whole timeout
-        if isinstance(request.action, PlanTrip) and self._is_first_of_company(request):
+        if self._is_first_of_company(request) and self._is_trip_to_partner(request):
             return True  # this node coordinates a trip with a partner's point, whichever node the request names
         if isinstance(request.action, RESERVING) and owner == self._node_id and not self._has_mailbox:
             return True  # the strategies for comparison hold a request until its transaction has ended
@@ -100,6 +100,10 @@ class CheckingAdapter:
     def _is_first_of_company(self, request: Request) -> bool:
         nodes = None if request.caller is None else request.caller.principal.nodes
         return nodes is not None and min(nodes) == self._node_id
+
+    def _is_trip_to_partner(self, request: Request) -> bool:
+        stops = request.action.stops if isinstance(request.action, PlanTrip) else ()
+        return any(owner_of(point_id) in self._partners for stop in stops for point_id in stop.points)
 
     def _check_repetition(self, request: Request, answer: Answer) -> None:
         """Check that responses with one key, status, version and body also have the same headers.

@@ -7,7 +7,7 @@ import pytest
 
 from nodes.domain.commands import Cancel
 from nodes.requests.principal import Caller, Principal, Role
-from nodes.requests.request import PlanTrip, ReadTrip, Request
+from nodes.requests.request import PlanTrip, ReadTrip, Request, StopWish
 from nodes.responses.answer import Answer, Timing
 from sim.worlds.virtual.response_check import CheckingAdapter, WrongResponse
 
@@ -37,13 +37,15 @@ async def test_a_suspended_process_a_trips_coordinator_and_a_home_may_be_late():
 
 
 async def test_only_a_companys_first_node_coordinates_trips_that_name_another_node():
-    def trip(*company):
+    def trip(*company, point_id="rival.p1"):
         caller = Caller(Principal(Role.DRIVER, "ana", nodes=frozenset(company)), "token")
-        return Request("server2", PlanTrip("ana", ()), caller=caller)
+        return Request("server2", PlanTrip("ana", (StopWish(0, 1, (point_id,)),)), caller=caller)
 
     assert await checking(FIRST).ask(trip("server1", "server2"), PAST_MS, None) == FIRST
     with pytest.raises(WrongResponse, match="after the deadline"):
         await checking(FIRST).ask(trip("server0", "server1", "server2"), PAST_MS, None)
+    with pytest.raises(WrongResponse, match="after the deadline"):
+        await checking(FIRST).ask(trip("server1", "server2", point_id="server2.p1"), PAST_MS, None)
 
 
 @pytest.mark.parametrize(
