@@ -149,7 +149,9 @@ def test_the_log_of_a_quiet_node_shrinks_after_a_long_reader(tmp_path: Path, mon
     path = str(tmp_path / "a.db")
     log = tmp_path / "a.db-wal"
     settings = (*file.DURABLE, "PRAGMA synchronous = OFF")
-    writer = writer_program._connect(path, settings)
+    writer = sqlite3.connect(path, isolation_level=None)
+    for setting in settings:
+        writer.execute(setting)
     checkpoints = writer_program.Checkpoints(writer, path, settings)
 
     def commit(size: int) -> None:

@@ -6,7 +6,7 @@ from contextlib import closing
 
 import pytest
 
-from nodes.errors import StoreCorrupt, StoreFailed
+from nodes.errors import StoreCorrupt, StoreError, StoreFailed
 from nodes.node import LOADERS
 from nodes.ports import Batch
 from nodes.store.backup import back_up
@@ -73,3 +73,41 @@ async def test_maintenance_and_symbolic_links_do_no_harm(tmp_path, act):
         (data / "server1.db").symlink_to(tmp_path / "real.db")
     await write_around(data, act)
     assert back_up(data / "server1.db", tmp_path / "found.db") == 3
+
+
+def leave_nothing(database, backup):
+    pass
+
+
+def leave_empty_file(database, backup):
+    database.touch()
+
+
+def leave_backup(database, backup):
+    shutil.copy(backup, database)
+
+
+@pytest.mark.parametrize("replace", [leave_nothing, leave_empty_file, leave_backup])
+async def test_a_reader_that_connects_just_as_the_file_is_moved_away_spares_the_log(tmp_path, monkeypatch, replace):
+    database, away, backup = (tmp_path / name for name in ("data #1?/server1.db", "away.db", "backup.db"))
+    store = SqlStore(database.parent, "server1", answer_retention_s=60)
+    store.open(1_800_000_000_000, LOADERS)
+    back_up(database, backup)
+    await store.append(Batch([created(1, "server1.a")]))
+    connect = sqlite3.connect
+
+    def move_and_connect(*arguments, **options):
+        database.replace(away)
+        replace(database, backup)
+        return connect(*arguments, **options)
+
+    with monkeypatch.context() as patch:
+        patch.setattr(sqlite3, "connect", move_and_connect)
+        patch.setattr(sqlite3.dbapi2, "connect", move_and_connect)
+        with pytest.raises(StoreError):
+            await store.read(lambda connection: connection.exec_driver_sql("SELECT ver FROM node").all())
+    await store.close()
+
+    assert database.exists() == (replace is not leave_nothing)
+    away.replace(database)
+    assert back_up(database, tmp_path / "found.db") == 1
