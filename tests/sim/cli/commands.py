@@ -15,7 +15,7 @@ import pytest
 
 from sim.cli import app
 from sim.worlds.process import free_port, reserve_port
-from tests.costs import SERVER_NAME
+from tests.forks import SERVER_NAME
 from tests.support.cli_runner import CliRunner
 
 PATIENCE_S = 240.0

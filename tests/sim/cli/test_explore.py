@@ -49,7 +49,7 @@ def test_seeds_that_keep_their_promises(tiny: Path, tmp_path: Path) -> None:
 
 
 def test_new_seeds_are_printed_first_and_last_and_differ_in_every_call(tiny: Path) -> None:
-    # A node whose disk is full or locked may restart a thousand times, which would leave the tests' budget to chance.
+    # A node whose disk is full or locked may restart a thousand times, which would leave this test's time to chance.
     calm = {"random_faults": {"disk_full": {"per_hour": 0}, "store_lock": {"per_hour": 0}}}
     tiny.write_text(json.dumps(TINY | calm))
     said = recarga("explore", tiny, "--new-seeds", "2", "--workers", "1")

@@ -1,4 +1,4 @@
-"""The process that imports Recarga once, and forks for each command that ``forking`` sends to its standard input."""
+"""The process that imports Recarga once, and forks for each command that ``client`` sends to its standard input."""
 
 import atexit
 import ctypes
@@ -19,9 +19,8 @@ from importlib import import_module
 from importlib.machinery import PathFinder
 from pathlib import Path
 
-from tests.costs import SERVER_NAME
-from tests.costs.forking import Forker
-from tests.costs.work import count_in
+from tests.forks import SERVER_NAME
+from tests.forks.client import Forker
 
 _NOT_PRELOADED = ("__main__", "deprecated", "migrations", "clients.terminal", "planted_bugs")
 _exit_codes = []
@@ -156,8 +155,6 @@ def main():
     atexit.register(_exit_early)
     gc.disable()
     preload()
-    if sys.argv[2:]:
-        count_in(int(sys.argv[2]))
     gc.freeze()  # a collection in a fork would copy all pages
     gc.enable()
     channel = socket.socket(fileno=os.dup(0))

@@ -1,4 +1,4 @@
-"""Turns each start of a Recarga process into a fork of ``fork_server``, which has imported everything already.
+"""Turns each start of a Recarga process into a fork of ``server``, which has imported everything already.
 
 Tests and the product start processes as usual, with ``subprocess`` or asyncio. The caller becomes the parent of the fork,
 so signals, exit codes and CPU times work as for any child. Only Linux allows that.
@@ -23,8 +23,6 @@ from dataclasses import dataclass
 from pathlib import Path
 
 import uvloop
-
-from tests.costs.work import count, kind_of_process
 
 ROOT = Path(__file__).parents[2]
 
@@ -77,8 +75,6 @@ class Forker:
         start = _Start(*arguments[: len(_Start._fields)])
         launch = _launch_of(start)
         if self.is_enabled and self._can_fork(start, launch):
-            count(kind_of_process(launch.words), -1)  # the audit event has counted a start
-            count("forks")
             streams = enumerate((start.stdin, start.stdout, start.stderr))
             return self._fork(launch, [*(own if given == -1 else given for own, given in streams), *start.kept])
         return _fork_exec(*arguments)
