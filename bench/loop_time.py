@@ -16,7 +16,7 @@ from bench.node import node
 from bench.release import unpack
 from bench.result import Options, Result, Row
 
-RELEASE = "8ba79393"
+RELEASE = "fd5791ea"
 CONNECTIONS = (32, 256)
 
 
