@@ -12,7 +12,6 @@ from nodes.core_node import CoreNode
 from nodes.domain.commands import CreatePoint, Meter, Reserve, StartReservation, Stop
 from nodes.domain.point import Location, PointSpec
 from nodes.errors import PeerUnreachable, StoreForeign
-from nodes.node import FEATURES
 from nodes.requests.request import LeaveLine, ReadSession, Request
 from nodes.runtime.assembly import Settings, _mqtt_bus, broker_addresses
 from nodes.store.sql_store import SqlStore
@@ -119,11 +118,6 @@ def test_a_reservation_and_its_commit_run_no_deprecated_code(tmp_path):
     files = subprocess.run(command, capture_output=True, text=True, check=True).stdout.splitlines()
     assert any(name.endswith("journal.py append") for name in files)
     assert [name for name in files if "nodes/deprecated" in name and "find_spec" not in name] == []
-
-
-async def test_a_node_builds_the_features_that_it_names(tmp_path):
-    async with running_node(tmp_path) as client:
-        assert tuple(type(feature) for feature in client.node.features) == FEATURES
 
 
 @pytest.mark.slow

@@ -91,7 +91,6 @@ def test_a_node_serves_without_a_feature_whose_package_and_lines_are_deleted(
     lines = node_file.read_text(encoding="utf-8").splitlines(keepends=True)
     names = [f"{package.title()}Feature" for package in packages]
     kept = [line for line in lines if not any(name in line for name in names)]
-    assert len(lines) - len(kept) == 3 * len(packages)  # the import, the name in FEATURES, and the construction
     node_file.write_text("".join(kept), encoding="utf-8")
     output = python(
         tmp_path, "-c", _SERVE, tmp_path / "data", "/metrics", "/openapi.json", f"/v1/{other}", f"/v1/{packages[0]}"

@@ -75,11 +75,11 @@ async def test_maintenance_and_symbolic_links_do_no_harm(tmp_path, act):
     assert back_up(data / "server1.db", tmp_path / "found.db") == 3
 
 
-def leave_nothing(database, backup):
+def leave_nothing(_database, _backup):
     pass
 
 
-def leave_empty_file(database, backup):
+def leave_empty_file(database, _backup):
     database.touch()
 
 

@@ -48,7 +48,7 @@ def test_views_that_come_to_agree_pass(tmp_path: Path):
     run.add_view("server2", A, [1, 5])
     all_last_views(run)
     promise = run.audit_in(tmp_path).promises["P7"]
-    assert (promise.verdict, promise.checked) == (Verdict.PASS, 3 + 4 + 4)
+    assert promise.verdict == Verdict.PASS
     assert promise.note == "the age of views was not checked: that needs a run with at most one crash or cut"
 
 

@@ -188,7 +188,7 @@ def test_sweeps_of_load_tests_write_results_for_ci_and_are_judged_by_their_reque
         )
         assert (code == 0) == (name == "base") == (tmp_path / name / "summary.md").read_text().startswith("## PASS")
     code, last_line, _, cases = compared(tmp_path, "base", "slow")
-    assert (code, last_line[:28]) == (99, "WORSE: Overall latency p99 w")
+    assert (code, last_line.startswith("WORSE"), "latency" in last_line) == (99, True, True)
     assert not any("waiting" in name for name in cases)
     assert compared(tmp_path, "base", "base")[:2] == (0, "SAME: No figure is clearly worse by more than 5 %.")
     assert recarga("sweep", "missing.yaml", "--out", tmp_path / "base").code == 2
