@@ -12,9 +12,8 @@ from itertools import permutations, product
 from pathlib import Path
 
 from bench.result import Options, Result, Row
-from sim.experiments.changes import WORSE
-from sim.experiments.comparison import sides
-from sim.experiments.load_changes import LoadComparison
+from sim.experiments.comparison import compare_sides
+from sim.experiments.comparison_sides import sides
 
 RUNS = {"idle": 5, "busy": 5, "slowed": 3}
 """The number of runs on an idle machine, beside a process that computes all the time, and against a slowed node."""
@@ -63,7 +62,7 @@ def _busy_process() -> Iterator[None]:
 
 def count_failures(folder: Path) -> list[Row]:
     """Return how many pairs fail, for each kind of pair."""
-    idle, busy, slowed = ([sides(run)[""].load_run for run in sorted(folder.glob(f"{group}-*"))] for group in RUNS)
+    idle, busy, slowed = ([sides(run) for run in sorted(folder.glob(f"{group}-*"))] for group in RUNS)
     groups = {
         "unchanged, both idle": list(permutations(idle, 2)),
         "unchanged, both busy": list(permutations(busy, 2)),
@@ -73,7 +72,6 @@ def count_failures(folder: Path) -> list[Row]:
     }
     rows: list[Row] = []
     for name, pairs in groups.items():
-        comparisons = (LoadComparison(name, *pair) for pair in pairs)
-        failed = sum(any(change.verdict == WORSE for change in both.changes()) for both in comparisons)
+        failed = sum(compare_sides(*pair, None).has_regressed for pair in pairs)
         rows.append({"runs": name, "pairs": len(pairs), "fail": failed})
     return rows

@@ -56,7 +56,7 @@ def compare(
 
     with foreseen(json=json):
         path = out or _default_page(before, after)
-        _remove_earlier(path)
+        remove_earlier_comparison(path)
         found = compare_folders(before, after, tolerance)
         page = _write_page(found, before, after, path, is_required=out is not None, json=json)
         if json:
@@ -75,7 +75,7 @@ def _default_page(before: Path, after: Path) -> Path:
     return Path("runs") / f"{both[0].name}-{both[1].name}-comparison-{digest}.html"
 
 
-def _remove_earlier(page: Path) -> None:
+def remove_earlier_comparison(page: Path) -> None:
     """Remove the files of an earlier comparison with the same page."""
     from sim.experiments.comparison_results import results_folder
     from sim.report.ci_files import remove_ci_files
@@ -106,9 +106,10 @@ def _write_page(
 
 
 def _exit_code(found: "Comparison") -> ExitCode:
-    if found.has_regressed:
-        return ExitCode.VIOLATION
-    return ExitCode.INVALID if found.is_invalid else ExitCode.PASS
+    from sim.experiments.comparison import ComparisonOutcome
+
+    codes = {ComparisonOutcome.WORSE: ExitCode.VIOLATION, ComparisonOutcome.INVALID: ExitCode.INVALID}
+    return codes.get(found.outcome, ExitCode.PASS)
 
 
 def _say(found: "Comparison", page: Path | None) -> None:
@@ -152,18 +153,21 @@ def _say(found: "Comparison", page: Path | None) -> None:
         judged_nothing=found.has_judged_nothing,
         tolerance=found.tolerances.usual,
         tail_tolerance=found.tolerances.tails,
+        outcome=found.outcome,
     )
 
 
 def _print(found: "Comparison", *, fail_on_regression: bool) -> None:
     from sim.experiments.changes import SAME
     from sim.experiments.comparison_page import agreement_words
-    from sim.experiments.load_comparison_page import change_table
+    from sim.experiments.load_comparison_page import change_tables, folded_words
     from sim.report.terminal import print_tables
     from sim.report.wording import count
 
     if found.is_of_load_tests:
-        print_tables(console(), change_table(found))
+        table, folded = change_tables(found)
+        print_tables(console(), table)
+        console().print(folded_words(folded))
     elif found.spans_worlds:
         console().print(_table(found.changes, found.modes))
     elif any(change.verdict != SAME for change in found.changes):
@@ -193,12 +197,12 @@ def _print(found: "Comparison", *, fail_on_regression: bool) -> None:
 
 def _print_result(found: "Comparison") -> None:
     from sim.experiments.changes import SAME
-    from sim.experiments.load_comparison_page import load_verdict
+    from sim.experiments.load_comparison_page import load_sentences
 
     if found.has_regressed:
         console().print(f"regressions: {len(found.regressions) + len(found.newly_broken)}")
     if found.is_of_load_tests:
-        console().print(": ".join(load_verdict(found)), markup=False, soft_wrap=True)
+        console().print(f"{found.outcome}: {load_sentences(found)[0]}", markup=False, soft_wrap=True)
     elif not found.has_regressed:
         same = all(change.verdict == SAME for change in found.changes)
         which = "all other figures" if found.notes else "all figures"
@@ -208,9 +212,7 @@ def _print_result(found: "Comparison") -> None:
 def _print_verdicts(found: "Comparison") -> None:
     """Print the verdicts of both sides."""
     lines = [f"{label}: fails, and did not before: {why}" for label, why in found.newly_broken.items()]
-    lines += [
-        f"{label}: a run proves nothing, so the comparison proves nothing either" for label in found.proves_nothing
-    ]
+    lines += found.invalid_runs
     if found.unlike:
         more = f", and at {len(found.unlike) - _PATHS_MAX} more" if len(found.unlike) > _PATHS_MAX else ""
         lines.append(f"the two scenarios are not the same: they differ at {', '.join(found.unlike[:_PATHS_MAX])}{more}")

@@ -29,10 +29,14 @@ class Change:
     """``agrees``, ``differs``, ``zero`` or ``depends`` (on the machine), if one side is simulated and the other side is real."""
     note: str = ""
     """Why the figure could not be judged, such as too few requests; empty if the figure was judged."""
+    is_suspect: bool = False
+    """Whether a main figure of a load test is more than halfway to its floor."""
 
-    def exceeds(self, share: float) -> bool:
-        """Whether the figure has moved in its bad direction by more than a share of the value before."""
-        return -self.measure.better * self.difference.value > share * abs(self.before)
+    @property
+    def has_moved(self) -> bool:
+        """Whether a figure without a better and a worse direction differs by more than chance."""
+        is_clear = self.difference.half_width is None or not self.difference.holds(0)
+        return self.measure.better == 0 and self.verdict == UNCLEAR and is_clear
 
 
 def verdict_of(found: Estimate, better: int, allowed: float, negligible: float) -> str:

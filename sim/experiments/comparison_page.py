@@ -10,10 +10,10 @@ from markupsafe import Markup
 from sim.errors import ExperimentError
 from sim.experiments.agreement import AGREES, DIFFERS, WORDS
 from sim.experiments.changes import BETTER, SAME, UNCLEAR, WORSE, Change
-from sim.experiments.comparison import Comparison, is_sweep
+from sim.experiments.comparison import Comparison, ComparisonOutcome
+from sim.experiments.comparison_sides import is_sweep
 from sim.experiments.figures import format_difference, format_value
-from sim.experiments.load_comparison_page import load_context, load_sentences, load_verdict
-from sim.experiments.load_measures import MAIN_FIGURES
+from sim.experiments.load_comparison_page import load_context
 from sim.experiments.measuring import REVENUE, SHARE
 from sim.experiments.page import page_environment, style_of_pages
 from sim.experiments.summary import interval_of
@@ -23,6 +23,7 @@ from sim.report.wording import count, listed, sentence, visible
 from sim.runs.run_folder import RunFolder
 from sim.wording import percent
 
+_CSS = {ComparisonOutcome.WORSE: "fail", ComparisonOutcome.INVALID: "invalid", ComparisonOutcome.UNCLEAR: "invalid"}
 _ORDER = (WORSE, BETTER, UNCLEAR, SAME)
 _HEADLINES = ("served_share", "satisfied_share", "energy_share", "waiting_mean_s", "waiting_p90_s", "reserve_p99_ms")
 """The headline figures, shown large if there is a single setting."""
@@ -68,7 +69,7 @@ def write_comparison(found: Comparison, before: Path, after: Path, tolerance: fl
 def render(found: Comparison, sides: Sequence[Side], tolerance: float) -> str:
     """Return the page's HTML. ``sides`` are the folders before and after."""
     context = _context(found, sides, tolerance)
-    if found.runs is None:
+    if not found.is_of_load_tests:
         return visible(page_environment().get_template("comparison.html").render(context))
     return visible(page_environment().get_template("load_comparison.html").render({**context, **load_context(found)}))
 
@@ -117,8 +118,6 @@ def _main_figures(found: Comparison, most: int) -> list[str]:
 
     Revenue is included if it differs: a new price changes no other figure.
     """
-    if found.is_of_load_tests:
-        return list(MAIN_FIGURES)
     names = [name for name in _HEADLINES if any(change.measure.name == name for change in found.changes)]
     measured = {change.measure.name for change in found.changes}
     if "peak_w" in measured:
@@ -151,21 +150,9 @@ def difference_words(change: Change) -> str:
 
 def _verdict(found: Comparison) -> tuple[str, str]:
     """Return the word at the top, and its CSS class."""
-    if found.is_of_load_tests:
-        word, _ = load_verdict(found)
-        return word, {"WORSE": "fail", "INVALID": "invalid", "UNCLEAR": "invalid"}.get(word, "pass")
     if found.spans_worlds and not found.newly_broken:
-        if found.proves_nothing:
-            return "INVALID", "invalid"
-        return _agreement(found)
-    if found.has_regressed:
-        return "WORSE", "fail"
-    if found.proves_nothing:
-        return "INVALID", "invalid"
-    if any(change.verdict == BETTER for change in found.changes):
-        return "BETTER", "pass"
-    results = {result_words(change) for change in found.changes} - {SAME}
-    return ("UNCLEAR" if UNCLEAR in results else "CHANGED" if results else "SAME"), "pass"
+        return ("INVALID", "invalid") if found.proves_nothing else _agreement(found)
+    return found.outcome, _CSS.get(found.outcome, "pass")
 
 
 def _agreement(found: Comparison) -> tuple[str, str]:
@@ -180,8 +167,6 @@ def _has_agreeing_figure(found: Comparison) -> bool:
 
 
 def _reasons(found: Comparison) -> list[Reason]:
-    if found.is_of_load_tests:
-        return [Reason(_verdict(found)[1], words) for words in load_sentences(found)]
     reasons = [Reason("fail", f"{name} fails, and did not before: {why}") for name, why in found.newly_broken.items()]
     if found.spans_worlds:
         reasons.append(Reason(_agreement(found)[1], sentence(agreement_words(found))))
@@ -190,7 +175,7 @@ def _reasons(found: Comparison) -> list[Reason]:
         if titles:
             more = f"{len(titles) - _NAMED_MAX} more" if len(titles) > _NAMED_MAX else ""
             reasons.append(Reason(mark, f"{words.capitalize()}: {listed([*titles[:_NAMED_MAX], more])}."))
-    reasons += [Reason("invalid", f"{name}: a run proves nothing.") for name in found.proves_nothing]
+    reasons += [Reason("invalid", words) for words in found.invalid_runs]
     unclear = sum(result_words(change) == UNCLEAR for change in found.changes)
     if unclear:
         reasons.append(Reason("no-data", f"{count(unclear, 'difference')} may be chance, or small."))
@@ -216,10 +201,8 @@ def result_words(change: Change) -> str:
     """
     if change.agreement is not None:
         return WORDS[change.agreement]
-    found = change.difference
-    is_clear = found.half_width is None or found.low > 0 or found.high < 0
-    if change.measure.better == 0 and change.verdict == UNCLEAR and is_clear:
-        return "higher" if found.value > 0 else "lower"
+    if change.has_moved:
+        return "higher" if change.difference.value > 0 else "lower"
     return change.verdict
 
 

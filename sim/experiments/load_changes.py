@@ -1,9 +1,8 @@
-"""Judges the figures of two single runs of a load test (docs/guides/sweep_and_compare.md).
+"""Judges the figures of two runs or two sweeps of a load test (docs/guides/sweep_and_compare.md).
 
-Two virtual runs with one seed are a *repeat*: only the few requests behind a percentile make a difference doubtful.
-Other runs also differ by the machine's noise or by their arrivals, and neighbouring requests share such luck. Their
-loads are therefore cut into blocks of time, which are compared in pairs. Blocks would average away a regression in one
-short stretch, so stretches are searched separately.
+1. Each figure gets an interval from pairs of samples: replications, or blocks of a single run's requests.
+2. A figure whose total is beyond its *floor* is worse whatever the interval says, because a stall widens that interval.
+3. Blocks would average away a regression in one short stretch, so single runs are searched for such a stretch.
 """
 
 from bisect import bisect_left
@@ -11,166 +10,180 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from itertools import pairwise
 from math import inf
+from statistics import fmean
 
 from sim.experiments.changes import BETTER, UNCLEAR, WORSE, Change, verdict_of
-from sim.experiments.load_measures import (
-    CONFIDENCE,
-    SERVED,
-    Tolerances,
-    latency_measure,
-    main_measure,
-    rate_note,
-)
-from sim.experiments.measuring import DECIDED, DOUBLE_BOOKINGS, ERRORS, REQUESTS_MIN, SENT, Measure
-from sim.measure.columns import Operations
-from sim.measure.latency import ALL
-from sim.measure.request_figures import RequestFigures, Requests
-from sim.measure.throughput import RequestTimes, counted_rows
-from sim.report.model import Report
-from sim.scenario.quantities import VEHICLES
-from sim.statistics.estimate import Estimate, paired_difference
-from sim.statistics.ratios import percentile_difference, ratio_difference, share_difference
+from sim.experiments.comparison_sides import Side
+from sim.experiments.load_measures import LOAD_FIGURES, LoadFigure, Tolerances
+from sim.experiments.measuring import DOUBLE_BOOKINGS, MILLISECONDS, PER_HOUR, SECONDS, SHARE, Measure
+from sim.measure.load_samples import ERRORS, PLAYED, Series
+from sim.statistics.estimate import Estimate, estimate
+from sim.statistics.ratios import count_difference, ratio_difference, share_difference
 from sim.statistics.samples import percentile
 from sim.wording import duration
 
+_FLOOR_SAMPLES = 100
+"""The number of samples with which the floor applies to every figure of the whole load. With fewer, one slow request would be the p99."""
+_LEAST = 1e-9
 _BLOCKS = 10
 _BLOCKS_MIN = 5
 _STRETCH_S = 1.0
 _STRETCH_REQUESTS = 10
 """A stretch lasts at least ``_STRETCH_S``, and has at least so many requests."""
-_STRETCH_FACTOR = 2.0
-_LATE_MS_MIN = 1.0
-"""Lateness of the load generator that timers cause even on an idle machine."""
 _MACHINE_NOISE_MS = 10.0
 """Latency that other work on a real machine may add to the requests of a whole stretch."""
-_GROSS_TOLERANCE = 4.0
-_GROSS_MS = 100.0
-"""A percentile of the whole run that has risen by this multiple of itself, and this much more, needs no blocks."""
 
 
 @dataclass(frozen=True, slots=True)
-class LoadRun:
-    """A run of a load test, with its requests."""
+class _Sample:
+    """One figure on one side: the value of each replication, and the number of samples in all replications."""
 
-    report: Report
-    requests: Requests
-    operations: Operations
-    figures: dict[str, float | None]
-    """The run's measures by name."""
+    values: list[float]
+    count: float
 
     @property
-    def generator_cpu_s(self) -> float:
-        """The CPU time that the load generator needed for a request; 0 if that is unknown."""
-        cpu_s = sum(used.cpu_s for used in self.report.resources if used.name.startswith(VEHICLES))
-        return cpu_s / self.requests.total.outcomes.offered
-
-    def of_kind(self, kind: str) -> RequestFigures:
-        """Return the report's figures of one kind of request, or of all."""
-        return self.requests.total if kind == ALL else self.requests.by_kind[kind]
-
-
-class _Latencies:
-    """The latencies of a run's decided requests of one kind, by due time. Errors are often quick, and are judged apart."""
-
-    def __init__(self, run: LoadRun, kind: str) -> None:
-        operations = run.operations
-        of_kind = range(len(operations)) if kind == ALL else operations.rows_of(kind)
-        rows = sorted(counted_rows(operations, "goodput", of_kind), key=operations.intended_ns.__getitem__)
-        self.due_s = [operations.intended_ns[row] / 1e9 for row in rows]
-        self._ms = [(operations.done_ns[row] - operations.intended_ns[row]) / 1e6 for row in rows]
-
-    def between(self, from_s: float, until_s: float) -> list[float]:
-        """Return the sorted latencies of the requests that were due in a period."""
-        return sorted(self._ms[bisect_left(self.due_s, from_s) : bisect_left(self.due_s, until_s)])
-
-    def stretches(self) -> Iterator[tuple[float, float]]:
-        """Yield the start and the end of each stretch. A short remainder overlaps the stretch before."""
-        first = 0
-        while first < len(self.due_s):
-            from_s = self.due_s[max(0, min(first, len(self.due_s) - _STRETCH_REQUESTS))]
-            first = max(first + _STRETCH_REQUESTS, bisect_left(self.due_s, from_s + _STRETCH_S))
-            yield from_s, self.due_s[first] if first < len(self.due_s) else self.due_s[-1] + _STRETCH_S
+    def total(self) -> float:
+        return fmean(self.values)
 
 
 @dataclass(frozen=True, slots=True)
 class LoadComparison:
-    """Two runs of a load test, and the tolerance that the user has given, if any."""
+    """One setting of a load test, before and after."""
 
-    label: str
-    before: LoadRun
-    after: LoadRun
-    given_tolerance: float | None = None
+    before: Side
+    after: Side
+    tolerances: Tolerances
+    confidence: float
+    given_tolerance: float = 0.0
+    """The tolerance that the user has given, which also lowers the floors."""
+
+    def changes(self) -> list[Change]:
+        """Return the change of each figure that both sides have, and any slow stretches if no figure is worse."""
+        changes: list[Change] = []
+        for figure in LOAD_FIGURES:
+            early = _sample(self.before, figure.measure.name)
+            late = _sample(self.after, figure.measure.name)
+            has_row = early.count or late.count or figure.measure.name == DOUBLE_BOOKINGS
+            if early.values and late.values and has_row:
+                changes.append(self._change(figure, early, late, _extra_work(figure.measure, changes)))
+        if any(change.verdict == WORSE for change in changes):
+            return changes
+        medians = (change.measure for change in changes if change.measure.name.endswith("p50_ms") and not change.note)
+        return [*changes, *filter(None, map(self._worst_stretch, medians))]
 
     @property
-    def tolerances(self) -> Tolerances:
-        """The tolerances for these runs."""
-        early_ms, late_ms = (run.report.generator.late_ms_p99 or 0.0 for run in (self.before, self.after))
-        busier = late_ms / max(early_ms, _LATE_MS_MIN)
-        early_s = self.before.generator_cpu_s
-        slower = self.after.generator_cpu_s / early_s if early_s else 1.0
-        return Tolerances.of(self.given_tolerance, is_real=not self._is_virtual, busier=busier, slower=slower)
-
-    @property
-    def _is_virtual(self) -> bool:
-        return self.after.report.run.is_virtual
+    def _has_same_seeds(self) -> bool:
+        return sorted(run.seed for run in self.before.runs) == sorted(run.seed for run in self.after.runs)
 
     @property
     def _is_repeat(self) -> bool:
-        return self._is_virtual and self.before.report.run.seed == self.after.report.run.seed
+        """Whether the same vehicles came to nodes in virtual time, so that neither arrivals nor a machine add noise."""
+        return self._has_same_seeds and not self.after.is_real and self.before.version == self.after.version
 
-    def changes(self) -> Iterator[Change]:
-        """Yield the changes of the rate, the errors, the double bookings, the latencies, and the share that charged."""
-        yield self._rate()
-        yield self._errors()
-        yield self._double_bookings()
-        for kind in (ALL, *(kind for kind in self.after.requests.by_kind if kind in self.before.requests.by_kind)):
-            early, late = (_Latencies(run, kind) for run in (self.before, self.after))
-            yield from filter(None, (self._latency(kind, percent, early, late) for percent in REQUESTS_MIN))
-            if (stretch := self._worst_stretch(kind, early, late)) is not None:
-                yield stretch
-        if (served := self._served()) is not None:
-            yield served
+    def _change(self, figure: LoadFigure, early: _Sample, late: _Sample, extra_work: float) -> Change:
+        """Judge a figure by its interval, and then by its floor."""
+        what = figure.measure.for_load(self.after.load_s)
+        exact = Estimate(late.total - early.total, None, 1)
+        is_paired = self._has_same_seeds and len(late.values) > 1
+        unjudged = Change(self.before.label, what, early.total, late.total, exact, is_paired, UNCLEAR)
+        if note := self._why_incomparable(what):
+            return replace(unjudged, note=note)
 
-    def _change(self, what: Measure, before: float, after: float, found: Estimate | str) -> Change:
-        """Return a figure's change. ``found`` is the difference, or the reason why the difference can't be judged."""
-        if isinstance(found, str) and self._is_repeat and before == after:
-            found = Estimate(0.0, None, 1)
-        if isinstance(found, str):
-            unknown = Estimate(after - before, None, 1)
-            return Change(self.label, what, before, after, unknown, paired=False, verdict=UNCLEAR, note=found)
-        allowed = self.tolerances.of_measure(what) * before
-        verdict = verdict_of(found, what.better, allowed, allowed)
-        return Change(self.label, what, before, after, found, paired=False, verdict=verdict)
+        # If a rate has fallen to nearly nothing, the few requests that are left are the finding.
+        samples = (max if what.unit == PER_HOUR else min)(early.count, late.count)
+        by_counts = self._chance_of_counts(what, early, late)
+        if samples < figure.samples_min:
+            counted = "decided requests" if what.unit == MILLISECONDS else "requests or vehicles"
+            change = replace(unjudged, note=f"needs {figure.samples_min} {counted}, and a side has {samples:.0f}")
+        elif found := self._interval(figure, early, late, samples) or self._without_pairs(exact, by_counts):
+            tolerance = self.tolerances.of_measure(what)
+            allowed = _allowance(early.total, tolerance, extra_work)
+            verdict = verdict_of(found, what.better, allowed, tolerance * early.total)
+            change = replace(unjudged, difference=found, verdict=verdict)
+        else:
+            lacking = "samples from five different times" if self.after.load_run else "two replications on each side"
+            change = replace(unjudged, note=f"needs {lacking}")
 
-    def _latency(self, kind: str, percent: int, early: _Latencies, late: _Latencies) -> Change | None:
-        before, after = (getattr(run.of_kind(kind), f"p{percent}_ms") for run in (self.before, self.after))
-        if before is None or after is None:
+        needed = min(figure.samples_min, _FLOOR_SAMPLES) if figure.is_of_all else figure.samples_min
+        may_be_chance = samples < needed or (by_counts is not None and by_counts.holds(0))
+        if may_be_chance or change.verdict in (BETTER, WORSE):
+            return change
+        worsened = -what.better * exact.value
+        floor = self._floor(figure, early.total, extra_work)
+        if worsened > floor:
+            return replace(unjudged, verdict=WORSE)
+        if -worsened > self._floor(figure, late.total):
+            return replace(unjudged, verdict=BETTER)
+        return replace(change, is_suspect=figure.is_of_all and worsened > floor / 2)
+
+    def _without_pairs(self, exact: Estimate, by_counts: Estimate | None) -> Estimate | None:
+        """Return the difference of a figure without enough pairs of samples; None if the difference can't be judged."""
+        if self._is_repeat:
+            return exact
+        return by_counts if self.after.load_run else None
+
+    def _why_incomparable(self, what: Measure) -> str:
+        """Return why a figure says nothing about the nodes; empty if the figure can be judged."""
+        has_same_load = self.before.load_hash and self.before.load_hash == self.after.load_hash
+        if (what.unit == PER_HOUR or what.name == PLAYED) and not has_same_load:
+            return "the loads differ, or a sweep is too old to tell"
+        early_s = _sample(self.before, PLAYED)
+        late_s = _sample(self.after, PLAYED)
+        if what.unit == PER_HOUR and (early_s.count or late_s.count) and early_s.total != late_s.total:
+            return "a limit ended a run early"
+        was_generous = _sample(self.before, DOUBLE_BOOKINGS).count > _sample(self.after, DOUBLE_BOOKINGS).count
+        if was_generous and what.better > 0 and what.name != PLAYED:
+            return "the baseline granted more double bookings"
+        return ""
+
+    def _floor(self, figure: LoadFigure, value: float, extra_work: float = 1.0) -> float:
+        """Return the worsening beyond which a figure with this value is far worse."""
+        return _allowance(value, max(figure.floor_share, self.given_tolerance), extra_work) + figure.floor_margin
+
+    def _chance_of_counts(self, what: Measure, early: _Sample, late: _Sample) -> Estimate | None:
+        """Return the difference of a share or a count, with the interval that the numbers of samples alone cause.
+
+        Return None for a time, and for anything new in a repeat, in which the first error is no chance.
+        """
+        if what.unit in (MILLISECONDS, SECONDS) or (self._is_repeat and not early.total):
             return None
-        share = percent / 100
-        needed = REQUESTS_MIN[percent]
-        fewest = min(len(early.due_s), len(late.due_s))
-        found: Estimate | str = f"needs {needed} decided requests, and a run has {fewest}"
-        if fewest >= needed and not self._is_repeat:
-            edges = _edges([*early.due_s, *late.due_s], min(_BLOCKS, fewest * _BLOCKS_MIN // needed))
-            blocks = ((early.between(*period), late.between(*period)) for period in pairwise(edges))
-            pairs = [(percentile(one, share), percentile(other, share)) for one, other in blocks if one and other]
-            found = f"needs requests at {_BLOCKS_MIN} different times, and the runs have {len(pairs)} in common"
-            if len(pairs) >= _BLOCKS_MIN:
-                found = ratio_difference(before, after, pairs, CONFIDENCE)
-        what = latency_measure(kind, percent)
-        if fewest >= needed:
-            of_whole = percentile_difference(early.between(-inf, inf), late.between(-inf, inf), share, CONFIDENCE)
-            # A few stalls raise a tail in too few blocks for an interval.
-            is_gross = of_whole.low > max(_GROSS_TOLERANCE, self.tolerances.of_measure(what)) * before + _GROSS_MS
-            found = of_whole.around(after - before) if self._is_repeat or is_gross else found
-        return self._change(what, before, after, found)
+        if what.unit == SHARE:
+            return share_difference(early.total, early.count, late.total, late.count, self.confidence)
+        return count_difference(early.total, early.count, late.total, late.count)
 
-    def _worst_stretch(self, kind: str, early: _Latencies, late: _Latencies) -> Change | None:
+    def _interval(self, figure: LoadFigure, early: _Sample, late: _Sample, samples: float) -> Estimate | None:
+        """Return a difference with its interval from pairs of samples; None if there are too few pairs."""
+        what = figure.measure
+        pairs = list(zip(early.values, late.values, strict=False))
+        pairs_min = 2
+        if (both := self._series(what.name)) is not None:
+            blocks = min(_BLOCKS, int(samples * _BLOCKS_MIN / figure.samples_min))
+            parts = _interleaved(*both, blocks) if self._is_repeat else _by_time(*both, blocks)
+            statistic = both[0].statistic
+            pairs = [(statistic(one), statistic(other)) for one, other in parts if one and other]
+            pairs_min = _BLOCKS_MIN
+        if len(pairs) < pairs_min:
+            return None
+        if what.unit in (MILLISECONDS, PER_HOUR):  # their scatter grows with their size
+            return ratio_difference(early.total, late.total, pairs, self.confidence)
+        found = estimate([other - one for one, other in pairs], self.confidence)
+        return found and found.around(late.total - early.total)
+
+    def _series(self, name: str) -> tuple[Series, Series] | None:
+        """Return the requests behind a figure of two single runs, if the figure is made of requests."""
+        early = self.before.load_run
+        late = self.after.load_run
+        return (early.series[name], late.series[name]) if early and late and name in early.series else None
+
+    def _worst_stretch(self, median: Measure) -> Change | None:
         """Return the stretch whose median is furthest above twice the baseline's p90 around that time, if there is one."""
-        factor = max(_STRETCH_FACTOR, 1 + self.tolerances.usual)
-        noise_ms = 0.0 if self._is_virtual else _MACHINE_NOISE_MS
+        if (both := self._series(median.name)) is None or self.after.load_run is None:
+            return None
+        early, late = both
+        factor = max(2, 1 + self.tolerances.usual)
+        noise_ms = _MACHINE_NOISE_MS if self.after.is_real else 0.0
         found = []
-        for from_s, until_s in late.stretches():
+        for from_s, until_s in _stretches(late.due_s):
             now = late.between(from_s, until_s)
             then = early.between(from_s, until_s)
             around = early.between(from_s - _STRETCH_S, until_s + _STRETCH_S)
@@ -180,79 +193,60 @@ class LoadComparison:
         if not found:
             return None
         after, before, from_s, until_s = max(found)
-        median = latency_measure(kind, 50)
-        scale = self.after.report.run.scale
+        scale = self.after.load_run.report.run.scale
         title = f"{median.title} from {duration(from_s * scale)} to {duration(until_s * scale)}"
         what = replace(median, name=f"stretch_{median.name}", title=title, meaning="Median of the worst short stretch.")
-        return Change(self.label, what, before, after, Estimate(after - before, None, 1), paired=False, verdict=WORSE)
-
-    def _errors(self) -> Change:
-        early, late = (run.requests.total.outcomes for run in (self.before, self.after))
-        before, after = (outcomes.errors / outcomes.offered for outcomes in (early, late))
-        found = share_difference(early.errors, early.offered, late.errors, late.offered, CONFIDENCE)
-        if self._is_repeat and not early.errors:
-            found = Estimate(after, None, 1)
-        change = self._change(main_measure(ERRORS), before, after, self._why_too_few() or found)
-        # The errors of a fault come together, and their number follows the time that a restart happens to take.
-        is_moderate = max(before, after) < 2 * min(before, after)
-        if change.verdict in (BETTER, WORSE) and is_moderate and not self._is_repeat:
-            by_blocks = paired_difference(_error_shares(self.before), _error_shares(self.after))
-            if by_blocks is not None and by_blocks.holds(0):
-                return replace(change, difference=by_blocks.around(after - before), verdict=UNCLEAR)
-        return change
-
-    def _rate(self) -> Change:
-        before, after = (run.figures[DECIDED] or 0.0 for run in (self.before, self.after))
-        has_same_users = 0 < self.before.report.run.users == self.after.report.run.users
-        other_load = "" if has_same_users else rate_note(self.before.figures[SENT], self.after.figures[SENT])
-        found: Estimate | str = self._why_too_few() or other_load
-        if not found:
-            pairs = [pair for pair in zip(_decisions(self.before), _decisions(self.after), strict=True) if all(pair)]
-            has_interval = len(pairs) >= _BLOCKS_MIN and not self._is_repeat
-            exact = Estimate(after - before, None, 1)
-            found = ratio_difference(before, after, pairs, CONFIDENCE) if has_interval else exact
-        return self._change(main_measure(DECIDED).for_load(self.after.report.load_s), before, after, found)
-
-    def _double_bookings(self) -> Change:
-        before, after = (run.report.promises["P1"].double_bookings for run in (self.before, self.after))
-        found = Estimate(after - before, None, 1)
-        if before and after and not self._is_repeat:  # as of two Poisson counts
-            found = replace(found, half_width=3 * (before + after) ** 0.5)
-        return self._change(main_measure(DOUBLE_BOOKINGS), before, after, found)
-
-    def _served(self) -> Change | None:
-        early, late = (run.report.service for run in (self.before, self.after))
-        if early is None or late is None or not (early.served and late.vehicles):
-            return None
-        before, after = (service.served / service.vehicles for service in (early, late))
-        found = share_difference(early.served, early.vehicles, late.served, late.vehicles, CONFIDENCE)
-        if self._is_repeat:  # The same drivers came in both runs.
-            found = Estimate(after - before, None, 1)
-        return self._change(main_measure(SERVED), before, after, found)
-
-    def _why_too_few(self) -> str:
-        fewest = min(run.requests.total.outcomes.offered for run in (self.before, self.after))
-        return f"needs {REQUESTS_MIN[50]} requests, and a run has {fewest}" if fewest < REQUESTS_MIN[50] else ""
+        exact = Estimate(after - before, None, 1)
+        return Change(self.before.label, what, before, after, exact, paired=False, verdict=WORSE)
 
 
-def _edges(due_s: Sequence[float], blocks: int) -> list[float]:
-    """Return the edges of blocks of time with about as many requests each. Requests of one moment stay together."""
-    ordered = sorted(due_s)
-    return [*sorted({ordered[len(ordered) * block // blocks] for block in range(blocks)}), inf]
+def _sample(side: Side, name: str) -> _Sample:
+    """Return a figure of a side's runs, in the order of their seeds. A run that no limit ended played its whole load."""
+    whole_load = {PLAYED: (side.load_s or 0.0, 0)}
+    runs = (whole_load | run.load_totals for run in sorted(side.runs, key=lambda run: run.seed))
+    totals = [totals[name] for totals in runs if name in totals]
+    return _Sample([value for value, _ in totals], sum(count for _, count in totals))
 
 
-def _tenths(run: LoadRun) -> Iterator[tuple[float, float]]:
-    return pairwise(run.report.load_s * block / _BLOCKS for block in range(_BLOCKS + 1))
+def _extra_work(what: Measure, earlier: Sequence[Change]) -> float:
+    """Return the factor by which the nodes clearly did more work than in a baseline that failed, stalled or refused.
+
+    More work makes requests slower and points scarcer, so a figure may worsen by that factor too. The latencies of a
+    baseline that did less than half of the work say nothing.
+    """
+    factor = 1.0
+    for change in earlier:
+        if change.verdict == BETTER and change.measure.name == ERRORS:
+            factor = max(factor, (1 - change.after) / max(_LEAST, 1 - change.before))
+        elif change.verdict == BETTER and change.measure.better > 0:
+            factor = max(factor, change.after / max(_LEAST, change.before))
+    return inf if what.unit == MILLISECONDS and factor > 2 else factor
 
 
-def _decisions(run: LoadRun) -> list[float]:
-    """Return the decisions a second in each tenth of the load."""
-    times = RequestTimes(run.operations, "goodput")
-    return [times.rate(*period) for period in _tenths(run)]
+def _allowance(value: float, share: float, extra_work: float) -> float:
+    """Return by how much a value may worsen."""
+    return value * ((1 + share) * extra_work - 1) if value else 0.0
 
 
-def _error_shares(run: LoadRun) -> list[float]:
-    """Return the share of errors in each tenth of the load."""
-    errors = RequestTimes(run.operations, "errors")
-    sent = RequestTimes(run.operations, "offered")
-    return [errors.count(*period) / max(1, sent.count(*period)) for period in _tenths(run)]
+_Parts = Iterator[tuple[list[float], list[float]]]
+
+
+def _by_time(early: Series, late: Series, blocks: int) -> _Parts:
+    """Yield the values in blocks of time with about as many requests each. Neighbouring requests share their luck."""
+    ordered = sorted([*early.due_s, *late.due_s])
+    edges = sorted({ordered[len(ordered) * block // blocks] for block in range(blocks)})
+    return ((early.between(*period), late.between(*period)) for period in pairwise([*edges, inf]))
+
+
+def _interleaved(early: Series, late: Series, blocks: int) -> _Parts:
+    """Yield the values in blocks that each cover the whole load, because no time of a repeat is luckier than another."""
+    return ((sorted(early.values[first::blocks]), sorted(late.values[first::blocks])) for first in range(blocks))
+
+
+def _stretches(due_s: Sequence[float]) -> Iterator[tuple[float, float]]:
+    """Yield the start and the end of each stretch. A short remainder overlaps the stretch before."""
+    first = 0
+    while first < len(due_s):
+        from_s = due_s[max(0, min(first, len(due_s) - _STRETCH_REQUESTS))]
+        first = max(first + _STRETCH_REQUESTS, bisect_left(due_s, from_s + _STRETCH_S))
+        yield from_s, due_s[first] if first < len(due_s) else due_s[-1] + _STRETCH_S

@@ -1,62 +1,53 @@
 """The words, the table and the chart of a comparison of two load tests, which the page, the terminal and CI share."""
 
 from collections.abc import Mapping, Sequence
+from math import ceil
 
-from sim.experiments.changes import BETTER, SAME, UNCLEAR, Change
-from sim.experiments.comparison import Comparison
+from sim.experiments.changes import BETTER, SAME, WORSE, Change
+from sim.experiments.comparison import Comparison, ComparisonOutcome
+from sim.experiments.comparison_sides import LoadRun
 from sim.experiments.figures import format_value
 from sim.experiments.load_measures import MAIN_FIGURES
-from sim.experiments.measuring import MILLISECONDS, SHARE, latency_name
+from sim.experiments.measuring import MILLISECONDS, SHARE
 from sim.measure.latency import ALL
+from sim.measure.load_samples import PLAYED
+from sim.measure.throughput import counted_rows
+from sim.measure.timeline import LatencyOverTime, latency_by_period
 from sim.report.figures.canvas import NARROW, WIDE, joined
 from sim.report.figures.percentiles import percentiles_figure
 from sim.report.text_table import Table
-from sim.wording import count, listed, margin, sentence
+from sim.wording import count, margin, sentence
 
-_MUCH = 0.5
-"""Share by which a main figure must have worsened for the headline to name it, although it may be chance."""
 _NAMED_MAX = 2
-
-
-def load_verdict(found: Comparison) -> tuple[str, str]:
-    """Return the word at the top, and its reason in one sentence."""
-    judged = found.judged_changes
-    names = (*MAIN_FIGURES, latency_name(ALL, 50), latency_name(ALL, 95))
-    main = [change for change in judged if change.measure.name in names and change.verdict == UNCLEAR]
-    better = [change for change in judged if change.verdict == BETTER]
-    if found.regressions:
-        return "WORSE", sentence(_named(found.regressions, found))
-    if found.newly_broken:
-        return "WORSE", " ".join(_new_failures(found))
-    if found.has_judged_nothing:
-        return "INVALID", f"The comparison proves nothing: {_why_nothing(found)}."
-    if found.proves_nothing:
-        return "INVALID", f"The comparison proves nothing, because a run of {listed(found.proves_nothing)} is invalid."
-    if doubtful := [change for change in main if change.exceeds(found.tolerances.usual if better else _MUCH)]:
-        return "UNCLEAR", sentence(f"{_named(doubtful, found)}; these runs can't tell that from chance")
-    if better:
-        return "BETTER", sentence(_named(better, found))
-    return "SAME", f"No figure is clearly worse by more than {found.tolerances.words}."
+_CHART_STEPS = 60
+_COLUMNS = ["Figure", "Result", "Before", "After", "Difference", "Interval"]
+_QUIET = "no clear change"
 
 
 def load_sentences(found: Comparison) -> list[str]:
-    """Return the verdict's sentence, and then why a run newly fails, unless that sentence says so."""
-    _, words = load_verdict(found)
-    return [words, *(_new_failures(found) if found.regressions else ())]
-
-
-def _new_failures(found: Comparison) -> list[str]:
-    return [f"{name} fails, and did not before: {why}" for name, why in found.newly_broken.items()]
+    """Return the reasons of the outcome. The first sentence is the headline."""
+    match found.outcome:
+        case ComparisonOutcome.WORSE:
+            figures = [sentence(_named(found.regressions, found))] if found.regressions else []
+            failures = [f"{name} fails, and did not before: {why}" for name, why in found.newly_broken.items()]
+            return [*figures, *failures, *found.invalid_runs]
+        case ComparisonOutcome.INVALID:
+            return found.invalid_runs or [f"The comparison proves nothing: {_why_nothing(found)}."]
+        case ComparisonOutcome.UNCLEAR:
+            return [sentence(f"{_named(found.suspects, found)}; that may be chance, and a longer load decides")]
+        case ComparisonOutcome.BETTER:
+            return [sentence(_named([change for change in found.changes if change.verdict == BETTER], found))]
+    return [f"No figure is clearly worse by more than {found.tolerances.words}."]
 
 
 def _why_nothing(found: Comparison) -> str:
-    latencies = [change for change in found.judged_changes if change.measure.unit == MILLISECONDS and change.note]
+    latencies = [change for change in found.judged_changes if change.measure.unit == MILLISECONDS]
     return f"{latencies[0].measure.title} {latencies[0].note}" if latencies else "the runs have no requests to compare"
 
 
 def _named(changes: Sequence[Change], found: Comparison) -> str:
     """Return the most important changes in words: the main figures first."""
-    ordered = sorted(changes, key=lambda change: change.measure.name not in MAIN_FIGURES)
+    ordered = sorted(changes, key=lambda change: change.measure.name not in (PLAYED, *MAIN_FIGURES))
     words = []
     for change in ordered[:_NAMED_MAX]:
         before, after = (format_value(change.measure, value) for value in (change.before, change.after))
@@ -66,20 +57,35 @@ def _named(changes: Sequence[Change], found: Comparison) -> str:
     return ", and ".join(words) + (f"; {count(more, 'more figure')} moved the same way" if more else "")
 
 
-def change_table(found: Comparison) -> Table:
-    """Return the judged figures, each with its difference and interval."""
-    rows = [
-        [
-            change.measure.title if found.runs else f"{change.cell}: {change.measure.title}",
-            change.verdict,
-            format_value(change.measure, change.before),
-            format_value(change.measure, change.after),
-            relative_words(change, change.difference.value),
-            interval_words(change),
-        ]
-        for change in found.judged_changes
-    ]
-    return Table("Figures", ["Figure", "Result", "Before", "After", "Difference", "Interval"], rows, words=2)
+def change_tables(found: Comparison) -> tuple[Table, Table]:
+    """Return a table of the main figures and of whatever has changed, and a table of the other judged figures."""
+    shown: list[list[str]] = []
+    folded: list[list[str]] = []
+    for change in found.judged_changes:
+        is_shown = change.measure.name in MAIN_FIGURES or change.verdict in (BETTER, WORSE) or change.is_suspect
+        (shown if is_shown else folded).append(
+            [
+                change.measure.title if found.runs else f"{change.cell}: {change.measure.title}",
+                load_result(change),
+                format_value(change.measure, change.before),
+                format_value(change.measure, change.after),
+                relative_words(change, change.difference.value),
+                interval_words(change),
+            ]
+        )
+    return Table("Figures", _COLUMNS, shown, words=2), Table("Other figures", _COLUMNS, folded, words=2)
+
+
+def folded_words(folded: Table) -> str:
+    """Return the line that stands for the table of the other figures."""
+    return f"{count(len(folded.rows), 'other figure')}: {_QUIET}, or not judged" if folded.rows else ""
+
+
+def load_result(change: Change) -> str:
+    """Return a figure's result in words."""
+    if change.verdict in (BETTER, WORSE):
+        return change.verdict
+    return "may be worse" if change.is_suspect else "not judged" if change.note else _QUIET
 
 
 def relative_words(change: Change, difference: float) -> str:
@@ -98,21 +104,33 @@ def interval_words(change: Change) -> str:
 
 
 def load_context(found: Comparison) -> Mapping[str, object]:
-    """Return the template's variables for two single runs."""
-    assert found.runs is not None
-    before, after = found.runs
-    by_name = {change.measure.name: change for change in found.judged_changes}
-    chart = ""
-    if before.requests.latency_over_time is not None and (latency := after.requests.latency_over_time) is not None:
-        label = "Latency of all requests over time, before and after. The table below has the percentiles."
-        span_s = max(before.report.load_s, after.report.load_s)
-        earlier = before.requests.latency_over_time
-        chart = joined(
-            percentiles_figure(after.report, latency, size, label, span_s, earlier) for size in (WIDE, NARROW)
-        )
+    """Return the template's variables. Only two single runs have tiles and a chart."""
+    by_name = {change.measure.name: change for change in found.judged_changes if found.runs}
+    table, folded = change_tables(found)
     return {
+        "sentences": load_sentences(found),
         "tiles": [by_name[name] for name in MAIN_FIGURES if name in by_name],
-        "latency_chart": chart,
-        "table": change_table(found),
+        "load_result": load_result,
+        "latency_chart": _latency_chart(*found.runs) if found.runs else "",
+        "table": table,
+        "folded": folded,
         "others": [change for change in found.changes if not change.measure.better and change.verdict != SAME],
     }
+
+
+def _latency_chart(before: LoadRun, after: LoadRun) -> str:
+    earlier = _latency_over_time(before)
+    latency = _latency_over_time(after)
+    if earlier is None or latency is None:
+        return ""
+    label = "Latency of the decided requests over time, before and after. The table below has the percentiles."
+    span_s = max(before.report.load_s, after.report.load_s)
+    return joined(percentiles_figure(after.report, latency, size, label, span_s, earlier) for size in (WIDE, NARROW))
+
+
+def _latency_over_time(run: LoadRun) -> LatencyOverTime | None:
+    """Return the latency of the decided requests of a run's load."""
+    load_s = run.report.load_s
+    of_load = (row for row, due_ns in enumerate(run.operations.intended_ns) if due_ns < load_s * 1e9)
+    decided = counted_rows(run.operations, "goodput", of_load)
+    return latency_by_period(run.operations, ALL, decided, ceil(load_s / _CHART_STEPS))

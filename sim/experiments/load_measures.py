@@ -1,20 +1,20 @@
-"""The measures by which two load tests are compared, with their tolerances."""
+"""The list of the figures that are judged in a load test, with their floors and tolerances."""
 
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 
 from sim.experiments.measuring import (
     ALL_P99,
-    DECIDED,
     DOUBLE_BOOKINGS,
-    ERRORS,
     MEASURES,
     MILLISECONDS,
-    REQUESTS_MIN,
+    SECONDS,
+    SERVED_SHARE,
+    SHARE,
     Measure,
-    latency_name,
 )
 from sim.measure.latency import ALL
+from sim.measure.load_samples import DECIDED, ERRORS, GRANTED, GRANTED_RATE, PLAYED, REQUESTS_MIN, latency_name
 from sim.report.wording import request_name
 from sim.scenario.limit_terms import KINDS
 from sim.wording import percent
@@ -24,14 +24,11 @@ _REAL_MEDIANS = 0.25
 _REAL_TAILS = 0.5
 """Default tolerances of real runs. No interval shows that a machine had a slower minute, which mostly lengthens the tails."""
 _BUSIER_MAX = 4.0
-_SLOWER_MAX = 1.3
-"""Largest factors by which a busier or slower machine widens the tolerances. A slow node can make the machine busy, too."""
+"""Largest factor by which a busier machine widens the tolerance of the tails. A slow node can make the machine busy, too."""
 CONFIDENCE = 0.99
 """Confidence level of the intervals of a load test's figures."""
 MAIN_FIGURES = (DECIDED, ALL_P99, ERRORS, DOUBLE_BOOKINGS)
 """The four figures at the top of the page, as in a load report."""
-SERVED = "served_share"
-"""The one figure of drivers that is judged. A node that wrongly refuses reservations is quick, and has no errors."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -44,18 +41,15 @@ class Tolerances:
     errors: float
 
     @classmethod
-    def of(cls, given: float | None, *, is_real: bool, busier: float = 1.0, slower: float = 1.0) -> "Tolerances":
+    def of(cls, given: float | None, *, is_real: bool, busier: float = 1.0) -> "Tolerances":
         """Return the given tolerance for all figures, or else the defaults.
 
-        The load generator shows how the machine differed in the second run: ``busier`` is the factor by which the generator
-        was later, and ``slower`` the factor by which the generator needed more CPU time for a request.
+        ``busier`` is the factor by which the load generator was later in the second run than in the first.
         """
         if given is not None or not is_real:
             tolerance = TOLERANCE if given is None else given
             return cls(tolerance, tolerance, tolerance)
-        slower = min(max(1.0, slower), _SLOWER_MAX)
-        tails = _REAL_TAILS * min(max(1.0, busier), _BUSIER_MAX)
-        return cls(round((1 + _REAL_MEDIANS) * slower - 1, 2), round((1 + tails) * slower - 1, 2), TOLERANCE)
+        return cls(_REAL_MEDIANS, round(_REAL_TAILS * min(max(1.0, busier), _BUSIER_MAX), 2), TOLERANCE)
 
     def of_measure(self, what: Measure) -> float:
         """Return the tolerance of one figure."""
@@ -73,27 +67,41 @@ class Tolerances:
 USUAL_TOLERANCES = Tolerances.of(None, is_real=False)
 
 
-def main_measure(name: str) -> Measure:
-    """Return a measure other than a latency, with the direction in which the figure is better."""
-    return replace(MEASURES[name], better=1 if name in (DECIDED, SERVED) else -1)
+@dataclass(frozen=True, slots=True)
+class LoadFigure:
+    """A judged figure of a load test."""
+
+    measure: Measure
+    floor_share: float
+    floor_margin: float = 0.0
+    """The figure is far worse if it has worsened by more than ``floor_share`` of the value before, plus this margin."""
+    samples_min: int = REQUESTS_MIN[50]
+    """The number of samples that an interval needs."""
+    is_of_all: bool = True
+    """Whether the figure is about the whole load, and not about one kind of request."""
 
 
-def latency_measure(kind: str, number: int) -> Measure:
-    """Return a percentile of the latency of one kind of request, or of all."""
-    name = latency_name(kind, number)
-    title = f"{'overall' if kind == ALL else request_name(kind)} latency p{number}"
-    known = MEASURES.get(name)
-    return Measure(name, title, MILLISECONDS, -1, "From the intended time.", known.percentile if known else None)
+def _latencies(kind: str) -> Iterator[LoadFigure]:
+    """Yield the percentiles of a kind of request. A hiccup of the machine hits the few requests of one kind harder."""
+    margin_ms = 50 if kind == ALL else 100
+    for number, floor in ((50, (1, 0)), (95, (3, margin_ms)), (99, (4, 2 * margin_ms))):
+        title = f"{'overall' if kind == ALL else request_name(kind)} latency p{number}"
+        meaning = "Of the decided requests, from the intended time."
+        measure = Measure(latency_name(kind, number), title, MILLISECONDS, -1, meaning)
+        yield LoadFigure(measure, *floor, samples_min=REQUESTS_MIN[number], is_of_all=kind == ALL)
 
 
-def load_measures() -> Iterator[Measure]:
-    """Yield all measures that are judged in a load test."""
-    yield from map(main_measure, (DECIDED, ERRORS, DOUBLE_BOOKINGS))
-    yield from (latency_measure(kind, number) for kind in (ALL, *KINDS) for number in REQUESTS_MIN)
-    yield main_measure(SERVED)
-
-
-def rate_note(sent_before: float | None, sent_after: float | None) -> str:
-    """Return why the rates of decisions can't be judged; empty if both sides sent requests at about the same rate."""
-    is_alike = sent_before and abs((sent_after or 0.0) - sent_before) <= TOLERANCE * sent_before
-    return "" if is_alike else "the offered load differs"
+_PLAYED = Measure(PLAYED, "length of the load", SECONDS, 1, "Time until a limit ended the run.")
+_GRANTED = Measure(GRANTED, "granted reservations", SHARE, 1, "Share of the requests to reserve that were accepted.")
+LOAD_FIGURES = (
+    LoadFigure(replace(MEASURES[ERRORS], better=-1), 1),
+    LoadFigure(replace(MEASURES[DOUBLE_BOOKINGS], better=-1), 1, samples_min=0),
+    LoadFigure(_PLAYED, 0.25, samples_min=0),
+    LoadFigure(replace(MEASURES[DECIDED], better=1), 0.25),
+    # A node that wrongly refuses reservations, or finds no point, is quick and has no errors.
+    LoadFigure(_GRANTED, 0.25),
+    LoadFigure(MEASURES[GRANTED_RATE], 0.25, is_of_all=False),
+    LoadFigure(MEASURES[SERVED_SHARE], 0.25, is_of_all=False),
+    *(figure for kind in (ALL, *KINDS) for figure in _latencies(kind)),
+)
+"""The judged figures. The order matters: if an earlier figure shows more work, later figures may worsen in proportion."""

@@ -10,7 +10,7 @@ from nodes.util.infrequent_gc import infrequent_gc
 from sim.audit import audit
 from sim.errors import ExperimentError, LaboratoryError, OwnCodeError
 from sim.experiments.margins import limits_of, margins_of
-from sim.experiments.measuring import DOUBLE_BOOKINGS, Measured, measure, records_of
+from sim.experiments.measuring import Measured, measure, records_of
 from sim.experiments.quick_run import play_quickly
 from sim.experiments.replication import Result, Task
 from sim.history import select_history
@@ -113,7 +113,7 @@ def _played(task: Task, loaded: LoadedScenario, folder: RunFolder, started_s: fl
     records = records_of(files)
     found = measure(records, task.warm_up)
     if task.has_nodes:
-        found.figures[DOUBLE_BOOKINGS] = report.promises["P1"].double_bookings
+        found.add_double_bookings(report.promises["P1"].double_bookings)
     margins = margins_of(report.slo, files, records, found.from_s, select_history(folder.history, ("fate",)))
     verdict: dict[str, Any] = {
         "verdict": report.verdict,
@@ -135,6 +135,7 @@ def _result(
         scenario_hash=loaded.hash,
         figures=found.figures,
         histograms=found.histograms,
+        load_totals=found.load_totals,
         currency=found.currency,
         later_energy_share=found.later_energy_share,
         present=found.present,

@@ -15,11 +15,12 @@ from sim.experiments.file_hashes import file_hashes
 from sim.experiments.grid import Cell
 from sim.experiments.measuring import REVENUE, WarmUp
 from sim.files import replace_file
+from sim.measure.load_samples import Totals
 from sim.measure.run_metadata import MODEL
 from sim.report.model import Note
 from sim.statistics.samples import Histogram
 
-RESULT_SCHEMA = 10
+RESULT_SCHEMA = 11
 """Version of the results, and part of the cache key.
 
 Raise the version when a measure changes its meaning or a sweep needs more of a result: old results are then computed
@@ -117,6 +118,8 @@ class Result:
     """The kind of the run's worst finding (``sim.report.findings``); None if the run passed."""
     failures: dict[str, str] = field(default_factory=dict)
     """A sentence for each promise, strict limit and check that has failed, by its name."""
+    load_totals: Totals = field(default_factory=dict)
+    """The figures by which two load tests are compared."""
 
     @property
     def failed(self) -> bool:

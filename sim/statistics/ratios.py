@@ -1,7 +1,7 @@
-"""Confidence intervals for the differences of latencies and shares, which are far from normally distributed."""
+"""Confidence intervals for the differences of latencies, shares and counts, which are far from normally distributed."""
 
 from collections.abc import Sequence
-from math import ceil, exp, floor, log, sqrt
+from math import exp, log, sqrt
 from statistics import NormalDist
 
 from sim.statistics.estimate import Estimate, estimate
@@ -20,30 +20,16 @@ def ratio_difference(before: float, after: float, pairs: Sequence[tuple[float, f
     return Estimate.between(low, high, len(pairs)).around(after - before)
 
 
-def percentile_difference(before: Sequence[float], after: Sequence[float], share: float, confidence: float) -> Estimate:
-    """Return the difference of a percentile of two sorted samples, with an interval from their order statistics."""
-    early_low, early_high = _percentile_bounds(before, share, confidence)
-    late_low, late_high = _percentile_bounds(after, share, confidence)
-    return Estimate.between(late_low - early_high, late_high - early_low, 1)
-
-
-def _percentile_bounds(ordered: Sequence[float], share: float, confidence: float) -> tuple[float, float]:
-    rank = share * len(ordered) - 1
-    ranks = _normal_quantile(confidence) * sqrt(
-        len(ordered) * share * (1 - share) / 2
-    )  # each sample has half the variance
-    return ordered[max(0, floor(rank - ranks))], ordered[min(len(ordered) - 1, ceil(rank + ranks))]
-
-
-def share_difference(early: int, early_of: int, late: int, late_of: int, confidence: float) -> Estimate:
+def share_difference(before: float, early_count: float, after: float, late_count: float, confidence: float) -> Estimate:
     """Return the difference of two shares, with the interval of Agresti and Caffo, which also suits a share of 0."""
-    before = (early + 1) / (early_of + 2)
-    after = (late + 1) / (late_of + 2)
-    variance = before * (1 - before) / (early_of + 2) + after * (1 - after) / (late_of + 2)
-    half_width = _normal_quantile(confidence) * sqrt(variance)
-    found = Estimate.between(after - before - half_width, after - before + half_width, 1)
-    return found.around(late / late_of - early / early_of)
+    early = (before * early_count + 1) / (early_count + 2)
+    late = (after * late_count + 1) / (late_count + 2)
+    variance = early * (1 - early) / (early_count + 2) + late * (1 - late) / (late_count + 2)
+    half_width = NormalDist().inv_cdf((1 + confidence) / 2) * sqrt(variance)
+    return Estimate.between(late - early - half_width, late - early + half_width, 1).around(after - before)
 
 
-def _normal_quantile(confidence: float) -> float:
-    return NormalDist().inv_cdf((1 + confidence) / 2)
+def count_difference(before: float, early_count: float, after: float, late_count: float) -> Estimate:
+    """Return the difference of two values that are proportional to Poisson counts, within three standard deviations."""
+    variance = before**2 / max(1, early_count) + after**2 / max(1, late_count)
+    return Estimate(after - before, 3 * sqrt(variance), 1)

@@ -108,7 +108,7 @@ def test_an_invalid_run_and_a_regression_are_never_green(tmp_path):
     for after, wanted in (("good", None), ("slow", Failure), ("down", Error)):
         recarga("compare", tmp_path / "good", tmp_path / after, "--out", tmp_path / "page.html")
         results = {type(result) for case in cases_of(tmp_path / "page-results").values() for result in case.result}
-        assert wanted in results if wanted else not results
+        assert wanted in results if wanted else results.isdisjoint({Failure, Error})
 
 
 @pytest.mark.slow

@@ -1,0 +1,251 @@
+"""Reads the folder of a run or a sweep as one side of a comparison."""
+
+from collections.abc import Collection, Iterator, Sequence
+from dataclasses import dataclass, field, replace
+from pathlib import Path
+from typing import Any
+
+from nodes.documents import DocumentError
+from sim.audit import audit
+from sim.errors import ExperimentError, MeasureError, ReportError
+from sim.experiments.grid import yaml_text
+from sim.experiments.measuring import (
+    DOUBLE_BOOKINGS,
+    Measure,
+    measure,
+    records_of,
+)
+from sim.experiments.model import CellRow, RunRow, SweepReport
+from sim.experiments.page import JSON_FILE, read_sweep
+from sim.experiments.replication import read_result
+from sim.experiments.schedule import pooled_percentile
+from sim.experiments.summary import label_of
+from sim.measure.columns import Operations
+from sim.measure.load_samples import DECIDED, Series, load_hash, series_of
+from sim.measure.run_metadata import MODEL, VIRTUAL
+from sim.report.answers import explanation_words, failures_of
+from sim.report.build import report_of
+from sim.report.model import Report
+from sim.report.run_files import read_run_files
+from sim.runs.run_folder import RunFolder
+from sim.scenario.load import load_scenario
+
+_FAILED = ("FAIL", "MISTAKE")
+_INVALID = "INVALID"
+_IGNORED_KEYS = ("seed", "sweep", "slo")
+"""Keys of a scenario that don't change the load on the nodes, or differ between replications."""
+_SET_BY_REMOTE_RUNS = ("time.start", "network.points_files")
+_OLD_SAMPLES = 1_000
+"""Stands for the number of samples behind a figure, which sweeps of older versions don't record."""
+
+
+@dataclass(frozen=True, slots=True)
+class LoadRun:
+    """A single run of a load test, with its requests."""
+
+    report: Report
+    operations: Operations
+    series: dict[str, Series]
+
+    @property
+    def lateness_ms(self) -> float:
+        """The p99 of the load generator's lateness, but at least what timers cause on an idle machine."""
+        return max(1.0, self.report.generator.late_ms_p99 or 0.0)
+
+
+@dataclass(frozen=True, slots=True)
+class Side:
+    """One side of a comparison: the runs of one setting (a cell of a sweep, or a single run)."""
+
+    label: str
+    runs: list[RunRow]
+    pooled: dict[str, float] = field(default_factory=dict)
+    """A sweep's figures over all replications, by name; empty for a single run."""
+    scenario: dict[str, str] = field(default_factory=dict)
+    """A single run's scenario values, by path; empty for a sweep."""
+    folder: Path | None = None
+    """The sweep's folder; None for a single run."""
+    has_nodes: bool = True
+    mode: str = VIRTUAL
+    vehicles: int = 0
+    """Number of vehicles of a single run; 0 for a sweep."""
+    version: str = ""
+    """The version of Recarga that played the runs."""
+    is_of_passed_sweep: bool = False
+    """Whether the runs belong to a sweep that passed, which a sweep may do although nobody came in some runs."""
+    load_s: float | None = None
+    """The runs' ``time.duration_s``; None for a sweep of an older version."""
+    is_load_test: bool = False
+    """Whether the runs have load reports."""
+    load_run: LoadRun | None = None
+    """The requests of a load test's single run."""
+    load_hash: str = ""
+    """A hash of the load that the runs' scenario asks for; empty for a sweep of an older version."""
+    source: Path = Path()
+    """The folder of the run or the sweep, as the user has named it."""
+
+    @property
+    def is_real(self) -> bool:
+        """Whether real processes answered the requests."""
+        return self.mode not in (VIRTUAL, MODEL)
+
+    def percentile(self, what: Measure, seeds: Sequence[int]) -> float | None:
+        """Return a percentile over the pooled values of the replications with these seeds.
+
+        Return None if the distributions are not known, because the result files are of an older version, or were
+        removed.
+        """
+        assert what.percentile is not None
+        if seeds == list(values_by_seed(self.runs, what.name)) and what.name in self.pooled:
+            return self.pooled[what.name]
+        if self.folder is None:
+            return None
+        found = [read_result(self.folder, run.key) for run in self.runs if run.seed in seeds]
+        results = [result for result in found if result is not None]
+        return pooled_percentile(what.percentile, results) if len(results) == len(found) else None
+
+    def of_seeds(self, seeds: Collection[int] | None) -> "Side":
+        """Return the side with only the replications of these seeds; with all replications if ``seeds`` is None."""
+        runs = [run for run in self.runs if seeds is None or run.seed in seeds]
+        return self if len(runs) == len(self.runs) else replace(self, runs=runs, pooled={})
+
+    @property
+    def currency(self) -> str | None:
+        """Currency of the runs' revenue; None if no run has a revenue, or if the currencies differ."""
+        found = {run.currency for run in self.runs} - {None}
+        return found.pop() if len(found) == 1 else None
+
+    @property
+    def failed(self) -> dict[int, RunRow]:
+        """Failed runs by seed: a promise was broken, a strict limit did not hold, or an error ended the run."""
+        return {run.seed: run for run in self.runs if run.verdict in _FAILED}
+
+    @property
+    def invalid(self) -> int:
+        """Number of runs whose verdict is ``INVALID``, unless their sweep has passed."""
+        return 0 if self.is_of_passed_sweep else sum(run.verdict == _INVALID for run in self.runs)
+
+    def newly_failed(self, before: "Side") -> RunRow | None:
+        """Return the first failing run whose seed passed before. If no run failed before, any failing run counts."""
+        passed = {run.seed for run in before.runs} - set(before.failed)
+        new = (run for seed, run in sorted(self.failed.items()) if seed in passed or not before.failed)
+        return next(new, None)
+
+    def why_newly_broken(self, before: "Side") -> str:
+        """Return why a run newly fails, or else, in a load test, what newly fails in a run that failed before too."""
+        if (run := self.newly_failed(before)) is not None:
+            return run.explanation
+        known = {name for run in before.runs for name in run.failures}
+        new = (words for run in self.runs for name, words in run.failures.items() if name not in known)
+        return next(new, "") if known and self.is_load_test else ""
+
+
+def is_sweep(folder: Path) -> bool:
+    """Whether a folder holds the report of a sweep."""
+    return (folder / JSON_FILE).exists()
+
+
+def sides(folder: Path) -> dict[str, Side]:
+    """Return the settings in a folder by name; a run has a single setting. Raises ``ExperimentError``."""
+    if is_sweep(folder):
+        report = read_sweep(folder)
+        return {_key(cell): _cell_side(cell, folder, report) for cell in report.cells}
+    if not RunFolder(folder).history.exists():
+        raise ExperimentError(f"{folder}: holds neither a run (history.jsonl) nor a sweep ({JSON_FILE})")
+    try:
+        return {"": _run_side(folder)}
+    except (MeasureError, ReportError, OSError) as error:
+        raise ExperimentError(str(error)) from error
+    except DocumentError as error:
+        raise ExperimentError(str(error.problems[0])) from error
+
+
+def _cell_side(cell: CellRow, folder: Path, report: SweepReport) -> Side:
+    pooled = {name: estimate.value for name, estimate in cell.estimates.items()}
+    return Side(
+        cell.label,
+        [run if run.load_totals else _with_old_totals(run) for run in cell.runs],
+        pooled,
+        folder=folder,
+        has_nodes=report.has_nodes,
+        mode=report.mode,
+        version=report.versions.get("recarga", ""),
+        is_of_passed_sweep=report.verdict == "PASS",
+        load_s=cell.load_s,
+        is_load_test=DECIDED in cell.estimates,
+        load_hash=cell.load_hash,
+        source=folder,
+    )
+
+
+def _with_old_totals(run: RunRow) -> RunRow:
+    """Return a replication of an older version, with its figures as totals."""
+    known = {name: value for name, value in run.figures.items() if value is not None}
+    totals = {name: (value, value if name == DOUBLE_BOOKINGS else _OLD_SAMPLES) for name, value in known.items()}
+    return replace(run, load_totals=totals)
+
+
+def _run_side(folder: Path) -> Side:
+    files = read_run_files(folder)
+    begin = files.recording.begin
+    report = report_of(files, audit(folder).to_json(), optimum=False)
+    records = records_of(files)
+    measured = measure(records)
+    is_load_test = report.kind == "load"
+    if is_load_test:
+        measured.add_double_bookings(report.promises["P1"].double_bookings)
+    run = RunRow(
+        seed=begin.seed,
+        verdict=report.verdict,
+        explanation=explanation_words(report),
+        trace_hash=None,
+        from_s=0.0,
+        settled=True,
+        report=None,
+        command=begin.command,
+        figures=measured.figures,
+        currency=measured.currency,
+        warnings={note.key: note.text for note in report.notes if note.is_warning},
+        failures=failures_of(report),
+        load_totals=measured.load_totals,
+    )
+    resolved = load_scenario(RunFolder(folder).scenario).resolved
+    played = {name: value for name, value in resolved.items() if name not in _IGNORED_KEYS}
+    own_keys = _SET_BY_REMOTE_RUNS if begin.mode == "remote" else ()
+    operations = files.recording.operations
+    return Side(
+        begin.name,
+        [run],
+        scenario={path: value for path, value in _flat("", played) if not path.startswith(own_keys)},
+        has_nodes=begin.has_nodes,
+        mode=begin.mode,
+        vehicles=len(records.vehicles),
+        version=begin.versions.get("recarga", ""),
+        load_s=files.scenario.time.duration_s,
+        is_load_test=is_load_test,
+        load_run=LoadRun(report, operations, series_of(operations)) if is_load_test and report.requests else None,
+        load_hash=load_hash(files.scenario),
+        source=folder,
+    )
+
+
+def _flat(path: str, value: Any) -> Iterator[tuple[str, str]]:
+    """Yield every value of a scenario with its path."""
+    if isinstance(value, dict):
+        for name, member in value.items():
+            yield from _flat(f"{path}.{name}" if path else str(name), member)
+    else:
+        yield path, yaml_text(value)
+
+
+def _key(cell: CellRow) -> str:
+    return label_of(cell.settings)
+
+
+def values_by_seed(runs: Sequence[RunRow], name: str) -> dict[int, float]:
+    """Return a figure of the runs that have a value for the figure, in the order of their seeds."""
+    return {
+        run.seed: value
+        for run in sorted(runs, key=lambda run: run.seed)
+        if (value := run.figures.get(name)) is not None
+    }

@@ -1,0 +1,149 @@
+"""Draws the histories of load tests with known harms, and makes them the sides of a comparison."""
+
+from dataclasses import dataclass
+from functools import cache
+from random import Random
+from types import SimpleNamespace
+
+from sim.experiments.comparison import compare_sides
+from sim.experiments.comparison_sides import LoadRun, Side
+from sim.experiments.model import RunRow
+from sim.measure.columns import Operations, Outcome
+from sim.measure.load_samples import load_hash, series_of, totals_of
+from sim.scenario.load import scenario_from_data
+
+LOAD_S = 20
+
+
+@dataclass(frozen=True)
+class Load:
+    """A load, and how the nodes answer. A visit is a search, a reservation and, if that is granted, a cancellation."""
+
+    rate_per_s: float = 20
+    users: int = 0
+    """If not 0, so many users make one visit after another."""
+    is_real: bool = False
+    factor: float = 1
+    factor_of_reads: float = 1
+    late_share: float = 0
+    """Share of the requests that take ``late_ms`` more."""
+    late_ms: float = 100
+    spike: tuple[float, float, float] = (0, 0, 0)
+    """Start and end of a time in which requests take so many milliseconds more."""
+    stalls: tuple[tuple[float, float], ...] = ()
+    error_share: float = 0
+    outage: tuple[float, float] = (0, 0)
+    """Start and end of a time in which requests fail at once."""
+    refused_share: float = 0.1
+    refusal: tuple[float, float] = (0, 0)
+    """Start and end of a time in which all reservations are refused."""
+    finds_points: bool = True
+    booking_share: float = 1
+    double_share: float = 0
+    """Share of the reservations that should have been refused, but are granted."""
+    ended_s: float = LOAD_S
+    lateness_ms: float = 2
+
+
+@dataclass
+class History:
+    """The requests of one run, each as (kind, due time, milliseconds, outcome)."""
+
+    load: Load
+    seed: int
+    requests: list
+    visits: int = 0
+    double_bookings: int = 0
+
+
+def draw(load, seed):
+    """Draw a run. A real machine is up to 15 % off for the run and for each second, and stalls once for up to 200 ms.
+
+    The same seed brings the same vehicles, but other latencies if anything else differs.
+    """
+    rng = Random(f"{load} {seed}")
+    noise = 0.15 * load.is_real
+    machine = 1 + rng.uniform(-noise, noise)
+    speeds = [machine * (1 + rng.uniform(-noise, noise)) for _ in range(2 * LOAD_S)]
+    hiccup_s = rng.uniform(0, LOAD_S)
+    stalls = [*load.stalls, (hiccup_s, hiccup_s + load.is_real * rng.uniform(0, 0.2))]
+    restart_s = load.outage[1] + load.is_real * bool(load.outage[1]) * rng.uniform(0, 1)
+    history = History(load, seed, [])
+
+    def ask(kind, due_s):
+        ms = rng.lognormvariate(0.7 if kind == "read" else 1.4, 0.5) * speeds[int(due_s)] * load.factor
+        ms *= load.factor_of_reads if kind == "read" else 1
+        ms += load.late_ms * (rng.random() < load.late_share) + load.spike[2] * (load.spike[0] <= due_s < load.spike[1])
+        ms += sum(1000 * (until_s - due_s) for from_s, until_s in stalls if from_s <= due_s < until_s)
+        outcome = Outcome.ACCEPTED
+        if rng.random() < load.error_share or load.outage[0] <= due_s < restart_s:
+            outcome = Outcome.UNAVAILABLE
+            ms = 0.3
+        elif kind == "reserve" and (rng.random() < load.refused_share or load.refusal[0] <= due_s < load.refusal[1]):
+            is_double = rng.random() < load.double_share
+            history.double_bookings += is_double
+            outcome = Outcome.ACCEPTED if is_double else Outcome.REFUSED
+        history.requests.append((kind, due_s, ms, outcome))
+        return outcome, due_s + ms / 1000
+
+    def visit(at_s, *, books):
+        history.visits += 1
+        for kind in ("read", "reserve", "cancel") if books else ("read",):
+            outcome, at_s = ask(kind, at_s)
+            if outcome != Outcome.ACCEPTED:
+                break
+        return at_s
+
+    for user in range(load.users or 1):
+        plans = Random(f"{seed} {user}")
+        at_s = plans.uniform(0, 0.1)
+        while at_s < load.ended_s:
+            ended_s = visit(at_s, books=plans.random() < load.booking_share and load.finds_points)
+            at_s = ended_s + plans.uniform(0.1, 0.3) if load.users else at_s + plans.expovariate(load.rate_per_s)
+    return history
+
+
+@cache
+def _scenario(rate_per_s, users):
+    fleet = {"users": users} if users else {"rate_per_s": rate_per_s}
+    return scenario_from_data(
+        {"name": "drawn", "time": {"duration_s": LOAD_S, "scale": 1}, "fleet": fleet}, ""
+    ).scenario
+
+
+def side_of(*histories):
+    """Return one run, or a sweep of several runs, as a side."""
+    load = histories[0].load
+    scenario = _scenario(load.rate_per_s, load.users)
+    runs = []
+    for history in histories:
+        operations = Operations()
+        for kind, due_s, ms, outcome in history.requests:
+            row = operations.send(kind, "server1", "", round(due_s * 1e9), round(due_s * 1e9))
+            operations.complete(row, outcome, "", round(due_s * 1e9 + ms * 1e6))
+        recording = SimpleNamespace(
+            operations=operations,
+            arrived=range(history.visits),
+            begin=SimpleNamespace(scale=1),
+            end=SimpleNamespace(aborted_by="p95 < 1s" if load.ended_s < LOAD_S else None),
+        )
+        series = series_of(operations)
+        totals = totals_of(series, scenario, recording, 0, load.ended_s)
+        totals["double_bookings"] = history.double_bookings, history.double_bookings
+        runs.append(RunRow(history.seed, "PASS", "", None, 0, True, None, "", {}, load_totals=totals))
+    report = SimpleNamespace(run=SimpleNamespace(scale=1), generator=SimpleNamespace(late_ms_p99=load.lateness_ms))
+    side = Side(
+        "drawn",
+        runs,
+        mode="local" if load.is_real else "virtual",
+        load_s=LOAD_S,
+        is_load_test=True,
+        load_run=LoadRun(report, operations, series) if len(histories) == 1 else None,
+        load_hash=load_hash(scenario),
+    )
+    return {"": side}
+
+
+def gate(before, after, tolerance=None):
+    """Compare two lists of histories."""
+    return compare_sides(side_of(*before), side_of(*after), tolerance)
