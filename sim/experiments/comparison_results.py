@@ -24,6 +24,7 @@ def results_folder(page: Path) -> Path:
 def write_results(found: Comparison, page: Path) -> None:
     """Write ``junit.xml`` and ``summary.md``, with a test case for each figure. Raises ``ExperimentError``."""
     cases = [Case("runs", f"{label}: no new failure", FAIL, why) for label, why in found.newly_broken.items()]
+    cases += (Case("runs", f"{label}: valid runs", INVALID, "a run proves nothing") for label in found.proves_nothing)
     parts: list[str | Table]
     if found.is_of_load_tests:
         sentences = load_sentences(found)
@@ -34,9 +35,6 @@ def write_results(found: Comparison, page: Path) -> None:
         cases += _figure_cases(found.judged_changes, load_result)
         parts = [*sentences, table, folded_words(folded)]
     else:
-        cases += (
-            Case("runs", f"{label}: valid runs", INVALID, "a run proves nothing") for label in found.proves_nothing
-        )
         cases += _figure_cases(found.changes, result_words)
         parts = [case_table("Figure", cases)]
     folder = results_folder(page)

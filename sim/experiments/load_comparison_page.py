@@ -21,7 +21,6 @@ from sim.wording import count, margin, sentence
 _NAMED_MAX = 2
 _CHART_STEPS = 60
 _COLUMNS = ["Figure", "Result", "Before", "After", "Difference", "Interval"]
-_QUIET = "no clear change"
 
 
 def load_sentences(found: Comparison) -> list[str]:
@@ -58,10 +57,10 @@ def _named(changes: Sequence[Change], found: Comparison) -> str:
 
 
 def change_tables(found: Comparison) -> tuple[Table, Table]:
-    """Return a table of the main figures and of whatever has changed, and a table of the other judged figures."""
+    """Return a table of the main figures and of whatever has changed, and a table of the other judged figures. Worse comes first."""
     shown: list[list[str]] = []
     folded: list[list[str]] = []
-    for change in found.judged_changes:
+    for change in sorted(found.judged_changes, key=lambda change: change.verdict != WORSE):
         is_shown = change.measure.name in MAIN_FIGURES or change.verdict in (BETTER, WORSE) or change.is_suspect
         (shown if is_shown else folded).append(
             [
@@ -78,14 +77,14 @@ def change_tables(found: Comparison) -> tuple[Table, Table]:
 
 def folded_words(folded: Table) -> str:
     """Return the line that stands for the table of the other figures."""
-    return f"{count(len(folded.rows), 'other figure')}: {_QUIET}, or not judged" if folded.rows else ""
+    return f"{count(len(folded.rows), 'other figure')}: no clear change, or not judged" if folded.rows else ""
 
 
 def load_result(change: Change) -> str:
     """Return a figure's result in words."""
     if change.verdict in (BETTER, WORSE):
         return change.verdict
-    return "may be worse" if change.is_suspect else "not judged" if change.note else _QUIET
+    return "may be worse" if change.is_suspect else "not judged" if change.note else "no clear change"
 
 
 def relative_words(change: Change, difference: float) -> str:
@@ -98,7 +97,7 @@ def relative_words(change: Change, difference: float) -> str:
 def interval_words(change: Change) -> str:
     """Return the ends of a difference's interval, or why the figure could not be judged."""
     found = change.difference
-    if found.half_width is None:
+    if not found.half_width:
         return change.note
     return f"{relative_words(change, found.low).removesuffix(' points')} to {relative_words(change, found.high)}"
 

@@ -93,6 +93,7 @@ PROTECTED = {
     ],
     "verdicts": [
         "sim/audit/balance.py",
+        "sim/experiments/load_changes.py",
         "sim/site_power/battery_reserve.py",
         "sim/measure/balance",
         "sim/outside/checks.py",
