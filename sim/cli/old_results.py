@@ -1,5 +1,6 @@
 """Removes an earlier result's files for CI when a command line is refused, so that CI can't publish them as this result."""
 
+from itertools import zip_longest
 from pathlib import Path
 from typing import Any
 
@@ -15,10 +16,8 @@ class CommandWithResults(TyperCommand):
         try:
             return super().parse_args(ctx, args)
         except Exception as error:  # the class of a usage error depends on typer's version
-            if getattr(error, "exit_code", 0) and not ctx.resilient_parsing:
-                given = self.make_context(self.name, words, resilient_parsing=True, ignore_unknown_options=True).params
-                if given.get("out"):
-                    self._remove_results(Path(given["out"]))
+            if getattr(error, "exit_code", 0) and (out := _value_of_out(words)):
+                self._remove_results(Path(out))
             raise
 
     def _remove_results(self, out: Path) -> None:
@@ -29,3 +28,13 @@ class CommandWithResults(TyperCommand):
             remove_earlier_comparison(out)
         else:
             remove_earlier_results(out)
+
+
+def _value_of_out(words: list[str]) -> str:
+    """Return the value of ``--out`` in a command line that can't be parsed; empty if the line has none."""
+    for word, following in zip_longest(words, words[1:], fillvalue=""):
+        if word == "--out":
+            return following
+        if word.startswith("--out="):
+            return word.removeprefix("--out=")
+    return ""

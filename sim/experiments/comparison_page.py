@@ -118,11 +118,9 @@ def _main_figures(found: Comparison, most: int) -> list[str]:
 
     Revenue is included if it differs: a new price changes no other figure.
     """
-    names = [name for name in _HEADLINES if any(change.measure.name == name for change in found.changes)]
     measured = {change.measure.name for change in found.changes}
-    if "peak_w" in measured:
-        of_sites = [name for name in _OF_SITES if name in measured]
-        names = list(dict.fromkeys([*of_sites, *names]))
+    wanted = [*_OF_SITES, *_HEADLINES] if "peak_w" in measured else _HEADLINES
+    names = [name for name in dict.fromkeys(wanted) if name in measured]
     differing = {change.measure.name for change in found.changes if change.verdict != SAME}
     if REVENUE not in differing:
         return names[:most]

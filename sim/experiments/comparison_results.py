@@ -24,7 +24,9 @@ def results_folder(page: Path) -> Path:
 def write_results(found: Comparison, page: Path) -> None:
     """Write ``junit.xml`` and ``summary.md``, with a test case for each figure. Raises ``ExperimentError``."""
     cases = [Case("runs", f"{label}: no new failure", FAIL, why) for label, why in found.newly_broken.items()]
-    cases += (Case("runs", f"{label}: valid runs", INVALID, "a run proves nothing") for label in found.proves_nothing)
+    cases += (
+        Case("runs", f"{label}: valid runs", INVALID, " ".join(found.invalid_runs)) for label in found.proves_nothing
+    )
     parts: list[str | Table]
     if found.is_of_load_tests:
         sentences = load_sentences(found)

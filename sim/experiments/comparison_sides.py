@@ -11,6 +11,7 @@ from sim.errors import ExperimentError, MeasureError, ReportError
 from sim.experiments.grid import yaml_text
 from sim.experiments.measuring import (
     DOUBLE_BOOKINGS,
+    UNDECIDED,
     Measure,
     measure,
     records_of,
@@ -21,7 +22,7 @@ from sim.experiments.replication import read_result
 from sim.experiments.schedule import pooled_percentile
 from sim.experiments.summary import label_of
 from sim.measure.columns import Operations
-from sim.measure.load_samples import DECIDED, Series, load_hash, series_of
+from sim.measure.load_samples import DECIDED, GRANTED, Series, load_hash, series_of
 from sim.measure.run_metadata import MODEL, VIRTUAL
 from sim.report.answers import explanation_words, failures_of
 from sim.report.build import report_of
@@ -149,7 +150,7 @@ def sides(folder: Path) -> dict[str, Side]:
     """Return the settings in a folder by name; a run has a single setting. Raises ``ExperimentError``."""
     if is_sweep(folder):
         report = read_sweep(folder)
-        return {_key(cell): _cell_side(cell, folder, report) for cell in report.cells}
+        return {label_of(cell.settings): _cell_side(cell, folder, report) for cell in report.cells}
     if not RunFolder(folder).history.exists():
         raise ExperimentError(f"{folder}: holds neither a run (history.jsonl) nor a sweep ({JSON_FILE})")
     try:
@@ -181,6 +182,8 @@ def _cell_side(cell: CellRow, folder: Path, report: SweepReport) -> Side:
 def _with_old_totals(run: RunRow) -> RunRow:
     """Return a replication of an older version, with its figures as totals."""
     known = {name: value for name, value in run.figures.items() if value is not None}
+    if UNDECIDED in known:
+        known[GRANTED] = 1 - known["refused_share"] - known[UNDECIDED]
     totals = {name: (value, value if name == DOUBLE_BOOKINGS else _OLD_SAMPLES) for name, value in known.items()}
     return replace(run, load_totals=totals)
 
@@ -236,10 +239,6 @@ def _flat(path: str, value: Any) -> Iterator[tuple[str, str]]:
             yield from _flat(f"{path}.{name}" if path else str(name), member)
     else:
         yield path, yaml_text(value)
-
-
-def _key(cell: CellRow) -> str:
-    return label_of(cell.settings)
 
 
 def values_by_seed(runs: Sequence[RunRow], name: str) -> dict[int, float]:

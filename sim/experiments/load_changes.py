@@ -22,8 +22,9 @@ from sim.statistics.ratios import count_difference, ratio_difference, share_diff
 from sim.statistics.samples import percentile
 from sim.wording import duration
 
-_FLOOR_SAMPLES = 100
-"""The number of samples with which the floor applies to every figure of the whole load. With fewer, one slow request would be the p99."""
+_FLOOR_SAMPLES = 30
+_FLOOR_SAMPLES_REAL = 100
+"""The numbers of samples that a floor needs at most. With few requests, one hiccup of a real machine would be the p99."""
 _LEAST = 1e-9
 _BLOCKS = 10
 _BLOCKS_MIN = 5
@@ -78,7 +79,8 @@ class LoadComparison:
     @property
     def _is_repeat(self) -> bool:
         """Whether the same vehicles came to nodes in virtual time, so that neither arrivals nor a machine add noise."""
-        return self._has_same_seeds and not self.after.is_real and self.before.version == self.after.version
+        is_alike = (self.before.version, self.before.load_hash) == (self.after.version, self.after.load_hash)
+        return is_alike and self._has_same_seeds and not self.after.is_real
 
     def _change(self, figure: LoadFigure, early: _Sample, late: _Sample, extra_work: float) -> Change:
         """Judge a figure by its interval, and then by its floor."""
@@ -92,21 +94,24 @@ class LoadComparison:
         # If a rate has fallen to nearly nothing, the few requests that are left are the finding.
         samples = (max if what.unit == PER_HOUR else min)(early.count, late.count)
         by_counts = self._chance_of_counts(what, early, late)
+        without_pairs = exact if self._is_repeat else by_counts if self.after.load_run else None
         if samples < figure.samples_min:
             counted = "decided requests" if what.unit == MILLISECONDS else "requests or vehicles"
             change = replace(unjudged, note=f"needs {figure.samples_min} {counted}, and a side has {samples:.0f}")
-        elif found := self._interval(figure, early, late, samples) or self._without_pairs(exact, by_counts):
+        elif found := self._interval(figure, early, late, samples) or without_pairs:
             tolerance = self.tolerances.of_measure(what)
-            allowed = _allowance(early.total, tolerance, extra_work)
-            verdict = verdict_of(found, what.better, allowed, tolerance * early.total)
-            change = replace(unjudged, difference=found, verdict=verdict)
+            allowed = tolerance * early.total
+            change = replace(unjudged, difference=found, verdict=verdict_of(found, what.better, allowed, allowed))
+            excused = _allowance(early.total, tolerance, extra_work)
+            if change.verdict == WORSE and verdict_of(found, what.better, excused, 0) != WORSE:
+                change = replace(unjudged, note="the baseline did less work")
         else:
             lacking = "samples from five different times" if self.after.load_run else "two replications on each side"
             change = replace(unjudged, note=f"needs {lacking}")
 
-        needed = min(figure.samples_min, _FLOOR_SAMPLES) if figure.is_of_all else figure.samples_min
+        needed = min(figure.samples_min, _FLOOR_SAMPLES_REAL if self.after.is_real else _FLOOR_SAMPLES)
         may_be_chance = samples < needed or (by_counts is not None and by_counts.holds(0))
-        if may_be_chance or change.verdict in (BETTER, WORSE):
+        if may_be_chance or change.verdict != UNCLEAR:
             return change
         worsened = -what.better * exact.value
         floor = self._floor(figure, early.total, extra_work)
@@ -116,23 +121,15 @@ class LoadComparison:
             return replace(unjudged, verdict=BETTER)
         return replace(change, is_suspect=figure.is_of_all and worsened > floor / 2)
 
-    def _without_pairs(self, exact: Estimate, by_counts: Estimate | None) -> Estimate | None:
-        """Return the difference of a figure without enough pairs of samples; None if the difference can't be judged."""
-        if self._is_repeat:
-            return exact
-        return by_counts if self.after.load_run else None
-
     def _why_incomparable(self, what: Measure) -> str:
         """Return why a figure says nothing about the nodes; empty if the figure can be judged."""
         has_same_load = self.before.load_hash and self.before.load_hash == self.after.load_hash
         if (what.unit == PER_HOUR or what.name == PLAYED) and not has_same_load:
-            return "the loads differ, or a sweep is too old to tell"
-        early_s = _sample(self.before, PLAYED)
-        late_s = _sample(self.after, PLAYED)
-        if what.unit == PER_HOUR and (early_s.count or late_s.count) and early_s.total != late_s.total:
+            return "the loads differ, or the baseline is a sweep of an older version"
+        if what.unit == PER_HOUR and _sample(self.before, PLAYED).count + _sample(self.after, PLAYED).count:
             return "a limit ended a run early"
         was_generous = _sample(self.before, DOUBLE_BOOKINGS).count > _sample(self.after, DOUBLE_BOOKINGS).count
-        if was_generous and what.better > 0 and what.name != PLAYED:
+        if was_generous and what.better > 0:
             return "the baseline granted more double bookings"
         return ""
 
@@ -167,7 +164,7 @@ class LoadComparison:
         if what.unit in (MILLISECONDS, PER_HOUR):  # their scatter grows with their size
             return ratio_difference(early.total, late.total, pairs, self.confidence)
         found = estimate([other - one for one, other in pairs], self.confidence)
-        return found and found.around(late.total - early.total)
+        return found and found.around(late.total - early.total).within(*what.difference_bounds)
 
     def _series(self, name: str) -> tuple[Series, Series] | None:
         """Return the requests behind a figure of two single runs, if the figure is made of requests."""
@@ -188,7 +185,10 @@ class LoadComparison:
             then = early.between(from_s, until_s)
             around = early.between(from_s - _STRETCH_S, until_s + _STRETCH_S)
             has_like_load = min(len(now), len(around)) >= _STRETCH_REQUESTS and len(now) <= 3 * len(then)
-            if has_like_load and percentile(now, 0.5) > factor * percentile(around, 0.9) + noise_ms:
+            if (
+                has_like_load
+                and percentile(now, 0.5) > factor * max(percentile(around, 0.9), percentile(then, 0.9)) + noise_ms
+            ):
                 found.append((percentile(now, 0.5), percentile(then, 0.5), from_s, until_s))
         if not found:
             return None
@@ -220,6 +220,8 @@ def _extra_work(what: Measure, earlier: Sequence[Change]) -> float:
             factor = max(factor, (1 - change.after) / max(_LEAST, 1 - change.before))
         elif change.verdict == BETTER and change.measure.better > 0:
             factor = max(factor, change.after / max(_LEAST, change.before))
+        elif change.verdict == BETTER and change.before > 5 * change.after > 0:  # the baseline stalled
+            factor = max(factor, 2)
     return inf if what.unit == MILLISECONDS and factor > 2 else factor
 
 

@@ -8,7 +8,7 @@ from sim.experiments.comparison import Comparison, ComparisonOutcome
 from sim.experiments.comparison_sides import LoadRun
 from sim.experiments.figures import format_value
 from sim.experiments.load_measures import MAIN_FIGURES
-from sim.experiments.measuring import MILLISECONDS, SHARE
+from sim.experiments.measuring import SHARE
 from sim.measure.latency import ALL
 from sim.measure.load_samples import PLAYED
 from sim.measure.throughput import counted_rows
@@ -20,6 +20,10 @@ from sim.wording import count, margin, sentence
 
 _NAMED_MAX = 2
 _CHART_STEPS = 60
+_TOO_FEW = (
+    "The comparison proves nothing. It needs 30 requests on each side, and sweeps need two replications unless they "
+    "repeat one seed in virtual time."
+)
 _COLUMNS = ["Figure", "Result", "Before", "After", "Difference", "Interval"]
 
 
@@ -31,17 +35,12 @@ def load_sentences(found: Comparison) -> list[str]:
             failures = [f"{name} fails, and did not before: {why}" for name, why in found.newly_broken.items()]
             return [*figures, *failures, *found.invalid_runs]
         case ComparisonOutcome.INVALID:
-            return found.invalid_runs or [f"The comparison proves nothing: {_why_nothing(found)}."]
+            return found.invalid_runs or [_TOO_FEW]
         case ComparisonOutcome.UNCLEAR:
             return [sentence(f"{_named(found.suspects, found)}; that may be chance, and a longer load decides")]
         case ComparisonOutcome.BETTER:
             return [sentence(_named([change for change in found.changes if change.verdict == BETTER], found))]
     return [f"No figure is clearly worse by more than {found.tolerances.words}."]
-
-
-def _why_nothing(found: Comparison) -> str:
-    latencies = [change for change in found.judged_changes if change.measure.unit == MILLISECONDS]
-    return f"{latencies[0].measure.title} {latencies[0].note}" if latencies else "the runs have no requests to compare"
 
 
 def _named(changes: Sequence[Change], found: Comparison) -> str:
@@ -91,7 +90,11 @@ def relative_words(change: Change, difference: float) -> str:
     """Format a difference: of shares in points, of other figures in per cent of the value before if there is one."""
     if change.measure.unit == SHARE:
         return f"{margin(round(100 * difference, 2))} points"
-    return f"{margin(round(100 * difference / change.before))} %" if change.before else margin(difference)
+    return (
+        f"{margin(round(100 * difference / change.before))} %"
+        if change.before
+        else format_value(change.measure, difference)
+    )
 
 
 def interval_words(change: Change) -> str:
@@ -118,10 +121,9 @@ def load_context(found: Comparison) -> Mapping[str, object]:
 
 
 def _latency_chart(before: LoadRun, after: LoadRun) -> str:
-    earlier = _latency_over_time(before)
-    latency = _latency_over_time(after)
-    if earlier is None or latency is None:
+    if (latency := _latency_over_time(after)) is None:
         return ""
+    earlier = _latency_over_time(before)
     label = "Latency of the decided requests over time, before and after. The table below has the percentiles."
     span_s = max(before.report.load_s, after.report.load_s)
     return joined(percentiles_figure(after.report, latency, size, label, span_s, earlier) for size in (WIDE, NARROW))

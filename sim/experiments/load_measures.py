@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
+from math import inf
 
 from sim.experiments.measuring import (
     ALL_P99,
@@ -78,12 +79,12 @@ class LoadFigure:
     samples_min: int = REQUESTS_MIN[50]
     """The number of samples that an interval needs."""
     is_of_all: bool = True
-    """Whether the figure is about the whole load, and not about one kind of request."""
+    """Whether the figure is about the whole load, so that a large but unclear change makes the outcome ``UNCLEAR``."""
 
 
 def _latencies(kind: str) -> Iterator[LoadFigure]:
-    """Yield the percentiles of a kind of request. A hiccup of the machine hits the few requests of one kind harder."""
-    margin_ms = 50 if kind == ALL else 100
+    """Yield the percentiles of a kind of request. A kind's tail has no floor: whether a fault hits it is luck."""
+    margin_ms = 50 if kind == ALL else inf
     for number, floor in ((50, (1, 0)), (95, (3, margin_ms)), (99, (4, 2 * margin_ms))):
         title = f"{'overall' if kind == ALL else request_name(kind)} latency p{number}"
         meaning = "Of the decided requests, from the intended time."
@@ -100,7 +101,7 @@ LOAD_FIGURES = (
     LoadFigure(replace(MEASURES[DECIDED], better=1), 0.25),
     # A node that wrongly refuses reservations, or finds no point, is quick and has no errors.
     LoadFigure(_GRANTED, 0.25),
-    LoadFigure(MEASURES[GRANTED_RATE], 0.25, is_of_all=False),
+    LoadFigure(replace(MEASURES[GRANTED_RATE], title="rate of granted reservations"), 0.25, is_of_all=False),
     LoadFigure(MEASURES[SERVED_SHARE], 0.25, is_of_all=False),
     *(figure for kind in (ALL, *KINDS) for figure in _latencies(kind)),
 )

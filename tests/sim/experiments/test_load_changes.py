@@ -270,3 +270,65 @@ def test_a_busier_machine_widens_the_tolerance_of_the_tails_within_a_bound():
     for lateness_ms, tails in ((1, 0.5), (4, 1), (100, 2)):
         found = gate([draw(REAL, 1)], [draw(replace(REAL, lateness_ms=lateness_ms), 2)])
         assert (found.tolerances.usual, found.tolerances.tails) == (0.25, tails)
+
+
+def test_errors_have_a_narrow_tolerance_and_a_given_tolerance_holds_on_real_machines_too():
+    found = gate([draw(REAL, 1)], [draw(REAL, 2)])
+    tolerances = {change.measure.name: found.tolerances.of_measure(change.measure) for change in found.changes}
+    assert (tolerances["error_share"], tolerances["double_bookings"], tolerances["read_p50_ms"]) == (0.05, 0.05, 0.25)
+    assert gate([draw(REAL, 1)], [draw(REAL, 2)], 0.1).tolerances.tails == 0.1
+
+
+def test_a_repeat_shows_a_slightly_earlier_end_but_only_for_the_same_load():
+    assert worse(Load(ended_s=15), Load(ended_s=13), is_repeat=True) == {"played_s"}
+    assert not worse(Load(ended_s=15), Load(rate_per_s=40, ended_s=8), is_repeat=True)
+
+
+def test_the_same_seed_with_another_load_is_no_repeat():
+    assert not worse(OPEN, Load(rate_per_s=21, outage=(5, 5.1)), is_repeat=True)
+
+
+def test_a_few_more_errors_are_chance_in_a_repeat_too():
+    assert not worse(Load(outage=(6, 6.1)), Load(outage=(6, 6.3)), is_repeat=True)
+
+
+def test_the_rate_of_a_run_that_a_limit_ended_is_not_judged():
+    for loads in ((OPEN, Load(ended_s=18)), (Load(ended_s=18), OPEN)):
+        assert "limit" in verdicts(*loads)[1]["decided_per_h"].note
+
+
+def test_sweeps_that_do_not_record_their_load_have_no_judged_rate():
+    before, after = (
+        {"": replace(side_of(draw(CLOSED, seed), draw(CLOSED, seed + 1))[""], load_hash="")} for seed in (1, 3)
+    )
+    assert any(
+        change.note for change in compare_sides(before, after, None).changes if change.measure.name == "decided_per_h"
+    )
+
+
+def test_latencies_are_compared_by_their_ratios():
+    """The differences of blocks of a quick and of a slow time would scatter too widely."""
+    uneven = Load(spike=(16, 20, 100))
+    assert "request_p50_ms" in worse(uneven, replace(uneven, factor=1.6, spike=(16, 20, 160)))
+
+
+def test_a_stretch_needs_enough_requests_of_the_baseline():
+    harmed = Load(rate_per_s=2.2, spike=(0, 5, 6))
+    assert "stretch_read_p50_ms" not in worse(replace(harmed, spike=(0, 0, 0)), harmed, is_repeat=True)
+
+
+def test_whether_a_stall_of_both_sides_hits_a_rare_kind_is_luck():
+    stalling = Load(users=6, booking_share=0.25, stalls=((4, 6), (12, 14)))
+    assert failing_share(stalling, stalling, 10) == 0
+
+
+def test_a_stall_among_few_requests_counts_only_in_virtual_time():
+    few = Load(rate_per_s=1.2)
+    assert "request_p99_ms" in worse(few, replace(few, stalls=((5, 9),)), is_repeat=True)
+    real = replace(few, is_real=True)
+    assert "request_p99_ms" not in worse(real, replace(real, stalls=((5, 9),)), is_repeat=True)
+
+
+def test_what_a_mended_stall_excuses_is_not_called_unchanged():
+    outcome, changes = verdicts(Load(stalls=((5, 5.6),)), Load(factor_of_reads=1.6), is_repeat=True)
+    assert (outcome, "less work" in changes["read_p50_ms"].note) == ("BETTER", True)

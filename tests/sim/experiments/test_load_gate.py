@@ -34,7 +34,7 @@ def test_the_gate_has_three_outcomes_and_says_the_same_everywhere(tmp_path):
         assert all(case.time == 0 for case in cases.values())
         assert (tmp_path / "page-results/summary.md").read_text().startswith(f"## {word}")
         assert page.index("p99") < page.index("charged") and "slower code" in page
-    assert "needs 30 decided requests" in last_line
+    assert "30 requests" in last_line
 
     said = recarga("compare", tmp_path / "base", tmp_path / "slow", "--json", "--out", tmp_path / "page.html")
     changes = {line["measure"]: line for line in map(json.loads, said.out.splitlines()) if line["event"] == "change"}
@@ -92,7 +92,7 @@ def test_two_replications_show_errors_that_every_run_has(tmp_path):
 
 
 @pytest.mark.parametrize(
-    "mistake", [["--wrong"], ["--seed", "many"], ["--tolerance", "-1"], ["a", "b", "c"], ["--json", "--set"]], ids=str
+    "mistake", [["--wrong"], ["--seed", "many"], ["--tolerance", "-1"], ["a", "b", "c"], ["--json=1"]], ids=str
 )
 @pytest.mark.parametrize("name", ["run", "sweep", "compare"])
 def test_a_usage_error_leaves_no_old_results(tmp_path, name, mistake):
