@@ -23,6 +23,7 @@ from nodes.domain.point import PointStatus
 from nodes.point_search.index import PointIndex
 from nodes.util.fair_queue import CallerClass, FairQueue
 from nodes.util.hooks import Hook
+from nodes.util.log_buffer import LogBuffer
 from nodes.util.long_work import let_others_run, paced
 from nodes.util.process import cpu_times
 from nodes.util.trusted_clock import TrustedClock
@@ -219,6 +220,7 @@ class _State(Collector):
         yield self._broker_refusals()
         yield counter("recarga_journal_commits", "Group commits, with one fsync each", journal.commits)
         yield counter("recarga_journal_records", "Events and cached responses written to disk", journal.records)
+        yield counter("recarga_log_lines_dropped", "Lines of the log that nobody read in time", LogBuffer.dropped)
         failed = CounterMetricFamily("recarga_task_failures", "Failures of background tasks", labels=["task"])
         for name, failures in sorted(node_actor.supervisor.failures.items()):
             failed.add_metric([name], failures.total)

@@ -5,6 +5,7 @@ options.
 import asyncio
 import logging
 import os
+import select
 import signal
 import ssl
 from collections.abc import Coroutine
@@ -14,8 +15,10 @@ from typing import Annotated, Any
 
 import typer
 
+from nodes.command_line import say
 from nodes.config import Limits
 from nodes.errors import ConfigError
+from nodes.util.log_buffer import PATIENCE_S
 from nodes.util.logs import LogFormat, set_up
 
 WebBroker = Annotated[
@@ -139,6 +142,12 @@ def set_up_logging(level: str, log_format: LogFormat = LogFormat.TEXT, **members
             f"expected one of {', '.join(name.lower() for name in names)}", param_hint="--log-level"
         )
     set_up(names[level.upper()], log_format, **members)
+
+
+def announce(json: bool, text: str, **members: Any) -> None:
+    """Print a line about a server's state, as ``say`` does, unless nobody reads the output."""
+    if select.select([], [1], [], PATIENCE_S)[1]:
+        say(json, text, **members)
 
 
 def connection_limits(proxies: list[str] | None, total: int, per_address: int | None) -> Limits:

@@ -42,6 +42,8 @@ class Envelope:
     decided_s: float = 0.0
     """Stopwatch time of the decision, if the request is timed."""
     is_in_mailbox: bool = False
+    may_be_repeated: bool = False
+    """Whether an earlier request with the same idempotency key may have taken effect."""
 
     def timing(self, asked_s: float, answered_s: float) -> Timing:
         """Divide the time between request and answer into waiting, deciding and writing."""
@@ -49,11 +51,12 @@ class Envelope:
         decided_s = max(taken_s, self.decided_s)
         return Timing(taken_s - asked_s, decided_s - taken_s, answered_s - decided_s)
 
-    def expire(self) -> None:
-        """End the wait with ``DeadlineExceeded``, which says whether the command may still take effect."""
+    def expire(self, why_not_executed: str = "the request was not executed") -> None:
+        """End the wait with ``DeadlineExceeded``, which says whether the command may have an effect."""
         if not self.reply.done():
-            text = "the outcome is unknown; retry with the same key" if self.started else "the request was not executed"
-            self.reply.set_exception(DeadlineExceeded(text, started=self.started))
+            is_unknown = self.started or self.may_be_repeated
+            text = "the outcome is unknown; retry with the same key" if is_unknown else why_not_executed
+            self.reply.set_exception(DeadlineExceeded(text, started=is_unknown))
 
 
 class RetryLookup(Exception):

@@ -64,6 +64,10 @@ class IdempotencyCache:
         entry = self._recent.get(key)
         return entry if entry is not None and self.is_valid(entry.cached, now_ms) else None
 
+    def has(self, key: str) -> bool:
+        """Whether a response under the key is in memory."""
+        return key in self._recent
+
     def is_valid(self, cached: CachedResponse, now_ms: int) -> bool:
         """Whether the response has not expired."""
         return now_ms < cached.created_ms + self._retention_ms

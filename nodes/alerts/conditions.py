@@ -268,6 +268,7 @@ _SENTENCES = {
     AlertKind.DATABASE_LOCKED: "Node {subject} refuses requests, because another program holds its database's write lock",
     AlertKind.BILLS_MISDATED: "A wrong clock has dated {details.fault}. Check the prices, and dismiss this alert",
     AlertKind.BROKER_FAILING: "Node {subject} cannot gossip: {details.fault}",
+    AlertKind.NODE_CUT_OFF: "Node {subject} is cut off: {details.fault}",
     AlertKind.DATABASE_RESTORED: (
         "Node {subject} was restored from a backup of {details.fault}. "
         "Check the bookings, cards, blocks, tariffs and bills since then, and dismiss this alert"

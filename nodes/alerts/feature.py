@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING
 from nodes.alerts import queries
 from nodes.alerts.broker import BrokerConditions
 from nodes.alerts.conditions import Conditions
+from nodes.alerts.cut_off import cut_off_conditions
 from nodes.alerts.monitor import AlertMonitor
 from nodes.billing.service import Billing
 from nodes.core import Core
@@ -37,6 +38,7 @@ class AlertsFeature(AlertMonitor, Feature):
     def __init__(
         self, core: Core, stations: StationsFeature, power: PowerControl, billing: Billing, history: HistoryFeature
     ) -> None:
+        core.condition_sources.append(partial(cut_off_conditions, core.membership))
         if core.bus is not None:
             core.condition_sources.append(BrokerConditions(core.config, core.point_index))
         conditions = Conditions(

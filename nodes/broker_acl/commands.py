@@ -9,6 +9,7 @@ import typer
 
 from nodes.command_line import seconds_parser
 from nodes.errors import ConfigError
+from nodes.util.logs import set_up
 
 
 def access(
@@ -56,7 +57,7 @@ def access(
     from nodes.util.process import Hangups
 
     Hangups.catch()
-    logging.basicConfig(level=logging.INFO, format="%(asctime)s %(levelname)s %(name)s: %(message)s")
+    set_up(logging.INFO)
     try:
         mirror = SecretMirror(secret, service_account) if secret else None
         pause_s = None if once else every_s

@@ -76,7 +76,8 @@ class Holding:
             self._note_place(point.id)
         self._take_sample()
         self._is_running = True
-        if len(self._view.nodes) >= self._limits.small_network_nodes:
+        # A stored node has no address. Counting stored nodes, this node would at once take the whole map for itself.
+        if sum(node.url is not None for node in self._view.nodes.values()) >= self._limits.small_network_nodes:
             self.decide()
         self.review()
 

@@ -69,6 +69,8 @@ class AlertKind(StrEnum):
     """Another program holds the write lock of the node's SQLite file."""
     STATION_CLOCK_WRONG = "station_clock_wrong"
     """A station's clock differs from the node's. The subject is the station. `fault` gives the lag."""
+    NODE_CUT_OFF = "node_cut_off"
+    """A peer refuses the node, because the peer has met a later process of the node. `fault` names the remedy."""
 
 
 DOUBTS = (AlertKind.DOUBTFUL_BILL, AlertKind.STOP_MISSING, AlertKind.BILLS_MISDATED, AlertKind.DATABASE_RESTORED)

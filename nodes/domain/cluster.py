@@ -1,6 +1,10 @@
-"""States of a node and of its connection to the broker."""
+"""States of a node and of its connection to the broker, and the record of another node."""
 
+from dataclasses import dataclass
 from enum import StrEnum
+from typing import Annotated
+
+from nodes.domain.fields import IN_MEMORY, Millis
 
 
 class NodeState(StrEnum):
@@ -37,3 +41,14 @@ class Refused(StrEnum):
     """The broker doesn't deliver messages of a size that nodes send."""
     CONNECTION = "connection"
     """The broker accepts the login, and then closes the connection, again and again."""
+
+
+@dataclass(frozen=True, slots=True)
+class KnownNode:
+    """Another node of the network."""
+
+    id: str
+    met_ms: Millis
+    """When this node first learned the other node's state."""
+    is_deleted: Annotated[bool, IN_MEMORY] = False
+    """Makes the store delete the row."""

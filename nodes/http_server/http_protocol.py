@@ -100,10 +100,6 @@ SPARE_TIMEOUT_S = 2.0
 """Time in which a connection over the limits must show that it is a probe."""
 
 
-def _is_probe(target: bytes) -> bool:
-    return target.partition(b"?")[0] in _PROBE_PATHS
-
-
 class LimitedHttpProtocol(HttpToolsProtocol):
     """uvicorn's protocol with limits.
 
@@ -114,6 +110,7 @@ class LimitedHttpProtocol(HttpToolsProtocol):
     """
 
     limits = Limits()
+    probe_paths: tuple[bytes, ...] = _PROBE_PATHS
     connection_counter: ConnectionCounter
     _has_named_proxy = False
     """Whether the server has logged that a proxy isn't trusted."""
@@ -159,9 +156,11 @@ class LimitedHttpProtocol(HttpToolsProtocol):
         """The number of unsent bytes, and since when the client has read nothing."""
 
     @classmethod
-    def with_limits(cls, limits: Limits) -> type[Self]:
-        """Return a protocol class for a single server, with the server's limits and connection counter."""
-        return type("BoundedHttp", (cls,), {"limits": limits, "connection_counter": ConnectionCounter(limits)})
+    def with_limits(cls, limits: Limits, root_path: str = "") -> type[Self]:
+        """Return a protocol class for a single server, with the server's limits, connection counter and root path."""
+        probe_paths = (*_PROBE_PATHS, *(root_path.encode() + path for path in _PROBE_PATHS))
+        members = {"limits": limits, "connection_counter": ConnectionCounter(limits), "probe_paths": probe_paths}
+        return type("BoundedHttp", (cls,), members)
 
     def connection_made(self, transport: asyncio.Transport) -> None:  # type: ignore[override] # as in uvicorn: a narrower type than BaseProtocol's
         """Wrap the transport to join writes, and count the connection.
@@ -184,12 +183,15 @@ class LimitedHttpProtocol(HttpToolsProtocol):
             self.address, self.is_spare = self.connection_counter.move_to_spare(self.address)
         return fits or self.is_spare
 
+    def _is_probe(self, target: bytes) -> bool:
+        return target.partition(b"?")[0] in self.probe_paths
+
     def _let_probe_pass(self, data: bytes) -> None:
         """Take the first bytes of a spare connection: serve a probe as the last request, and refuse anything else."""
         self.is_spare = False
         line, line_end, rest = data.partition(b"\r\n")
         _, _, target = line.partition(b" HTTP/")[0].partition(b" ")
-        if line_end and _is_probe(target):
+        if line_end and self._is_probe(target):
             self.data_received(line + b"\r\nConnection: close\r\n" + rest)
         else:
             self._close(_TOO_MANY)
@@ -329,7 +331,7 @@ class LimitedHttpProtocol(HttpToolsProtocol):
         if not self._is_pooled:
             cycle: Any = self.cycle  # uvicorn has none before the first request
             self._is_pooled = cycle is not None and self.address != address_name(caller)
-        if not self._count_for(caller) and not _is_probe(self.url):
+        if not self._count_for(caller) and not self._is_probe(self.url):
             self._close(_TOO_MANY)
 
     def _count_for(self, host: str) -> bool:

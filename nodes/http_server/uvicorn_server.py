@@ -84,6 +84,7 @@ def uvicorn_config(
     *,
     has_websockets: bool = False,
     reception: ExtensionPoint[Reception | None] | None = None,
+    root_path: str = "",
 ) -> uvicorn.Config:
     """Return uvicorn's configuration.
 
@@ -91,7 +92,7 @@ def uvicorn_config(
     server's node, which a standby builds long after it has begun to listen.
     """
     cert, key = tls or (None, None)
-    protocol = AdmittingHttpProtocol.with_limits(limits)
+    protocol = AdmittingHttpProtocol.with_limits(limits, root_path)
     if reception is not None:
         protocol.reception = reception
     if limits.allowed_origins:
@@ -112,6 +113,7 @@ def uvicorn_config(
         ws_per_message_deflate=False,  # it would take more memory than all the rest of a station
         lifespan="off",
         access_log=False,
+        log_config=None,  # uvicorn's own handlers would wait for the reader of the log
         log_level="warning",
         server_header=False,
         timeout_keep_alive=60,  # a proxy must give up its idle connections sooner

@@ -20,6 +20,7 @@ from nodes.point_search.places import Coordinates, Near, Places
 from nodes.point_search.text_search import TEXT_CHARS_MAX, PointTexts
 from nodes.ports import BrokerRefusal, Clock, ReportsRefusals
 from nodes.responses.answer import Answer, Timing
+from nodes.responses.problems import AREA_MISSING, problem
 from nodes.responses.record_json import point_json
 
 __all__ = ["Filters", "Near", "PointIndex", "PointSearch"]
@@ -97,6 +98,14 @@ class PointIndex:
                 if len(found) == limit:
                     return found, (None if next(candidates, None) is None else point_id)
         return found, None
+
+    def missing(self, filters: Filters) -> list[Json]:
+        """Return the ``missing`` entries of a page in a small network: the wanted nodes whose points haven't all arrived."""
+        return [
+            {"node": node_id, "area": None, "type": _NOT_ARRIVED["type"], "detail": _NOT_ARRIVED["detail"]}
+            for node_id in self._view.never_arrived()
+            if filters.node in (None, node_id) and (filters.nodes is None or node_id in filters.nodes)
+        ]
 
     def foreign(self, point_id: str) -> Json | None:
         """Return another node's point from the view."""
@@ -226,6 +235,7 @@ class PointIndex:
 
 _STATION_STATE_HOLDS_MS = 900_000
 """Time within which a point whose station is offline, unavailable or occupied is not expected to be free."""
+_NOT_ARRIVED = problem(AREA_MISSING, "the node's points have not arrived here").json()
 _LAST = "\x7f"
 """A character that sorts after every character of an id."""
 _GONE = (NodeState.DEAD, NodeState.FORKED, NodeState.LEFT)
@@ -274,7 +284,10 @@ class PointSearch:
         """
         asked_s = self._clock.stopwatch_s()
         items, following = self._point_index.page(filters, after, limit)
-        body = orjson.dumps({"items": items, "next_cursor": following})
+        page: Json = {"items": items, "next_cursor": following}
+        if missing := self._point_index.missing(filters):
+            page["missing"] = missing
+        body = orjson.dumps(page)
         found_s = self._clock.stopwatch_s()
         await self._node_actor.flushed()
         timing = Timing(0.0, found_s - asked_s, self._clock.stopwatch_s() - found_s)

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Annotated
 import typer
 
 from nodes.auth.permissions import LegacyApi
-from nodes.command_line import Json, checked_node_id, errors, say, seconds_parser
+from nodes.command_line import Json, checked_node_id, errors, seconds_parser
 from nodes.config import Limits, Metering, NodeConfig, Strategy
 from nodes.domain.ocpi import origin_of
 from nodes.errors import ConfigError
@@ -30,6 +30,7 @@ from nodes.server_options import (
     WebBroker,
     WebTiles,
     WebTilesCredit,
+    announce,
     checked_tls,
     connection_limits,
     run_server,
@@ -296,10 +297,10 @@ def node(
     def ready(started: Node) -> None:
         count = len(started.actor.points())
         text = f"{started.id} is ready: {started.url}/docs (epoch {started.actor.epoch}, {count:,} {'point' if count == 1 else 'points'})"
-        say(json, text, event="ready", node=started.id, url=started.url, epoch=started.actor.epoch, points=count)
+        announce(json, text, event="ready", node=started.id, url=started.url, epoch=started.actor.epoch, points=count)
 
     def waiting(address: str) -> None:
-        say(json, f"{node_id} is a standby: {address}/readyz", event="standby", node=node_id, url=address)
+        announce(json, f"{node_id} is a standby: {address}/readyz", event="standby", node=node_id, url=address)
 
     set_up_logging(log_level, log_format, node=node_id)
     with errors(json):
@@ -353,7 +354,7 @@ def node(
             trusts_clock=trust_clock,
         )
         code = run_server(serve(settings, ready, waiting), stop_with_parent=stop_with_parent)
-        say(json, f"{node_id} has stopped", event="stopped", node=node_id, code=code)
+        announce(json, f"{node_id} has stopped", event="stopped", node=node_id, code=code)
         raise typer.Exit(code)
 
 

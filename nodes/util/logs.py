@@ -1,6 +1,7 @@
 """Logging of a process: lines of text, or one JSON object per line."""
 
 import logging
+import sys
 from contextvars import ContextVar
 from dataclasses import dataclass
 from datetime import UTC, datetime
@@ -8,6 +9,8 @@ from enum import StrEnum
 from typing import Any
 
 import orjson
+
+from nodes.util.log_buffer import LogBuffer
 
 
 @dataclass(slots=True)
@@ -68,8 +71,17 @@ class LogFormat(StrEnum):
 
 
 def set_up(level: int, log_format: LogFormat = LogFormat.TEXT, **members: str) -> None:
-    """Send logs to standard error. JSON lines contain ``members``, such as ``node="server1"``."""
-    handler = logging.StreamHandler()
+    """Send logs and warnings to standard error, without ever waiting for its reader.
+
+    JSON lines contain ``members``, such as ``node="server1"``.
+    """
+    if logging.root.handlers:  # a program that embeds the server has its own
+        return
+    try:
+        handler: logging.Handler = LogBuffer(sys.stderr.fileno())
+    except (AttributeError, OSError):  # a program has replaced or closed the stream
+        handler = logging.StreamHandler()
+    logging.captureWarnings(True)
     handler.setFormatter(JsonLines(members) if log_format is LogFormat.JSON else logging.Formatter(_TEXT))
     logging.basicConfig(level=level, handlers=[handler])
 

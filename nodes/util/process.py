@@ -117,6 +117,7 @@ def stop_signals() -> Generator[asyncio.Event, None, None]:
     def on_signal() -> None:
         if stop_requested.is_set():
             logging.getLogger(__name__).warning("second stop signal: exiting at once")
+            logging.shutdown()
             os._exit(130)
         stop_requested.set()
 

@@ -4,7 +4,7 @@ from typing import Annotated
 
 import typer
 
-from nodes.command_line import Json, errors, say
+from nodes.command_line import Json, errors
 from nodes.server_options import (
     CONNECTIONS_MAX,
     MaxConnections,
@@ -17,6 +17,7 @@ from nodes.server_options import (
     WebBroker,
     WebTiles,
     WebTilesCredit,
+    announce,
     checked_tls,
     connection_limits,
     run_server,
@@ -70,7 +71,7 @@ def web(
     from nodes.web.tiles import parse_tiles
 
     def ready(url: str) -> None:
-        say(json, f"the web client is ready: {url}/", event="ready", url=url)
+        announce(json, f"the web client is ready: {url}/", event="ready", url=url)
 
     set_up_logging(log_level)
     with errors(json):

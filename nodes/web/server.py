@@ -50,7 +50,7 @@ async def serve_web(
     app: ASGIApp = create_proxy(proxy, broker, tiles)
     if root_path:
         app = RootPath(app, root_path)
-    config = uvicorn_config(app, host, port, limits, tls)
+    config = uvicorn_config(app, host, port, limits, tls, root_path=root_path)
     config.ws = partial(StationTunnel, upstream, root_path, WeakValueDictionary())  # type: ignore[assignment] # uvicorn calls it like a class
     config.timeout_graceful_shutdown = _SHUTDOWN_S
     server = HttpServer(config)

@@ -22,6 +22,9 @@ from sim.wording import count
 _DELIVERY_MS = 4_000
 """Allowed delay of gossip without faults, beyond the owner's pause between two messages, in the history's time."""
 _CLOCK_DIFFERENCE_MS = 5_000
+_STALE_SHARE_MAX = 0.01
+_STALE_BY_CHANCE = 3
+"""Share and further number of lists that may be marked without a fault, because a ping can overtake the gossip."""
 
 
 def check_convergence(audit_input: AuditInput, findings: Findings) -> None:
@@ -29,6 +32,7 @@ def check_convergence(audit_input: AuditInput, findings: Findings) -> None:
     check_membership(audit_input, findings)
     check_searches(audit_input, findings)
     _check_setbacks(audit_input, findings)
+    _check_fresh_lists(audit_input, findings)
     views = audit_input.history.views
     metadata = audit_input.metadata
     if not views:
@@ -45,6 +49,20 @@ def check_convergence(audit_input: AuditInput, findings: Findings) -> None:
     else:
         _check_last(audit_input, last, findings)
         _check_in_time(audit_input, last, findings)
+
+
+def _check_fresh_lists(audit_input: AuditInput, findings: Findings) -> None:
+    """Check that an exploration's run without any fault marks hardly any list as stale."""
+    metadata = audit_input.metadata
+    has_no_fault = not metadata.faults and metadata.has_one_fault_at_most()
+    if not (metadata.expects_fresh_lists and has_no_fault):
+        return
+    lists = [read for read in audit_input.history.operations if read.is_ok and "count" in read.told]
+    marked = [read for read in lists if read.told.get("stale")]
+    findings.checked += len(lists)
+    if len(marked) > _STALE_SHARE_MAX * len(lists) + _STALE_BY_CHANCE:
+        message = f"{len(marked):,} of {len(lists):,} lists had points marked as stale, although the run had no fault"
+        findings.violated("stale-without-fault", None, message, operations=marked[:1])
 
 
 def _check_contents(audit_input: AuditInput, findings: Findings) -> None:

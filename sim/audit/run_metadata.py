@@ -192,6 +192,8 @@ class RunMetadata:
     """When the operator had confirmed all clocks, after the last fault."""
     assured_per_s: float | None = None
     """Reservations a second that one node's simulated CPU can handle; None if the run assures no rate."""
+    expects_fresh_lists: bool = False
+    """Whether the run is an exploration's, and provokes no lost responses, which would make nodes doubt one another."""
 
     def civil_ms(self, time_ns: int) -> int | None:
         """Return the scenario's time at a time of the history, if known."""
@@ -358,6 +360,7 @@ class RunMetadata:
         limits = _mapping(value, "limits", Real)
         self.limits = NodeLimits(**{name: limits[name] for name in NodeLimits._fields if name in limits})
         self.assured_per_s = _member(value, "assured_per_s", Real | None)
+        self.expects_fresh_lists = value.get("expects_fresh_lists") is True
         self.has_retry_after = self.mode == "virtual" or value.get("has_retry_after") is True
         self.may_have_proxy = self.mode == "remote" or value.get("has_proxy", self.mode != "virtual") is True
 

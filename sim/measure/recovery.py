@@ -15,6 +15,8 @@ _QUIET_S = 60
 _GAP_S_MAX = 10
 """Longest time without evidence that may count towards a recovery. A longer gap would measure the traffic instead."""
 _TOO_MANY_REQUESTS = 429
+_STALE_SHARE_MIN = 0.005
+"""Share of stale lists that is usual in a run with many lists, where a ping or a repair sometimes overtakes the gossip."""
 _LOG_LIKELIHOOD_MIN = 5
 """Evidence from which symptoms are more frequent than usual. Chance reaches it about once in a hundred recoveries."""
 
@@ -22,7 +24,8 @@ _LOG_LIKELIHOOD_MIN = 5
 class _Symptom:
     """One kind of symptom: when the requests that could show it were sent, and when the requests that did."""
 
-    def __init__(self) -> None:
+    def __init__(self, usual_share_min: float = 0.0) -> None:
+        self._usual_share_min = usual_share_min
         self._sent_s = array("d")
         self._shown_s = array("d")
         self._usual_share: float | None = None
@@ -40,6 +43,8 @@ class _Symptom:
 
     def last_s(self, from_s: float, until_s: float) -> float:
         """Return until when the symptom was more frequent than without faults, or ``from_s`` if it never was."""
+        expects_one = self._usual_share_min * len(self._sent_s) >= 1
+        usual_share = max(self._usual_share or 0.0, self._usual_share_min if expects_one else 0.0)
         last_s = from_s
         first = bisect_left(self._sent_s, from_s)
         shown = 0
@@ -48,7 +53,7 @@ class _Symptom:
                 break
             shown += 1
             following = bisect_right(self._sent_s, at_s)
-            if _is_unusual(shown, max(shown, following - first), self._usual_share or 0.0):
+            if _is_unusual(shown, max(shown, following - first), usual_share):
                 last_s = at_s
                 first = following
                 shown = 0
@@ -69,7 +74,7 @@ class Symptoms:
 
     def __init__(self) -> None:
         self._errors = _Symptom()
-        self._stale_lists = _Symptom()
+        self._stale_lists = _Symptom(_STALE_SHARE_MIN)
         self._lists: defaultdict[str | None, list[tuple[float, bool]]] = defaultdict(list)
         """The time of each list, and whether the list was stale, by the node that was asked."""
         self._decisions_s = array("d")

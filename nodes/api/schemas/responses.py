@@ -112,7 +112,7 @@ class PointPage(AnswerModel):
         description="pass this as `cursor` to get the next page; null: this is the last page"
     )
     missing: list[MissingPointsAnswer] = Field(
-        default=[], description="areas or nodes whose points may be missing from this page; only in a large network"
+        default=[], description="areas or nodes whose points may be missing from this page"
     )
 
 

@@ -1,4 +1,4 @@
-"""Gossip payloads: CloudEvents 1.0 in JSON, with ``node``, ``epoch``, ``ver`` and ``pointseq`` as extension attributes.
+"""Gossip payloads: CloudEvents 1.0 in JSON, with extension attributes such as ``node``, ``epoch`` and ``ver``.
 
 Reading validates a message and checks that the message fits the topic. Unknown members are ignored, since newer nodes
 may send more.
@@ -269,11 +269,22 @@ class Event(Strict, Generic[D]):
     """The head of the node's journal."""
     pointseq: Count = 0
     """The point's sequence number, which together with ``epoch`` is the point's version."""
+    pointshash: Annotated[str, Field(max_length=64)] | None = None
+    """In a point's state: the hash over the versions that the owner has published, up to and including this state."""
     data: D
 
 
 def encode_event(
-    *, type_: str, node: str, subject: str, epoch: int, ver: int, pointseq: int, now_ms: int, data: dict[str, Any]
+    *,
+    type_: str,
+    node: str,
+    subject: str,
+    epoch: int,
+    ver: int,
+    pointseq: int,
+    now_ms: int,
+    data: dict[str, Any],
+    **extensions: str,
 ) -> bytes:
     """Return the JSON text of a CloudEvent."""
     return json_bytes(
@@ -289,6 +300,7 @@ def encode_event(
             "epoch": epoch,
             "ver": ver,
             "pointseq": pointseq,
+            **extensions,
             "data": data,
         }
     )

@@ -6,6 +6,7 @@ of the node's throughput.
 """
 
 import asyncio
+import logging
 import socket
 import sqlite3
 import subprocess
@@ -21,6 +22,8 @@ import orjson
 from nodes.store.sqlite.writer_program import LENGTH_BYTES
 
 _PROGRAM = Path(__file__).with_name("writer_program.py")
+
+_log = logging.getLogger(__name__)
 
 
 class WriterProcess:
@@ -56,7 +59,10 @@ class WriterProcess:
             with theirs:
                 files = [theirs.fileno(), lock]
                 command = [sys.executable, "-I", str(_PROGRAM), str(files[0]), str(path), *settings]
-                self._process = subprocess.Popen(command, stdin=subprocess.DEVNULL, pass_fds=files)  # noqa: S603 - our own program
+                # The process has its own pipe for errors, because nobody may be reading the node's log.
+                self._process = subprocess.Popen(  # noqa: S603 - our own program
+                    command, stdin=subprocess.DEVNULL, stderr=subprocess.PIPE, pass_fds=files
+                )
         except BaseException:
             ours.close()
             raise
@@ -113,8 +119,10 @@ class WriterProcess:
         if self._socket is not None:
             with suppress(OSError):  # it has ended by itself
                 self._socket.shutdown(socket.SHUT_WR)
-        if self._process is not None:
-            self._process.wait()
+        if self._process is not None and self._process.stderr and not self._process.stderr.closed:
+            _, errors = self._process.communicate()
+            if errors:
+                _log.error("the writer process has reported: %s", errors.decode(errors="replace").rstrip())
 
     def close(self) -> None:
         """Read the last answers of the ended process, and close the socket."""

@@ -276,9 +276,26 @@ async def test_a_request_is_answered_at_its_deadline_although_the_store_still_re
     )
     await slow.ask(CreatePoint(SPEC))
     slow.store.answer_find_answer = lambda _key: asyncio.Event().wait()  # type: ignore[method-assign]
-    with pytest.raises(DeadlineExceeded, match="not executed"):
+    with pytest.raises(DeadlineExceeded, match="unknown") as late:
         await asyncio.wait_for(slow.reserve(60, "used"), 30)
+    assert late.value.started, "the first request under this key may have booked"
     assert not any(slow.actor.work_in_progress().values())
+
+
+async def test_a_repetition_whose_time_ran_out_in_the_mailbox_is_not_told_that_nothing_was_done() -> None:
+    bench = start(ManualClock(), limits=Limits(segment_records=1))
+    await bench.ask(CreatePoint(SPEC))
+    assert (await bench.reserve(600, "used")).status == 201
+    bench.store.hold = True
+    first, second, repeated, new = (
+        bench.reserve(60 * n, key) for n, key in ((1, "a"), (2, "b"), (10, "used"), (3, "c"))
+    )
+    await run_ready_tasks()
+    await bench.clock.advance(6)
+    late = await asyncio.gather(repeated, new, return_exceptions=True)
+    assert [error.started for error in late] == [True, False]
+    bench.store.release()
+    await asyncio.gather(first, second, return_exceptions=True)
 
 
 async def test_a_command_whose_time_ran_out_in_the_mailbox_never_takes_effect() -> None:

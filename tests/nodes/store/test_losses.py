@@ -30,6 +30,7 @@ HARMLESS = {
     "card_withdrawal": "follows from cards, which are compared",
     "clock_mark": "moves with the time",
     "idempotency_key": "expires, and what a request has changed is compared",
+    "known_node": "the node meets the other nodes again",
     "node_run": "uptime",
     "old_charge": "a migration derives it from sessions",
     "restore": "the last bill's number is passed on",

@@ -19,6 +19,7 @@ const PAGES_MAX = 20;
 export const NEAREST = 200;
 const ANYWHERE_M = 20_100_000;
 const REST_MS = 400; // read points once the map and the search have not changed for this long
+const MISSING_RETRY_MS = 15_000;
 const DEBOUNCE_MS = 150; // one change often causes several events
 const SINGLE_READS_MAX = 12; // with more changed points, read the whole list
 const POLL_MS = 30_000; // windows begin and end without an event
@@ -32,6 +33,7 @@ const changed = emitter();
 let changedIds = new Set();
 // biome-ignore lint/correctness/noUnusedVariables: `??=` reads it
 let readTimer = null;
+let missingTimer = null;
 let announced = new Set();
 // biome-ignore lint/correctness/noUnusedVariables: `??=` reads it
 let frameTimer = null;
@@ -187,6 +189,8 @@ async function readAll() {
   lastRead = read;
   points.hasMore = hasMore;
   points.missing = [...new Set(pages.flatMap((page) => page.missing ?? []).map(({ node }) => node))];
+  clearTimeout(missingTimer); // no event says that missing points have arrived
+  if (points.missing.length > 0) missingTimer = setTimeout(refreshPoints, MISSING_RETRY_MS);
   watchPoints("map", wasLocal ? [...listed] : []);
   for (const id of known.keys()) {
     if (!listed.has(id) && !(isLocal() && named.has(id))) {

@@ -39,6 +39,7 @@ const URGENCY = [
   "disk_filling",
   "database_restored",
   "rival_claim",
+  "node_cut_off",
   "clock_in_doubt",
   "task_failing",
   "database_locked",
