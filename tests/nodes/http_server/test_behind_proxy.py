@@ -18,6 +18,7 @@ from nodes.util.tasks import end
 from nodes.web import station_tunnel
 from nodes.web.server import serve_web
 from tests.nodes.attacks.network import network
+from tests.nodes.running import running_node
 from tests.nodes.web.network import Process
 
 LIMITS = Limits(connections_per_address_max=3, head_timeout_s=300, rate_guest=(0.001, 2))
@@ -203,3 +204,14 @@ async def test_the_environment_sets_the_limits(servers: Servers, command: str, t
             assert 503 in [await servers.get("/nothing", f"X-Forwarded-For: 192.0.2.{n}") for n in (3, 4)]
     finally:
         process.stop()
+
+
+async def test_probes_below_the_root_path_pass_the_limits_too(tmp_path) -> None:
+    limits = Limits(connections_per_address_max=1)
+    async with running_node(tmp_path, limits=limits, root_path="/charge") as client:
+        assert (await client.get("/healthz")).status == 200  # this connection stays open
+        for path, status in (("/charge/healthz", b"200"), ("/charge/v1/points", b"503"), ("/other/healthz", b"503")):
+            reader, writer = await asyncio.open_connection("127.0.0.1", int(client.node.url.rpartition(":")[2]))
+            writer.write(f"GET {path} HTTP/1.1\r\nHost: localhost\r\n\r\n".encode())
+            assert (await reader.read())[9:12] == status
+            writer.close()

@@ -5,6 +5,7 @@ from random import Random
 import pytest
 
 from sim.measure.faults import Faults
+from sim.measure.recovery import Symptoms
 
 FRESH = {"status": 200, "value": {"count": 3, "stale": 0}}
 STALE = {"status": 200, "value": {"count": 3, "stale": 1}}
@@ -65,3 +66,11 @@ def test_a_recovery_ends_when_symptoms_are_as_frequent_as_without_faults(symptom
     for lingers_s in (0, 0, 0, 5, 30):
         found_s = recovery_with_noise(rng, symptom, usual_share, lingering_share, lingers_s)
         assert found_s == pytest.approx(lingers_s, abs=2)
+
+
+def test_a_stray_stale_list_of_a_busy_network_prolongs_no_recovery():
+    symptoms = Symptoms()
+    symptoms.note_fault()
+    for number in range(600):
+        symptoms.take(100 + number / 20, STALE if number in (0, 1, 2, 400) else FRESH, is_decided=True)
+    assert symptoms.last_s(100, 200) == 100.1

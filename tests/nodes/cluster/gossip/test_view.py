@@ -283,3 +283,37 @@ def test_a_date_of_a_clock_that_had_leapt_ahead_does_not_freeze_a_status() -> No
     hear(seen, availability(seq=5, as_of_ms=NOW + 3_000_000))
     assert hear(seen, availability(seq=4, as_of_ms=NOW)) == "stale"
     assert hear(seen, availability(seq=5, as_of_ms=NOW, status="RESERVED")) == "news"
+
+
+@given(st.lists(st.tuples(st.sampled_from("abc"), st.booleans()), min_size=1, max_size=8), st.booleans())
+def test_a_view_is_stale_exactly_if_a_later_state_shows_a_loss(changes, has_hashes: bool) -> None:
+    """An owner of version 0.12.0 sends no hashes with its states, so any state beyond its digest is doubted."""
+    seen = view()
+    met(seen)
+    published = PointsHash()
+    hear(seen, event("recarga/recarga/server2/digest", {"points_hash": published.text}, subject="server2"))
+    lacking = set()
+    for seq, (slug, is_lost) in enumerate(changes, 1):
+        published.set(f"server2.{slug}", (1, seq))
+        if is_lost:
+            lacking.add(slug)
+            continue
+        lacking.discard(slug)
+        message = availability(f"server2.{slug}", seq=seq)
+        members = orjson.loads(message.payload) | ({"pointshash": published.text} if has_hashes else {})
+        hear(seen, Message(message.topic, orjson.dumps(members)))
+        assert seen.is_stale("server2") == (bool(lacking) or not has_hashes)
+
+
+@pytest.mark.parametrize(("ver", "is_doubted", "is_stale"), [(5, False, False), (4, False, True), (5, True, True)])
+def test_a_state_with_a_hash_overrides_no_later_ping_and_no_doubt(ver: int, is_doubted: bool, is_stale: bool) -> None:
+    seen = view()
+    met(seen)
+    seen.note_digest("server2", (1, 5), "ahead", NOW)
+    if is_doubted:
+        seen.doubt_points("server2")
+    published = PointsHash()
+    published.set("server2.a", (1, 1))
+    members = orjson.loads(availability().payload) | {"pointshash": published.text, "ver": ver}
+    hear(seen, Message(availability().topic, orjson.dumps(members)))
+    assert seen.is_stale("server2") == is_stale
