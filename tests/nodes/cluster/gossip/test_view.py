@@ -317,3 +317,11 @@ def test_a_state_with_a_hash_overrides_no_later_ping_and_no_doubt(ver: int, is_d
     members = orjson.loads(availability().payload) | {"pointshash": published.text, "ver": ver}
     hear(seen, Message(availability().topic, orjson.dumps(members)))
     assert seen.is_stale("server2") == is_stale
+
+
+def test_the_hash_of_an_empty_feed_to_a_former_process_does_not_complete_the_view() -> None:
+    seen = view(small_network_nodes=1)
+    met(seen)
+    seen.compare_sample(seen.nodes["server2"], 17)
+    seen.note_digest("server2", (1, 5), PointsHash().text, NOW)
+    assert seen.lacking([1]) == ["server2"]
