@@ -18,10 +18,10 @@ class DroppedRequests(LaboratoryError):
 async def stop_and_check(node: Node, machine: str, connections: Connections) -> None:
     """Stop a node gracefully, and raise ``DroppedRequests`` if a caller from before the stop still waits.
 
-    A node may give up its requests if its store has failed, or after ``drain_s``. With a standby, the limit is ``handover_s``.
+    A node may give up its requests if its store has failed, or after ``drain_s``. With a standby, ``handover_s`` is a limit too.
     """
     limits = node.config.limits
-    allowed_s = limits.drain_s if node.lease is None else limits.handover_s
+    allowed_s = limits.drain_s if node.lease is None else min(limits.drain_s, limits.handover_s)
     accepted = connections.unanswered_at(machine)
     began_s = node.clock.monotonic_s()
     await node.stop()
