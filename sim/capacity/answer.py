@@ -141,7 +141,7 @@ def step_warnings(steps: Sequence[Step], plan: CapacityPlan) -> Iterator[str]:
             f"{failed.busy.node_id} waited for a core {percent(waiting, 2)} of the time, because other processes share its "
             "machine; with a core of its own it would handle more requests"
         )
-    if missing := [limit.limit for limit in held.limits if limit.verdict == NO_DATA or limit.saw_nothing]:
+    if missing := [limit.limit for limit in held.limits if limit.result == NO_DATA or limit.saw_nothing]:
         yield f"not tested, because the step at the capacity has no such requests: {listed(missing)}"
     per_s, _ = Limits().rate_operator
     if plan.credentials.has_one_token and held.goodput_per_s > per_s * len(plan.targets):

@@ -44,8 +44,8 @@ def measure_step(
     kinds = list(operations.functions)
     measured = Measured(recording, rows=rows)
     verdicts = [judge_limit(limit, measured) for limit in limits]
-    failed = [limit for limit, verdict in zip(limits, verdicts, strict=True) if verdict.verdict == FAIL]
-    words = [failed_words(verdict) for verdict in verdicts if verdict.verdict == FAIL]
+    failed = [limit for limit, verdict in zip(limits, verdicts, strict=True) if verdict.result == FAIL]
+    words = [failed_words(verdict) for verdict in verdicts if verdict.result == FAIL]
     backlog = len(rows) - len(ended) - _drained(operations, to_ns)
     if is_falling_behind(backlog, len(rows)):
         words.append(f"the backlog grew by {whole(backlog / step_s)} requests a second")

@@ -76,8 +76,8 @@ class Measured:
             return self._of_count(figure)
         if figure.function is not None:
             return self._of_distribution(figure)
-        if figure.name in OF_USAGE:
-            return None if self.usage is None else self.usage.highest(figure.name)
+        if figure.name in OF_USAGE:  # one node can break a limit, although another node has no figures
+            return None if self.usage is None else self.usage.highest(figure.name, skips_gaps=True)
         if figure.name in OF_POWER:
             return over_sites(figure.name, self._sites(figure))
         if figure.name in OF_ECONOMICS:

@@ -168,7 +168,7 @@ class ProcessUse:
     """Name of the process: a node's id, ``broker``, or ``vehicles`` for the load generator."""
     cpu_s: float
     rss_peak_bytes: int
-    """Peak resident memory; 0 in virtual runs."""
+    """Peak resident memory; 0 in virtual runs, and on systems other than Linux."""
     busy_share: float | None = None
     """Share of ``time.duration_s`` in which the process computed.
 

@@ -60,10 +60,19 @@ class Usage:
     """Length of a step, in the history's time."""
     nodes: dict[str, NodeUsage]
 
-    def highest(self, figure: str) -> float | None:
-        """Return the highest value of a property of ``NodeUsage``, or None unless every node has a value."""
+    def highest(self, figure: str, *, skips_gaps: bool = False) -> float | None:
+        """Return the highest value of a property of ``NodeUsage``; None if a node has no value, unless ``skips_gaps``."""
         values = [getattr(node, figure) for node in self.nodes.values()]
-        return None if None in values else _highest(values)
+        return _highest(values) if skips_gaps or None not in values else None
+
+    def gap(self, figure: str) -> str:
+        """Return why a node has no value for a property of ``NodeUsage``, or an empty string if every node has one."""
+        for node_id, node in self.nodes.items():
+            if getattr(node, figure) is None:
+                if node.last_start and node.peak_memory_mb and figure == "memory_growth_mb":
+                    return f"{node_id} was restarted in the second half of the load, which hides a growth"
+                return f"the process of {node_id} gave no figures, or too few"
+        return ""
 
     def write(self, path: Path) -> None:
         """Write the usage into a file."""

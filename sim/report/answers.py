@@ -19,7 +19,7 @@ from sim.report.crowds import OVERLOAD_KEYS
 from sim.report.findings import LIMITS_NAMED_MAX, VERDICTS
 from sim.report.model import Report
 from sim.report.stations import NOT_CHECKED
-from sim.report.verdict import PROMISES, Promise, failed_words, kept_sentence, why_failed
+from sim.report.verdict import NOT_TESTED, PROMISES, Promise, failed_words, kept_sentence, why_failed
 from sim.report.wording import (
     count,
     duration,
@@ -378,20 +378,18 @@ def _kept_words(name: str, promise: Promise) -> str:
 
 def _about_limits(report: Report) -> Iterator[Reason]:
     for limit in report.slo:
-        if limit.verdict == FAIL and not limit.strict and limit.ended_run_s is None:
+        if limit.result == FAIL and not limit.strict and limit.ended_run_s is None:
             yield Reason(MISSED, f"The limit {limit.limit}, which is not strict, was missed: {why_failed(limit)}.")
-    held = sum(limit.verdict == PASS and limit.tested for limit in report.slo)
+    held = sum(limit.result == PASS for limit in report.slo)
     if held:
         what = f"The limit {report.slo[0].limit}" if len(report.slo) == 1 else count(held, "limit")
         yield Reason(PASS, f"{what} held.")
-    unchecked = (
-        0 if report.run.mode != MODEL else sum(limit.verdict == NO_DATA and limit.reached for limit in report.slo)
-    )
+    unchecked = 0 if report.run.mode != MODEL else sum(limit.result == NO_DATA for limit in report.slo)
     if unchecked:
         yield Reason(NO_DATA, f"{count(unchecked, 'limit')} had no data, and did not count.")
     if unseen := [limit.limit for limit in report.slo if limit.saw_nothing]:
         yield Reason(NO_DATA, f"Nothing in the run tested {listed(unseen)}.")
-    untested = sum(not limit.tested and not limit.saw_nothing for limit in report.slo)
+    untested = sum(limit.result == NOT_TESTED and not limit.saw_nothing for limit in report.slo)
     if untested:
         what = "A latency limit was" if untested == 1 else f"{whole(untested)} latency limits were"
         yield Reason(NO_DATA, f"{what} not tested: in virtual time, load doesn't slow requests.")

@@ -224,7 +224,7 @@ def hours_caption(report: Report) -> str:
 
 def limits_caption(report: Report) -> str:
     """Return how many limits held."""
-    held = sum(limit.verdict == "PASS" and limit.tested for limit in report.slo)
+    held = sum(limit.result == "PASS" for limit in report.slo)
     return f"Limits held: {held} of {len(report.slo)}."
 
 

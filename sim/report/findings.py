@@ -103,7 +103,7 @@ def _about_promises(facts: Facts) -> Iterator[Finding]:
 def _about_limits(facts: Facts) -> Iterator[Finding]:
     failed = [limit for limit in facts.limits if limit.fails_the_run]
     if facts.mode == MODEL or facts.is_unplayed:  # a lack of data is then no fault of the nodes
-        failed = [limit for limit in failed if limit.verdict == FAIL]
+        failed = [limit for limit in failed if limit.result == FAIL]
     for limit in facts.limits:
         if limit.ended_run_s is not None and not limit.fails_the_run:
             yield Finding("ended_early", f"The limit {failed_words(limit)}. The run proves nothing.")

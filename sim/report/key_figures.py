@@ -3,6 +3,7 @@
 from collections import Counter
 
 from sim.measure.latency import ALL
+from sim.measure.limits import UNJUDGED, LimitResult
 from sim.measure.power import by_interest
 from sim.measure.run_metadata import FAIL, PASS
 from sim.report.captions import first_faults
@@ -70,7 +71,7 @@ def verdicts(report: Report) -> str:
         if report.run.has_nodes
         else "no promises checked"
     )
-    tested = [limit.verdict for limit in report.slo if limit.tested]
+    tested = [limit.result for limit in report.slo if limit.result not in UNJUDGED]
     untested = f", {len(report.slo) - len(tested)} not tested" if len(tested) < len(report.slo) else ""
-    held = f"{tested.count(PASS)} of {count(len(report.slo), 'limit')} held{untested}"
+    held = f"{tested.count(LimitResult.PASS)} of {count(len(report.slo), 'limit')} held{untested}"
     return f"{kept}; {held if report.slo else 'no limits'}"

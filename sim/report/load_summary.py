@@ -12,7 +12,7 @@ from sim.report.answers import MISSED, Figure, headline
 from sim.report.findings import LIMITS_NAMED_MAX
 from sim.report.model import Report
 from sim.report.text_table import Table
-from sim.report.verdict import NOT_REACHED, NOT_TESTED, failed_words, held_words, measured_sides
+from sim.report.verdict import failed_words, held_words, measured_sides
 from sim.report.wording import (
     NOTHING,
     count,
@@ -82,9 +82,7 @@ def key_figures(report: Report) -> list[Figure]:
 
 def limit_result(limit: LimitVerdict) -> str:
     """Return a limit's verdict as people see it."""
-    if not limit.tested:
-        return NOT_TESTED if limit.reached else NOT_REACHED
-    return MISSED if limit.verdict == FAIL and not limit.strict else limit.verdict
+    return MISSED if limit.result == FAIL and not limit.strict else limit.result
 
 
 def measured_value(limit: LimitVerdict) -> str:

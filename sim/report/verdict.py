@@ -9,7 +9,7 @@ import orjson
 from pydantic import BaseModel, ConfigDict
 
 from sim.measure.columns import Tally
-from sim.measure.limits import NEVER, LimitVerdict
+from sim.measure.limits import NEVER, UNJUDGED, LimitResult, LimitVerdict
 from sim.measure.run_metadata import FAIL, NO_DATA, PASS
 from sim.measure.vehicle_outcomes import Service
 from sim.report.wording import count, duration, figure, listed, sentence, share, wait_words
@@ -18,8 +18,8 @@ from sim.scenario.limit_units import shown_unit
 from sim.scenario.limits import parse_limit
 from sim.wording import percent
 
-NOT_TESTED = "not tested"
-NOT_REACHED = "not reached"
+NOT_TESTED = LimitResult.NOT_TESTED.value
+NOT_REACHED = LimitResult.NOT_REACHED.value
 _TITLES = ("title", "message", "text", "summary", "check")
 _STORIES = ("story", "lines", "steps")
 _LINES_MAX = 40
@@ -324,7 +324,7 @@ def kept_sentence(names: Sequence[str]) -> str:
 
 
 def _untested(limits: Sequence[LimitVerdict]) -> list[str]:
-    untested = sum(not limit.tested and not limit.saw_nothing for limit in limits)
+    untested = sum(limit.result == NOT_TESTED and not limit.saw_nothing for limit in limits)
     if not untested:
         return []
     return [
@@ -368,8 +368,8 @@ def held_sentence(limits: Sequence[LimitVerdict]) -> str:
 
 def held_words(limits: Sequence[LimitVerdict]) -> str:
     """Return ``held_sentence`` as a clause."""
-    held = sum(limit.verdict == PASS and limit.tested for limit in limits)
-    untested = sum(not limit.tested for limit in limits)
+    held = sum(limit.result == PASS for limit in limits)
+    untested = sum(limit.result in UNJUDGED for limit in limits)
     if held and held + untested == len(limits) > held:
         return f"{count(held, 'limit')} held ({untested} not tested)"
     if held < len(limits):
@@ -379,7 +379,7 @@ def held_words(limits: Sequence[LimitVerdict]) -> str:
 
 def why_failed(limit: LimitVerdict) -> str:
     """Return the figure of a limit that failed, or why the limit has no figure to compare."""
-    if limit.verdict == NO_DATA:
+    if limit.result == NO_DATA:
         return "no data"
     is_mismatch = limit.margin is None and limit.note not in (None, NEVER)
     return str(limit.note) if is_mismatch else f"it was {measured_sides(limit)[0]}"
@@ -387,7 +387,7 @@ def why_failed(limit: LimitVerdict) -> str:
 
 def failed_words(limit: LimitVerdict) -> str:
     """Return a limit that failed, with the reason."""
-    if limit.verdict == NO_DATA:
+    if limit.result == NO_DATA:
         return f"{limit.limit} has no data"
     _, bound = measured_sides(limit)
     what = "does not hold" if limit.ended_run_s is None else f"ended the run at {duration(limit.ended_run_s)}"

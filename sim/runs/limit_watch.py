@@ -91,9 +91,9 @@ class LimitWatch:
         for limit in self._limits:
             if not may_end_run(limit, self._environment.now):
                 continue
-            result = judge_limit(limit, measured)
-            if result.verdict == FAIL and result.margin is not None:
+            judged = judge_limit(limit, measured)
+            if judged.result == FAIL and judged.margin is not None:
                 self.aborted_by = limit.limit
-                self._aborted_at = result.figure, result.bound
+                self._aborted_at = judged.figure, judged.bound
                 self._end()
                 return

@@ -31,7 +31,10 @@ class _Sample(NamedTuple):
 
 
 class UsageWatch:
-    """Reads the processes of this machine from ``/proc``, which doesn't disturb them, and other nodes' ``/metrics``."""
+    """A sampler that asks the system about local nodes, which doesn't disturb them, and reads other nodes' ``/metrics``.
+
+    A process is sampled from when it is ready, because its start is no load.
+    """
 
     def __init__(self, world: LocalWorld | ComposeWorld | RemoteWorld, load_s: float) -> None:
         self._world = world
@@ -78,9 +81,10 @@ class UsageWatch:
         usage.memory_mb.append(round(after.memory_bytes / 1e6, 1) if after and after.memory_bytes else None)
 
     async def _sample(self, session: aiohttp.ClientSession, node_id: str) -> _Sample | None:
-        pid = self._world.pids().get(node_id) if isinstance(self._world, LocalWorld) else None
-        if pid is not None and (used := resource_usage(pid)):
-            return _Sample(time.monotonic(), used["cpu_s"], resident_bytes(pid), pid)
+        if isinstance(self._world, LocalWorld):
+            pid = self._world.ready_pid(node_id)
+            used = resource_usage(pid)
+            return _Sample(time.monotonic(), used["cpu_s"], resident_bytes(pid), pid) if pid and used else None
         try:
             async with session.get(f"{self._world.urls[node_id]}/metrics", raise_for_status=True) as answer:
                 metrics = {name: float(value) for name, value in _METRIC.findall(await answer.text())}

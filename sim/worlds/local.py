@@ -176,6 +176,11 @@ class LocalWorld:
         """Return the process ids, by name."""
         return {child.name: child.pid for child in self._children()}
 
+    def ready_pid(self, node_id: str) -> int | None:
+        """Return the id of a node's process, or None while the node is down or starting."""
+        node = self._nodes[node_id]
+        return node.pid if node.is_ready else None
+
     def _children(self) -> list[Child]:
         return [*self._brokers, *self._nodes.values()]
 

@@ -12,6 +12,8 @@ from pathlib import Path
 from random import SystemRandom
 from typing import Any, TypeVar
 
+import psutil
+
 from sim.errors import LaboratoryError
 from sim.processes.python import child_environment, module_command
 
@@ -57,25 +59,27 @@ def reserve_port(port: int) -> bool:
 
 
 def resource_usage(pid: int | None) -> dict[str, Any] | None:
-    """Return ``cpu_s`` and ``rss_peak_bytes`` of a running process from ``/proc``; None where that is not available."""
+    """Return ``cpu_s`` and ``rss_peak_bytes`` of a running process, or None if there is no such process.
+
+    Only Linux records the peak of memory. Elsewhere ``rss_peak_bytes`` is 0.
+    """
     if pid is None:
         return None
     try:
-        stat = Path(f"/proc/{pid}/stat").read_text(encoding="utf-8", errors="replace")
-        status = Path(f"/proc/{pid}/status").read_text(encoding="utf-8", errors="replace")
-        ticks = stat.rpartition(")")[2].split()
-        peak_kb = next(int(line.split()[1]) for line in status.splitlines() if line.startswith("VmHWM:"))
-        cpu_s = (int(ticks[11]) + int(ticks[12])) / os.sysconf("SC_CLK_TCK")
-    except (OSError, StopIteration, IndexError, ValueError):
+        times = psutil.Process(pid).cpu_times()
+    except psutil.Error:
         return None
-    return {"cpu_s": round(cpu_s, 2), "rss_peak_bytes": peak_kb * 1024}
+    peak_kb = 0
+    with suppress(OSError, IndexError):
+        peak_kb = int(Path(f"/proc/{pid}/status").read_bytes().partition(b"VmHWM:")[2].split()[0])
+    return {"cpu_s": round(times.user + times.system, 2), "rss_peak_bytes": peak_kb * 1024}
 
 
 def resident_bytes(pid: int) -> int | None:
-    """Return the present resident memory of a running process from ``/proc``; None where that is not available."""
+    """Return the present resident memory of a running process, or None if there is no such process."""
     try:
-        return int(Path(f"/proc/{pid}/statm").read_bytes().split()[1]) * os.sysconf("SC_PAGE_SIZE")
-    except OSError:
+        return int(psutil.Process(pid).memory_info().rss)
+    except psutil.Error:
         return None
 
 
@@ -108,6 +112,8 @@ class Child:
     def __init__(self, name: str, arguments: Sequence[str], log: Path, prefix: Sequence[str] = ()) -> None:
         self.name = name
         self.starts = 0
+        self.is_ready = False
+        """Whether the latest process has finished its start."""
         self.variables: Mapping[str, str] = {}
         """Further environment variables of the process."""
         self._arguments = arguments
@@ -125,6 +131,7 @@ class Child:
     async def start(self) -> None:
         """Start the process and wait until it is ready. Raises ``ChildError``."""
         self.starts += 1
+        self.is_ready = False
         with self._log.open("ab") as log:
             self._process = process = await asyncio.create_subprocess_exec(
                 *self._prefix,
@@ -138,11 +145,11 @@ class Child:
         self._is_stopping = False
         try:
             async with asyncio.timeout(self.start_s):
-                is_ready = await self._wait_until_ready(process)
+                self.is_ready = await self._wait_until_ready(process)
         except TimeoutError:
             await self.kill()
             raise ChildError(f"{self.name} was not ready within {self.start_s:.0f} s; {self._log_tail()}") from None
-        if not is_ready:
+        if not self.is_ready:
             code = await process.wait()
             raise ChildError(f"{self.name} ended with exit code {code} before it was ready; {self._log_tail()}")
 
