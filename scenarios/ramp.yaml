@@ -5,6 +5,7 @@ description: Short visits at a rising rate.
 extends: short_visits     # drivers who search, reserve, charge or cancel within seconds
 time:
   duration_s: 45s
+  drain_s: 5s             # the last visits end, and the bookings of later days are cancelled
 network:
   nodes: 1                # servers, called server1, server2, …
   points_per_node: 400

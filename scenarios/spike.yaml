@@ -5,6 +5,7 @@ description: Thirty times the usual load for five seconds. Does the node survive
 extends: short_visits     # drivers who search, reserve, charge or cancel within seconds
 time:
   duration_s: 40s
+  drain_s: 5s             # the last visits end, and the bookings of later days are cancelled
 network:
   nodes: 1
   points_per_node: 400

@@ -5,6 +5,7 @@ description: The load rises in three steps of 15 seconds. At which step do the l
 extends: short_visits     # drivers who search, reserve, charge or cancel within seconds
 time:
   duration_s: 45s
+  drain_s: 5s             # the last visits end, and the bookings of later days are cancelled
 network:
   nodes: 1
   points_per_node: 400

@@ -319,6 +319,10 @@ class Driver:
             facts["own"], self.energy_wh = self.plan.own, facts.get("energy_wh", 0)
             if not self.plan.soc:
                 self.limited_by.add("daily_wh")
+        if self.plan.books_only:
+            facts["books_only"] = True
+            facts.pop("wanted_wh", None)
+            self.limited_by.discard("drain_s")
         if self.limited_by:
             facts["limited_by"] = sorted(self.limited_by)
         if self.full:

@@ -7,7 +7,6 @@ from simpy.events import Event
 
 from sim.fleet.plan import Plan, draw_plan
 from sim.scenario.fleet import PAUSE_S_MIN, VEHICLES_MAX
-from sim.scenario.ramp import periods_at_level
 
 if TYPE_CHECKING:
     from sim.client.fleet_client import FleetClient
@@ -41,11 +40,9 @@ class Users:
         fleet = client.scenario.fleet
         time = client.scenario.time
         rng = client.randomness.stream("user", user)
-        next_s = 0.0
-        for from_s, until_s in periods_at_level(fleet.user_ramp, user + 1):
-            # Users who began at the same moment would stay in step.
-            next_s = max(next_s, from_s + rng.random() * fleet.pause_s.draw(rng))
-            while next_s < min(until_s, time.duration_s):
+        for from_s, until_s in fleet.periods_of_user(user, time.duration_s):
+            next_s = max(environment.now, from_s)
+            while next_s < until_s:
                 yield from client.pause(next_s - environment.now)
                 if client.closing.triggered or (vehicle := next(self._vehicles, None)) is None:
                     return

@@ -8,7 +8,6 @@ from sim.measure.drivers import mean_number
 from sim.measure.recording import Recording
 from sim.measure.usage import usage_step_s
 from sim.scenario.fleet import Fleet
-from sim.scenario.ramp import periods_at_level
 
 
 @dataclass(frozen=True, slots=True)
@@ -18,9 +17,10 @@ class ActiveDrivers:
     step_s: float
     """Length of a step, in the history's time."""
     visiting: list[float]
-    """Drivers between their first request and their outcome, including the drivers who only look."""
+    """Drivers between their first request and their outcome, including the drivers who want no charge. A driver who has
+    booked more than a minute ahead doesn't count while waiting for that time."""
     users: list[float]
-    """Users of a closed model, in a visit or in a pause; empty for other loads."""
+    """Users of a closed model who have begun, in a visit or in a pause; empty for other loads."""
 
 
 def active_drivers(fleet: Fleet, recording: Recording, load_s: float) -> ActiveDrivers:
@@ -31,10 +31,12 @@ def active_drivers(fleet: Fleet, recording: Recording, load_s: float) -> ActiveD
     steps = ceil(load_s * 1000 / step_ms)
     outcomes = recording.vehicle_outcomes
     visits_ms = chain(outcomes.looks_ms, ((vehicle.decided_ms, vehicle.ended_ms) for vehicle in outcomes.times()))
-    periods_s = (period for user in range(fleet.peak_users) for period in periods_at_level(fleet.user_ramp, user + 1))
-    periods_ms = ((round(from_s * 1000), round(min(until_s, load_s) * 1000)) for from_s, until_s in periods_s)
+    visiting = mean_number(visits_ms, recording.begin.civil_start_ms, step_ms, steps)
+    away = mean_number(recording.away_ms, recording.begin.civil_start_ms, step_ms, steps)
+    periods_s = (period for user in range(fleet.peak_users) for period in fleet.periods_of_user(user, load_s))
+    periods_ms = ((round(from_s * 1000), round(until_s * 1000)) for from_s, until_s in periods_s)
     return ActiveDrivers(
         step_s,
-        mean_number(visits_ms, recording.begin.civil_start_ms, step_ms, steps),
+        [round(max(0.0, in_visit - absent), 3) for in_visit, absent in zip(visiting, away, strict=True)],
         mean_number(periods_ms, 0, step_ms, steps) if fleet.peak_users else [],
     )

@@ -11,7 +11,7 @@ from sim.measure.databases import NodeDatabase
 from sim.measure.intervals import Interval, union
 from sim.measure.points import PointUse
 from sim.measure.timeline import Timeline, bucket_width_s
-from sim.measure.vehicle_outcomes import NO_ANSWER_KEY, VehicleOutcomes, VehicleTimes
+from sim.measure.vehicle_outcomes import VehicleOutcomes, VehicleTimes
 from sim.scenario.schema import Network
 from sim.statistics.samples import percentile
 
@@ -197,7 +197,7 @@ def drivers(
         idle=during_load.idle,
         whole_run=activity(wide_s, ceil(duration_s / wide_s)) if outlasts_load else None,
         start_refusals=dict(outcomes.start_refusals.most_common()),
-        unanswered=outcomes.limited_by.get(NO_ANSWER_KEY, Counter()).total(),
+        unanswered=outcomes.unanswered,
     )
 
 

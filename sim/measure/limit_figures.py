@@ -111,7 +111,7 @@ class Measured:
         return (part or 0) / whole if whole else None
 
     def has_requests(self, figure: Figure) -> bool:
-        """Whether a request of the figure's kind was due in the part of the run that the figure covers."""
+        """Whether a request of the figure's kind and class was due in the part of the run that the figure covers."""
         return bool(self._rows_in_span(figure))
 
     def _of_count(self, figure: Figure) -> float | None:
@@ -123,12 +123,16 @@ class Measured:
         if figure.function != RATE and not self.counts_answers:
             value = float(sum(1 for _ in counted_rows(operations, figure.name, self._rows_in_span(figure))))
         else:
-            times = RequestTimes(operations, figure.name, self._rows(figure.kind or self.usual_kind))
+            times = RequestTimes(operations, figure.name, self._rows(figure))
             if figure.function != RATE:
                 value = float(times.count(from_s, until_s))
             else:
                 value = times.rate_of_load(until_s, from_s) if figure.window_s is None else times.rate(from_s, until_s)
-        is_empty = figure.window_s is not None and not value and not self.has_requests(replace(figure, kind=None))
+        is_empty = (
+            figure.window_s is not None
+            and not value
+            and not self.has_requests(replace(figure, kind=None, vehicle_class=None))
+        )
         return None if is_empty else value
 
     def _of_distribution(self, figure: Figure) -> float | None:
@@ -203,17 +207,22 @@ class Measured:
         return nextafter(last_ns / 1e9, inf)
 
     def _rows_in_span(self, figure: Figure) -> Sequence[int]:
-        rows = self._rows(figure.kind or self.usual_kind)
+        rows = self._rows(figure)
         due_ns = self.recording.operations.intended_ns
         from_s, until_s = self._span_s(figure)
         if (from_s, until_s) == (0, inf):
             return rows
         return [row for row in rows if from_s <= due_ns[row] / 1e9 < until_s]
 
-    def _rows(self, kind: str | None) -> Sequence[int]:
+    def _rows(self, figure: Figure) -> Sequence[int]:
+        """Return the requests of a figure's kind and class."""
         operations = self.recording.operations
         rows = range(len(operations)) if self.rows is None else self.rows
-        if kind is not None:
+        if figure.vehicle_class is not None:
+            names = list(operations.classes)
+            numbers = {operations.classes[name] for name in names if is_named(name, figure.vehicle_class, names)}
+            rows = array("I", (row for row in rows if operations.vehicle_class[row] in numbers))
+        if kind := figure.kind or self.usual_kind:
             number = operations.functions.get(kind)
             rows = array("I", (row for row in rows if operations.function[row] == number))
         return array("I", (row for row in rows if operations.done_ns[row] >= 0)) if self.skips_in_flight else rows

@@ -28,6 +28,8 @@ _WINDOW_TAKEN = "window-taken"
 _IN_LINE = "in-line"
 _TRIP = "trip"
 _PENDING = "PENDING"
+_FAR_AHEAD_MS = 60_000
+"""A driver whose booked time is further ahead than this is not active while waiting for that time."""
 _AFTERMATH = range(-3_999_999, -3_000_000)
 """Process numbers of the liveness phase (``SingleUseIdentities``).
 
@@ -79,6 +81,8 @@ class Recording:
     """Rows of the crowds' requests to reserve, by the entry of ``fleet.crowds`` (None: random) and the crowd's number."""
     vehicle_requests: int = 0
     """Number of the load's requests that the fleet's vehicles have sent."""
+    away_ms: list[tuple[int, int]] = field(default_factory=list)
+    """The periods of civil time in which a driver only waited for a booked time that was far ahead."""
 
     @property
     def is_cut_short(self) -> bool:
@@ -89,7 +93,7 @@ class Recording:
     def vehicles(self) -> int:
         """Number of vehicles that the drivers' shares refer to: in a run that was cut short, only those that had arrived.
 
-        Drivers who only looked are left out.
+        Drivers who wanted no charge are left out.
         """
         planned = self.begin.vehicles or len(self.arrived)  # Users plan no visits.
         came = min(len(self.arrived), planned) if self.is_cut_short else self.begin.vehicles
@@ -192,6 +196,8 @@ class Recorder:
         self._pending: dict[str, int] = {}
         """Trips whose drivers haven't read the decision yet, by id, with the row that was answered as pending."""
         self._has_takeovers = False
+        self._booked_ms: dict[int, int] = {}
+        """When each vehicle without an outcome got its booking, in civil time."""
 
     def take(self, line: Json) -> None:
         """Process the next line."""
@@ -208,6 +214,7 @@ class Recorder:
         elif line["f"] == "fate":
             recording.vehicle_outcomes.add(line.get("class", ""), line["value"], line.get("civil_ms"))
             recording.point_waits.take(line, recording.civil_ms(line["time_ns"]))
+            self._take_absence(line)
         elif line["f"] == "restart":
             self._take_restart(line["node"], line["value"])
         elif line["f"] == "copy":
@@ -224,6 +231,12 @@ class Recorder:
             recording.end = facts_from(RunEnd, line["value"])
             if recording.begin.users:
                 recording.begin = replace(recording.begin, vehicles=recording.end.departed + recording.end.unfinished)
+
+    def _take_absence(self, fate: Json) -> None:
+        booked_ms = self._booked_ms.pop(fate.get("vehicle", -1), None)
+        wished_ms = fate["value"].get("wished_ms") or 0
+        if booked_ms is not None and wished_ms - booked_ms > _FAR_AHEAD_MS:
+            self.recording.away_ms.append((booked_ms, min(wished_ms, fate["civil_ms"])))
 
     def _take_restart(self, node_id: str, restart: Json) -> None:
         recording = self.recording
@@ -264,6 +277,8 @@ class Recorder:
             self.recording.faults.symptoms.take(invoked["time_ns"] / 1e9, line, is_decided=outcome not in _UNDECIDED)
         if f in ("reserve", "start") and outcome not in _UNDECIDED:
             self.recording.point_waits.take(line, self.recording.civil_ms(line["time_ns"]))
+        if f in ("reserve", _TRIP) and outcome is Outcome.ACCEPTED and invoked.get("vehicle", -1) >= 0:
+            self._booked_ms[invoked["vehicle"]] = self.recording.civil_ms(line["time_ns"])
         if self._has_takeovers:
             self._take_trip_wait(sent, invoked.get("value") or {}, line)
         if f == _TRIP:

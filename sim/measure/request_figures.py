@@ -1,9 +1,9 @@
-"""The figures of a load report: counts, rates and latencies of all requests, by kind and by node."""
+"""The figures of a load report: counts, rates and latencies of all requests, by kind, by node and by class."""
 
 from array import array
 from collections import Counter, defaultdict
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 from sim.measure.columns import Operations, Outcome, Tally
 from sim.measure.latency import ALL
@@ -43,6 +43,8 @@ class Requests:
     """Percentiles of the requests of all kinds that were due during the load."""
     per_vehicle: float | None
     """Mean number of requests that a vehicle sent, or None if no vehicle came."""
+    by_class: dict[str, RequestFigures] = field(default_factory=dict)
+    """The figures by the class of the senders. The drivers of crowds are the class ``crowd``."""
 
 
 def request_figures(recording: Recording, load_s: float, shortest_fault_s: float) -> Requests:
@@ -66,6 +68,9 @@ def request_figures(recording: Recording, load_s: float, shortest_fault_s: float
         span_s=span_s,
         latency_over_time=latency_by_period(operations, ALL, during_load, step_s),
         per_vehicle=recording.vehicle_requests / len(recording.arrived) if recording.arrived else None,
+        by_class=grouped(
+            operations.vehicle_class, {name: number for name, number in operations.classes.items() if name}
+        ),
     )
 
 

@@ -22,7 +22,7 @@ In order, the driver: charged; found no point; cancelled; didn't come; was refus
 run ended; got no clear response; was refused by the points' terms; found no price acceptable.
 """
 LOOKED = "looked"
-"""The outcome of a driver who wanted no charge. Such a driver counts in no figure of drivers."""
+"""The outcome of a driver who only searched."""
 GOT_ONE = (SERVED, "canceled", NO_SHOW)
 NO_ANSWER_KEY = "client"
 """Key in ``limited_by`` of a driver who gave up after a last request that no node decided."""
@@ -47,6 +47,14 @@ _RULES = frozenset(
 """Keys that keep a vehicle from charging although chargers may be free."""
 _ATTEMPTS_MAX = 50
 """Highest number of attempts that is counted separately. Higher numbers are counted as this number."""
+
+
+def wanted_charge(outcome: Mapping[str, Any]) -> bool:
+    """Whether the driver of a history's outcome came to charge, and not only to look, or to reserve and cancel.
+
+    Only such drivers count in the figures of drivers.
+    """
+    return outcome["fate"] != LOOKED and "books_only" not in outcome
 
 
 @dataclass(frozen=True, slots=True)
@@ -218,28 +226,32 @@ class VehicleOutcomes:
         self._too_expensive = array("b")
         self.limited_by: defaultdict[str, Counter[str]] = defaultdict(Counter)
         """Number of vehicles whose visit a scenario key limited, by key and then by class."""
+        self.unanswered = 0
+        """Number of drivers who wanted to charge, and gave up after a request that no node decided."""
         self.start_refusals: Counter[str] = Counter()
         """Number of vehicles with a reservation that could not plug in, by error."""
         self.full_ms: dict[tuple[str, int], int] = {}
         """Time at which a vehicle that stayed plugged in was done charging, by the session's point and start."""
         self.looks_ms: list[tuple[int, int]] = []
-        """When each visit of a driver who only looked began and ended, in civil time."""
+        """When each visit of a driver who wanted no charge began and ended, in civil time."""
 
     def add(self, class_name: str, value: Mapping[str, Any], ended_ms: int | None = None) -> None:
         """Add one vehicle; ``ended_ms`` is the scenario's time at its end."""
-        if value["fate"] == LOOKED:
+        keys = value.get("limited_by", ())
+        for key in keys:
+            self.limited_by[key][class_name] += 1
+        if not wanted_charge(value):
             self.looks_ms.append((value["decided_ms"], ended_ms or value["decided_ms"]))
             return
         sums = self._classes[class_name]
         sums.fates[str(value["fate"])] += 1
         is_served = value["fate"] == SERVED
-        keys = value.get("limited_by", ())
         satisfied = is_served and is_satisfied(value["energy_wh"], value.get("wanted_wh", 0))
         sums.satisfied += satisfied
         if value["fate"] == "refused_at_start":
             self.start_refusals[value.get("error") or ""] += 1
-        for key in keys:
-            self.limited_by[key][class_name] += 1
+        if NO_ANSWER_KEY in keys:
+            self.unanswered += 1
         for point, started_ms, full_ms in value.get("full", ()):
             self.full_ms[point, started_ms] = full_ms
         if "decided_ms" in value:

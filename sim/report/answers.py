@@ -61,6 +61,8 @@ MISSED = "MISSED"
 """Verdict of a limit that doesn't hold but isn't strict, and so doesn't fail the run."""
 _DAYS_MAX = 14
 _FULL_MIN_S = 60
+_FEW = 0.02
+"""Share of the drivers who may find no charger by chance, because two of them chose the same point."""
 
 
 def is_about_servers(report: Report) -> bool:
@@ -88,9 +90,24 @@ def start_refusal_words(report: Report) -> str:
     return f"Of the drivers who could not plug in, {listed(causes)}." if causes else ""
 
 
+def _has_waits(report: Report) -> bool:
+    waiting = report.drivers.waiting
+    return waiting is not None and wait_words(waiting.p95_s) != wait_words(0)
+
+
+def tells_of_drivers(report: Report) -> bool:
+    """Whether a load report has something to tell about drivers: a driver lacked energy or waited, or chargers failed."""
+    satisfied = 0 if report.service is None else report.service.satisfied
+    return satisfied != report.drivers.vehicles or _has_waits(report) or bool(outage_words(report))
+
+
 def shortage(report: Report) -> list[str]:
-    """Return when and where chargers were short, in sentences."""
-    slot = report.drivers.shortest
+    """Return when and where chargers were short, in sentences. A load report tells only of a shortage that matters."""
+    found = report.drivers
+    unserved = sum(number for outcome, number in found.outcomes.items() if outcome not in GOT_ONE)
+    if is_about_servers(report) and unserved <= _FEW * found.vehicles and not _has_waits(report):
+        return []
+    slot = found.shortest
     return [
         words for words in (_nobody_waited(report) if slot is None else _when(report, slot), _where(report)) if words
     ]
@@ -125,7 +142,12 @@ def _nobody_waited(report: Report) -> str:
 
 
 def _when(report: Report, slot: Slot) -> str:
-    period = _period(report, slot.from_ms, slot.until_ms)
+    """Return when chargers were scarcest or waits longest; empty if the run is too short to have several periods."""
+    start_ms = round(report.run.civil_start.timestamp() * 1000)
+    end_ms = start_ms + round(report.load_s * report.run.scale * 1000)
+    if slot.from_ms <= start_ms and slot.until_ms >= end_ms:
+        return ""
+    period = _period(report, slot.from_ms, slot.until_ms if report.run.has_times_of_day else min(slot.until_ms, end_ms))
     if slot.unserved:
         return f"Chargers were scarcest {period}, when {slot.served:,} of {count(slot.vehicles, 'arriving driver')} got one."
     all_did = "All drivers who wanted to charge did. " if report.drivers.outcomes.keys() <= set(GOT_ONE) else ""

@@ -15,7 +15,7 @@ from sim.measure.exchanges import BUSY
 from sim.measure.faults import Fault
 from sim.measure.race_count import Races
 from sim.measure.recording import Recording
-from sim.measure.run_metadata import FAIL, NO_DATA, VIRTUAL
+from sim.measure.run_metadata import FAIL, NO_DATA, PASS, VIRTUAL
 from sim.report.model import Report
 from sim.report.verdict import NOT_TESTED, PROMISES, Challenge, Promise
 from sim.report.wording import listed
@@ -46,6 +46,7 @@ _WITHOUT = {
     "released no-show": "no unused reservation ran out",
     "session": "no vehicle charged",
     "surge": "no node was overloaded",
+    "rejection": "no node turned a request away as too many",
     "lost connection": "no station lost its connection",
     "limited site": "no site had to limit its power",
     "lie": "no partner lied",
@@ -53,6 +54,8 @@ _WITHOUT = {
     "party fault": "no outside party failed",
 }
 """Why a promise was not tested, by the kind of event that the run lacked."""
+_CALM_ERROR_SHARE = 0.01
+_CALM_P99_MS = 1_000
 
 
 def with_challenges(
@@ -114,7 +117,7 @@ def _challenges(
         "P7": _disturbances(report) if has_peers else Challenge("second node", 0, "network.nodes"),
         "P8": _absent_drivers(report, databases, scenario),
         "P9": Challenge("session", sessions, "fleet.vehicles"),
-        "P10": Challenge("surge", _overloads(operations, scenario.network.strategy), "virtual.limits.requests_max=1"),
+        "P10": _surges(report, _overloads(operations, scenario.network.strategy)),
         "P11": Challenge("lost connection", lost_connections, "faults"),
         "P12": Challenge("inspected message", report.promises["P12"].checked, "fleet.vehicles"),
         "P13": Challenge("limited site", tight_sites, "network.power"),
@@ -156,8 +159,12 @@ def _absent_drivers(report: Report, databases: Sequence[NodeDatabase], scenario:
     released = sum(window.is_no_show for database in databases for window in database.windows)
     if not released and report.drivers.outcomes.get("no_show"):
         return Challenge("released no-show", 0, "time.duration_s")
-    built_in = (number for number, kind in enumerate(scenario.fleet.classes) if kind.behaviour is None)
-    key = next((f"fleet.classes.{number}.no_show_share" for number in built_in), "fleet.classes.0.behaviour")
+    may_stay_away = (
+        number
+        for number, kind in enumerate(scenario.fleet.classes)
+        if not (kind.behaviour or kind.looks_only) and max(kind.cancel_share, kind.walk_up_share) < 1
+    )
+    key = next((f"fleet.classes.{number}.no_show_share" for number in may_stay_away), "fleet.classes")
     return Challenge("absent driver", released, key if scenario.has_vehicles else "fleet.vehicles")
 
 
@@ -179,6 +186,16 @@ def _lies(lies: int, roaming_charges: int) -> Challenge:
     if lies or roaming_charges:
         return Challenge("lie", lies, "network.companies.0.lies")
     return Challenge("roaming charge", 0, "network.companies")
+
+
+def _surges(report: Report, rejected: int) -> Challenge:
+    """Return the challenge of P10. A run that shows strain without a rejection must not be told to raise its load."""
+    total = None if report.requests is None else report.requests.total
+    has_errors = total is not None and total.outcomes.errors > _CALM_ERROR_SHARE * total.outcomes.offered
+    is_slow = total is not None and (total.p99_ms or 0) > _CALM_P99_MS
+    is_strained = has_errors or is_slow or report.verdict != PASS
+    event = "rejection" if is_strained and not rejected else "surge"
+    return Challenge(event, rejected, "virtual.limits.requests_max=1")
 
 
 def _overloads(operations: Operations, strategy: str) -> int:
@@ -205,6 +222,8 @@ def challenge_words(promise: Promise, mode: str) -> str:
     reason = why_untested(promise)
     if challenge.event == "surge":
         return f"{reason}: raise the load"
+    if challenge.event == "rejection":
+        return reason
     if mode != VIRTUAL and is_ignored(challenge.key, mode):
         return f"{reason}: set {challenge.key} in a virtual run"
     if not challenge.is_key_set:

@@ -35,6 +35,7 @@ def write_ci_results(report: Report, run_dir: Path) -> None:
         load_summary.limit_table(report),
         *(f"Warning: {text}" for text in report.warnings),
         load_summary.kind_table(report),
+        load_summary.class_table(report),
         load_summary.error_table(report),
         load_summary.node_table(report),
         load_summary.fault_table(report),

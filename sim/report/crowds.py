@@ -101,7 +101,7 @@ def _about_diluted_limits(files: RunFiles) -> Iterator[Note]:
     of_all = Measured(files.recording, load_s=load_s)
     of_reserving = Measured(files.recording, load_s=load_s, usual_kind="reserve")
     for limit in scenario.slo:
-        if (judge_limit(limit, of_all).verdict, judge_limit(limit, of_reserving).verdict) == (PASS, FAIL):
+        if (judge_limit(limit, of_all).verdict, judge_limit(limit, of_reserving).result) == (PASS, FAIL):
             text = (
                 f"{limit.limit} holds only because the winners' cancellations count as requests too. To judge the "
                 "crowds' requests to reserve, name their kind, as in p95(reserve) or reserve.error_rate."

@@ -240,7 +240,7 @@ def _about_batteries(scenario: Scenario) -> Iterator[Note]:
     if scenario.fleet.replay is not None:
         return
     usual = VehicleClass().battery
-    classes = [kind for kind in scenario.fleet.classes if kind.behaviour is None]
+    classes = [kind for kind in scenario.fleet.classes if kind.may_charge and kind.behaviour is None]
     defaults = {}
     on_duty = {kind.name for kind in classes for site in scenario.network.sites if site.duties and site.owns(kind.name)}
     for name, words in (
@@ -258,7 +258,7 @@ def _about_batteries(scenario: Scenario) -> Iterator[Note]:
         named = " and ".join(f"{key} ({default})" for key, default in defaults.items())
         text = f"The wanted energy follows from the default of {named} in fleet.classes."
         yield Note.assumption(f"fleet.classes[].{next(iter(defaults))}", text)
-    if any(kind.battery.taper_from is None for kind in scenario.fleet.classes):
+    if any(kind.may_charge and kind.battery.taper_from is None for kind in scenario.fleet.classes):
         text = (
             "Without battery.taper_from in fleet.classes, charging slows down as in typical cars: "
             "from 38 % with DC, from 95 % with AC."
@@ -281,6 +281,8 @@ def _about_chargers(scenario: Scenario) -> Iterator[Note]:
     """
     network = scenario.network
     if scenario.fleet.replay is not None and scenario.fleet.replay.site is None:
+        return
+    if scenario.fleet.replay is None and not any(kind.may_charge for kind in scenario.fleet.classes):
         return
     has_scattered = network.points_per_node is not None and len(network.points_files) < len(network.node_ids)
     kinds = {path: kind for path, kind in network.charger_kinds() if has_scattered or path[0] != "kinds"}

@@ -333,6 +333,7 @@ def _answers(report: Report) -> Mapping[str, object]:
         "reasons": answers.reasons(report),
         "explanation": answers.explanation_words(report),
         "start_refusal_words": answers.start_refusal_words(report),
+        "tells_of_drivers": answers.tells_of_drivers(report),
         "shortage": answers.shortage(report),
         "outage_words": answers.outage_words(report),
         "random_day": random_day(report.run),

@@ -63,7 +63,7 @@ def faults(report: Report) -> str:
 
 def verdicts(report: Report) -> str:
     """Return how many promises were kept and how many limits held."""
-    promises = Counter(promise.shown_verdict for promise in report.promises.values())
+    promises = Counter(promise.shown_verdict for promise in report.promises.values() if promise.applies)
     broken = f", {promises[FAIL]} broken" if promises[FAIL] else ""
     not_tested = f", {promises[NOT_TESTED]} not tested" if promises[NOT_TESTED] else ""
     kept = (

@@ -28,6 +28,7 @@ from sim.report.wording import (
 
 _ROWS_MAX = 12
 """Maximum number of nodes and of faults in a summary. The page's closed sections have the others."""
+_OF_REQUESTS = ("Count", "Rate", "Accepted", "Refused", "Errors", "p50", "p95", "p99", "Max")
 
 
 def verdict_sentences(report: Report) -> list[str]:
@@ -121,16 +122,23 @@ def limit_table(report: Report) -> Table:
 def kind_table(report: Report) -> Table:
     """Return count, rate, outcomes and latency for each kind of request, and for all together."""
     kinds = {} if report.requests is None else {**report.requests.by_kind, "all": report.requests.total}
-    columns = ["Request", "Count", "Rate", "Accepted", "Refused", "Errors", "p50", "p95", "p99", "Max"]
-    return Table("Requests by kind", columns, [_kind_row(name, figures) for name, figures in kinds.items()])
+    rows = [_request_row(request_name(name), figures) for name, figures in kinds.items()]
+    return Table("Requests by kind", ["Request", *_OF_REQUESTS], rows)
 
 
-def _kind_row(name: str, figures: RequestFigures) -> list[str]:
+def class_table(report: Report) -> Table:
+    """Return the figures of ``kind_table`` for each class of senders; no rows if all requests came from one class."""
+    classes = {} if report.requests is None else report.requests.by_class
+    rows = [_request_row(name, figures) for name, figures in classes.items()] if len(classes) > 1 else []
+    return Table("Requests by class", ["Class", *_OF_REQUESTS], rows)
+
+
+def _request_row(name: str, figures: RequestFigures) -> list[str]:
     outcomes = figures.outcomes
     counts = map(whole, (outcomes.accepted, outcomes.refused, outcomes.errors))
     latencies = map(_ms, (figures.p50_ms, figures.p95_ms, figures.p99_ms, figures.max_ms))
     rate = f"{figure(figures.per_s)}/s" if figures.per_s else NOTHING  # such requests all came after the arrivals
-    return [request_name(name), whole(outcomes.offered), rate, *counts, *latencies]
+    return [name, whole(outcomes.offered), rate, *counts, *latencies]
 
 
 def error_table(report: Report) -> Table:

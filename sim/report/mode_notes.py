@@ -45,6 +45,8 @@ def _about_ignored_keys(files: RunFiles) -> Iterator[Note]:
     keys = ignored_in_run(files)
     if begin.mode == "model":  # the verdict names the others
         keys = [key for key in ignored_keys(files.scenario, begin.mode) if is_of_clocks(key)]
+    if files.scenario.time.scale == 1:  # every mode without a wall clock plays this scale
+        keys = [key for key in keys if key != "time.scale"]
     for is_warning in (True, False):
         if named := [key for key in keys if is_of_clocks(key) != is_warning]:
             yield Note(key=named[0], text=f"{ignored_words(named, begin.mode)}.", is_warning=is_warning)

@@ -102,6 +102,7 @@ REQUESTS: Columns = {
     "error": "text",
     "http_status": "integer",
     "latency_ms": "number",
+    **dict.fromkeys(("intended_s", "late_ms", "queue_ms", "decide_ms", "write_ms", "forward_ms"), "number"),
 }
 ROW_TABLES: Mapping[str, Columns] = {
     "vehicles": VEHICLES,
@@ -359,6 +360,7 @@ def _requests(folder: RunFolder) -> Iterator[Row]:
 def _request(invoked: Json, ended: Json) -> Row:
     vehicle = invoked.get("vehicle", -1)
     taken_ns = ended["time_ns"] - invoked["intended_ns"] if "time_ns" in ended else None
+    parts_ms = [part_us / 1000 for part_us in ended["way_us"]] if "way_us" in ended else [None] * 4
     return (
         invoked["civil_ms"],
         invoked["f"],
@@ -370,4 +372,7 @@ def _request(invoked: Json, ended: Json) -> Row:
         ended.get("error"),
         ended.get("status"),
         None if taken_ns is None else round(taken_ns / 1e6, 3),
+        round(invoked["intended_ns"] / 1e9, 6),
+        round(max(0, invoked["time_ns"] - invoked["intended_ns"]) / 1e6, 3),
+        *parts_ms,
     )

@@ -1,5 +1,6 @@
 """The section ``fleet`` of a scenario: the vehicles and their arrivals."""
 
+from collections.abc import Iterator
 from statistics import fmean
 from typing import Annotated
 
@@ -8,7 +9,7 @@ from pydantic import Field, model_validator
 from sim.scenario.crowds import Crowd
 from sim.scenario.distribution import Distribution, DurationS
 from sim.scenario.quantities import PerHour, ScenarioModel, Seconds
-from sim.scenario.ramp import RATE_PER_S_MAX, USERS_MAX, RampPoint, vehicles_of_ramp
+from sim.scenario.ramp import RATE_PER_S_MAX, USERS_MAX, RampPoint, periods_at_level, vehicles_of_ramp
 from sim.scenario.replay import Replay
 from sim.scenario.vehicle_class import VehicleClass
 from sim.scenario.week import ByTime
@@ -16,6 +17,8 @@ from sim.scenario.week import ByTime
 VEHICLES_MAX = 10_000_000
 PAUSE_S_MIN = 0.001
 """Shortest pause of a user. Without a pause, time would stand still for visits that take none."""
+_GOLDEN_RATIO = 1.618_034
+"""The fractional parts of this number's multiples lie evenly between 0 and 1, for any range of users."""
 LOAD_KEYS = ("ramp", "users", "rate_per_s", "rate_per_h", "vehicles")
 """The keys of ``fleet`` that set how many vehicles are generated. The first that is given applies."""
 
@@ -119,6 +122,19 @@ class Fleet(ScenarioModel):
     def peak_users(self) -> int:
         """The highest number of users; 0 if vehicles arrive regardless of each other."""
         return max((point.users or 0 for point in self.user_ramp), default=0)
+
+    def periods_of_user(self, user: int, load_s: float) -> Iterator[tuple[float, float]]:
+        """Yield the start and the end of each period in which a user, counted from 0, begins visits.
+
+        The users that a jump adds are spread evenly over at most a second, so that they don't stay in step.
+        """
+        ramp = self.user_ramp
+        jumps_s = {0.0, *(point.at_s for point in ramp)}
+        for from_s, until_s in periods_at_level(ramp, user + 1):
+            end_s = min(until_s, load_s)
+            if from_s < end_s:
+                spread_s = min(1.0, self.pause_s.middle, end_s - from_s) if from_s in jumps_s else 0.0
+                yield from_s + spread_s * (user * _GOLDEN_RATIO % 1), end_s
 
     @property
     def has_drawn_size(self) -> bool:

@@ -6,10 +6,14 @@ from difflib import get_close_matches
 from functools import lru_cache
 
 from nodes.documents import Problem
+from sim.scenario.key_units import factor_between, stem_and_unit
 from sim.scenario.keys import all_paths
+from sim.scenario.thousands import text_at
 
 _UNKNOWN_KEY = re.compile(r"(unknown key '([\w-]+)'); (?:known keys: .*|did you mean '(\w+)'\?)")
 _UNIT_SUFFIX = re.compile(r"_(us|ms|s|min|h|w|wh|m)$")
+_NUMBER = re.compile(r"""(?:["'\w-]+\s*:\s*)?(\d+(?:\.\d+)?)\s*(?:[,}#]|$)""")
+"""A plain number, after its key unless the number comes from ``--set``."""
 _TYPO_SIMILARITY = 0.78
 """Least similarity of a misspelt key and the real key. ``duration`` and ``description`` have 0.63."""
 
@@ -87,6 +91,8 @@ def with_hint(problem: Problem) -> Problem:
     section = path.rpartition(".")[0]
     if advice := _advice_for(key, section):
         return replace(problem, message=f"{complaint}; {advice}")
+    if conversion := _conversion(problem, key, section, similar_key):
+        return replace(problem, message=f"{complaint}; {conversion}")
     if is_key_of_other_faults or is_misspelt:
         return problem
     same_name = _paths_with_name(key, section)
@@ -97,6 +103,23 @@ def with_hint(problem: Problem) -> Problem:
         known = ", ".join(path for path in all_paths() if "." not in path)
         return replace(problem, message=f"{complaint}; known keys: {known}")
     return problem
+
+
+def _conversion(problem: Problem, key: str, section: str, similar_key: str | None) -> str:
+    """Return the line that was probably meant if its key has another unit; otherwise an empty string."""
+    stem = stem_and_unit(key)[0]
+    same_stem = [path for path in all_paths() if stem_and_unit(path.rpartition(".")[2])[0] == stem]
+    similar = [f"{section}.{similar_key}"] if similar_key is not None and section else []
+    candidates = (_in_section(same_stem, section), _paths_for_synonym(stem, section), similar, same_stem)
+    convertible = ({path: factor for path in paths if (factor := factor_between(key, path))} for paths in candidates)
+    factors = next(filter(None, convertible), {})
+    if not factors or 1 in factors.values():
+        return ""
+    number = _NUMBER.match(text_at(problem))
+    lines = " or ".join(
+        f"{path}: {float(number[1] if number else 1) * factor:.10g}" for path, factor in factors.items()
+    )
+    return f"did you mean {lines}?" if number else f"convert the value, because {key}: 1 would be {lines}"
 
 
 def _with_fault_hint(problem: Problem, word: str) -> Problem:

@@ -1,6 +1,7 @@
 """The units of limits: converts numbers such as ``200ms`` to the figure's unit, and finds limits that compare unlike things."""
 
 import re
+from collections import Counter
 from dataclasses import replace
 from math import isclose
 from typing import NamedTuple
@@ -48,8 +49,10 @@ _UNIT_OF_NAME = {name: scalar.unit for name, scalar in OF_RUN.items()} | dict.fr
 _WHOLE_OF = dict.fromkeys((*COUNTS.keys() - {"offered"}, "double_bookings"), "offered")
 _WHOLE_OF |= dict.fromkeys(("ocpp.refused", "ocpp.errors"), "ocpp.calls")
 """The counts that may stand beside a percentage, each with the count of which it is a share then."""
+_EXPONENTS: dict[str, dict[str, int]] = {SHARE: {}, COUNT: {}, _MEAN: {}, _PER_TIME: {"a time": -1}}
+"""The dimensions that are pure numbers, or derived from another dimension."""
 _PERCENTAGE = Number(1, "%")
-_COUNT_NAME = re.compile(rf"\b(?:\w+\.)?(?:errors|{'|'.join(COUNTS)})\b")
+_COUNT_NAME = re.compile(rf"\b(?:\w+\.)*(?:errors|{'|'.join(COUNTS)})\b")
 _RATE_OF = re.compile(r"\brate\s*\(\s*([\w.]+)\s*\)")
 
 
@@ -71,7 +74,7 @@ def with_units_resolved(comparison: Comparison, text: str) -> Comparison:
     left = _as_share(_converted(comparison.left, units, comparison.right), beside=comparison.right)
     right = _as_share(_converted(comparison.right, units, comparison.left), beside=comparison.left)
     resolved = replace(comparison, left=left, right=right)
-    return replace(resolved, mismatch=_mismatch(resolved, text))
+    return replace(resolved, mismatch=_mismatch(resolved, text) or _misfit(resolved))
 
 
 def _converted(value: Value, units: list[str], beside: Value) -> Value:
@@ -125,7 +128,9 @@ def _as_share(value: Value, *, beside: Value) -> Value:
     (whole,) = wholes - {None}
     kinds = {figure.kind for figure in counts}
     kind = kinds.pop() if len(kinds) == 1 else None
-    return Term("/", value, Figure(str(whole), kind, window_s=counts[0].window_s))
+    classes = {figure.vehicle_class for figure in counts}
+    vehicle_class = classes.pop() if len(classes) == 1 else None
+    return Term("/", value, Figure(str(whole), kind, vehicle_class=vehicle_class, window_s=counts[0].window_s))
 
 
 def _dimension(value: Value) -> str | None:
@@ -172,6 +177,47 @@ def _mismatch(comparison: Comparison, text: str) -> str | None:
     else:
         return None
     return reason if meant is None else f"{reason}; you probably meant '{meant}'"
+
+
+def _misfit(comparison: Comparison) -> str | None:
+    """Return why the units in a limit's sums, products and quotients don't fit, as in ``30 MB/min``; or None."""
+    whole = Term("-", comparison.left, comparison.right)
+    try:
+        _exponents(whole)
+    except ValueError:
+        if _has_unit(whole):
+            first = comparison.figures[0]
+            return f"the units of its numbers don't fit: {first.name} is {_dimension(first)}"
+    return None
+
+
+def _has_unit(value: Value) -> bool:
+    if isinstance(value, Term):
+        return _has_unit(value.left) or _has_unit(value.right)
+    return isinstance(value, Number) and bool(value.unit)
+
+
+def _exponents(value: Value) -> Counter[str] | None:
+    """Return the exponent of each dimension in a value, or None if the value fits any unit.
+
+    A plain number fits any unit, and so does a figure or a rate that such a number converts, as in ``goodput / 60``.
+    Raises ``ValueError`` for a sum of unlike things.
+    """
+    if not isinstance(value, Term):
+        dimension = _dimension(value)
+        return None if dimension is None else Counter(_EXPONENTS.get(dimension, {dimension: 1}))
+    left = _exponents(value.left)
+    right = _exponents(value.right)
+    if value.operator in "+-":
+        if None not in (left, right) and left != right:
+            raise ValueError("a sum of unlike things")
+        return right if left is None else left
+    is_convertible = figures_in(value) or _PER_TIME in (_dimension(value.left), _dimension(value.right))
+    if (left is None and right is None) or (is_convertible and None in (left, right)):
+        return None
+    result = Counter(left)
+    (result.update if value.operator == "*" else result.subtract)(right)
+    return result
 
 
 def count_warning(comparison: Comparison, text: str) -> str | None:

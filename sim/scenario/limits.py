@@ -6,12 +6,12 @@ Examples: ``p99(reserve) < 50ms``, ``goodput >= 90 %``. The grammar::
     sum      = product {("+" | "-") product}
     product  = factor {("*" | "/") factor}
     factor   = number [unit] | figure | function "(" figure ")" | "(" sum ")"
-    figure   = [kind "."] [outcome "."] name | ["site." site "."] ["class." class "."] name
+    figure   = ["site." site "."] ["class." class "."] [kind "."] [outcome "."] name
     function = "p0" | … | "p99_5" | … | "p100" | "mean" | "min" | "max" | "rate"
 
 ``NAME_FUNCTION`` is short for ``FUNCTION(NAME)``: ``staleness_ms_p99``. ``p99.9`` may be written for ``p99_9``.
-A function without a distribution is about ``latency_ms``: ``p95``, ``p99(reserve)``. ``errors`` is short for ``unavailable + unknown``,
-and ``error_rate`` for their share of ``offered``. ``sim.measure.limits`` evaluates limits.
+A function without a distribution is about ``latency_ms``: ``p95``, ``p99(reserve)``, ``p99(class.taxi)``.
+``errors`` is short for ``unavailable + unknown``, and ``error_rate`` for their share of ``offered``. ``sim.measure.limits`` evaluates limits.
 """
 
 import re
@@ -61,9 +61,12 @@ _MEANT = dict.fromkeys(("availability", "available", "uptime"), "goodput")
 """Figures for common names whose nearest spelling would mislead, as ``unavailable`` does."""
 _MEANT |= dict.fromkeys(("rate", "http_req_failed", "fail_ratio"), "error_rate")
 _ERROR_FIGURES = ("errors", "error_rate")
-_EXAMPLES = "limits look like p95 < 200ms, error_rate < 1 % or served_share >= 90 %"
+_BY_GROUP = {"site": (*OF_GROUPS, *OF_POWER, *OF_ECONOMICS), "class": (*OF_GROUPS, *COUNTS, *sorted(OF_REQUESTS))}
+"""The figures that a limit can restrict to a site, and to a class."""
+_EXAMPLES = "limits look like p95 < 200ms, error_rate < 1 %, p99(class.NAME.reserve) < 1s or served_share >= 90 %"
 _GROUP = r"(?:(?:site|class)\.[\w -]+\.)*"
-_NUMBER = re.compile(rf"(\d+(?:\.\d+)?(?:[eE][+-]?\d+)?)(?:\s*(%|(?:{'|'.join(UNITS)})(?![\w.(])))?")
+_UNIT = "|".join(UNITS).replace("/", "/ *")
+_NUMBER = re.compile(rf"(\d+(?:\.\d+)?(?:[eE][+-]?\d+)?)(?:\s*(%|(?:{_UNIT})(?![\w.(])))?")
 _WHOLE_DURATION = rf"{DURATION}(?![\w.(]| +\d)"
 _TOKEN = re.compile(
     rf"\s*(?:{_WHOLE_DURATION}|{_NUMBER.pattern}|{_GROUP}[a-z][a-z0-9_]*(?:\.[A-Za-z0-9_]+)*|<=|>=|==|[<>()+*/-])"
@@ -164,7 +167,8 @@ class _Parser:
             return self._in_brackets(self._sum)
         if number := _NUMBER.fullmatch(word):
             self._take()
-            return Number(float(number[1]) / (100 if number[2] == "%" else 1), number[2] or "", word)
+            unit = (number[2] or "").replace(" ", "")
+            return Number(float(number[1]) / (100 if unit == "%" else 1), unit, word)
         if (seconds := seconds_of(word)) is not None:
             self._take()
             return Number(float(seconds), "s", word)
@@ -198,18 +202,20 @@ class _Parser:
             return Figure("latency_ms", function=function, window_s=self._window_s)
         return self._in_brackets(lambda: self._parse_name(function))
 
-    def _parse_errors(self, kind: str | None, name: str, function: str | None) -> Term:
+    def _parse_errors(self, kind: str | None, name: str, function: str | None, vehicle_class: str | None) -> Term:
         """Parse ``errors`` or ``error_rate`` into the counts that they stand for."""
         if function is not None and (function, name) != (RATE, "errors"):
             raise self._wrong(f"{name} is a single value: it has no {function}")
         self._take()
-        offered = Figure("offered", kind, None, function, window_s=self._window_s)
+        offered = Figure("offered", kind, None, function, vehicle_class=vehicle_class, window_s=self._window_s)
         errors = Term("+", replace(offered, name="unavailable"), replace(offered, name="unknown"))
         return errors if name == "errors" else Term("/", errors, offered, is_error_rate=True)
 
     def _parse_name(self, function: str | None) -> Figure | Term:
         words = self._next.split(".")
-        if function not in (None, RATE) and words[-1] in (*KINDS, *OUTCOMES, "latency"):
+        if function not in (None, RATE) and len(words) == 2 and words[0] == "class":
+            words.append("latency_ms")
+        elif function not in (None, RATE) and words[-1] in (*KINDS, *OUTCOMES, "latency"):
             is_count = words in ([outcome] for outcome in OUTCOMES)
             words = words if is_count else [*(word for word in words if word != "latency"), "latency_ms"]
         if words[0] == "ocpp":
@@ -221,12 +227,12 @@ class _Parser:
         kind = words.pop(0) if len(words) > 1 and words[0] in KINDS else None
         outcome = words.pop(0) if len(words) > 1 and words[0] in OUTCOMES else None
         name = ".".join(words)
-        if name in _ERROR_FIGURES and not groups and outcome is None:
-            return self._parse_errors(kind, name, function)
+        if name in _ERROR_FIGURES and "site" not in groups and outcome is None:
+            return self._parse_errors(kind, name, function, groups.get("class"))
         if function is None:
             name, function = _short_form(name)
         self._check(name, kind, outcome, function)
-        for group, known in (("site", (*OF_GROUPS, *OF_POWER, *OF_ECONOMICS)), ("class", OF_GROUPS)):
+        for group, known in _BY_GROUP.items():
             if group in groups and name not in known:
                 raise self._wrong(f"{name} doesn't exist by {group}; there are {', '.join(known)}")
         self._take()

@@ -24,7 +24,7 @@ from sim.scenario.race import RaceSettings
 from sim.scenario.ramp import steps_of_ramp
 from sim.scenario.random_faults import AimedRate, RandomFaults
 from sim.scenario.replay import ColumnName, ColumnNames, Replay, ReplayColumns
-from sim.scenario.site_limits import OF_POWER, name_among
+from sim.scenario.site_limits import OF_GROUPS, OF_POWER, name_among
 from sim.scenario.sites import Site, TariffRef
 from sim.scenario.sweep import Sweep
 from sim.scenario.time import Moment, Time
@@ -459,6 +459,8 @@ def check_figure(figure: Figure, network: Network, fleet: Fleet, duration_s: flo
     if figure.vehicle_class is None:
         return
     classes = ["replayed"] if fleet.replay is not None else [vehicle_class.name for vehicle_class in fleet.classes]
+    if fleet.crowds and figure.name not in OF_GROUPS:
+        classes.append("crowd")
     class_name = name_among(figure.vehicle_class, classes, "class")
     site = next((site for site in network.sites if site.name == name), None)
     may_go_anywhere = (

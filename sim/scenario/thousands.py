@@ -1,4 +1,4 @@
-"""Whole numbers written with a point between the thousands, such as ``2.000``, which YAML reads as 2."""
+"""Numbers written with a point between the thousands, such as ``2.000``, which YAML reads as 2."""
 
 import re
 from collections.abc import Iterator
@@ -9,10 +9,15 @@ from nodes.documents import Path as DataPath
 from nodes.documents import Plain, Problem
 
 GROUPED = re.compile(r"[1-9]\d{0,2}\.\d{3}\b")
+_QUANTITY = re.compile(r"_(ms|s|h|hour|day|w|wh|m)$")
+READ_AS_SMALL = "is read as a number below 1000"
 
 
 def fractions_read_as_whole(data: Plain, model: object, path: DataPath = ()) -> Iterator[DataPath]:
-    """Yield the paths at which ``data`` has a number with a point, and the validated ``model`` a whole number."""
+    """Yield the paths at which ``data`` has a number with a point, although its value may be meant in thousands.
+
+    The validated ``model`` has a whole number there, or the key is a quantity whose third decimal would be a needless zero.
+    """
     if isinstance(data, dict):
         for key, value in data.items():
             yield from fractions_read_as_whole(value, getattr(model, key, None), (*path, key))
@@ -21,13 +26,15 @@ def fractions_read_as_whole(data: Plain, model: object, path: DataPath = ()) -> 
             yield from fractions_read_as_whole(value, item, (*path, index))
     elif isinstance(data, float):
         number = getattr(model, "count", model)  # ``chargers: 4`` is short for ``chargers: {count: 4}``
-        if isinstance(number, int):
+        is_round_quantity = _QUANTITY.search(str(path[-1])) and round(data, 2) == data
+        if isinstance(number, int) or is_round_quantity:
             yield path
 
 
 def with_thousands_hint(problem: Problem) -> Problem:
-    """Add the line that was probably meant to a problem about a whole number that is written like ``1.200``."""
-    written = GROUPED.match(_text_at(problem)) if "whole number" in problem.message else None
+    """Add the line that was probably meant to a problem about a number that is written like ``1.200``."""
+    may_be_thousands = "whole number" in problem.message or problem.message == READ_AS_SMALL
+    written = GROUPED.match(text_at(problem)) if may_be_thousands else None
     if written is None:
         return problem
     meant = f"{problem.path.rpartition('.')[2]}: {written[0].replace('.', '')}"
@@ -36,7 +43,7 @@ def with_thousands_hint(problem: Problem) -> Problem:
     )
 
 
-def _text_at(problem: Problem) -> str:
+def text_at(problem: Problem) -> str:
     """Return the text from a problem's position on, because parsed data doesn't tell ``2.000`` from ``2.0``."""
     file = Path(problem.file)
     if problem.file.startswith("--set "):

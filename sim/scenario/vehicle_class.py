@@ -121,7 +121,8 @@ class VehicleClass(ScenarioModel):
     no_show_share: Share = 0.05
     """Share of drivers who reserve and don't come."""
     cancel_share: Share = 0.05
-    """Share of reservations that are cancelled before they start."""
+    """Share of reservations that are cancelled before they start. With 1, the drivers who reserve want no charge, and are
+    left out of the figures of drivers."""
     move_share: Share = 0.0
     """Share of drivers who move or extend their reservation before arriving, by up to the reservation's length.
 
@@ -168,6 +169,11 @@ class VehicleClass(ScenarioModel):
     """
     trip_give_back_share: Share = 0.1
     """Share of trips of which a single stop is cancelled. ``cancel_share`` applies to whole trips."""
+
+    @property
+    def may_charge(self) -> bool:
+        """Whether any driver of the class comes to charge, and not only to look, or to reserve and cancel."""
+        return not self.looks_only and (self.cancel_share < 1 or self.walk_up_share > 0 or self.behaviour is not None)
 
     @property
     def usual_stay_s(self) -> float:

@@ -1,11 +1,14 @@
 """The CPU and memory of nodes over time: their limits, charts and tables."""
 
-from pathlib import Path
-
 import pytest
 
+from sim.measure.limit_figures import Measured
+from sim.measure.limits import judge_limit
+from sim.measure.recording import Recording
+from sim.measure.run_metadata import RunBegin, facts_from
 from sim.measure.usage import NodeUsage, Usage
-from tests.sim.report.load_tests import cases_of, plain, play
+from sim.scenario.limits import Limit
+from tests.sim.report.load_tests import cases_of, history, plain, play
 
 LEAK = """\
 import sys
@@ -30,6 +33,36 @@ if "nodes" in sys.orig_argv:
 def test_memory_grows_within_one_process_in_the_second_half(memory_mb, last_start, growth_mb):
     nodes = {"a": NodeUsage([], memory_mb, last_start), "b": NodeUsage([], [50, 50, 51])}
     assert Usage(1, nodes).highest("memory_growth_mb") == growth_mb
+
+
+def test_a_figure_that_a_node_lacks_is_not_tested_unless_another_node_breaks_the_limit(tmp_path):
+    play(tmp_path / "run", 1)
+    recording = Recording(facts_from(RunBegin, history(tmp_path / "run")[0]["value"] | {"mode": "local"}))
+    steady = NodeUsage([], [50, 50, 51])
+    leaking = NodeUsage([], [50, 60, 90])
+    restarted = NodeUsage([], [50, 50, 50], last_start=2)
+
+    def judged(**nodes):
+        measured = Measured(recording, usage=Usage(1, nodes) if nodes else None)
+        verdict = judge_limit(Limit(limit="memory_growth_mb < 20"), measured)
+        return verdict.result, verdict.fails_the_run, "restarted" in (verdict.note or "")
+
+    assert judged(a=steady) == ("PASS", False, False)
+    assert judged(a=steady, b=restarted) == ("not tested", False, True)
+    assert judged(a=steady, b=NodeUsage()) == judged() == ("not tested", False, False)
+    assert judged(a=leaking, b=restarted) == ("FAIL", True, False)
+
+
+@pytest.mark.slow
+def test_a_restarted_node_is_sampled_only_when_it_is_ready(tmp_path):
+    sections = {
+        "fleet": {"rate_per_s": 1, "classes": [{"name": "looker", "looks_only": True}]},
+        "faults": [{"kind": "crash", "node": "server1", "at_s": 1, "for_s": 1}],
+        "generator": {"late_ms_p99_max": 5_000},
+    }
+    _, report = play(tmp_path / "run", 8, "--mode", "local", **sections)
+    sizes_mb = [size for size in report["usage"]["nodes"]["server1"]["memory_mb"] if size]
+    assert min(sizes_mb) > 0.85 * max(sizes_mb)  # a process that is still importing is far smaller
 
 
 def test_a_spike_shows_in_the_peak_cpu_and_memory_is_not_tested_in_virtual_time(tmp_path):
@@ -59,7 +92,6 @@ def test_the_reasons_of_errors_add_up_to_the_errors(tmp_path):
 
 
 @pytest.mark.slow
-@pytest.mark.skipif(not Path("/proc/self").exists(), reason="only Linux tells a process's memory")
 @pytest.mark.parametrize(("planted", "verdict"), [("", "PASS"), (LEAK, "FAIL")], ids=["healthy", "leaking"])
 def test_the_soak_sees_a_leak(tmp_path, monkeypatch, planted, verdict):
     (tmp_path / "sitecustomize.py").write_text(planted)
