@@ -86,6 +86,8 @@ class ListResult:
 
     items: list[Any]
     errors: list[ClientError]
+    missing_nodes: Sequence[str] = ()
+    """The ids of the nodes that the list itself names as missing."""
 
 
 def new_key() -> str:
@@ -356,7 +358,7 @@ class Network:
             cursor = page.get("next_cursor")
             if cursor is None:
                 break
-        return ListResult(found, list(errors.values()))
+        return ListResult(found, list(errors.values()), list(errors))
 
     async def list_everywhere(self, kind: type[T], path: str, order: Callable[[T], Any]) -> ListResult:
         """Return the items that each node has at a path, sorted by the key ``order``."""

@@ -5,7 +5,6 @@ import os
 import select
 import time
 from collections import deque
-from contextlib import suppress
 from threading import Event, Thread
 
 LINES_MAX = 10_000
@@ -13,6 +12,8 @@ LINES_MAX = 10_000
 PATIENCE_S = 1.0
 """Time without progress after which a process that exits takes the reader for dead."""
 _LINES_PER_WRITE = 200
+_BYTES_PER_WRITE = 4_096
+"""A pipe takes a page at a time, so writes of this size show the progress of a slow reader."""
 _PAUSE_S = 0.01
 """Pause after the buffer has been emptied. A thread that woke for each line would slow a busy node."""
 
@@ -58,7 +59,6 @@ class LogBuffer(logging.Handler):
         while self._has_lines.wait():
             self._has_lines.clear()
             while self._lines:
-                self._progress_s = time.monotonic()
                 self._is_writing = True
                 lines = [self._lines.popleft() for _ in range(min(len(self._lines), _LINES_PER_WRITE))]
                 if untold := LogBuffer.dropped - told:
@@ -70,8 +70,12 @@ class LogBuffer(logging.Handler):
             time.sleep(_PAUSE_S)
 
     def _write(self, data: bytes) -> None:
-        with suppress(OSError):  # the reader has gone, or the disk is full
-            while data:
-                select.select([], [self._descriptor], [])  # another process may have made the descriptor non-blocking
-                with suppress(BlockingIOError):
-                    data = data[os.write(self._descriptor, data) :]
+        while data:
+            self._progress_s = time.monotonic()
+            try:
+                data = data[os.write(self._descriptor, data[:_BYTES_PER_WRITE]) :]
+            except BlockingIOError:  # another process has made the descriptor non-blocking
+                select.select([], [self._descriptor], [])
+            except OSError:  # the reader has gone, or the disk is full
+                LogBuffer.dropped += data.count(b"\n")
+                return

@@ -9,6 +9,7 @@ from nodes.documents import Problem
 from sim.scenario.key_units import factor_between, stem_and_unit
 from sim.scenario.keys import all_paths
 from sim.scenario.thousands import text_at
+from sim.wording import numeral
 
 _UNKNOWN_KEY = re.compile(r"(unknown key '([\w-]+)'); (?:known keys: .*|did you mean '(\w+)'\?)")
 _UNIT_SUFFIX = re.compile(r"_(us|ms|s|min|h|w|wh|m)$")
@@ -116,9 +117,8 @@ def _conversion(problem: Problem, key: str, section: str, similar_key: str | Non
     if not factors or 1 in factors.values():
         return ""
     number = _NUMBER.match(text_at(problem))
-    lines = " or ".join(
-        f"{path}: {float(number[1] if number else 1) * factor:.10g}" for path, factor in factors.items()
-    )
+    value = float(number[1]) if number else 1
+    lines = " or ".join(f"{path}: {numeral(value * factor, grouped=False)}" for path, factor in factors.items())
     return f"did you mean {lines}?" if number else f"convert the value, because {key}: 1 would be {lines}"
 
 

@@ -63,7 +63,7 @@ _MEANT |= dict.fromkeys(("rate", "http_req_failed", "fail_ratio"), "error_rate")
 _ERROR_FIGURES = ("errors", "error_rate")
 _BY_GROUP = {"site": (*OF_GROUPS, *OF_POWER, *OF_ECONOMICS), "class": (*OF_GROUPS, *COUNTS, *sorted(OF_REQUESTS))}
 """The figures that a limit can restrict to a site, and to a class."""
-_EXAMPLES = "limits look like p95 < 200ms, error_rate < 1 %, p99(class.NAME.reserve) < 1s or served_share >= 90 %"
+_EXAMPLES = "limits look like p95 < 200ms, error_rate < 1 % or served_share >= 90 %"
 _GROUP = r"(?:(?:site|class)\.[\w -]+\.)*"
 _UNIT = "|".join(UNITS).replace("/", "/ *")
 _NUMBER = re.compile(rf"(\d+(?:\.\d+)?(?:[eE][+-]?\d+)?)(?:\s*(%|(?:{_UNIT})(?![\w.(])))?")
@@ -261,9 +261,10 @@ class _Parser:
             raise self._wrong(f"there is no figure {name!r}; did you mean {meant!r}?")
         if name not in COUNTS and name not in DISTRIBUTIONS and name not in SCALARS:
             known = [*_ERROR_FIGURES, *figure_names()]
-            raise self._wrong(
-                f"there is no figure {name!r}{suggestion(name, known) or '; docs/reference/report.md lists the figures'}"
-            )
+            hint = suggestion(name, known) or "; docs/reference/report.md lists the figures"
+            if function is not None or "." in name:
+                hint += " (a class of vehicles is written class.NAME)"
+            raise self._wrong(f"there is no figure {name!r}{hint}")
         self._check_measurement(name, function)
         if name in SCALARS and kind is not None:
             raise self._wrong(f"{name} exists for the whole run only, not for {kind} requests")

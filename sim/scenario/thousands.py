@@ -9,7 +9,7 @@ from nodes.documents import Path as DataPath
 from nodes.documents import Plain, Problem
 
 GROUPED = re.compile(r"[1-9]\d{0,2}\.\d{3}\b")
-_QUANTITY = re.compile(r"_(ms|s|h|hour|day|w|wh|m)$")
+_QUANTITY = re.compile(r"(?<!zipf)_(ms|s|h|hour|day|w|wh|m)$")
 READ_AS_SMALL = "is read as a number below 1000"
 
 

@@ -48,7 +48,9 @@ async def remove_node(node: Core, node_id: str) -> Answer:
         return problem(UNKNOWN_NODE, f"{node.id} knows no node {node_id}", node=node_id)
     points = [view.data.id for view in node.view.points_of(node_id)]
     if not node.membership.remove(node_id):
-        detail = f"{node_id} is {known.state}: only a node that has died or left is removed"
+        detail = (
+            f"{node_id} is {known.state}: only a node that has died or left is removed; repeat this when it is DEAD"
+        )
         return problem(NODE_ALIVE, detail, node=node_id, state=known.state)
     cleared = node.publisher is not None and await node.publisher.clear(node_id, points)
     removed = {"id": node_id, "state": known.state, "points": len(points), "cleared": cleared}

@@ -200,6 +200,7 @@ class LiveUpdates:
             state.entries = {entry.id: entry for entry in entries.items}
         reservations = await self.network.reservations(driver_id, active=True)
         sessions = await self.network.sessions(driver_id, active=True)
+        state.nodes_without_bookings = sorted({*reservations.missing_nodes, *sessions.missing_nodes})
         # What was open and is no longer listed has ended, or its node did not answer: reading it by id tells which.
         ended_reservations = await look_up(self.network.reservation, _missing(state.reservations, reservations))
         ended_sessions = await look_up(self.network.session, _missing(state.sessions, sessions))

@@ -104,7 +104,8 @@ class MinePane(Pane):
         rows |= {booking.id: self._row(booking, now_ms) for booking in shown}
         self.table.fill(headers, rows, needed=4)
         driver = localizer("driver") + ": " + plain(state.driver_id or "?")
-        show_text(self, "mine-head", driver if rows else f"{driver} · {localizer('no_mine')}")
+        notes = self._missing_texts(state.nodes_without_bookings) or ([] if rows else [localizer("no_mine")])
+        show_text(self, "mine-head", " · ".join([driver, *notes]))
         self.show_sheet(now_ms)
 
     def show_sheet(self, at_ms: int) -> None:

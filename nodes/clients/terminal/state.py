@@ -146,6 +146,8 @@ class AppState:
     """Whether the network has more than ``POINTS_MAX`` points."""
     missing_nodes: list[str] = field(default_factory=list)
     """The nodes whose points could not be read."""
+    nodes_without_bookings: list[str] = field(default_factory=list, kw_only=True)
+    """The nodes whose bookings could not be read."""
     entries: dict[str, Entry] = field(default_factory=dict)
     """The driver's entries that are waiting."""
 

@@ -58,10 +58,13 @@ class Pane(Vertical):
         parts = [
             localizer("count_first" if state.has_more_points else "count_points", shown=shown, all=len(state.points))
         ]
-        if state.missing_nodes:
-            more = ", …" if len(state.missing_nodes) > _NAMED_NODES else ""
-            parts.append(localizer("count_missing", nodes=plain(", ".join(state.missing_nodes[:_NAMED_NODES])) + more))
-        return " · ".join(parts)
+        return " · ".join([*parts, *self._missing_texts(state.missing_nodes)])
+
+    def _missing_texts(self, node_ids: list[str]) -> list[str]:
+        """Return a text that names the nodes whose data is missing, or no text if there are none."""
+        more = ", …" if len(node_ids) > _NAMED_NODES else ""
+        named = plain(", ".join(node_ids[:_NAMED_NODES])) + more
+        return [self._localizer("count_missing", nodes=named)] if node_ids else []
 
 
 class Dialog(ModalScreen[T | None]):

@@ -9,6 +9,7 @@ import socket
 import subprocess
 import sys
 import urllib.request
+from concurrent.futures import ThreadPoolExecutor, wait
 from contextlib import suppress
 from urllib.parse import urlsplit
 
@@ -82,3 +83,18 @@ def test_a_server_whose_output_is_blocked_serves_and_stops(tmp_path, server):
         finally:
             process.kill()
             os.close(writing)
+
+
+def test_an_exit_waits_for_a_reader_that_is_slow_but_alive(monkeypatch):
+    monkeypatch.setattr(LogBuffer, "dropped", 0)
+    reading, writing = os.pipe()
+    fill(writing)
+    handler = LogBuffer(writing)
+    for number in range(200):
+        handler.emit(logging.makeLogRecord({"msg": f"{number:0300}"}))
+    with ThreadPoolExecutor() as pool:
+        flushed = pool.submit(handler.flush)
+        received = b""
+        while wait([flushed], timeout=0.1).not_done:  # 40 kB a second
+            received += os.read(reading, 4096)
+    assert len((received + os.read(reading, 1 << 20)).split()) == 200

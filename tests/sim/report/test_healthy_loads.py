@@ -99,7 +99,7 @@ def check_active_drivers(folder):
 
 
 def test_drivers_who_cancel_want_no_charge_and_are_not_active_until_their_later_day(tmp_path):
-    classes = [{"name": "planner", "cancel_share": 1, "walk_up_share": 0, "lead_s": "2h", "attempts_max": 1}]
+    classes = [{"name": "planner", "cancel_share": 1, "walk_up_share": 0, "lead_s": "2h", "think_s": 0}]
     text, report = play(tmp_path / "run", 4, fleet={"classes": classes}, network={"points_per_node": 2})
     assert "gave_up" in {line["value"]["fate"] for line in history(tmp_path / "run") if line["f"] == "fate"}
     assert (report["drivers"]["vehicles"], "charged" in text, report["notes"]) == (0, False, [])

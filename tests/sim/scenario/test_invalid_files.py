@@ -56,7 +56,7 @@ def test_an_unreadable_file_is_reported_in_the_same_form(tmp_path: Path, name: s
         ("vehicles: 5", "3:1: vehicles: unknown key 'vehicles'"),
         ("fleat: {}", "3:1: fleat: unknown key 'fleat'; did you mean 'fleet'?"),
         ("fleet: {meter_every: 300}", "3:9: fleet.meter_every: unknown key 'meter_every'; did you mean 'meter_every_s'?"),
-        ("fleet: {meter_every_min: 5}", "3:9: fleet.meter_every_min: unknown key 'meter_every_min'; did you mean 'meter_every_s'?"),
+        ("fleet: {meter_every_min: 5}", "3:9: fleet.meter_every_min: unknown key 'meter_every_min'; did you mean fleet.meter_every_s: 300?"),
         ("fleet: {vehicles: 0}", "3:19: fleet.vehicles: expected at least 1, as the scenario has no crowds"),
         ("fleet: {vehicles: 1e9}", "3:19: fleet.vehicles: expected at most 10000000, found 1000000000"),
         ("fleet: {vehicles: 10000000000}", "3:19: fleet.vehicles: expected at most 10000000, found 10000000000"),

@@ -64,3 +64,15 @@ async def test_the_list_says_which_points_it_lacks(monkeypatch: pytest.MonkeyPat
     monkeypatch.setattr(live, "POINTS_MAX", 2)
     async with server(incomplete) as node, running_app(node.url, driver=None, is_live=False) as terminal:
         await terminal.shows("2 of the first 2 points · missing: server9")
+
+
+@pytest.mark.slow
+async def test_the_bookings_say_which_node_they_lack() -> None:
+    async def incomplete(request: web.Request) -> web.StreamResponse:
+        missing = [{"node": "server9", "type": "urn:recarga:problem:owner-unreachable", "detail": "down"}]
+        is_of_bookings = request.path == "/v1/reservations"
+        return web.json_response({"items": [], "next_cursor": None, "missing": missing if is_of_bookings else []})
+
+    async with server(incomplete) as node, running_app(node.url, driver="ana", is_live=False) as terminal:
+        await terminal.press("2")
+        await terminal.shows("ana · missing: server9")
