@@ -3,6 +3,7 @@ company: Recarga Costa Leste
 
 defaults:
   currency: BRL
+  time_zone: America/Bahia
   terms: {no_show_s: 900, max_window_s: 14400, max_reservations: 5, max_reserved_s: 43200}
 
 tariffs:
@@ -69,12 +70,14 @@ points:
     max_power_w: 350000
     connector: IEC_62196_T2_COMBO
     price_per_kwh_minor: 279
+    time_zone: America/Maceio
   - id: aracaju-02
     name: Aracaju 2
     location: {lat: -10.9051, lon: -37.0667, address: "Estação, Aracaju - SE"}
     max_power_w: 60000
     connector: IEC_62196_T2_COMBO
     price_per_kwh_minor: 219
+    time_zone: America/Maceio
   - id: maceio-01
     name: Maceió 1
     location: {lat: -9.6658, lon: -35.7353, address: "Shopping, Maceió - AL"}
@@ -95,6 +98,7 @@ points:
     max_power_w: 50000
     connector: CHADEMO
     tariff: fast
+    time_zone: America/Recife
   - id: recife-02
     name: Recife 2
     location: {lat: -8.0571, lon: -34.8661, address: "Rodoviária, Recife - PE"}
@@ -108,21 +112,25 @@ points:
     max_power_w: 120000
     connector: IEC_62196_T2_COMBO
     tariff: fast
+    time_zone: America/Recife
   - id: caruaru-02
     name: Caruaru 2
     location: {lat: -8.2776, lon: -35.9711, address: "Mercado Municipal, Caruaru - PE"}
     max_power_w: 150000
     connector: IEC_62196_T2_COMBO
     tariff: fast
+    time_zone: America/Recife
   - id: joao-pessoa-01
     name: João Pessoa 1
     location: {lat: -7.115, lon: -34.8631, address: "Praça Central, João Pessoa - PB"}
     max_power_w: 350000
     connector: IEC_62196_T2_COMBO
     price_per_kwh_minor: 279
+    time_zone: America/Fortaleza
   - id: joao-pessoa-02
     name: João Pessoa 2
     location: {lat: -7.109, lon: -34.8581, address: "Orla, João Pessoa - PB"}
     max_power_w: 60000
     connector: IEC_62196_T2_COMBO
     price_per_kwh_minor: 219
+    time_zone: America/Fortaleza

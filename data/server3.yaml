@@ -3,6 +3,7 @@ company: Recarga Sul
 
 defaults:
   currency: BRL
+  time_zone: America/Sao_Paulo
   terms: {no_show_s: 900, max_window_s: 14400, max_reservations: 5, max_reserved_s: 43200}
 
 points:

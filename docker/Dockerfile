@@ -30,7 +30,7 @@ RUN python -m compileall -qq -j 0 -x 'site-packages|test|idlelib|lib2to3|tkinter
 RUN groupadd --gid 10001 recarga \
  && useradd --uid 10001 --gid recarga --no-create-home --home-dir /tmp --shell /usr/sbin/nologin recarga \
  && install -d -o recarga -g recarga -m 0750 /data /keys \
-      /access /access/server1 /access/server2 /access/server3 /access/server-1 /access/server-2 /access/client \
+      /access /access/server1 /access/server2 /access/server3 /access/server-1 /access/server-2 /access/client /access/stations \
  && install -d -o recarga -g recarga -m 0755 /access/broker /access/prometheus /access/postgres
 COPY --from=build /venv /venv
 ENV PATH=/venv/bin:${PATH} \

@@ -11,14 +11,33 @@ from nodes.api.documentation import COMMON_PROBLEMS
 from nodes.domain.json_object import Json
 
 AUDIENCES = ("drivers", "operators", "partners")
-_FIRST_STEPS = ("listPoints", "reserve", "startReservation", "stop")
+_FIRST_STEPS = ("listPoints", "reserve", "startReservation", "stop", "listCharges")
 _FIRST_TAG = {
     "name": "first steps",
-    "description": "Find a point, reserve, start, stop. Paste the `id` of each response into the next request.",
+    "description": "Find a point, reserve, start, stop, and list your charges with their bills. Paste the `id` of the "
+    "reservation into the start, and the `id` of the session into the stop.",
 }
 _SUMMARY = (
-    "Open an operation, then press **Try it out** and **Execute**. If the node has keys, press **Authorize** first."
+    "Open an operation, then press **Try it out** and **Execute**. If the node has keys, press **Authorize** first. "
+    "The complete document has further parameters, for operators and for client programs."
 )
+_NOT_FOR_DRIVERS = frozenset(
+    {
+        *("If-Match", "Recarga-Timeout-Ms", "Recarga-Timing"),  # for client programs
+        *(
+            "by",
+            "among",
+            "driver_contains",
+            "id_tag",
+            "site_id",
+            "with_retired",
+            "maintenance",
+            "totals",
+        ),  # for operators
+        *("version", "party", "country"),  # for OCPI
+    }
+)
+"""The optional parameters that the drivers' page leaves out."""
 _LEGACY_TAG = "API legada"
 _PROBLEM = "application/problem+json"
 _OTHER_PROBLEMS = {
@@ -50,11 +69,13 @@ def document_for(audience: str, document: Json) -> Json:
             parameter | {"schema": _without_examples(parameter["schema"])}
             for parameter in operation.get("parameters", ())
         ]
-        changes = {
+        changes: Json = {
             "tags": [tag["name"]],
             "parameters": parameters,
             "responses": _own_responses(operation["responses"]),
         }
+        if audience == "drivers":
+            changes |= _for_drivers(parameters, changes["responses"])
         paths.setdefault(path, {})[method] = operation | changes
     components = document["components"]
     conventions = (
@@ -108,6 +129,19 @@ def _own_responses(responses: Json) -> Json:
             description = " · ".join(example["summary"] for example in own.values())
             kept[status] = response | {"description": description, "content": {_PROBLEM: content | {"examples": own}}}
     return kept | {"default": _OTHER_PROBLEMS}
+
+
+def _for_drivers(parameters: list[Json], responses: Json) -> Json:
+    """Return an operation's parameters that a driver needs, and its responses with only the first one in full."""
+    needed = [
+        parameter | ({"example": True} if parameter["name"] == "all_nodes" else {})  # a driver charges anywhere
+        for parameter in parameters
+        if parameter.get("required") or parameter["name"] not in (*_NOT_FOR_DRIVERS, "Idempotency-Key")
+    ]
+    brief = {status: {"description": response["description"]} for status, response in responses.items()}
+    first = min(responses)
+    brief[first] = {name: value for name, value in responses[first].items() if name != "headers"}
+    return {"parameters": needed, "responses": brief}
 
 
 def _used_schemas(paths: Json, schemas: Json) -> Json:

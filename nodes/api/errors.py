@@ -12,7 +12,9 @@ from starlette.exceptions import HTTPException
 from starlette.types import ASGIApp, Receive, Scope, Send
 
 from nodes.api.request_handler import respond
+from nodes.domain.billing.bill import BILL_ID_PATTERN
 from nodes.domain.ids import (
+    ENTRY_ID_PATTERN,
     POINT_ID_PATTERN,
     POINT_IDS_PATTERN,
     RESERVATION_ID_PATTERN,
@@ -43,6 +45,8 @@ _EXPECTED_IDS = {
     RESERVATION_ID_PATTERN: "a reservation's id, such as server1.p02.r2-17",
     SESSION_ID_PATTERN: "a session's id, such as server1.p02.s2-18",
     TRIP_ID_PATTERN: "a trip's id, such as server1.trip.t2-5",
+    ENTRY_ID_PATTERN: "a waiting entry's id, such as server1.waiting.w2-9",
+    BILL_ID_PATTERN: "a bill's id, such as server1.b7; GET /v1/charges lists each session with its bill",
 }
 _OFFSET_WITHOUT_PLUS = re.compile(r"\d\d:\d\d(\.\d+)? \d\d(:?\d\d)?$")
 

@@ -33,8 +33,9 @@ BODIES: dict[str, dict[str, Any]] = {
     "reserve": {"point_id": _POINT, **_DRIVER, "duration_s": 3_600},
     "startReservation": _DRIVER,
     "plugIn": {**_DRIVER, "duration_s": 3_600},
-    "meter": {"energy_wh": 0},
-    "stop": {**_DRIVER, "energy_wh": 0},
+    # A point delivers 10 Wh within seconds. More than the point can have delivered would not be billed.
+    "meter": {"energy_wh": 10},
+    "stop": {**_DRIVER, "energy_wh": 10},
     "searchHeldPoints": {
         "filters": {"near": _NEAR},
         "after": "",
@@ -101,7 +102,7 @@ BODIES: dict[str, dict[str, Any]] = {
 _LISTS = ("listReservations", "listSessions", "listTrips", "listWaiting", "exportDriver", "exportDriverPage")
 """Operations that need a driver or a point, unless the caller is a driver."""
 _KEY = "example-"
-"""Prefix of the examples' idempotency keys. ``/docs`` replaces such keys by new keys (``docs_page``)."""
+"""Prefix of the examples' idempotency keys. ``/docs`` replaces such a key once it has been sent (``docs_page``)."""
 
 
 def add_examples(document: dict[str, Any], now_ms: int) -> None:
@@ -151,6 +152,11 @@ def with_driver(document: bytes, driver_id: str) -> bytes:
     return document.replace(orjson.dumps(_DRIVER["driver_id"]), orjson.dumps(driver_id))
 
 
+def with_new_keys(document: bytes, now_ms: int) -> bytes:
+    """Return an encoded document whose examples have idempotency keys that no earlier document had."""
+    return document.replace(f'"{_KEY}'.encode(), f'"{_KEY}{now_ms}-'.encode())
+
+
 def _body(operation: str, now_ms: int) -> dict[str, Any]:
     start_ms = now_ms - now_ms % _HOUR_MS + _DAY_MS
     if operation == "planTrip":
@@ -166,7 +172,7 @@ def _body(operation: str, now_ms: int) -> dict[str, Any]:
         return {"limit_w": 20_000, "start": _iso(start_ms), "end": _iso(start_ms + 2 * _HOUR_MS)}
     if operation == "reserveWeekly":
         days = {"first_day": _iso(start_ms + _DAY_MS)[:10], "last_day": _iso(start_ms + 14 * _DAY_MS)[:10]}
-        return {"point_id": _POINT, **_DRIVER, "days": ["mon", "wed"], "start": "08:00", "end": "17:00", **days}
+        return {"point_id": _POINT, **_DRIVER, "days": ["mon", "wed"], "start": "08:00", "end": "10:00", **days}
     if operation == "moveReservation":
         return {**_DRIVER, "end": _iso(start_ms - _DAY_MS + 3 * _HOUR_MS)}
     if operation == "stateNeeds":

@@ -1,9 +1,9 @@
-"""Demo stations whose drivers charge in the background of a trial network (``recarga up``)."""
+"""Demo stations whose drivers charge in the background of a trial network (``recarga up``, ``make demo``)."""
 
 import asyncio
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from random import Random
 from typing import Any
 from uuid import uuid4
@@ -54,6 +54,8 @@ class StationPlan:
     """Power limit of the station's site, or None if the station belongs to no site."""
     guest_url: str | None = None
     """URL of another company's node, which is the home of the station's last driver; None if there is no guest."""
+    token: str = field(default="", repr=False)
+    """An operator's token, if the nodes have keys. The station then gets a password."""
 
     @property
     def cards(self) -> list[tuple[str, str, str]]:
@@ -85,9 +87,14 @@ def plan_stations(urls: Mapping[str, str], points: Mapping[str, Sequence[tuple[s
     return plans
 
 
-async def charge_in_background(plans: Sequence[StationPlan], tell: Callable[[str], None]) -> None:
-    """Run the stations until cancelled, then end all charges so that bills are issued. ``tell`` gets error messages."""
-    await asyncio.gather(*(_run(plan, number, tell) for number, plan in enumerate(plans)))
+async def charge_in_background(
+    plans: Sequence[StationPlan], tell: Callable[[str], None], on_online: Callable[[str], None] = lambda _: None
+) -> None:
+    """Run the stations until cancelled, then end all charges so that bills are issued.
+
+    ``tell`` gets error messages, and ``on_online`` the id of each station that its node has accepted.
+    """
+    await asyncio.gather(*(_run(plan, number, tell, on_online) for number, plan in enumerate(plans)))
 
 
 def dialect(number: int) -> type[Dialect16 | Dialect201]:
@@ -95,19 +102,20 @@ def dialect(number: int) -> type[Dialect16 | Dialect201]:
     return Dialect201 if number % 2 else Dialect16
 
 
-async def _run(plan: StationPlan, number: int, tell: Callable[[str], None]) -> None:
+async def _run(plan: StationPlan, number: int, tell: Callable[[str], None], on_online: Callable[[str], None]) -> None:
     """Register a station and its cards, connect the station, and let the drivers charge."""
+    password = uuid4().hex if plan.token else ""
     try:
-        await _register(plan)
+        await _register(plan, password)
     except (aiohttp.ClientError, TimeoutError) as error:
         tell(f"{plan.id} could not be registered: {error}")
         return
-    model = Model(plan.id, len(plan.point_ids), plan.power_w)
+    model = Model(plan.id, len(plan.point_ids), plan.power_w, password=password)
     station = Station(model, LiveClock(), dialect(number))
     station.configuration["MeterValueSampleInterval"] = str(_INTERVAL_S)
     client = Client(station, plan.node_url.replace("http", "ws", 1) + "/ocpp", lambda _: None)
     connecting = asyncio.ensure_future(client.run())
-    using = asyncio.ensure_future(_drive(station, [card[1] for card in plan.cards]))
+    using = asyncio.ensure_future(_drive(station, [card[1] for card in plan.cards], on_online))
     try:
         done, _ = await asyncio.wait((connecting, using), return_when=asyncio.FIRST_COMPLETED)  # cancels neither
         for task in done:
@@ -124,8 +132,9 @@ async def _run(plan: StationPlan, number: int, tell: Callable[[str], None]) -> N
         await asyncio.gather(connecting, return_exceptions=True)
 
 
-async def _drive(station: Station, cards: Sequence[str]) -> None:
+async def _drive(station: Station, cards: Sequence[str], on_online: Callable[[str], None]) -> None:
     await station.until(lambda: station.uplink.is_online)
+    on_online(station.model.id)
     random = Random()  # noqa: S311 - a simulation
     drivers = (Driver(station, card, None, random).drive() for card in cards)
     await asyncio.gather(_drive_for_apps(station), *drivers)
@@ -165,12 +174,13 @@ async def _end_charges(station: Station) -> None:
             await station.until(lambda: station.uplink.is_idle)
 
 
-async def _register(plan: StationPlan) -> None:
+async def _register(plan: StationPlan, password: str) -> None:
     """Register a station with its cards and site before the station connects.
 
     Sessions left open by an earlier, killed start are stopped.
     """
-    async with direct_session(timeout=aiohttp.ClientTimeout(total=10)) as session:
+    headers = {"Authorization": f"Bearer {plan.token}"} if plan.token else {}
+    async with direct_session(timeout=aiohttp.ClientTimeout(total=30), headers=headers) as session:
 
         async def ask(method: str, path: str, body: Any = None, url: str = plan.node_url) -> Any:
             async with session.request(
@@ -186,7 +196,8 @@ async def _register(plan: StationPlan) -> None:
         for name, card, url in plan.cards:
             await ask("PUT", f"/v1/cards/{card}", {"driver_id": name}, url)
         connectors = {str(number): point_id for number, point_id in enumerate(plan.point_ids, 1)}
-        await ask("PUT", f"/v1/stations/{plan.id}", {"registration": "ACCEPTED", "connectors": connectors})
+        settings = {"registration": "ACCEPTED", "connectors": connectors} | ({"password": password} if password else {})
+        await ask("PUT", f"/v1/stations/{plan.id}", settings)
         # A site of an earlier start stays as the operator has left it.
         if plan.site_limit_w is not None and not (await ask("GET", "/v1/sites"))["items"]:
             points = [{"point_id": point_id, "reserved_w": _RESERVED_W} for point_id in plan.point_ids]

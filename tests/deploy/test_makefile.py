@@ -88,3 +88,11 @@ def test_the_ports_that_up_tries_are_the_servers_ports() -> None:
     services = yaml.safe_load((ROOT / "docker/compose.trio.yaml").read_text())["services"]
     ports = [f"{name}:{services[name]['ports'][0].split(':')[1]}" for name in ("server1", "server2", "server3")]
     assert f"TRIO_PORTS := {' '.join(ports)}\n" in (ROOT / "make/containers.mk").read_text()
+
+
+def test_the_demos_keeper_does_what_the_trios_does_and_adds_a_token() -> None:
+    trio, demo = (
+        yaml.safe_load((ROOT / f"docker/compose.{name}.yaml").read_text())["services"]["keeper"]["command"]
+        for name in ("trio", "demo")
+    )
+    assert demo == [*trio, "--token=stations=operator"]

@@ -213,6 +213,7 @@ async def test_run_client_opens_the_terminal_client_in_which_a_driver_reserves(t
 def test_run_server_takes_the_place_of_the_one_in_the_background(trio: Project) -> None:
     """With a terminal; Ctrl-C stops it in order."""
     with Terminal("run-server2", environment(trio)) as terminal:
+        terminal.wait_for(b"http://localhost:9002/docs")
         terminal.wait_for(b"server2 is ready")
         terminal.end(CTRL_C)
     assert b"server2 has stopped" in terminal.seen

@@ -63,8 +63,27 @@ function show(link) {
     original(credentials);
     system.specActions.download();
   };
+  // A new request needs a new key. So an example's key that was sent is replaced in its field, before it is sent again.
+  const sentKeys = new Set();
+  const execute = (original, { specActions, specSelectors }) => (request) => {
+    const operation = [request.path, request.method];
+    let key = specSelectors.parameterValues(operation).get("header.Idempotency-Key");
+    if (key?.startsWith("example-") && sentKeys.has(key)) {
+      key = `example-${Date.now()}`;
+      const parameters = specSelectors.specResolvedSubtree(["paths", ...operation, "parameters"]);
+      const parameter = parameters.find((candidate) => candidate.get("name") === "Idempotency-Key");
+      specActions.changeParamByIdentity(operation, parameter, key);
+    }
+    sentKeys.add(key);
+    return original(request);
+  };
   // Rendering operations takes a third of the page's time, so a driver's other groups begin closed.
   const isShown = (original) => (_state, key, byDefault) => original(key, byDefault || OPEN_TAGS.includes(key.at?.(-1)));
+  const statePlugins = {
+    auth: { wrapActions: { authorize } },
+    layout: { wrapSelectors: { isShown } },
+    spec: { wrapActions: { execute } },
+  };
   let ui;  // the first request is made before SwaggerUIBundle returns
   ui = SwaggerUIBundle({
     url: documentOf(link),
@@ -73,12 +92,9 @@ function show(link) {
     docExpansion: link === links[0] ? "none" : "list",
     defaultModelsExpandDepth: -1,
     presets: [SwaggerUIBundle.presets.apis],
-    plugins: [() => ({ statePlugins: { auth: { wrapActions: { authorize } }, layout: { wrapSelectors: { isShown } } } })],
+    plugins: [() => ({ statePlugins })],
     validatorUrl: null,
     requestInterceptor: (request) => {
-      if (request.headers["Idempotency-Key"]?.startsWith("example-")) {  // a new request needs a new key
-        request.headers["Idempotency-Key"] = `example-${Date.now()}`;
-      }
       const token = request.loadSpec && ui?.authSelectors.authorized().getIn(["bearer", "value"]);
       if (token) {
         request.headers.Authorization = `Bearer ${token}`;

@@ -8,7 +8,7 @@ import orjson
 from fastapi import FastAPI, HTTPException, Request, Response
 
 from nodes.api.audiences import AUDIENCES, document_for
-from nodes.api.examples import with_driver, with_own_points
+from nodes.api.examples import with_driver, with_new_keys, with_own_points
 from nodes.api.middleware.caller import identity_of
 from nodes.api.openapi_30 import as_openapi_30
 from nodes.api.operations import CostlyRoute
@@ -36,6 +36,8 @@ def document_routes(app: FastAPI, node: Core) -> list[CostlyRoute]:
             raise HTTPException(404, "there is no such file")
         async with building:  # the first time takes half a second
             document = await in_thread(encoded, audience, node.clock.now_ms() // _HOUR_MS)
+        if audience is not None:
+            document = await in_thread(with_new_keys, document, node.clock.now_ms())
         identity = identity_of(request)
         if identity is not None and identity.principal.role is Role.DRIVER:
             document = await in_thread(with_driver, document, identity.principal.sub)

@@ -1,7 +1,10 @@
 """The terminal application: the key bindings, and the workers that keep the panes up to date."""
 
+import os
 from functools import partial
 
+from textual import events
+from textual.timer import Timer
 from textual.widgets import DataTable, Input, TabbedContent
 from textual.worker import Worker
 
@@ -56,6 +59,13 @@ _FILTERS = {"filter": "points", "operator-filter": "operator"}
 """The pane of each filter line, by the filter's id."""
 _STATIONS_INTERVAL_S = 5.0
 """Interval at which the stations are polled while shown. Stations have no events."""
+_UNSEEN_S = 10.0
+"""Time after which an application that nobody sees stops asking the nodes."""
+
+
+def _is_unseen() -> bool:
+    """Whether the terminal has no size, as in a container to which nobody has attached."""
+    return os.isatty(1) and not os.get_terminal_size(1).columns
 
 
 class ClientApp(BaseApp):
@@ -73,6 +83,9 @@ class ClientApp(BaseApp):
         self.operator_actions = OperatorActions(self)
         self.station_actions = StationActions(self)
         self._driver_option = driver
+        self._pollers: list[Timer] = []
+        self._is_seen = False
+        self._is_resting = False
         for key, action, text_key, _ in KEYS:
             shown = "[ ]" if action.startswith("day") else None
             description = localizer(text_key) if text_key else ""
@@ -86,11 +99,32 @@ class ClientApp(BaseApp):
         self.query_one("#points KeyedTable").focus()
         for tab in _OF_OPERATORS:
             self.query_one(TabbedContent).hide_tab(tab)
-        self.set_interval(1.0, self._tick)
-        self.set_interval(_STATIONS_INTERVAL_S, self._read_stations)
+        self._pollers = [
+            self.set_interval(1.0, self._tick),
+            self.set_interval(_STATIONS_INTERVAL_S, self._read_stations),
+        ]
+        self.set_timer(_UNSEEN_S, self._rest_if_unseen)
         self._show_all()
         self.run_worker(self._read_identity(), group="identity")
         self.run_worker(self.live.run(), group="live")
+
+    async def on_event(self, event: events.Event) -> None:
+        """Resume the updates when somebody attaches a terminal or presses a key."""
+        if isinstance(event, events.Key) or (isinstance(event, events.Resize) and not _is_unseen()):
+            self._is_seen = True
+            if self._is_resting:
+                self._is_resting = False
+                self.run_worker(self.live.run(), group="live")
+                for timer in self._pollers:
+                    timer.resume()
+        await super().on_event(event)
+
+    def _rest_if_unseen(self) -> None:
+        if not self._is_seen and _is_unseen():
+            self._is_resting = True
+            self.workers.cancel_group(self, "live")
+            for timer in self._pollers:
+                timer.pause()
 
     # workers
 

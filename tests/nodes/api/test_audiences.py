@@ -32,14 +32,27 @@ def test_the_first_steps_come_first_in_the_order_of_use() -> None:
     document = document_for("drivers", DOCUMENT)
     first_tag = document["tags"][0]["name"]
     steps = [name for name, operation in operations_in(document).items() if operation["tags"] == [first_tag]]
-    assert steps == ["listPoints", "reserve", "startReservation", "stop"]
+    assert steps == ["listPoints", "reserve", "startReservation", "stop", "listCharges"]
 
 
 def test_an_operation_keeps_its_own_problems_and_has_a_default_for_the_common_problems() -> None:
-    responses = operations_in(document_for("drivers", DOCUMENT))["reserve"]["responses"]
+    responses = operations_in(document_for("operators", DOCUMENT))["relocateReservation"]["responses"]
     assert "window-taken" in responses["409"]["content"]["application/problem+json"]["examples"]
-    assert {"201", "default"} <= responses.keys()
+    assert {"200", "default"} <= responses.keys()
     assert not {"401", "500"} & responses.keys()
+
+
+def test_the_drivers_page_keeps_what_is_required_and_leaves_out_what_programs_and_operators_need() -> None:
+    complete = operations_in(DOCUMENT)
+    shown = operations_in(document_for("drivers", DOCUMENT))
+    names = {name: [parameter["name"] for parameter in operation["parameters"]] for name, operation in shown.items()}
+    for name, kept in names.items():
+        required = {parameter["name"] for parameter in complete[name].get("parameters", ()) if parameter["required"]}
+        assert required <= set(kept)
+    assert names["reserve"] == ["Idempotency-Key"]
+    assert not {"party", "country", "id_tag"} & set(names["listBills"])
+    assert "The window is taken" in shown["reserve"]["responses"]["409"]["description"]
+    assert [status for status, response in shown["reserve"]["responses"].items() if "content" in response] == ["201"]
 
 
 @pytest.mark.parametrize("audience", AUDIENCES)

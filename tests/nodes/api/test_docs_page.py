@@ -59,11 +59,13 @@ def execute(section: Any) -> tuple[int, Any]:
 
 
 def charge(page: Any, reservation_id: str) -> None:
-    """Start the session of a reservation, and stop the session."""
+    """Start the session of a reservation, stop the session, and find it among the charges."""
     status, session = try_out(page, "startReservation", reservation_id)
     assert status == 201, session
     status, stopped = try_out(page, "stop", session["id"])
     assert (status, stopped.get("id")) == (200, session["id"]), stopped
+    status, charges = try_out(page, "listCharges")
+    assert (status, charges["items"][0]["session_id"]) == (200, session["id"]), charges
 
 
 def take_the_first_steps(base: str) -> None:
@@ -71,15 +73,20 @@ def take_the_first_steps(base: str) -> None:
     with docs_page(base) as page:
         status, found = try_out(page, "listPoints")
         assert (status, [point["id"] for point in found["items"]]) == (200, ["server1.cais"])
+        sent_keys = []
+        page.on("request", lambda request: sent_keys.append(request.headers.get("idempotency-key")))
         status, reservation = try_out(page, "reserve")
         assert (status, reservation["point_id"]) == (201, "server1.cais")
 
         section = operation(page, "reserve")
+        key_field = section.locator("tr[data-param-name=Idempotency-Key] input")
+        assert key_field.input_value() == sent_keys[-1]
         section.locator(".btn-clear").click()
         body = section.locator("textarea")
         body.fill(body.input_value().replace("ana", "bruno"))
         status, problem = execute(section)
         assert (status, problem["type"]) == (409, "urn:recarga:problem:window-taken")
+        assert key_field.input_value() == sent_keys[-1] != sent_keys[0]
 
         charge(page, reservation["id"])
 

@@ -8,7 +8,7 @@ from aiohttp import web
 
 from nodes.clients.api import Network
 from nodes.clients.http_client import HttpClient
-from nodes.clients.terminal import live
+from nodes.clients.terminal import app, live
 from nodes.clients.terminal.state import AppState
 from nodes.util.tasks import end
 from tests.nodes.clients.scripted_server import Server, server
@@ -76,3 +76,15 @@ async def test_the_bookings_say_which_node_they_lack() -> None:
     async with server(incomplete) as node, running_app(node.url, driver="ana", is_live=False) as terminal:
         await terminal.press("2")
         await terminal.shows("ana · missing: server9")
+
+
+@pytest.mark.slow
+async def test_a_client_that_no_terminal_shows_rests_until_a_key_is_pressed(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(live, "_NODES_INTERVAL_S", 0.02)
+    monkeypatch.setattr(app, "_UNSEEN_S", 0.2)
+    monkeypatch.setattr(app, "_is_unseen", lambda: True)
+    async with server(_busy) as node, running_app(node.url, driver=None, is_live=False) as terminal:
+        await terminal.until(lambda: all(worker.is_finished for worker in terminal.app.workers), "no worker")
+        asked = _times(node, "/v1/nodes")
+        await terminal.press("4")
+        await terminal.until(lambda: _times(node, "/v1/nodes") > asked + 3, "polling")

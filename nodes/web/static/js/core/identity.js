@@ -142,6 +142,7 @@ function promptForToken(why) {
       { class: "stack" },
       h("h2", { id: "sign-in" }, t("session.title")),
       softText(t("session.why")),
+      ["localhost", "127.0.0.1"].includes(location.hostname) && softText(t("session.own_network")),
       h("label", { for: "token" }, t("session.token")),
       field,
       error,
