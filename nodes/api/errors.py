@@ -12,8 +12,8 @@ from starlette.exceptions import HTTPException
 from starlette.types import ASGIApp, Receive, Scope, Send
 
 from nodes.api.request_handler import respond
-from nodes.domain.billing.bill import BILL_ID_PATTERN
 from nodes.domain.ids import (
+    BILL_ID_PATTERN,
     ENTRY_ID_PATTERN,
     POINT_ID_PATTERN,
     POINT_IDS_PATTERN,

@@ -46,9 +46,9 @@ from nodes.billing.schemas import (
 )
 from nodes.billing.service import Billing
 from nodes.billing.totals import read_totals
-from nodes.domain.billing.bill import BILL_ID_PATTERN, BillQuery, Correction
+from nodes.domain.billing.bill import BillQuery, Correction
 from nodes.domain.billing.charges import ChargeQuery
-from nodes.domain.ids import owner_of
+from nodes.domain.ids import BILL_ID_PATTERN, owner_of
 from nodes.domain.stations.station import canonical_tag
 from nodes.errors import PeerUnreachable
 from nodes.responses.answer import Answer

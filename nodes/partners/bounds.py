@@ -11,9 +11,9 @@ from typing import Any
 import orjson
 
 from nodes.domain.amounts import CURRENCY_PATTERN
-from nodes.domain.billing.bill import BILL_ID_PATTERN, Bill, BillKind
+from nodes.domain.billing.bill import Bill, BillKind
 from nodes.domain.fields import MAX_NAME_CHARS, MS_MAX
-from nodes.domain.ids import is_point_id
+from nodes.domain.ids import BILL_ID_PATTERN, is_point_id
 from nodes.domain.partners.contract import home_of
 
 BILL_BYTES_MAX = 2_000_000

@@ -70,7 +70,9 @@ class Usage:
         for node_id, node in self.nodes.items():
             if getattr(node, figure) is None:
                 if node.last_start and node.peak_memory_mb and figure == "memory_growth_mb":
-                    return f"{node_id} was restarted in the second half of the load, which hides a growth"
+                    return (
+                        f"{node_id} was back from a restart only in the second half of the load, which hides a growth"
+                    )
                 return f"the process of {node_id} gave no figures, or too few"
         return ""
 

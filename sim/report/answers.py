@@ -61,6 +61,8 @@ MISSED = "MISSED"
 """Verdict of a limit that doesn't hold but isn't strict, and so doesn't fail the run."""
 _DAYS_MAX = 14
 _FULL_MIN_S = 60
+_REFUSALS_MIN = 10
+"""Fewest refusals for which a load report calls a charger the most wanted."""
 _FEW = 0.02
 """Share of the drivers who may find no charger by chance, because two of them chose the same point."""
 
@@ -96,9 +98,9 @@ def _has_waits(report: Report) -> bool:
 
 
 def tells_of_drivers(report: Report) -> bool:
-    """Whether a load report has something to tell about drivers: a driver lacked energy or waited, or chargers failed."""
-    satisfied = 0 if report.service is None else report.service.satisfied
-    return satisfied != report.drivers.vehicles or _has_waits(report) or bool(outage_words(report))
+    """Whether a load report has something to tell about drivers: more than a few lacked energy or waited, or chargers failed."""
+    satisfied = 0 if report.service is None else report.service.satisfied or 0
+    return satisfied < (1 - _FEW) * report.drivers.vehicles or _has_waits(report) or bool(outage_words(report))
 
 
 def shortage(report: Report) -> list[str]:
@@ -167,7 +169,8 @@ def _where(report: Report) -> str:
         return " ".join(part for part in (most, _full(report, site.site)) if part)
     if found.full and found.full[0].full_s >= _FULL_MIN_S:
         return _full(report, found.full[0].place)
-    contended = most_contended(report.points)[:1]
+    least = _REFUSALS_MIN if is_about_servers(report) else 1
+    contended = [point for point in most_contended(report.points)[:1] if point.demand.refused >= least]
     return "".join(
         f"The most wanted charger was {point.id}, with {count(point.demand.refused, 'refusal')}." for point in contended
     )

@@ -56,6 +56,7 @@ _WITHOUT = {
 """Why a promise was not tested, by the kind of event that the run lacked."""
 _CALM_ERROR_SHARE = 0.01
 _CALM_P99_MS = 1_000
+_CALM_CPU_SHARE = 0.9
 
 
 def with_challenges(
@@ -193,7 +194,8 @@ def _surges(report: Report, rejected: int) -> Challenge:
     total = None if report.requests is None else report.requests.total
     has_errors = total is not None and total.outcomes.errors > _CALM_ERROR_SHARE * total.outcomes.offered
     is_slow = total is not None and (total.p99_ms or 0) > _CALM_P99_MS
-    is_strained = has_errors or is_slow or report.verdict != PASS
+    peak_share = None if report.usage is None else report.usage.highest("peak_cpu_share", skips_gaps=True)
+    is_strained = has_errors or is_slow or (peak_share or 0) > _CALM_CPU_SHARE or report.verdict != PASS
     event = "rejection" if is_strained and not rejected else "surge"
     return Challenge(event, rejected, "virtual.limits.requests_max=1")
 

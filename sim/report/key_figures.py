@@ -15,6 +15,8 @@ from sim.report.wording import count, energy, milliseconds, request_name, share
 
 def drivers(report: Report) -> str:
     """Return how many drivers charged, and how much."""
+    if not report.drivers.vehicles:
+        return "none came to charge"
     charged = report.drivers.outcomes.get("served", 0)
     return f"{charged:,} of {report.drivers.vehicles:,} charged, {energy(sum(class_fates.energy_wh for class_fates in report.fates))}"
 

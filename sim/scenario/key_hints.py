@@ -13,8 +13,8 @@ from sim.wording import numeral
 
 _UNKNOWN_KEY = re.compile(r"(unknown key '([\w-]+)'); (?:known keys: .*|did you mean '(\w+)'\?)")
 _UNIT_SUFFIX = re.compile(r"_(us|ms|s|min|h|w|wh|m)$")
-_NUMBER = re.compile(r"""(?:["'\w-]+\s*:\s*)?(\d+(?:\.\d+)?)\s*(?:[,}#]|$)""")
-"""A plain number, after its key unless the number comes from ``--set``."""
+_NUMBER = re.compile(r"""(?:["'\w-]+\s*:\s*)?(\d+(?:\.\d+)?)\s*(ms|s|m|min|h|d)?\s*(?:[,}#]|$)""")
+"""A number, perhaps with a unit of time, after its key unless the number comes from ``--set``."""
 _TYPO_SIMILARITY = 0.78
 """Least similarity of a misspelt key and the real key. ``duration`` and ``description`` have 0.63."""
 
@@ -117,6 +117,8 @@ def _conversion(problem: Problem, key: str, section: str, similar_key: str | Non
     if not factors or 1 in factors.values():
         return ""
     number = _NUMBER.match(text_at(problem))
+    if number and number[2]:  # a duration with a unit means the same under every key
+        return f"did you mean {' or '.join(factors)}, with the same value?"
     value = float(number[1]) if number else 1
     lines = " or ".join(f"{path}: {numeral(value * factor, grouped=False)}" for path, factor in factors.items())
     return f"did you mean {lines}?" if number else f"convert the value, because {key}: 1 would be {lines}"

@@ -18,7 +18,7 @@ _SIZES: dict[str, dict[str, float]] = {
     "time": _SECONDS,
     "power": {"w": 1, "kw": 1e3, "mw": 1e6},
     "energy": {"wh": 1, "kwh": 1e3, "mwh": 1e6},
-    "length": {"m": 1, "km": 1e3},
+    "length": {"m": 1, "km": 1e3, "mi|miles": 1_609.344},
     "share": {"share": 100, "percent|pct": 1},
 }
 """The size of each unit by its pattern, for each dimension. ``_m`` is a time or a length, as the other key decides."""

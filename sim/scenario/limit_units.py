@@ -241,6 +241,8 @@ def demands_a_count(comparison: Comparison, *, or_rate: bool = False) -> bool:
 def shown_unit(comparison: Comparison) -> str:
     """Return the unit in which a limit's values are shown, such as ``ms`` or ``%``; empty for counts and plain ratios."""
     side, bound = _side_and_bound(comparison)
+    if _factor(side) != 1:  # the side converts its unit by hand
+        return ""
     if isinstance(bound, Number) and bound.unit not in ("", "%"):
         return bound.unit
     if isinstance(side, Term) and side.is_error_rate:

@@ -1,5 +1,6 @@
 """Limits that are valid, but that are probably mistakes, or that no run of their scenario can test."""
 
+import re
 from collections.abc import Iterator
 
 from nodes.points.draft import USUAL_POWER_W_MIN
@@ -9,6 +10,9 @@ from sim.scenario.limits import Limit
 from sim.scenario.schema import Scenario
 from sim.wording import duration, numeral
 
+_THOUSANDS = re.compile(r"(?<![\w.])[1-9]\d{0,2}\.\d\d0(?!\d|\s*%)")
+"""A number with a needless zero as its third decimal, such as ``1.000``."""
+
 
 def limit_warnings(limit: Limit, scenario: Scenario) -> Iterator[str]:
     """Yield the warnings about one limit of a scenario."""
@@ -17,6 +21,8 @@ def limit_warnings(limit: Limit, scenario: Scenario) -> Iterator[str]:
         yield f"this limit can't hold: {comparison.mismatch}"
     elif warning := count_warning(comparison, limit.limit):
         yield warning
+    elif grouped := _THOUSANDS.search(limit.limit):
+        yield f"the point in {grouped[0]} is a decimal point; for thousands, write {grouped[0].replace('.', '')}"
     if any((figure.function or "").startswith("p0_") for figure in comparison.figures):
         yield "percentiles go up to 100; for the quantile 0.95, write p95"
     match comparison.left, comparison.right:

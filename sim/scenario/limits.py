@@ -227,6 +227,8 @@ class _Parser:
         kind = words.pop(0) if len(words) > 1 and words[0] in KINDS else None
         outcome = words.pop(0) if len(words) > 1 and words[0] in OUTCOMES else None
         name = ".".join(words)
+        if function is None and re.fullmatch(_OF_DISTRIBUTION, name):
+            raise self._wrong(f"write {name}({self._next.rpartition('.')[0]})")
         if name in _ERROR_FIGURES and "site" not in groups and outcome is None:
             return self._parse_errors(kind, name, function, groups.get("class"))
         if function is None:

@@ -33,7 +33,7 @@ def fractions_read_as_whole(data: Plain, model: object, path: DataPath = ()) -> 
 
 def with_thousands_hint(problem: Problem) -> Problem:
     """Add the line that was probably meant to a problem about a number that is written like ``1.200``."""
-    may_be_thousands = "whole number" in problem.message or problem.message == READ_AS_SMALL
+    may_be_thousands = any(words in problem.message for words in ("whole number", "expected at least", READ_AS_SMALL))
     written = GROUPED.match(text_at(problem)) if may_be_thousands else None
     if written is None:
         return problem

@@ -17,11 +17,10 @@ from nodes.domain.fields import (
     Value,
 )
 from nodes.domain.frozen import statically_frozen
-from nodes.domain.ids import NODE_ID_PATTERN
+from nodes.domain.ids import BILL_ID_PATTERN
 from nodes.domain.tariffs.pricing import Line, Period, TaxAmount
 from nodes.domain.tariffs.pricing.periods import ShownState, State
 
-BILL_ID_PATTERN = NODE_ID_PATTERN[:-1] + r"\.b[1-9][0-9]{0,14}$"
 BillId = Annotated[str, Value(example="server1.b17", pattern=BILL_ID_PATTERN)]
 
 

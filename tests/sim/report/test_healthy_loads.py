@@ -75,7 +75,7 @@ def check_requests(folder, text, page):
 def check_drivers(folder, text, page):
     outcomes = outcomes_of_chargers(folder)
     served = [outcome for outcome in outcomes if outcome["fate"] == "served"]
-    assert ("Were the drivers served?" in page) == (len(served) < len(outcomes))
+    assert ("Were the drivers served?" in page) == (len(served) < 0.98 * len(outcomes))
     if not outcomes:
         assert "charged" not in text
         return
@@ -99,7 +99,9 @@ def check_active_drivers(folder):
 
 
 def test_drivers_who_cancel_want_no_charge_and_are_not_active_until_their_later_day(tmp_path):
-    classes = [{"name": "planner", "cancel_share": 1, "walk_up_share": 0, "lead_s": "2h", "think_s": 0}]
+    classes = [
+        {"name": "planner", "cancel_share": 1, "walk_up_share": 0, "lead_s": "2h", "think_s": 0, "attempts_max": 1}
+    ]
     text, report = play(tmp_path / "run", 4, fleet={"classes": classes}, network={"points_per_node": 2})
     assert "gave_up" in {line["value"]["fate"] for line in history(tmp_path / "run") if line["f"] == "fate"}
     assert (report["drivers"]["vehicles"], "charged" in text, report["notes"]) == (0, False, [])
@@ -121,6 +123,17 @@ def test_a_real_shortage_is_told_with_a_period_within_the_run(tmp_path):
     play(tmp_path / "short", 60, fleet=fleet | {"rate_per_s": 1}, network={"points_per_node": 2}, slo=[])
     page = head_and_drivers(tmp_path / "short")
     assert ("found no charger" in page, "scarcest" in page) == (True, False)
+
+
+def test_the_use_of_points_refers_to_the_load_however_short(tmp_path):
+    battery = {"capacity_wh": 1000, "soc_at_arrival": 0.99, "taper_from": 1}
+    classes = [{"name": "charger", "walk_up_share": 1, "overstay_share": 0, "attempts_max": 1, "battery": battery}]
+    sections = {"fleet": {"rate_per_s": 20, "classes": classes}, "network": {"points_per_node": 2}}
+    _, report = play(tmp_path / "run", 8, slo=["utilisation > 0 %", "p99 / 1000 < 2s"], **sections)
+    plugs = [line for line in history(tmp_path / "run") if line["type"] == "ok" and line["f"] in ("start", "stop")]
+    plugged_s = sum(line["time_ns"] * (1 if line["f"] == "stop" else -1) for line in plugs) / 1e9
+    assert report["slo"][0]["figure"] == pytest.approx(plugged_s / (2 * 8), rel=0.03)
+    assert re.search(r"p99 / 1000 < 2s PASS 0\.0\d+ This run", head_and_drivers(tmp_path / "run"))
 
 
 @pytest.mark.parametrize(
@@ -185,6 +198,7 @@ def test_limits_and_tables_tell_a_hot_point_from_the_other_drivers(tmp_path):
         ("p95(class.taxi) < 1s", "there is no class 'taxi'"),
         ("p95(class.crowd) < 1s", "there is no class 'crowd'"),
         ("p95(charger) < 1s", "class.NAME"),
+        ("class.charger.p95 < 1s", "write p95(class.charger)"),
     ],
 )
 def test_a_limit_on_a_class_that_is_missing_or_misspelt_is_refused(limit, told):

@@ -45,7 +45,7 @@ def test_a_figure_that_a_node_lacks_is_not_tested_unless_another_node_breaks_the
     def judged(**nodes):
         measured = Measured(recording, usage=Usage(1, nodes) if nodes else None)
         verdict = judge_limit(Limit(limit="memory_growth_mb < 20"), measured)
-        return verdict.result, verdict.fails_the_run, "restarted" in (verdict.note or "")
+        return verdict.result, verdict.fails_the_run, "restart" in (verdict.note or "")
 
     assert judged(a=steady) == ("PASS", False, False)
     assert judged(a=steady, b=restarted) == ("not tested", False, True)

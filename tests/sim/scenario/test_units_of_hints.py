@@ -1,6 +1,7 @@
 """No hint changes a quantity, and no limit compares unlike units in silence."""
 
 import re
+from pathlib import Path
 
 import pytest
 
@@ -73,6 +74,7 @@ def test_a_key_with_another_unit_gets_a_line_with_the_same_quantity(tmp_path, se
         ("", ("fleet.pause_ms=500",), "fleet.pause_s: 0.5?"),
         ("fleet: {sleep_ms: 250}", (), "fleet.pause_s: 0.25?"),
         ("fleet: {classes: [{kwh_per_100km: 18}]}", (), "wh_per_km: 180?"),
+        ("fleet: {pause_ms: 500ms}", (), "fleet.pause_s, with the same value?"),
         ("duration_min: 2", (), "time.duration_s: 120?"),
         ("client: {timeot_s: 2}", (), "client.timeout_ms: 2000?"),
         ("fleet: {pause_ms: {uniform: [500, 900]}}", (), "pause_ms: 1 would be fleet.pause_s: 0.001"),
@@ -141,3 +143,11 @@ def test_a_limit_whose_units_fit_is_judged(limit):
 
 def test_spaces_do_not_turn_a_rate_into_a_latency():
     assert parse_limit("rate(goodput) > 120 / min") == parse_limit("rate(goodput) > 2/s")
+
+
+@pytest.mark.parametrize(
+    ("limit", "is_warned"), [("rate(goodput) > 1.000/s", True), ("goodput >= 99.990 %", False), ("p95 < 1.125s", False)]
+)
+def test_a_limit_with_a_point_between_its_thousands_gets_a_warning(limit, is_warned):
+    warnings = load_scenario(Path("soak"), [f"slo=['{limit}']"]).warnings()
+    assert any("decimal point" in text for text in warnings) == is_warned
