@@ -126,7 +126,10 @@ class Operation:
         return found if isinstance(found, str) else None
 
     def allows_end(self, end_ms: int) -> bool:
-        """Whether a move may result in this end: the move asks for that end, or only for another start."""
+        """Whether a move may result in this end: the move asks for that end, or only for another start.
+
+        ``sim.audit.moves`` checks that a move of the second kind keeps the end.
+        """
         return self.asked.get("end_ms") in (None, end_ms)
 
 

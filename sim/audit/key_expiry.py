@@ -4,27 +4,28 @@ A node may execute such a key anew, so no single response tells what the request
 """
 
 from collections.abc import Iterable, Iterator, Mapping
+from math import inf
 
 from sim.audit.databases import Database, node_of
 from sim.audit.history import History, Operation
 from sim.audit.run_metadata import RunMetadata
 
-_ROUNDING_MS = 5
+ROUNDING_MS = 5
 
 
-def retention_ms(metadata: RunMetadata, node_id: str, until_ns: int) -> float:
-    """Return for how long a node has certainly kept each response, up to a time of the history.
+def retention_ms(metadata: RunMetadata, node_id: str, until_ns: float, from_ns: float = -inf) -> float:
+    """Return for how long a node has certainly kept each response, in a period of the history.
 
     A constant skew of the node's clock changes no duration. A jump or a drift may shorten the retention.
     """
-    errors_s = (fault.clock_error_s for fault in metadata.faults if fault.node == node_id and fault.time_ns <= until_ns)
-    return (metadata.limits.answer_retention_s - sum(errors_s)) * 1000 - _ROUNDING_MS
+    error_ms = metadata.clock_error_ms(node_id, from_ns, until_ns)
+    return metadata.limits.answer_retention_s * 1000 - error_ms - ROUNDING_MS
 
 
 def is_within_retention(metadata: RunMetadata, first: Operation, time_ns: int, node_ids: Iterable[str]) -> bool:
     """Whether the given nodes certainly still have the response to a key's first attempt at a time of the history."""
     age_ms = (time_ns - first.time_ns) / 1_000_000 * metadata.scale
-    return all(age_ms < retention_ms(metadata, node_id, time_ns) for node_id in node_ids)
+    return all(age_ms < retention_ms(metadata, node_id, time_ns, first.time_ns) for node_id in node_ids)
 
 
 def keepers(first: Operation, databases: Mapping[str, Database]) -> Iterable[str]:

@@ -28,6 +28,7 @@ class Clocks:
 
     def __init__(self, metadata: RunMetadata, databases: Mapping[str, Database]) -> None:
         self._metadata = metadata
+        self._misdated = {node_id: list(self._misdated_periods(node_id)) for node_id in databases}
         self.holds = {node_id: list(self._holds(database)) for node_id, database in databases.items()}
         """The periods of true time in which each node may hold overdue bookings."""
         self._first_events = {
@@ -51,6 +52,37 @@ class Clocks:
         """Return when an event was written, in the history's time."""
         return self.time_ns(event.node, self.true_ms(event))
 
+    def event_error_ms(self, event: Event, since_ms: int = 0) -> int:
+        """Return how wrong the node's clock may have been at an event, and in the ``since_ms`` before the event."""
+        written_ns = self.written_ns(event)
+        from_ns = written_ns - since_ms * 1e6 / self._metadata.scale - _UNSURE_NS
+        error_ms = self._metadata.clock_error_ms(event.node, from_ns, written_ns + _UNSURE_NS)
+        return max(error_ms, abs(event.at_ms - self.true_ms(event)))
+
+    def date_error_ms(self, node_id: str, from_ms: int, until_ms: int | None = None) -> int:
+        """Return how wrong a date of a node's clock may be, or the dates of a period.
+
+        Only events have a true time. So a row's date is in doubt if a wrong clock has ever shown that date.
+        """
+        last_ms = from_ms if until_ms is None else until_ms
+        periods = self._misdated.get(node_id, ())
+        return max((error_ms for first, last, error_ms in periods if first <= last_ms and from_ms <= last), default=0)
+
+    def _misdated_periods(self, node_id: str) -> Iterator[tuple[float, float, int]]:
+        """Yield the first and the last date that a node may have written during each fault of its clock, and the error."""
+        metadata = self._metadata
+        for fault, begun_ns, mended_ns in metadata.clock_faults(node_id):
+            behind_ms, ahead_ms = metadata.clock_error_range_ms(node_id, begun_ns, mended_ns)
+            first_ms = self._true_ms_at(node_id, begun_ns - _UNSURE_NS)
+            last_ms = self._true_ms_at(node_id, mended_ns + _UNSURE_NS)
+            jump_ms = 1000 * fault.jump_s
+            error_ms = round(ahead_ms - behind_ms)
+            yield first_ms + behind_ms + max(0, jump_ms), last_ms + ahead_ms + min(0, jump_ms), error_ms
+            yield first_ms, last_ms, error_ms  # a point's time doesn't follow a small step back
+
+    def _true_ms_at(self, node_id: str, time_ns: float) -> float:
+        return self._ended_ms(node_id) + (time_ns - self._metadata.end_ns) / 1e6 * self._metadata.scale
+
     def started_ns(self, event: Event) -> float:
         """Return when the process that wrote an event had started, at the latest.
 
@@ -73,10 +105,8 @@ class Clocks:
         """
         metadata = self._metadata
         owner = owner_of(operation)
-        sent_ms, answered_ms = (
-            self._ended_ms(owner) + (time_ns - metadata.end_ns) / 1e6 * metadata.scale
-            for time_ns in (operation.time_ns - _UNSURE_NS, (operation.end_ns or 0) + _UNSURE_NS)
-        )
+        sent_ms = self._true_ms_at(owner, operation.time_ns - _UNSURE_NS)
+        answered_ms = self._true_ms_at(owner, (operation.end_ns or 0) + _UNSURE_NS)
         is_holding = any(from_ms <= answered_ms and sent_ms <= until_ms for from_ms, until_ms in self.holds[owner])
         # A mended fault counts too, because a point's time doesn't follow a small step back.
         _, ahead_ms = metadata.clock_error_range_ms(owner, -inf, (operation.end_ns or 0) + _UNSURE_NS)

@@ -6,9 +6,10 @@ from collections.abc import Iterator
 from sim.audit.audit_input import AuditInput
 from sim.audit.databases import Database
 from sim.audit.leaps import Clocks
-from sim.audit.point_model import PointState
+from sim.audit.point_model import PointLog, PointState
 from sim.audit.rows import BLOCKING, DRIVER_LIMITS, Event, ReservationRow
 from sim.audit.verdicts import Findings
+from sim.audit.violation_story import civil
 
 MOVED = "reservation.moved"
 _BOOKED = ("reservation.reserved", "reservation.prepared", MOVED)
@@ -17,6 +18,7 @@ _BOOKED = ("reservation.reserved", "reservation.prepared", MOVED)
 def check_moves(audit_input: AuditInput, findings: Findings) -> None:
     """Check that each move has a separate request that wasn't refused, and that a refused move released nothing."""
     for log in audit_input.logs.values():
+        _check_ends(audit_input, log, findings)
         made: Counter[tuple[str, int]] = Counter()
         for event in log.events:
             is_cancel = event.type == "reservation.released" and event.data["reason"] == "driver"
@@ -39,6 +41,22 @@ def check_moves(audit_input: AuditInput, findings: Findings) -> None:
             if is_unasked and not findings.excuses("key-expired", event, when=may_repeat):
                 message = f"{name} was moved, but each request for that window was refused or had taken effect before"
                 findings.violated("move-unasked", log.point_id, message, operations=asked, events=[event])
+
+
+def _check_ends(audit_input: AuditInput, log: PointLog, findings: Findings) -> None:
+    """Check that a move which names only a start keeps the reservation's end."""
+    if audit_input.has_other_clients or all(event.type != MOVED for event in log.events):
+        return
+    state = PointState(log.point_id)
+    for event in log.events:
+        before = state.reservations.get(event.data["reservation_id"]) if event.type == MOVED else None
+        state.apply(event)
+        if before is None or before.end_ms == event.data["end_ms"]:
+            continue
+        asked = [request.attempts[-1] for request in audit_input.callers_of(event)]
+        if asked and all(operation.asked.get("end_ms") is None for operation in asked):
+            message = f"{before.id} got another end than {civil(before.end_ms)}, although only its start was to move"
+            findings.violated("move-changed-end", log.point_id, message, operations=asked, events=[event])
 
 
 def check_driver_limits(audit_input: AuditInput, findings: Findings) -> None:

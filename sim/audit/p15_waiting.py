@@ -132,6 +132,7 @@ class _Replay:
         self._fits_since: dict[Pair, int] = {}
         self._ended_ms = metadata.clocks_ms.get(database.node.id) if metadata.ended else None
         self._metadata = metadata
+        self._clocks = audit_input.clocks
         self._downtimes = Downtimes(audit_input.history)
 
     def run(self) -> None:
@@ -243,7 +244,7 @@ class _Replay:
         if metadata.mode != "virtual" or self._ended_ms is None:
             return False
         # A wrong clock hides when the period was, by as much as the clock's error.
-        unsure_ms = metadata.clock_error_ms(node_id)
+        unsure_ms = self._clocks.date_error_ms(node_id, since_ms, until_ms)
         from_ns = metadata.end_ns - (self._ended_ms - since_ms + unsure_ms + _RECOVERY_MS) * 1_000_000
         until_ns = metadata.end_ns - (self._ended_ms - until_ms - unsure_ms) * 1_000_000
         if metadata.heal_ns is not None and from_ns >= metadata.heal_ns:

@@ -11,7 +11,9 @@ reading: one reading within a day completes the bill.
 
 from collections import defaultdict
 from collections.abc import Mapping, Sequence
+from functools import partial
 from itertools import pairwise
+from math import inf
 from typing import Any
 
 import orjson
@@ -19,7 +21,7 @@ import orjson
 from sim.audit.audit_input import AuditInput
 from sim.audit.databases import Database, node_of
 from sim.audit.history import Operation, owner_of
-from sim.audit.key_expiry import is_within_retention, keepers, retention_ms
+from sim.audit.key_expiry import ROUNDING_MS, is_within_retention, keepers, retention_ms
 from sim.audit.moves import check_moves
 from sim.audit.p3_trips import CONFIRMED
 from sim.audit.requests import IN_LINE, Request, is_decision
@@ -157,12 +159,13 @@ def _check_missing(
         return
     metadata = audit_input.metadata
     times_ms = [kept.created_ms for kept in database.answers]
-    oldest_ms = min(times_ms) + metadata.clock_error_ms(database.node.id)
+    error_ms = partial(audit_input.clocks.date_error_ms, database.node.id)
+    oldest_ms = min(time_ms + error_ms(time_ms) for time_ms in times_ms)
     expired_ms = max(times_ms) - retention_ms(metadata, database.node.id, metadata.end_ns)
     keys = {kept.key for kept in database.answers}
     for key, row in made.items():
         request = audit_input.callers.by_key.get(key)
-        if request is None or key in keys or row.created_ms <= oldest_ms:
+        if request is None or key in keys or row.created_ms <= oldest_ms + _error_ms(audit_input, request):
             continue
         if row.created_ms <= expired_ms and _has_expired(request, findings):
             continue
@@ -173,13 +176,20 @@ def _check_missing(
             _check_decision_is_kept(audit_input, request, oldest_ms, findings)
 
 
+def _error_ms(audit_input: AuditInput, request: Request) -> int:
+    """Return how wrong the owner's clock may have been while the owner executed a request."""
+    first = request.attempts[0]
+    until_ns = (request.decisions[0].end_ns if request.decisions else None) or inf
+    return audit_input.metadata.clock_error_ms(owner_of(first), first.time_ns, until_ns)
+
+
 def _check_decision_is_kept(audit_input: AuditInput, request: Request, oldest_ms: int, findings: Findings) -> None:
     """Check that decisions without an effect, refusals above all, are cached too, or else a retry would decide anew."""
     decision = request.decisions[0]
     if decision.witness is None:
         return
     asked_ms = audit_input.metadata.civil_ms(request.attempts[0].time_ns)
-    if asked_ms is not None and asked_ms > oldest_ms + _CLOCKS_MS:
+    if asked_ms is not None and asked_ms > oldest_ms + _CLOCKS_MS + _error_ms(audit_input, request):
         findings.checked += 1
         message = f"the request with key {request.key} got {decision.error or 'ok'}, but no response is stored for it"
         findings.violated("answer-lost", decision.point, message, operations=[decision])
@@ -347,11 +357,12 @@ def _check_keys(
 
 def _are_a_retention_apart(audit_input: AuditInput, rows: Sequence[ReservationRow | TripRow]) -> bool:
     """Whether each of a key's effects came after the response to the previous effect may have expired."""
-    metadata = audit_input.metadata
-    return all(
-        later.created_ms - earlier.created_ms >= retention_ms(metadata, node_of(later.id), metadata.end_ns)
-        for earlier, later in pairwise(sorted(rows, key=lambda row: row.created_ms))
-    )
+    retention_s = audit_input.metadata.limits.answer_retention_s
+    for earlier, later in pairwise(sorted(rows, key=lambda row: row.created_ms)):
+        error_ms = audit_input.clocks.date_error_ms(node_of(later.id), earlier.created_ms, later.created_ms)
+        if later.created_ms - earlier.created_ms < retention_s * 1000 - error_ms - ROUNDING_MS:
+            return False
+    return True
 
 
 def _check_repeated_effects(audit_input: AuditInput, findings: Findings) -> None:

@@ -12,6 +12,7 @@ from sim.audit.audit_input import AuditInput
 from sim.audit.leaps import beginning, is_dated_by_node, same_transaction
 from sim.audit.point_model import PointLog
 from sim.audit.rows import Event, ReservationRow
+from sim.audit.run_metadata import LEAP_MIN_S
 from sim.audit.verdicts import Findings
 from sim.audit.violation_story import civil
 
@@ -54,8 +55,8 @@ def may_follow_gap(audit_input: AuditInput, held: ReservationRow) -> bool:
     if clocks.may_hold(end) or metadata.mode == "remote":
         return True
     start_ns = clocks.time_ns(end.node, min(held.start_ms, clocks.true_ms(end)))
-    from_ns = start_ns - _UNSURE_NS - 1e9 * metadata.believed_error_s(end.node)
     until_ns = clocks.written_ns(end) + _UNSURE_NS
+    from_ns = start_ns - _UNSURE_NS - 1e9 * metadata.believed_error_s(end.node, start_ns - LEAP_MIN_S * 1e9, until_ns)
     has_restarted = end.epoch > 1 and clocks.started_ns(end) >= from_ns
     was_held = any(held.start_ms <= until_ms and from_ms <= end.at_ms for from_ms, until_ms in clocks.holds[end.node])
     recovery_ns = 0 if metadata.mode == "virtual" else _RECOVERY_NS
@@ -77,7 +78,9 @@ def _is_early(audit_input: AuditInput, log: PointLog, event: Event, findings: Fi
         early_ms -= max(0, began.at_ms - clocks.true_ms(began))
     if findings.excuses("dated-ahead", event, when=early_ms <= 0 and clocks.had_fault(event)):
         return False
-    small_steps_ms = min(event.at_ms - clocks.true_ms(event), 1000 * audit_input.metadata.believed_error_s(event.node))
+    written_ns = clocks.written_ns(event)
+    believed_s = audit_input.metadata.believed_error_s(event.node, written_ns - _UNSURE_NS, written_ns + _UNSURE_NS)
+    small_steps_ms = min(event.at_ms - clocks.true_ms(event), 1000 * believed_s)
     return not findings.excuses("small-step", event, when=early_ms <= small_steps_ms)
 
 
@@ -119,8 +122,9 @@ def _follows_outage(audit_input: AuditInput, event: Event, start_ms: int) -> boo
     """Whether the node couldn't serve at some time between a window's start and the event that ends the window."""
     metadata = audit_input.metadata
     until_ns = audit_input.clocks.written_ns(event)
-    unsure_ns = _UNSURE_NS + 1e9 * metadata.believed_error_s(event.node)
-    from_ns = until_ns - (event.at_ms - start_ms) * 1e6 + unsure_ns
+    window_ns = until_ns - (event.at_ms - start_ms) * 1e6
+    believed_s = metadata.believed_error_s(event.node, window_ns - LEAP_MIN_S * 1e9, until_ns + _UNSURE_NS)
+    from_ns = window_ns + _UNSURE_NS + 1e9 * believed_s
     leaps = (leap.time_ns for leap in metadata.leaps(event.node) if leap.jump_s > 0)
     start_ns = audit_input.clocks.started_ns(event)
     gaps: list[tuple[float, float]] = [(at_ns, at_ns) for at_ns in (start_ns, *leaps)]

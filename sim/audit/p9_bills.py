@@ -191,11 +191,10 @@ class _Node:
         node_id = self._database.node.id
         truth = self._truths.get(bill.session_id or "")
         has_fee = any(line["kind"] == "idle" and line["incl_minor"] for line in parsed(bill.id, bill.lines))
-        first_ms, last_ms = map(clocks.true_ms, (events[0], events[-1]))
-        has_right_clock = not metadata.had_wrong_clock(
-            node_id, *(clocks.time_ns(node_id, ms) for ms in (first_ms, last_ms))
-        )
-        tolerance_s = _AT_ONCE_S + metadata.believed_error_s(node_id)
+        last_ms = clocks.true_ms(events[-1])
+        period_ns = clocks.written_ns(events[0]), clocks.written_ns(events[-1])
+        has_right_clock = not metadata.had_wrong_clock(node_id, *period_ns)
+        tolerance_s = _AT_ONCE_S + metadata.believed_error_s(node_id, *period_ns)
         if metadata.has_true_times and bill.ended_ms > last_ms + 1000 * (LEAP_MIN_S + tolerance_s):
             # An alert names the first of the bills that were issued by a wrong clock.
             if not any(self._bills[name].number <= bill.number for name in self._database.alerted & self._bills.keys()):

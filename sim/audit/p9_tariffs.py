@@ -4,6 +4,7 @@ from collections.abc import Iterator
 
 from sim.audit.audit_input import AuditInput
 from sim.audit.bill_rows import Books, parsed
+from sim.audit.leaps import Clocks
 from sim.audit.point_model import PointLog
 from sim.audit.point_prices import began_ms_of, new_starts
 from sim.audit.rows import Event
@@ -18,9 +19,12 @@ def check_tariffs(audit_input: AuditInput, published: list[Json], findings: Find
     for database in audit_input.databases.values():
         books = database.books
         logs = audit_input.logs_of(database)
-        error_ms = audit_input.metadata.clock_error_ms(database.node.id)
+        clocks = audit_input.clocks
+        groups_error_ms = max(
+            (clocks.date_error_ms(database.node.id, row.created_ms) for row in books.groups), default=0
+        )
         for log in logs if books.tariffs else ():
-            for event, message in _wrong_bookings(books, log, findings, error_ms):
+            for event, message in _wrong_bookings(books, log, findings, clocks, groups_error_ms):
                 asked = audit_input.askers(event.data["reservation_id"]) if "reservation_id" in event.data else ()
                 findings.violated("tariff-differs", log.point_id, message, operations=asked, events=[event])
         for line in published:
@@ -28,10 +32,12 @@ def check_tariffs(audit_input: AuditInput, published: list[Json], findings: Find
                 _check_published(books, logs, line, findings)
 
 
-def _wrong_bookings(books: Books, log: PointLog, findings: Findings, error_ms: int) -> Iterator[tuple[Event, str]]:
+def _wrong_bookings(
+    books: Books, log: PointLog, findings: Findings, clocks: Clocks, groups_error_ms: int
+) -> Iterator[tuple[Event, str]]:
     """Yield the events that have the wrong tariff or time zone, each with a message.
 
-    ``error_ms`` is how wrong the node's clock has been.
+    ``groups_error_ms`` is how wrong the dates of the changes of groups may be.
     """
     descriptions: list[Event] = []
     booked: dict[str, tuple[Event, Json, int]] = {}
@@ -52,6 +58,7 @@ def _wrong_bookings(books: Books, log: PointLog, findings: Findings, error_ms: i
             spec = next(past, descriptions[-1]).data["spec"]
             at_ms = event.at_ms if began_ms is None else began_ms
             booked[data["reservation_id"]] = event, spec, at_ms
+            error_ms = groups_error_ms + clocks.event_error_ms(event, max(0, event.at_ms - at_ms))
             due = _versions_for(books, spec.get("tariff_id"), data["driver_id"], at_ms, error_ms)
             if spec.get("tariff") not in (None, "none") and f".{spec['tariff']}.v" not in (spec.get("tariff_id") or ""):
                 due = [spec["tariff"]]
@@ -67,6 +74,7 @@ def _wrong_bookings(books: Books, log: PointLog, findings: Findings, error_ms: i
         elif event.type == "session.attached" and data.get("tariff_id") and data["session_id"] in log.final.sessions:
             _, spec, at_ms = booked.get(log.final.sessions[data["session_id"]].reservation_id, (event, {}, 0))
             times_ms = at_ms, data["started_ms"], event.at_ms
+            error_ms = groups_error_ms + clocks.event_error_ms(event, event.at_ms - min(times_ms))
             due = [
                 version
                 for at in times_ms

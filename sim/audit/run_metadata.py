@@ -231,25 +231,44 @@ class RunMetadata:
         """Return the beginnings of the faults that may make a node's clock leap, at once or when they are corrected."""
         return [fault for fault in self.faults if fault.node == node_id and fault.clock_error_s >= LEAP_MIN_S]
 
-    def believed_error_s(self, node_id: str) -> float:
-        """Return the sum of a node's drifts and of its jumps that are too small for a leap."""
+    def clock_faults(self, node_id: str) -> list[tuple[Fault, float, float]]:
+        """Return each fault of a node's clock, with the history's times of its beginning and of its correction."""
+        own = [fault for fault in self.faults if fault.node == node_id]
+        mended_ns = {(fault.kind, fault.at_s): fault.time_ns for fault in own if fault.state == "mended"}
+        return [
+            (fault, -inf if fault.is_from_boot else fault.time_ns, mended_ns.get((fault.kind, fault.at_s), inf))
+            for fault in own
+            if fault.clock_error_s
+        ]
+
+    def believed_error_s(self, node_id: str, from_ns: float = -inf, until_ns: float = inf) -> float:
+        """Return the sum of a node's drifts, and of its jumps that are too small for a leap, that affect a period.
+
+        After a correction, the node's points may wait for the clock as long as the error was.
+        """
         return sum(
-            fault.clock_error_s for fault in self.faults if fault.node == node_id and abs(fault.jump_s) < LEAP_MIN_S
+            fault.clock_error_s
+            for fault, begun_ns, mended_ns in self.clock_faults(node_id)
+            if abs(fault.jump_s) < LEAP_MIN_S
+            and begun_ns <= until_ns
+            and from_ns <= mended_ns + fault.clock_error_s * 1e9
         )
 
-    def clock_error_ms(self, node_id: str) -> int:
-        """Return how wrong the dates of a node's records may be. Only events have a true time."""
-        return round(1000 * sum(fault.clock_error_s for fault in self.faults if fault.node == node_id))
+    def clock_error_ms(self, node_id: str, from_ns: float = -inf, until_ns: float = inf) -> int:
+        """Return by how much two readings of a node's clock in a period may be wrong against each other."""
+        behind_ms, ahead_ms = self.clock_error_range_ms(node_id, from_ns, until_ns)
+        return round(ahead_ms - behind_ms)
 
     def clock_error_range_ms(self, node_id: str, from_ns: float, until_ns: float) -> tuple[float, float]:
         """Return the lowest and the highest error that a node's clock may have had during a period.
 
         A negative error means that the clock was behind. The range includes 0, and a drift counts with its final error.
         """
-        own = [fault for fault in self.faults if fault.node == node_id]
-        mended = {(fault.kind, fault.at_s) for fault in own if fault.state == "mended" and fault.time_ns < from_ns}
-        begun = [fault for fault in own if fault.is_from_boot or fault.time_ns <= until_ns]
-        errors_ms = [1000 * (fault.jump_s + fault.drift_s) for fault in begun if (fault.kind, fault.at_s) not in mended]
+        errors_ms = [
+            1000 * (fault.jump_s + fault.drift_s)
+            for fault, begun_ns, mended_ns in self.clock_faults(node_id)
+            if begun_ns <= until_ns and from_ns <= mended_ns
+        ]
         return sum(min(0, error_ms) for error_ms in errors_ms), sum(max(0, error_ms) for error_ms in errors_ms)
 
     def periods(self, node_id: str | None, kind: str) -> list[tuple[float, float]]:

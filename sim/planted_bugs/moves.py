@@ -10,6 +10,7 @@ from sim.planted_bugs.planting import planted_bug
 if TYPE_CHECKING:
     from nodes.actors.envelopes import Envelope
     from nodes.actors.point_actor import PointActor
+    from nodes.domain.commands import MoveReservation
     from nodes.domain.point import Point
     from nodes.domain.refusals import TooLateToMove
     from nodes.domain.reservation import Reservation
@@ -37,6 +38,18 @@ def refused_move_gives_up(
         if not isinstance(released, Refusal):
             actor._change(released, now_ms, None)
     return answer
+
+
+@planted_bug("nodes.domain.move_rules:move", "P4", budget_seeds=20)
+def move_without_end_grows(
+    original: Callable[..., object], point: Point, command: MoveReservation, now_ms: int
+) -> object:
+    """A move that names only a start also makes the reservation longer. Reported as ``move-changed-end``."""
+    from dataclasses import replace
+
+    held = point.reservations.get(command.reservation_id)
+    is_grown = held is not None and command.end_ms is None and command.start_ms != held.start_ms
+    return original(point, replace(command, end_ms=held.end_ms + 7_000) if held and is_grown else command, now_ms)
 
 
 @planted_bug("nodes.domain.move_rules:price_after", "P9", budget_seeds=20, needs_tariffs=True)

@@ -147,7 +147,7 @@ def _when(report: Report, slot: Slot) -> str:
     """Return when chargers were scarcest or waits longest; empty if the run is too short to have several periods."""
     start_ms = round(report.run.civil_start.timestamp() * 1000)
     end_ms = start_ms + round(report.load_s * report.run.scale * 1000)
-    if slot.from_ms <= start_ms and slot.until_ms >= end_ms:
+    if is_about_servers(report) and slot.from_ms <= start_ms and slot.until_ms >= end_ms:
         return ""
     period = _period(report, slot.from_ms, slot.until_ms if report.run.has_times_of_day else min(slot.until_ms, end_ms))
     if slot.unserved:

@@ -4,11 +4,11 @@ import asyncio
 import re
 from contextlib import AsyncExitStack
 from pathlib import Path
+from uuid import uuid4
 
 import pytest
 
 from sim.worlds.process import free_port
-from tests.nodes.api.test_examples import new_key
 from tests.nodes.running import running_node
 
 pytestmark = pytest.mark.slow
@@ -46,6 +46,10 @@ async def operations_of(client):
         for path, methods in document["paths"].items()
         for method, operation in methods.items()
     }
+
+
+def new_key():
+    return {"Idempotency-Key": uuid4().hex}
 
 
 def example_body(operation):

@@ -129,7 +129,8 @@ async def test_a_node_that_is_down_is_named_and_the_others_items_are_listed(tmp_
         for path in ("reservations", "sessions", "trips"):
             reply = await alone.get(f"/v1/{path}?driver_id=ana")
             assert reply.status == 200
-            (missing,) = reply.body["missing"]
+            missing, remembered = reply.body["missing"]
+            assert remembered["node"] == "server3"
             assert (missing["node"], missing["type"]) == ("server2", "urn:recarga:problem:owner-unreachable")
             assert missing["detail"]
         assert ids(await alone.get("/v1/reservations?driver_id=ana")) == [made[0]]
