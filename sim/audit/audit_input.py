@@ -8,6 +8,7 @@ from pathlib import Path
 from sim.audit.bill_rows import Books
 from sim.audit.companies import Companies, read_companies, without_searches
 from sim.audit.databases import Database, node_of, read_databases
+from sim.audit.downtimes import WholeHistory
 from sim.audit.erasures import with_names
 from sim.audit.history import History, OnLine, Operation, owner_of, read_operations
 from sim.audit.key_expiry import outlived_keys
@@ -25,7 +26,7 @@ from sim.errors import AuditError
 
 @dataclass(slots=True)
 class AuditInput:
-    """The history of a run and its nodes' databases."""
+    """The history of a run and its nodes' databases, or the part of both that concerns some of the points."""
 
     history: History
     databases: dict[str, Database]
@@ -41,6 +42,8 @@ class AuditInput:
     raw_books: dict[str, Books] = field(default_factory=dict)
     """Tariffs and bills by node, exactly as stored."""
     ocpi: OcpiEvidence = field(default_factory=OcpiEvidence)
+    whole_history: WholeHistory = field(init=False)
+    """The operations of all parts."""
     requests: list[Request] = field(init=False)
     callers: Callers = field(init=False)
     clocks: Clocks = field(init=False)
@@ -57,6 +60,7 @@ class AuditInput:
     """Cached results of ``callers_of``, by the event's point and ``ver``: several checks need the results."""
 
     def __post_init__(self) -> None:
+        self.whole_history = WholeHistory(self.history.metadata, self.history.__iter__)
         outlived = outlived_keys(self.history, self.databases)
         self.requests = requests_of(self.history.operations, self.history.metadata.copied, outlived)
         databases = self.databases.values()
@@ -84,6 +88,11 @@ class AuditInput:
     def metadata(self) -> RunMetadata:
         """The run's settings, faults and final measurements."""
         return self.history.metadata
+
+    @property
+    def folder(self) -> Path:
+        """The run's folder."""
+        return self.history.path.parent
 
     def log_of(self, operation: Operation) -> PointLog | None:
         """Return the log of the requested point; None if no journal has that point."""
@@ -161,7 +170,13 @@ def read_audit_input(folder: Path, on_line: OnLine = lambda _: None) -> AuditInp
         raise AuditError(f"{folder}: there is no such folder")
     history = read_operations(folder / "history.jsonl", on_line)
     databases = read_databases(folder / "nodes")
-    for operation in (*history.operations, *history.views):
+    return input_of(history, databases, read_sites(folder, history.metadata.civil_start_ms))
+
+
+def input_of(history: History, databases: dict[str, Database], sites: list[Site]) -> AuditInput:
+    """Return the input of the checks, with the run's further files. Raises ``AuditError``."""
+    folder = history.path.parent
+    for operation in history:
         owner = owner_of(operation)
         if owner and owner not in databases:
             where = f"{history.path}:{operation.index + 1}"
@@ -180,6 +195,5 @@ def read_audit_input(folder: Path, on_line: OnLine = lambda _: None) -> AuditInp
     if history.metadata.mode in ("remote", "compose") or companies is not None:
         sent = {operation.key for operation in history.operations if operation.key is not None}
         databases = {node_id: under_clients_keys(found, sent) for node_id, found in databases.items()}
-    sites = read_sites(folder, history.metadata.civil_start_ms)
     parties = read_ocpi(folder, databases)
     return AuditInput(history, databases, read_stations(folder), sites, companies, raw_books, parties)

@@ -10,8 +10,10 @@ request only if it is so by more than its worker's uncertainty plus the largest 
 """
 
 from bisect import bisect_right
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
+from itertools import chain
+from operator import attrgetter
 from pathlib import Path
 from typing import Any, NoReturn
 
@@ -219,6 +221,13 @@ class Pairing:
         self._open[process] = operation
         (self.views if operation.is_view else self.operations).append(operation)
 
+    def take_away(self, *, is_end: bool) -> list[Operation]:
+        """Remove the completed operations and return them. At the history's end, that includes the open operations."""
+        taken = [*self.operations, *self.views]
+        self.operations = [] if is_end else [operation for operation in self.operations if operation.end_index is None]
+        self.views = [] if is_end else [view for view in self.views if view.end_index is None]
+        return [operation for operation in taken if is_end or operation.end_index is not None]
+
     def _asked(self, line: Json, f: str) -> Json:
         asked = Members(line.get("value"), self._path, line["index"])
         needed = _ASKED.get(f)
@@ -306,12 +315,14 @@ def _flaw(operation: Operation) -> str | None:
 
 
 _NOT_A_PROCESS = ("run", "nemesis")
+_LINES_AT_ONCE = 1_000
 OnLine = Callable[[Json], None]
+PutAway = Callable[[list[Operation]], None]
 
 
 @dataclass(frozen=True, slots=True)
 class History:
-    """All operations in order of invocation, and the run's metadata."""
+    """The operations of a run, or of a part of its points, in order of invocation; and the whole run's metadata."""
 
     path: Path
     operations: list[Operation]
@@ -324,11 +335,15 @@ class History:
         """Whether the run was completed."""
         return self.metadata.ended
 
+    def __iter__(self) -> Iterator[Operation]:
+        return chain(self.operations, self.views)
 
-def read_operations(path: Path, on_line: OnLine = lambda _: None) -> History:
+
+def read_operations(path: Path, on_line: OnLine = lambda _: None, put_away: PutAway | None = None) -> History:
     """Pair the lines of a history. Raises ``AuditError`` naming file and line if it is malformed.
 
-    ``on_line`` is called with every line, and must not change it.
+    ``on_line`` is called with every line, and must not change it. ``put_away`` gets the operations in place of the
+    result, some at a time, so that they needn't fit into memory.
     """
     pairing = Pairing(path)
     metadata = RunMetadata()
@@ -344,12 +359,24 @@ def read_operations(path: Path, on_line: OnLine = lambda _: None) -> History:
                 metadata.take(path, line)
             else:
                 pairing.take(line)
+            if put_away is not None and line["index"] % _LINES_AT_ONCE == 0:
+                put_away(pairing.take_away(is_end=False))
     except HistoryError as error:
         raise AuditError(str(error)) from error
     if last_ns < 0:
         raise AuditError(f"{path}: is empty")
     metadata.end_ns = last_ns
-    return History(path, _allow_for_workers(pairing.operations, metadata), pairing.views, metadata)
+    if put_away is not None:
+        put_away(pairing.take_away(is_end=True))
+    return history_of(path, [*pairing.operations, *pairing.views], metadata)
+
+
+def history_of(path: Path, operations: list[Operation], metadata: RunMetadata) -> History:
+    """Return the history of some operations, which may be in any order."""
+    ordered = sorted(operations, key=attrgetter("index"))
+    views = [operation for operation in ordered if operation.is_view]
+    others = [operation for operation in ordered if not operation.is_view]
+    return History(path, _allow_for_workers(others, metadata), views, metadata)
 
 
 def _allow_for_workers(operations: list[Operation], metadata: RunMetadata) -> list[Operation]:

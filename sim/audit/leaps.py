@@ -4,8 +4,8 @@ A node holds bookings after a leap forward of its clock, and after a time off. A
 overdue, and ends only in the transaction in which another booking takes its time.
 """
 
-from collections.abc import Iterator, Mapping
-from itertools import pairwise, takewhile
+from collections.abc import Iterator, Mapping, Sequence
+from itertools import takewhile
 from math import inf
 
 from sim.audit.databases import Database
@@ -32,7 +32,9 @@ class Clocks:
         self.holds = {node_id: list(self._holds(database)) for node_id, database in databases.items()}
         """The periods of true time in which each node may hold overdue bookings."""
         self._first_events = {
-            (event.node, event.epoch): event for database in databases.values() for event in reversed(database.journal)
+            (event.node, epoch): event
+            for database in databases.values()
+            for epoch, event in database.outline.epoch_starts.items()
         }
 
     def true_ms(self, event: Event) -> int:
@@ -67,6 +69,12 @@ class Clocks:
         last_ms = from_ms if until_ms is None else until_ms
         periods = self._misdated.get(node_id, ())
         return max((error_ms for first, last, error_ms in periods if first <= last_ms and from_ms <= last), default=0)
+
+    def earliest_ms(self, node_id: str, dates_ms: Sequence[int]) -> int:
+        """Return a true time by which a node had certainly written one of some dates."""
+        if not self._misdated.get(node_id):
+            return min(dates_ms)
+        return min(date_ms + self.date_error_ms(node_id, date_ms) for date_ms in dates_ms)
 
     def _misdated_periods(self, node_id: str) -> Iterator[tuple[float, float, int]]:
         """Yield the first and the last date that a node may have written during each fault of its clock, and the error."""
@@ -146,7 +154,7 @@ class Clocks:
         for leap in self._metadata.leaps(database.node.id):  # until the operator confirms the clock, after all faults
             yield origin_ms + leap.time_ns / 1e6 - 1_000, origin_ms + (self._metadata.confirmed_ns or inf) / 1e6
         until_ms = 0
-        for last, first in pairwise(database.journal):
+        for last, first in database.outline.breaks:
             if first.epoch != last.epoch:
                 off_ms = first.at_ms - last.at_ms
                 if off_ms >= _TIME_OFF_MS or self.true_ms(last) < until_ms:  # a restart renews a hold

@@ -1,10 +1,13 @@
 """P10: every queue and cache stays within its limit, rejected requests get a ``Retry-After``, and busy nodes keep deciding."""
 
-from collections import Counter, defaultdict
+from collections import Counter
+from collections.abc import Sequence
+from typing import NamedTuple
 
 from sim.audit.audit_input import AuditInput
 from sim.audit.history import Operation
 from sim.audit.verdicts import Findings
+from sim.audit.whole_run import WholeRun, of_run, of_run_with
 
 _OVERLOADED = (429, 503)
 _RETRY_MIN_S = 1
@@ -21,15 +24,20 @@ def check_bounds(audit_input: AuditInput, findings: Findings) -> None:
     _check_gauges(audit_input, findings)
     if audit_input.metadata.has_retry_after:
         _check_retry_after(audit_input, findings)
-    if audit_input.metadata.assured_per_s is not None:
-        _check_progress(audit_input, findings, round(_WORK_MIN_S * audit_input.metadata.assured_per_s))
+    _check_progress(audit_input, findings)
+    _note_if_unchecked(audit_input, findings)
+
+
+@of_run
+def _note_if_unchecked(_run: WholeRun, findings: Findings) -> None:
     if not findings.checked:
         findings.notes.append("no node reported its gauges")
 
 
-def _check_gauges(audit_input: AuditInput, findings: Findings) -> None:
+@of_run
+def _check_gauges(run: WholeRun, findings: Findings) -> None:
     """Check the highest value of every limited quantity."""
-    for gauge in audit_input.metadata.gauges:
+    for gauge in run.metadata.gauges:
         findings.checked += 1
         if not gauge.value <= gauge.bound:
             message = (
@@ -40,7 +48,7 @@ def _check_gauges(audit_input: AuditInput, findings: Findings) -> None:
 
 def _check_retry_after(audit_input: AuditInput, findings: Findings) -> None:
     """Check that every 429 and 503 of a node has a ``Retry-After``. A proxy's own responses have no problem type."""
-    for operation in (*audit_input.history.operations, *audit_input.history.views):
+    for operation in audit_input.history:
         may_be_of_proxy = operation.error == "no-problem" and audit_input.metadata.may_have_proxy
         if operation.status in _OVERLOADED and not may_be_of_proxy:
             findings.checked += 1
@@ -53,29 +61,48 @@ def _check_retry_after(audit_input: AuditInput, findings: Findings) -> None:
                 findings.violated("retry-after", operation.point, message, operations=[operation])
 
 
-def _check_progress(audit_input: AuditInput, findings: Findings, expected: int) -> None:
-    """Check that nodes which fail ``expected`` reservations in a second for overload also decide that many requests."""
-    decided: Counter[int] = Counter()
-    failed: defaultdict[int, list[Operation]] = defaultdict(list)
-    for operation in (*audit_input.history.operations, *audit_input.history.views):
+class _Seconds(NamedTuple):
+    """The answers of a part of the run, by the second in which they came."""
+
+    decided: Counter[int]
+    failed: Counter[int]
+    """The reservations that failed for overload."""
+    first_failed: dict[int, Operation]
+
+
+def _seconds(audit_input: AuditInput) -> _Seconds:
+    found = _Seconds(Counter(), Counter(), {})
+    for operation in audit_input.history if audit_input.metadata.assured_per_s is not None else ():
         if operation.end_ns is None:
             continue
         second = operation.end_ns // _SECOND_NS
         if operation.error in _OVERLOAD_ERRORS and operation.f == "reserve":
-            failed[second].append(operation)
+            found.failed[second] += 1
+            found.first_failed.setdefault(second, operation)
         elif operation.status is not None and operation.status < min(_OVERLOADED):
-            decided[second] += 1
+            found.decided[second] += 1
+    return found
+
+
+@of_run_with(_seconds)
+def _check_progress(run: WholeRun, parts: Sequence[_Seconds], findings: Findings) -> None:
+    """Check that nodes which fail many reservations in a second for overload also decide that many requests."""
+    expected = round(_WORK_MIN_S * (run.metadata.assured_per_s or 0))
+    decided = sum((part.decided for part in parts), Counter[int]())
+    failed = sum((part.failed for part in parts), Counter[int]())
     for second, failures in sorted(failed.items()):
-        from_ns = failures[0].time_ns + _AROUND_S.start * _SECOND_NS
+        firsts = (part.first_failed[second] for part in parts if second in part.first_failed)
+        first = min(firsts, key=lambda operation: operation.index)
+        from_ns = first.time_ns + _AROUND_S.start * _SECOND_NS
         until_ns = (second + _AROUND_S.stop) * _SECOND_NS
-        if len(failures) < expected or audit_input.metadata.faults_during(from_ns, until_ns):
+        if failures < expected or run.metadata.faults_during(from_ns, until_ns):
             continue
         findings.checked += 1
         found = sum(decided[second + offset] for offset in _AROUND_S)
         if found < expected:
             message = (
-                f"{len(failures):,} reservations failed for overload in second {second}, and the nodes decided only "
+                f"{failures:,} reservations failed for overload in second {second}, and the nodes decided only "
                 f"{found:,} requests in the {len(_AROUND_S)} s around that second; their CPU allows far over {expected:,}"
             )
-            findings.violated("collapse", failures[0].point, message, operations=failures[:1])
+            findings.violated("collapse", first.point, message, operations=[first])
             return

@@ -30,10 +30,10 @@ from dataclasses import dataclass
 from itertools import pairwise
 from math import inf
 
-from sim.audit.audit_input import AuditInput
 from sim.audit.sites import NOTICE_S, Draw, Fuse, Site
 from sim.audit.verdicts import Findings
 from sim.audit.violation_story import civil
+from sim.audit.whole_run import WholeRun, of_run
 
 _ROUNDING_W = 1.0
 """Rounding tolerance on each vehicle's power."""
@@ -65,11 +65,12 @@ class _Overload:
     draws: Sequence[Draw]
 
 
-def check_power(audit_input: AuditInput, findings: Findings) -> None:
+@of_run
+def check_power(run: WholeRun, findings: Findings) -> None:
     """Check promise P13."""
-    if not audit_input.sites:
+    if not run.sites:
         findings.notes.append("no site has a limit")
-    for site in audit_input.sites:
+    for site in run.sites:
         check_site(site, findings)
 
 

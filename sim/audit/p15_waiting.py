@@ -16,7 +16,6 @@ from collections.abc import Iterator
 
 from sim.audit.audit_input import AuditInput
 from sim.audit.databases import Database
-from sim.audit.downtimes import Downtimes
 from sim.audit.history import Operation
 from sim.audit.p15_limits import check_site_limits
 from sim.audit.p15_relocations import check_relocations
@@ -133,7 +132,7 @@ class _Replay:
         self._ended_ms = metadata.clocks_ms.get(database.node.id) if metadata.ended else None
         self._metadata = metadata
         self._clocks = audit_input.clocks
-        self._downtimes = Downtimes(audit_input.history)
+        self._downtimes = audit_input.whole_history.downtimes
 
     def run(self) -> None:
         """Replay all events and entries."""

@@ -10,7 +10,6 @@ from hashlib import sha256
 from typing import NamedTuple
 
 from sim.audit.audit_input import AuditInput
-from sim.audit.downtimes import Downtimes
 from sim.audit.history import Operation
 from sim.audit.requests import IN_LINE
 from sim.audit.verdicts import Findings
@@ -126,7 +125,7 @@ def _is_cut_off(audit_input: AuditInput, owner: str, driver_id: str, until_ns: i
     second = (first + 1 + rest % max(1, len(ring) - 1)) % len(ring)
     period = until_ns - _RETRIED_NS, until_ns
     faults = audit_input.metadata.faults_during(*period)
-    downtimes = Downtimes(audit_input.history)
+    downtimes = audit_input.whole_history.downtimes
     return downtimes.overlaps(owner, *period) or all(
         downtimes.overlaps(node_id, *period) or any(fault.may_separate({owner, node_id}) for fault in faults)
         for node_id in (ring[first], ring[second])

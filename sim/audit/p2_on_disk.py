@@ -7,9 +7,12 @@ idempotency key. The same holds between nodes: for forwarded requests, for the v
 coordinator's decision to confirm.
 """
 
+from collections.abc import Sequence
+
 from sim.audit.audit_input import AuditInput
 from sim.audit.run_metadata import OnDisk
 from sim.audit.verdicts import Findings
+from sim.audit.whole_run import WholeRun, of_run_with
 from sim.wording import count
 
 _SEQ_OF_STATUS = {"PENDING": 1, "CONFIRMED": 2, "ABORTED": 2}
@@ -18,23 +21,34 @@ _SEQ_OF_STATUS = {"PENDING": 1, "CONFIRMED": 2, "ABORTED": 2}
 
 def check_on_disk(audit_input: AuditInput, findings: Findings) -> None:
     """Check the answers that clients got, and the messages that reached no client."""
+    trip_seqs = _trip_seqs(audit_input)
     for operation in audit_input.history.operations:
-        if operation.on_disk is not None and (text := _objection(audit_input, operation.on_disk, findings)):
+        if operation.on_disk is not None and (text := _objection(trip_seqs, operation.on_disk, findings)):
             findings.violated("not-on-disk", operation.point, f"the response {text}", operations=[operation])
-    for record in audit_input.metadata.undelivered:
-        if text := _objection(audit_input, record, findings):
+    _check_undelivered(audit_input, findings)
+
+
+def _trip_seqs(audit_input: AuditInput) -> dict[str, int]:
+    """Return the number of each trip's last event."""
+    return {trip.id: trip.seq for trip in audit_input.trips.values()}
+
+
+@of_run_with(_trip_seqs)
+def _check_undelivered(run: WholeRun, parts: Sequence[dict[str, int]], findings: Findings) -> None:
+    trip_seqs = {name: seq for part in parts for name, seq in part.items()}
+    for record in run.metadata.undelivered:
+        if text := _objection(trip_seqs, record, findings):
             message = f"a message that reached no client {text}"
             findings.violated("not-on-disk", record.subject, message, facts=[f"the history's line 'sent' has {record}"])
 
 
-def _objection(audit_input: AuditInput, record: OnDisk, findings: Findings) -> str | None:
+def _objection(trip_seqs: dict[str, int], record: OnDisk, findings: Findings) -> str | None:
     """Return what a message reported too early, or None."""
     findings.checked += 1
     if isinstance(record.reported, int):
         seq = record.reported
     else:
-        trip = audit_input.trips.get(record.subject)
-        seq = _SEQ_OF_STATUS.get(record.reported, 1 if trip is None else trip.seq)
+        seq = _SEQ_OF_STATUS.get(record.reported, trip_seqs.get(record.subject, 1))
     if seq > record.durable_seq:
         return f"reported event {seq} of {record.subject}, but was sent when the disk had only {count(record.durable_seq, 'event')}"
     if record.is_key_durable is False:

@@ -2,7 +2,6 @@
 
 from collections import defaultdict
 from collections.abc import Iterable, Mapping
-from itertools import pairwise
 
 import orjson
 
@@ -11,24 +10,31 @@ from sim.audit.databases import MEMBERS, Database
 from sim.audit.point_model import PointState
 from sim.audit.rows import Event, PointRow, ReservationRow, SessionRow, canonical_terms
 from sim.audit.verdicts import Findings
+from sim.audit.whole_run import WholeNode, WholeRun, of_run
 
 
 def check_journal_order(audit_input: AuditInput, findings: Findings) -> None:
     """Check that ``ver`` and every point's ``seq`` increase without gaps, and that epochs never decrease."""
+    _check_whole_journals(audit_input, findings)
     for database in audit_input.databases.values():
         findings.checked += len(database.journal)
-        _check_versions(database, findings)
-        _check_head(database, findings)
         _check_points(database, findings)
 
 
-def _check_versions(database: Database, findings: Findings) -> None:
+@of_run
+def _check_whole_journals(run: WholeRun, findings: Findings) -> None:
+    for database in run.databases.values():
+        _check_versions(database, findings)
+        _check_head(database, findings)
+
+
+def _check_versions(database: WholeNode, findings: Findings) -> None:
     name = database.node.id
-    journal = database.journal
-    if journal and journal[0].ver != (first_ver := database.archive.first_ver):
-        message = f"{name}: the journal begins with ver {journal[0].ver} instead of {first_ver}"
-        findings.violated("ver-gap", None, message, events=journal[:1])
-    for before, after in pairwise(journal):
+    first = database.outline.first
+    if first is not None and first.ver != (first_ver := database.archive.first_ver):
+        message = f"{name}: the journal begins with ver {first.ver} instead of {first_ver}"
+        findings.violated("ver-gap", None, message, events=[first])
+    for before, after in database.outline.breaks:
         if after.ver != before.ver + 1:
             message = f"{name}: ver {after.ver} follows ver {before.ver} in the journal"
             findings.violated("ver-gap", None, message, events=[before, after])
@@ -37,17 +43,18 @@ def _check_versions(database: Database, findings: Findings) -> None:
             findings.violated("epoch-fell", after.point_id, message, events=[before, after])
 
 
-def _check_head(database: Database, findings: Findings) -> None:
+def _check_head(database: WholeNode, findings: Findings) -> None:
     """Check that the node's own row has the journal's head."""
     node = database.node
-    journal = database.journal
-    head, epoch = (journal[-1].ver, max(event.epoch for event in journal)) if journal else (0, 0)
+    last = [] if database.outline.last is None else [database.outline.last]
+    head = last[0].ver if last else 0
+    epoch = max(database.outline.epoch_starts, default=0)
     if node.ver != head:
         message = f"{node.id}: table node has ver {node.ver}, but the journal ends with ver {head}"
-        findings.violated("head-differs", None, message, events=journal[-1:])
+        findings.violated("head-differs", None, message, events=last)
     if node.epoch < epoch:
         message = f"{node.id}: table node has epoch {node.epoch}, but the journal has epoch {epoch}"
-        findings.violated("epoch-fell", None, message, events=journal[-1:])
+        findings.violated("epoch-fell", None, message, events=last)
 
 
 def _check_points(database: Database, findings: Findings) -> None:
@@ -85,7 +92,7 @@ def check_tables_agree(audit_input: AuditInput, findings: Findings) -> None:
             findings.violated("row-differs", None, f"table trip and the journal disagree about whether {name} exists")
     # An event about something that was never created, or was created twice, shows that other events are missing.
     audit_input.report_anomalies(findings, {"unknown": "unknown-in-journal", "twice": "twice-in-journal"})
-    types = {event.type for database in audit_input.databases.values() for event in database.journal}
+    types = {name for database in audit_input.databases.values() for name in database.outline.event_types}
     if unread := sorted(types - MEMBERS.keys()):
         findings.notes.append(f"only the order of these events was checked, not their tables: {', '.join(unread)}")
 

@@ -11,7 +11,6 @@ reading: one reading within a day completes the bill.
 
 from collections import defaultdict
 from collections.abc import Mapping, Sequence
-from functools import partial
 from itertools import pairwise
 from math import inf
 from typing import Any
@@ -155,12 +154,11 @@ def _check_missing(
     reservation there. Responses expire oldest first, so a response can't have expired while an older response is still
     cached. Only the response to a key that was used again after its retention keeps the place of the key's first response.
     """
-    if not database.answers:
+    times_ms = database.outline.answers_ms
+    if not times_ms:
         return
     metadata = audit_input.metadata
-    times_ms = [kept.created_ms for kept in database.answers]
-    error_ms = partial(audit_input.clocks.date_error_ms, database.node.id)
-    oldest_ms = min(time_ms + error_ms(time_ms) for time_ms in times_ms)
+    oldest_ms = audit_input.clocks.earliest_ms(database.node.id, times_ms)
     expired_ms = max(times_ms) - retention_ms(metadata, database.node.id, metadata.end_ns)
     keys = {kept.key for kept in database.answers}
     for key, row in made.items():

@@ -269,6 +269,7 @@ _STEPS_MAX = 5_000
 _STEPS_PER_REQUEST = 8
 """Steps of all searches per request of the run, so that the audit's time grows linearly."""
 _STEPS_LEAST = 50_000
+_SEARCHED = "searched"
 _SHOWN = 12
 """Number of requests shown with a violation."""
 
@@ -298,8 +299,7 @@ def check_black_box(audit_input: AuditInput, findings: Findings) -> None:
         findings.checked += size
         if not explained:
             _report(group, calls, findings)
-    if searched or skipped:
-        findings.notes.append(_note(searched, skipped))
+    findings.tally("black box", skipped + Counter({_SEARCHED: searched}), _note)
 
 
 def _thinned(calls: list[Tried]) -> list[Tried]:
@@ -325,7 +325,10 @@ def _until(calls: list[Tried], line: int) -> list[Tried]:
     return [tried for tried in known if tried.kind is not Kind.REFUSED or tried.end is not None]
 
 
-def _note(searched: int, skipped: Counter[str]) -> str:
+def _note(groups: Counter[str]) -> str:
+    """Return how many groups were searched, and how many were skipped for each reason."""
+    searched = groups[_SEARCHED]
+    skipped = {reason: count for reason, count in groups.items() if reason != _SEARCHED}
     reasons = "".join(f", {count} skipped: {reason}" for reason, count in sorted(skipped.items()))
     return f"black box: {searched} {'group' if searched == 1 else 'groups'} of overlapping windows searched{reasons}"
 

@@ -201,8 +201,9 @@ def check_linearizability(audit_input: AuditInput, findings: Findings) -> None:
             replay.hold(seq, list(together))
         unchecked += replay.unchecked
         check_real_time(audit_input, log, existing, findings)
-    if unchecked:
-        findings.notes.append(f"{count(unchecked, 'refusal')} depended on the clock: only the order was checked")
+    findings.tally(
+        "clock", unchecked, lambda total: f"{count(total, 'refusal')} depended on the clock: only the order was checked"
+    )
     check_preconditions(audit_input, findings)
     check_authorization(audit_input, findings)
     check_black_box(audit_input, findings)

@@ -13,6 +13,7 @@ from sim.audit.history import TOLD, Operation, owner_of
 from sim.audit.rows import ReservationRow, SessionRow
 from sim.audit.verdicts import Findings
 from sim.audit.violation_story import version_text
+from sim.audit.whole_run import WholeRun, of_run
 from sim.wording import count
 
 
@@ -27,7 +28,12 @@ def check_ownership(audit_input: AuditInput, findings: Findings) -> None:
             findings.checked += 1
             _check_acknowledged(audit_input, operation, findings)
     _check_views(audit_input, findings)
-    for time_ns, node, what in audit_input.metadata.superseded_acts:
+    _check_superseded(audit_input, findings)
+
+
+@of_run
+def _check_superseded(run: WholeRun, findings: Findings) -> None:
+    for time_ns, node, what in run.metadata.superseded_acts:
         message = f"at {time_ns / 1e9:.3f} s the old process of {node} {what}, although a standby had taken over"
         findings.violated("superseded-acted", None, message)
 
@@ -121,7 +127,7 @@ def _check_views(audit_input: AuditInput, findings: Findings) -> None:
             message = f"{view.node} has a view of {view.point} at version {version}, which never existed: {why}"
             events = [] if log is None else log.events[-1:]
             findings.violated("view-of-nothing", view.point, message, operations=[view], events=events)
-    if past:
-        findings.notes.append(f"not checked: {count(past, 'view')} with versions of a moved node's old process")
-    if unchecked:
-        findings.notes.append(f"not checked: {count(unchecked, 'view')} after forged gossip")
+    findings.tally(
+        "past", past, lambda total: f"not checked: {count(total, 'view')} with versions of a moved node's old process"
+    )
+    findings.tally("forged", unchecked, lambda total: f"not checked: {count(total, 'view')} after forged gossip")

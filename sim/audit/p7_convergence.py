@@ -5,7 +5,9 @@ Views are read during the run, and at the end from every node for every other no
 
 from bisect import bisect_right
 from collections import defaultdict
+from collections.abc import Sequence
 from math import inf
+from typing import NamedTuple
 
 from sim.audit.audit_input import AuditInput
 from sim.audit.history import Operation, owner_of
@@ -17,6 +19,7 @@ from sim.audit.point_model import PointLog, PointState
 from sim.audit.rows import Witness
 from sim.audit.verdicts import Findings
 from sim.audit.violation_story import version_text
+from sim.audit.whole_run import WholeRun, of_run, of_run_with
 from sim.wording import count
 
 _DELIVERY_MS = 4_000
@@ -33,36 +36,58 @@ def check_convergence(audit_input: AuditInput, findings: Findings) -> None:
     check_searches(audit_input, findings)
     _check_setbacks(audit_input, findings)
     _check_fresh_lists(audit_input, findings)
-    views = audit_input.history.views
-    metadata = audit_input.metadata
-    if not views:
-        findings.notes.append("no view was read in this run")
-        return
+    if audit_input.history.views:
+        _check_views(audit_input, findings)
+    _check_in_time(audit_input, findings)
+
+
+def _check_views(audit_input: AuditInput, findings: Findings) -> None:
     ages = ViewAges(audit_input)
     _check_order(audit_input, ages, findings)
     ages.check(findings)
     if audit_input.companies is None:  # another company's node may lie
         _check_contents(audit_input, findings)
-    last = [view for view in views if view.asked.get("last") is True]
-    if last and metadata.heal_ns is None and not metadata.is_calm:
-        findings.notes.append("the history has no record 'heal', the end of all faults: final views were not compared")
-    else:
-        _check_last(audit_input, last, findings)
-        _check_in_time(audit_input, last, findings)
+    if _is_calm(audit_input):
+        _check_last(audit_input, _last_views(audit_input), findings)
 
 
-def _check_fresh_lists(audit_input: AuditInput, findings: Findings) -> None:
+def _is_calm(run: WholeRun) -> bool:
+    """Whether the run has given the views time to converge."""
+    return run.metadata.heal_ns is not None or run.metadata.is_calm
+
+
+def _last_views(audit_input: AuditInput) -> list[Operation]:
+    return [view for view in audit_input.history.views if view.asked.get("last") is True]
+
+
+class _Lists(NamedTuple):
+    """The lists of points that were read in a part of the run."""
+
+    total: int
+    marked: int
+    first_marked: list[Operation]
+
+
+def _lists(audit_input: AuditInput) -> _Lists:
+    lists = [read for read in audit_input.history.operations if read.is_ok and "count" in read.told]
+    marked = [read for read in lists if read.told.get("stale")]
+    return _Lists(len(lists), len(marked), marked[:1])
+
+
+@of_run_with(_lists)
+def _check_fresh_lists(run: WholeRun, parts: Sequence[_Lists], findings: Findings) -> None:
     """Check that an exploration's run without any fault marks hardly any list as stale."""
-    metadata = audit_input.metadata
+    metadata = run.metadata
     has_no_fault = not metadata.faults and metadata.has_one_fault_at_most()
     if not (metadata.expects_fresh_lists and has_no_fault):
         return
-    lists = [read for read in audit_input.history.operations if read.is_ok and "count" in read.told]
-    marked = [read for read in lists if read.told.get("stale")]
-    findings.checked += len(lists)
-    if len(marked) > _STALE_SHARE_MAX * len(lists) + _STALE_BY_CHANCE:
-        message = f"{len(marked):,} of {len(lists):,} lists had points marked as stale, although the run had no fault"
-        findings.violated("stale-without-fault", None, message, operations=marked[:1])
+    total = sum(part.total for part in parts)
+    marked = sum(part.marked for part in parts)
+    findings.checked += total
+    if marked > _STALE_SHARE_MAX * total + _STALE_BY_CHANCE:
+        message = f"{marked:,} of {total:,} lists had points marked as stale, although the run had no fault"
+        first = min((read for part in parts for read in part.first_marked), key=lambda read: read.index)
+        findings.violated("stale-without-fault", None, message, operations=[first])
 
 
 def _check_contents(audit_input: AuditInput, findings: Findings) -> None:
@@ -82,12 +107,13 @@ def _check_contents(audit_input: AuditInput, findings: Findings) -> None:
             findings.violated("view-differs", view.point, message, operations=[view])
 
 
-def _check_setbacks(audit_input: AuditInput, findings: Findings) -> None:
+@of_run
+def _check_setbacks(run: WholeRun, findings: Findings) -> None:
     """Report the views that a virtual run has seen go back. After forged gossip or a restore, only reads are judged."""
-    metadata = audit_input.metadata
+    metadata = run.metadata
     misled_from = metadata.first_line(*MISLEADING_FAULTS)
     for seen in metadata.observations["setback"]:
-        if seen.line < misled_from and audit_input.companies is None:  # another company's node may lie
+        if seen.line < misled_from and run.companies is None:  # another company's node may lie
             point_id = seen.value.get("point")
             versions = f"{version_text(seen.value.get('from'))} to {version_text(seen.value.get('to'))}"
             message = f"the view of {point_id} on {seen.node} went back from version {versions}"
@@ -108,15 +134,39 @@ def _check_last(audit_input: AuditInput, last: list[Operation], findings: Findin
             events = [] if log is None else log.events[-1:]
             message = f"the final view of {view.point} on {view.node} differs from its owner's state: {objection}"
             findings.violated("view-differs", view.point, message, operations=[view], events=events)
-    if unanswered:
-        findings.notes.append(f"{unanswered} reads of final views failed")
+    findings.tally("final views", unanswered, "{} reads of final views failed".format)
 
 
-def _check_in_time(audit_input: AuditInput, last: list[Operation], findings: Findings) -> None:
+class _Views(NamedTuple):
+    """The views that were read in a part of the run."""
+
+    exist: bool
+    has_final: bool
+    late: list[Operation]
+    """The final reads of the views that agreed too late."""
+
+
+def _views(audit_input: AuditInput) -> _Views:
+    last = _last_views(audit_input)
+    late = {(view.node, view.point) for view in audit_input.metadata.late_views}
+    return _Views(
+        bool(audit_input.history.views), bool(last), [view for view in last if (view.node, view.point) in late]
+    )
+
+
+@of_run_with(_views)
+def _check_in_time(run: WholeRun, parts: Sequence[_Views], findings: Findings) -> None:
     """Check that every view agreed with its owner within two rounds of anti-entropy after the last fault and
     request.
     """
-    metadata = audit_input.metadata
+    metadata = run.metadata
+    if not any(part.exist for part in parts):
+        findings.notes.append("no view was read in this run")
+        return
+    if any(part.has_final for part in parts) and not _is_calm(run):
+        findings.notes.append("the history has no record 'heal', the end of all faults: final views were not compared")
+        return
+    last = [view for part in parts for view in part.late]
     findings.checked += metadata.agreed_views
     for late in metadata.late_views:
         when = "never agreed" if late.after_ms is None else f"agreed after {late.after_ms} ms"
@@ -194,9 +244,9 @@ def _is_just_behind(audit_input: AuditInput, log: PointLog, view: Operation, epo
 def _has_just_changed(audit_input: AuditInput, view: Operation) -> bool:
     """Whether the owner has changed any point a moment ago. A node's views are all stale until the change arrives."""
     now_ms = _owners_time_ms(audit_input, view)
-    events = audit_input.databases[owner_of(view)].own_events()
+    changes_ms = audit_input.databases[owner_of(view)].outline.changes_ms
     lag_ms = _lag_max_ms(audit_input)
-    return now_ms is not None and any(abs(event.at_ms - now_ms) < lag_ms for event in events)
+    return now_ms is not None and any(abs(at_ms - now_ms) < lag_ms for at_ms in changes_ms)
 
 
 def _check_order(audit_input: AuditInput, ages: ViewAges, findings: Findings) -> None:
@@ -210,10 +260,8 @@ def _check_order(audit_input: AuditInput, ages: ViewAges, findings: Findings) ->
     forged = _ForgedGossip(audit_input)
     for (node, point_id), views in by_view.items():
         _check_one_view(audit_input.logs.get(point_id), views, ends.get(node, []), forged, findings)
-    if forged.count:
-        findings.notes.append(
-            f"{count(forged.count, 'view')} may show forged gossip: later ones may have older versions"
-        )
+    note = "may show forged gossip: later ones may have older versions"
+    findings.tally("forged", forged.count, lambda total: f"{count(total, 'view')} {note}")
 
 
 def _process_ends(audit_input: AuditInput) -> dict[str, list[int]]:
@@ -245,8 +293,8 @@ class _ForgedGossip:
         """When an owner first wrote something in an epoch."""
         if self._first_line < inf:
             for name, database in audit_input.databases.items():
-                for event in database.journal:
-                    self._begun_ms.setdefault((name, event.epoch), audit_input.clocks.true_ms(event))
+                for epoch, event in database.outline.epoch_starts.items():
+                    self._begun_ms[name, epoch] = audit_input.clocks.true_ms(event)
 
     def may_explain(self, view: Operation) -> bool:
         """Whether the owner may not have had the view's version yet when the view was read."""

@@ -4,12 +4,14 @@ At the end every live node lists every other one as alive, at its present epoch.
 a node's crash is the run's only fault, the others mark its points as stale in time, and declare the node dead.
 """
 
+from itertools import product
 from math import log10
 
 from sim.audit.audit_input import AuditInput
 from sim.audit.history import owner_of
 from sim.audit.run_metadata import NodeLimits
 from sim.audit.verdicts import Findings
+from sim.audit.whole_run import WholeRun, of_run
 from sim.wording import times
 
 _JITTER = 1.1
@@ -29,19 +31,29 @@ def ping_round_s(nodes: int, limits: NodeLimits) -> float:
 def check_membership(audit_input: AuditInput, findings: Findings) -> None:
     """Check what nodes list about each other."""
     _check_in_the_end(audit_input, findings)
-    metadata = audit_input.metadata
-    for node_id in audit_input.databases if metadata.has_one_fault_at_most() else ():
-        for from_ns, until_ns in metadata.periods(node_id, "crash"):
-            _check_crash_is_noticed(audit_input, node_id, from_ns, until_ns, findings)
+    for node_id, from_ns, until_ns in _single_crash(audit_input):
+        _check_views_of_crashed(audit_input, node_id, from_ns, until_ns, findings)
+    _check_declared_dead(audit_input, findings)
     _check_epochs(audit_input, findings)
 
 
-def _check_epochs(audit_input: AuditInput, findings: Findings) -> None:
+def _single_crash(run: WholeRun) -> list[tuple[str, float, float]]:
+    """Return the node and the period of the crash that is the run's only fault, or nothing."""
+    node_ids = run.databases if run.metadata.has_one_fault_at_most() else ()
+    return [(node_id, *period) for node_id in node_ids for period in run.metadata.periods(node_id, "crash")]
+
+
+def _stale_after_s(run: WholeRun) -> float:
+    return 2 * ping_round_s(len(run.databases), run.metadata.limits)
+
+
+@of_run
+def _check_epochs(run: WholeRun, findings: Findings) -> None:
     """Check that every process of a node had a separate epoch."""
-    metadata = audit_input.metadata
+    metadata = run.metadata
     restored = metadata.nodes_with("restore")  # with the database the epoch goes back
     for node_id, starts in metadata.processes().items():
-        database = audit_input.databases.get(node_id)
+        database = run.databases.get(node_id)
         if database is None or node_id in restored:
             continue
         findings.checked += 1
@@ -50,9 +62,10 @@ def _check_epochs(audit_input: AuditInput, findings: Findings) -> None:
             findings.violated("epoch-reused", None, message)
 
 
-def _check_in_the_end(audit_input: AuditInput, findings: Findings) -> None:
+@of_run
+def _check_in_the_end(run: WholeRun, findings: Findings) -> None:
     """Check that every live node lists every other live node as alive, at the current epoch."""
-    metadata = audit_input.metadata
+    metadata = run.metadata
     told = metadata.members
     if not told:
         return
@@ -74,15 +87,11 @@ def _check_in_the_end(audit_input: AuditInput, findings: Findings) -> None:
                 findings.violated("members-differ", None, message)
 
 
-def _check_crash_is_noticed(
+def _check_views_of_crashed(
     audit_input: AuditInput, node_id: str, from_ns: float, until_ns: float, findings: Findings
 ) -> None:
-    """Check that a crashed node's points are stale after two rounds of pings, and the node dead after the longest suspicion."""
-    metadata = audit_input.metadata
-    limits = metadata.limits
-    nodes = len(audit_input.databases)
-    stale_s = 2 * ping_round_s(nodes, limits)
-    suspicion_ms = limits.suspicion_mult * limits.suspicion_max_mult * max(1, log10(nodes)) * limits.probe_interval_ms
+    """Check that a crashed node's points are stale after two rounds of pings."""
+    stale_s = _stale_after_s(audit_input)
     for view in audit_input.history.views:
         down_s = (view.time_ns - from_ns) / _S
         if view.is_ok and owner_of(view) == node_id and down_s >= stale_s and (view.end_ns or 0) <= until_ns:
@@ -90,9 +99,17 @@ def _check_crash_is_noticed(
             if not view.told.get("stale"):
                 message = f"{view.node} does not mark {view.point} as stale, although its owner has been down for {down_s:.0f} s"
                 findings.violated("dead-vouched-for", view.point, message, operations=[view])
-    for seen in metadata.observations["crashed"]:
+
+
+@of_run
+def _check_declared_dead(run: WholeRun, findings: Findings) -> None:
+    """Check that the others take a crashed node for dead after the longest suspicion."""
+    limits = run.metadata.limits
+    nodes = len(run.databases)
+    suspicion_ms = limits.suspicion_mult * limits.suspicion_max_mult * max(1, log10(nodes)) * limits.probe_interval_ms
+    for (node_id, from_ns, _), seen in product(_single_crash(run), run.metadata.observations["crashed"]):
         down_s = (seen.time_ns - from_ns) / _S
-        for observer, state in seen.value.items() if down_s > stale_s + suspicion_ms / 1000 else ():
+        for observer, state in seen.value.items() if down_s > _stale_after_s(run) + suspicion_ms / 1000 else ():
             findings.checked += 1
             if state in ("ALIVE", "SUSPECT"):
                 message = f"{observer} lists {node_id} as {state}, which has been down for {down_s:.0f} s"

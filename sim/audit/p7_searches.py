@@ -7,12 +7,14 @@ searching node's own company, and invented points must not push these off the pa
 import math
 from bisect import bisect_left
 from collections import Counter
-from collections.abc import Collection
+from collections.abc import Collection, Sequence
+from typing import NamedTuple
 
 from sim.audit.audit_input import AuditInput
 from sim.audit.history import Operation
 from sim.audit.rows import Event
 from sim.audit.verdicts import Findings
+from sim.audit.whole_run import WholeRun, of_run_with
 
 _METRES_PER_RADIAN = 6_371_008.8
 _EDGE = 0.999
@@ -21,17 +23,31 @@ _COMPANY_SHARE = 0.25
 """Share of a page that the points of the searching node's company get, however many points a competitor invents."""
 
 
-def check_searches(audit_input: AuditInput, findings: Findings) -> None:
+class _Part(NamedTuple):
+    """The searches whose points were recorded, and the events that describe each point, in a part of the run."""
+
+    searches: list[Operation]
+    states: dict[str, list[Event]]
+
+
+def _part(audit_input: AuditInput) -> _Part:
+    searches = [operation for operation in audit_input.acknowledged("read") if "circle" in operation.asked]
+    return _Part(
+        searches, {point_id: list(filter(_describes, log.events)) for point_id, log in audit_input.logs.items()}
+    )
+
+
+@of_run_with(_part)
+def check_searches(run: WholeRun, parts: Sequence[_Part], findings: Findings) -> None:
     """Check the searches whose points were recorded."""
-    history = audit_input.history
-    searches = [operation for operation in history.operations if operation.is_ok and "circle" in operation.asked]
-    states = {point_id: list(filter(_describes, log.events)) for point_id, log in audit_input.logs.items() if searches}
+    searches = [search for part in parts for search in part.searches]
+    states = {point_id: events for part in parts for point_id, events in part.states.items() if searches}
     by_lat = sorted((lat, point_id) for point_id, events in states.items() if (lat := _last_lat(events)) is not None)
-    is_forged = "gossip_forge" in history.metadata.kinds()
-    has_liars = audit_input.companies is not None and bool(audit_input.companies.search_liars)
+    is_forged = "gossip_forge" in run.metadata.kinds()
+    has_liars = run.companies is not None and bool(run.companies.search_liars)
     for search in searches:
         findings.checked += 1
-        is_last = search.asked.get("last") is True and history.metadata.heal_ns is not None
+        is_last = search.asked.get("last") is True and run.metadata.heal_ns is not None
         listed: Counter[str] = Counter(search.told["points"])
         for point_id in (point_id for point_id, times in listed.items() if times > 1):
             message = f"a search at {search.node} lists {point_id} twice"
@@ -45,7 +61,7 @@ def check_searches(audit_input: AuditInput, findings: Findings) -> None:
             if is_last and not has_liars:
                 message = f"a search at {search.node} still lacks points, long after the last fault"
                 findings.violated("area-missing", None, message, operations=[search])
-        elif _has_room(audit_input, search, listed) and (is_last or not is_forged):
+        elif _has_room(run, search, listed) and (is_last or not is_forged):
             lat, _, radius_m = search.asked["circle"]
             height = math.degrees(radius_m / _METRES_PER_RADIAN)
             for _, point_id in by_lat[bisect_left(by_lat, (lat - height,)) : bisect_left(by_lat, (lat + height,))]:
@@ -55,25 +71,25 @@ def check_searches(audit_input: AuditInput, findings: Findings) -> None:
                 stays = all(
                     event.data["spec"]["location"] == possible[0].data["spec"]["location"] for event in possible
                 )
-                is_due = point_id not in listed and _is_promised(audit_input, search, point_id)
+                is_due = point_id not in listed and _is_promised(run, search, point_id)
                 if stays and is_due and all(_is_in(search, event) for event in possible):
                     message = f"a search at {search.node} omits {point_id}, and doesn't say that anything is missing"
                     findings.violated("point-omitted", point_id, message, operations=[search], events=events[-1:])
 
 
-def _is_promised(audit_input: AuditInput, search: Operation, point_id: str) -> bool:
+def _is_promised(run: WholeRun, search: Operation, point_id: str) -> bool:
     """Whether a search must list a point in its circle. A lying holder can hide those of other companies than the searcher's."""
-    companies = audit_input.companies
+    companies = run.companies
     if companies is None or not companies.search_liars:
         return True
     owner = point_id.partition(".")[0]
     return companies.nodes.get(owner) == companies.nodes.get(search.node or "")
 
 
-def _has_room(audit_input: AuditInput, search: Operation, listed: Collection[str]) -> bool:
+def _has_room(run: WholeRun, search: Operation, listed: Collection[str]) -> bool:
     """Whether a search's page could have listed a further point that is promised."""
     limit: int = search.asked["limit"]
-    promised = sum(_is_promised(audit_input, search, point_id) for point_id in listed)
+    promised = sum(_is_promised(run, search, point_id) for point_id in listed)
     return len(listed) < limit or promised < math.ceil(_COMPANY_SHARE * (limit - 1))
 
 

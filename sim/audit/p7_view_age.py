@@ -60,8 +60,7 @@ class ViewAges:
                     f"{view.node} answers {view.status} {view.error} for its view of {view.point}, without a fault"
                 )
                 findings.violated("view-unreadable", view.point, message, operations=[view])
-        if unanswered:
-            findings.notes.append(f"reads of views that got no response, or met overload: {unanswered:,}")
+        findings.tally("unanswered", unanswered, "reads of views that got no response, or met overload: {:,}".format)
 
     def lacks_point(self, view: Operation) -> bool:
         """Whether a read has got 404 for a point that exists, and of which the node must have a view."""

@@ -18,7 +18,6 @@ from collections import defaultdict
 
 from sim.audit.audit_input import AuditInput
 from sim.audit.databases import Database
-from sim.audit.downtimes import Downtimes
 from sim.audit.history import Operation
 from sim.audit.leaps import is_taken_back
 from sim.audit.moves import check_driver_limits
@@ -80,13 +79,14 @@ def _is_excused(audit_input: AuditInput, log: PointLog, anomaly: Anomaly, findin
 
 def _check_end(audit_input: AuditInput, database: Database, log: PointLog, lived: "_Lived", findings: Findings) -> None:
     """Check that no reservation is overdue at the end, if the node was demonstrably up."""
+    last = database.outline.last
     unused = [held for held in log.final.reservations.values() if held.status == "RESERVED"]
     for held in unused:
         findings.checked += 1
         due_ms = log.final.no_show_ms(held)
-        if not lived.through(due_ms):
+        if last is None or not lived.through(due_ms):
             continue
-        if findings.excuses("held", held, when=audit_input.clocks.may_hold(database.journal[-1])):
+        if findings.excuses("held", held, when=audit_input.clocks.may_hold(last)):
             continue
         message = (
             f"{held.id} should have been released as a no-show at {civil(due_ms)}, but is still RESERVED, "
@@ -94,16 +94,14 @@ def _check_end(audit_input: AuditInput, database: Database, log: PointLog, lived
         )
         asked = audit_input.askers(held.id)
         rows = [audit_input.reservations.get(held.id, held)]
-        last = database.journal[-1:]
-        findings.violated("no-show-leaked", log.point_id, message, operations=asked, events=last, rows=rows)
+        findings.violated("no-show-leaked", log.point_id, message, operations=asked, events=[last], rows=rows)
 
 
 class _Lived:
     """The times of the last epoch's events: the node ran all that time."""
 
     def __init__(self, database: Database) -> None:
-        journal = database.journal
-        self._times_ms = [event.at_ms for event in journal if event.epoch == journal[-1].epoch]
+        self._times_ms = database.outline.last_epoch_ms
         self._latest_ms = max(self._times_ms, default=0)
         """Time of the latest event. Settles all reservations that aren't overdue, without a pass over the journal for
         each.
@@ -207,7 +205,6 @@ def _check_timers(audit_input: AuditInput, findings: Findings) -> None:
     metadata = audit_input.metadata
     if metadata.mode != "virtual":
         return
-    downtimes = Downtimes(audit_input.history)
     clocks = audit_input.clocks
     for node_id in sorted(metadata.clocks_ms.keys() & audit_input.databases.keys()):
         confirmed_ms: dict[str, int] = {}  # a stop in doubt doesn't end by time
@@ -220,7 +217,7 @@ def _check_timers(audit_input: AuditInput, findings: Findings) -> None:
                 continue
             until_ns = clocks.written_ns(event)
             since_ns = until_ns - _TIMER_GRACE_MS * 1_000_000
-            was_down = downtimes.overlaps(node_id, since_ns, until_ns)
+            was_down = audit_input.whole_history.downtimes.overlaps(node_id, since_ns, until_ns)
             had_fault = not metadata.is_undisturbed(node_id, since_ns, until_ns)
             was_disturbed = was_down or had_fault or metadata.had_wrong_clock(node_id, until_ns, until_ns)
             if not findings.excuses("timer-disturbed", event, when=was_disturbed):

@@ -6,10 +6,11 @@ one was implausible. Nothing within the tolerance counts as implausible; station
 decide. Price and power are those announced, and acknowledged costs add up to those in the table.
 """
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
 from sim.audit.audit_input import AuditInput
+from sim.audit.history import Operation
 from sim.audit.p5_explanations import SETTLED
 from sim.audit.p9_bills import check_bills
 from sim.audit.p9_claims import check_claims, check_unanswered_starts
@@ -19,9 +20,12 @@ from sim.audit.requests import reading_wh
 from sim.audit.rows import Event, SessionRow
 from sim.audit.stations import read_accepted_starts
 from sim.audit.verdicts import Findings
+from sim.audit.whole_run import WholeRun, of_run_with
 from sim.wording import count
 
 _MS_PER_HOUR = 3_600_000
+_SHOWN = 5
+"""Number of stops shown with a wrong sum."""
 _TOLERATED_PERCENT = 120
 """Mains voltage, meters and charging losses may add a fifth to nominal power and to the battery's capacity."""
 _ROUNDING_WH = 2
@@ -171,26 +175,47 @@ def _is_reported(audit_input: AuditInput, event: Event) -> bool:
     return any(request.attempts[0].asked.get("energy_wh") == reading_wh(event) for request in requests)
 
 
-def _check_sum(audit_input: AuditInput, findings: Findings) -> None:
-    """Check that the acknowledged costs add up to the costs in the tables.
+class _Costs(NamedTuple):
+    """The acknowledged stops of a part of the run, and their sessions in the tables."""
 
-    Costs that a station's later report has changed are left out.
-    """
+    stops: int
+    acknowledged_minor: int
+    sessions: int
+    booked_minor: int
+    different: list[tuple[Operation, SessionRow]]
+    """The first stops whose session has another cost."""
+    lost: list[Operation]
+    """The first stops without a session."""
+
+
+def _costs(audit_input: AuditInput) -> _Costs:
+    """Return a part's costs. Costs that a station's later report has changed are left out."""
     told = {stop.told["id"]: stop for stop in audit_input.acknowledged("stop") if audit_input.has_final_cost(stop)}
-    if not told:
-        return
-    findings.checked += 1
-    acknowledged = sum(found.told["cost_minor"] for found in told.values())
     rows = [audit_input.sessions[name] for name in told if name in audit_input.sessions]
-    booked = sum(row.cost_minor for row in rows)
-    if acknowledged == booked and len(rows) == len(told):
-        return
-    different = [row for row in rows if row.cost_minor != told[row.id].told["cost_minor"]]
-    message = (
-        f"{count(len(told), 'acknowledged stop')} cost {acknowledged} in all; "
-        f"the {count(len(rows), 'session')} in the tables cost {booked}"
+    return _Costs(
+        len(told),
+        sum(stop.told["cost_minor"] for stop in told.values()),
+        len(rows),
+        sum(row.cost_minor for row in rows),
+        [(told[row.id], row) for row in rows if row.cost_minor != told[row.id].told["cost_minor"]][:_SHOWN],
+        [stop for name, stop in told.items() if name not in audit_input.sessions][:_SHOWN],
     )
-    operations = [told[row.id] for row in different] or [
-        told[name] for name in told if name not in audit_input.sessions
-    ]
-    findings.violated("sum", None, message, operations=operations[:5], rows=different[:5])
+
+
+@of_run_with(_costs)
+def _check_sum(_run: WholeRun, parts: Sequence[_Costs], findings: Findings) -> None:
+    """Check that the acknowledged costs add up to the costs in the tables."""
+    stops = sum(part.stops for part in parts)
+    sessions = sum(part.sessions for part in parts)
+    acknowledged = sum(part.acknowledged_minor for part in parts)
+    booked = sum(part.booked_minor for part in parts)
+    findings.checked += bool(stops)
+    if (stops, acknowledged) == (sessions, booked):
+        return
+    message = (
+        f"{count(stops, 'acknowledged stop')} cost {acknowledged} in all; "
+        f"the {count(sessions, 'session')} in the tables cost {booked}"
+    )
+    different = [pair for part in parts for pair in part.different][:_SHOWN]
+    operations = [stop for stop, _ in different] or [stop for part in parts for stop in part.lost][:_SHOWN]
+    findings.violated("sum", None, message, operations=operations, rows=[row for _, row in different])

@@ -19,6 +19,7 @@ correction that is unasked, doubled or lost (``correction-differs``), and an ack
 missing or not used (``tariff-lost``, ``tariff-outdated``).
 """
 
+from bisect import bisect_left
 from collections import defaultdict
 from collections.abc import Iterator
 from fractions import Fraction
@@ -106,10 +107,8 @@ class _Node:
     def check(self, log: dict[str, list[Json]] | None) -> None:
         """Run all checks. ``log``: the operator's, if there was one."""
         by_booking: dict[str | None, list[BillRow]] = defaultdict(list)
-        before: BillRow | None = None
         for bill in self._bills.values():
-            self._report(bill, self._wrong_in_sequence(bill, before))
-            before = bill
+            self._report(bill, self._wrong_in_sequence(bill))
             if bill.kind == "bill":
                 self._report(bill, self._wrong_in_itself(bill))
                 by_booking[bill.session_id or bill.reservation_id].append(bill)
@@ -142,15 +141,18 @@ class _Node:
                 facts=[f"table bill, {bill.id}: {column} {getattr(bill, column)}" for column in _JSON_COLUMNS],
             )
 
-    def _wrong_in_sequence(self, bill: BillRow, before: BillRow | None) -> Problems:
+    def _wrong_in_sequence(self, bill: BillRow) -> Problems:
         """Check the numbering of bills and their credits.
 
         Numbers have no gap, a credit mirrors a bill, and the bill with the next number replaces the credited bill.
         """
-        number = 1 if before is None else before.number + 1
+        outline = self._database.outline
+        place = bisect_left(outline.bill_numbers, bill.number)
+        before = outline.bill_numbers[place - 1] if place else 0
+        number = before + 1
         if (bill.number, bill.id) != (number, f"{self._database.node.id}.b{number}"):
             yield "bill-gap", f"has the number {bill.number} instead of {number}"
-        if bill.replaces != (None if before is None else before.credits):
+        if bill.replaces != outline.credited.get(before):
             yield "credit-differs", f"replaces {bill.replaces}, but doesn't follow the credit of that bill"
         if bill.kind == "bill":
             return
@@ -197,7 +199,8 @@ class _Node:
         tolerance_s = _AT_ONCE_S + metadata.believed_error_s(node_id, *period_ns)
         if metadata.has_true_times and bill.ended_ms > last_ms + 1000 * (LEAP_MIN_S + tolerance_s):
             # An alert names the first of the bills that were issued by a wrong clock.
-            if not any(self._bills[name].number <= bill.number for name in self._database.alerted & self._bills.keys()):
+            alerted = (name.removeprefix(f"{node_id}.b") for name in self._database.alerted)
+            if not any(number.isdigit() and int(number) <= bill.number for number in alerted):
                 yield (
                     "date-untrue",
                     f"ends at {civil(bill.ended_ms)}, but truly by {civil(last_ms)}, and no alert says so",

@@ -393,11 +393,15 @@ def has_nodes(path: Path) -> bool:
 
 def mode_of(path: Path) -> str | None:
     """Return the mode in a history's first line; None if that can't be read."""
+    return begin_of(path).get("mode")
+
+
+def begin_of(path: Path) -> Json:
+    """Return the content of a history's first line; empty if that can't be read."""
     try:
-        first = next(read_history(path), {})
+        return _value(next(read_history(path), {}))
     except HistoryError:
-        return None
-    return _value(first).get("mode")
+        return {}
 
 
 def read_on_disk(path: Path, line: Json, record: Any) -> OnDisk:

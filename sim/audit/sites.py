@@ -258,10 +258,14 @@ def read_sites(folder: Path, civil_start_ms: int | None) -> list[Site]:
     by_site: dict[str, dict[str, list[Json]]] = {}
     place = str(path)
     try:
-        for number, text in enumerate(path.read_bytes().split(b"\n")[:-1], 1):  # a killed run leaves half a line
-            place = f"{path}:{number}"
-            line = orjson.loads(text)
-            by_site.setdefault(line["site"], {}).setdefault(line["type"], []).append(line)
+        with path.open("rb") as file:
+            for number, text in enumerate(file, 1):
+                if text.endswith(b"\n"):  # a killed run leaves half a line
+                    place = f"{path}:{number}"
+                    line = orjson.loads(text)
+                    lines = by_site.setdefault(line["site"], {})
+                    if "site" not in lines or lines["site"][0]["definition"] is not None:  # only limits are audited
+                        lines.setdefault(line["type"], []).append(line)
         sites = []
         for name, lines in by_site.items():
             place = f"{path}: site {name}"

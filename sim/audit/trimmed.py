@@ -7,6 +7,7 @@ from typing import Any
 from sim.archives import FOLDER
 from sim.audit.audit_input import AuditInput
 from sim.audit.verdicts import Findings, PromiseResult
+from sim.audit.whole_run import WholeRun, of_run
 
 NOT_CHECKED = "not checked against the journal of"
 """Prefix of the note of a promise that was checked only in part."""
@@ -51,13 +52,14 @@ class TrimmedFindings(Findings):
         return super().result()
 
 
-def check_archives(audit_input: AuditInput, findings: Findings) -> None:
+@of_run
+def check_archives(run: WholeRun, findings: Findings) -> None:
     """Check that the archive has each removed row exactly once.
 
     For deployed nodes, the archive folder holds only the files that somebody has copied there.
     """
-    is_remote = audit_input.metadata.mode == "remote"
-    for name, database in audit_input.databases.items():
+    is_remote = run.metadata.mode == "remote"
+    for name, database in run.databases.items():
         for text in database.archive.repeated:
             findings.violated("archived-twice", None, f"{name}: {text}")
         if database.path.with_name(FOLDER).exists():

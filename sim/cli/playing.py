@@ -17,6 +17,7 @@ from sim.runs.event_loop import run_loop
 from sim.worlds.process import BrokerKind
 
 if TYPE_CHECKING:
+    from sim.report.audited import Audited
     from sim.runs.run_folder import RunFolder
     from sim.runs.spectator import Spectator
     from sim.scenario.load import LoadedScenario
@@ -161,9 +162,13 @@ def play(
 
 def play_with_control(
     loaded: "LoadedScenario", path: Path, changes: Sequence[str], folder: "RunFolder", command: str, *, json: bool
-) -> None:
-    """Play a virtual run and its control run. ``command`` repeats the main run alone."""
+) -> "Audited":
+    """Play a virtual run and its control run, and audit the main run while the control run goes on.
+
+    ``command`` repeats the main run alone.
+    """
     from sim.cli.control import begin_control
+    from sim.report.audited import audit_run
 
     with (
         stopping_in_order(),
@@ -172,9 +177,14 @@ def play_with_control(
     ):
         try:
             _play_virtual(loaded, folder, f"{command} --control", display, json=json)
-            control_run.finish(folder, display.show)
         except KeyboardInterrupt:
             raise _interrupted(folder) from None
+        try:
+            audited = audit_run(folder.path)
+        except KeyboardInterrupt:
+            raise CommandError(f"the audit was interrupted; to repeat it: recarga report {folder.path}") from None
+        control_run.finish(folder, display.show)
+    return audited
 
 
 def _play_virtual(

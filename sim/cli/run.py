@@ -41,6 +41,7 @@ from sim.processes.dask import LOCAL
 from sim.worlds.process import BrokerKind
 
 if TYPE_CHECKING:
+    from sim.report.audited import Audited
     from sim.runs.run_folder import RunFolder
     from sim.scenario.load import LoadedScenario
     from sim.worlds.containers.running_project import RunningProject
@@ -265,6 +266,7 @@ def run(
             watching(folder, mode, json=json) if watch else nullcontext() as spectator,
             _reporting_if_interrupted(folder, json=json, details=details),  # before the live page closes
         ):
+            audited = None
             if remote.is_central_system:
                 play_stations(scenario, changes, remote, folder, command, json=json)
             elif mode is Mode.REMOTE:
@@ -272,10 +274,10 @@ def run(
                     scenario, changes, remote, folder, command, spread, json=json, project=project, spectator=spectator
                 )
             elif control:
-                play_with_control(loaded, scenario, changes, folder, alone, json=json)
+                audited = play_with_control(loaded, scenario, changes, folder, alone, json=json)
             else:
                 play(loaded, folder, command, mode, broker, spread, json=json, planted=planted, spectator=spectator)
-            exit_code = report_on(folder, json=json, details=details, runs_checks=True)
+            exit_code = report_on(folder, json=json, details=details, runs_checks=True, audited=audited)
         raise typer.Exit(int(exit_code))
 
 
@@ -341,14 +343,21 @@ def _reporting_if_interrupted(folder: "RunFolder", *, json: bool, details: bool)
         raise
 
 
-def report_on(folder: "RunFolder", *, json: bool, details: bool = False, runs_checks: bool = False) -> ExitCode:
+def report_on(
+    folder: "RunFolder",
+    *,
+    json: bool,
+    details: bool = False,
+    runs_checks: bool = False,
+    audited: "Audited | None" = None,
+) -> ExitCode:
     """Audit a run, write the report, print the summary, and return the exit code. See ``audit_and_report``."""
     from sim.report.audited import audit_and_report
     from sim.report.ci_files import remove_earlier_results
     from sim.report.terminal import print_report
 
     remove_earlier_results(folder.path)
-    report = audit_and_report(folder.path, runs_checks=runs_checks)
+    report = audit_and_report(folder.path, runs_checks=runs_checks, audited=audited)
     if json:
         paths = {"folder": str(folder.path), "report": str(folder.report_html)}
         contention = {

@@ -13,6 +13,8 @@ from sim.history import Json
 _LATER_SHARE = 0.5
 _EARLIER_SHARE = 0.25
 """Share of the moves that go to an earlier time. Moves that go neither later nor earlier extend the window."""
+_SAME_END_SHARE = 0.3
+"""Share of the drivers who come earlier that name only the new start, and so keep the end."""
 _AGAIN_SHARE = 0.5
 """Share of drivers who, after moving a reservation, also extend the running charge."""
 
@@ -42,6 +44,8 @@ class Mover:
         else:
             to_ms = max(driver.civil_ms(driver.now_s), start_ms + (by_ms if choice < _LATER_SHARE else -by_ms))
             window = {"start_ms": to_ms, "end_ms": to_ms + end_ms - start_ms}
+            if to_ms < start_ms and self._rng.random() < _SAME_END_SHARE:
+                del window["end_ms"]
         return (yield from self._ask(reservation["point_id"], reservation["id"], window)) or reservation
 
     def extend(self, session: Json, end_ms: int) -> Generator[Event, Any, int]:
@@ -65,7 +69,8 @@ class Mover:
         if outcome.kind == "ok":
             return dict(outcome.body)
         # On a grid, a driver sees the neighbour's slot, and settles for the time up to that slot.
-        shorter_ms = window["end_ms"] - driver.client.scenario.virtual.window_grid_s * 1000
-        if outcome.error == "window-taken" and window.get("start_ms", 0) < shorter_ms < window["end_ms"]:
+        end_ms = window.get("end_ms", 0)
+        shorter_ms = end_ms - driver.client.scenario.virtual.window_grid_s * 1000
+        if outcome.error == "window-taken" and window.get("start_ms", 0) < shorter_ms < end_ms:
             return (yield from self._ask(point_id, reservation_id, window | {"end_ms": shorter_ms}))
         return None

@@ -50,6 +50,7 @@ from sim.runs.progress import OnProgress, Progress
 from sim.scenario.faults import Fault, plain_fault
 from sim.scenario.load import LoadedScenario
 from sim.scenario.own_code import code_files
+from sim.scenario.ties import ties_of
 
 
 @dataclass(frozen=True, slots=True)
@@ -284,6 +285,8 @@ class RunRecord:
         }
         if users := self._scenario.fleet.peak_users:
             value["users"] = users
+        if ties := ties_of(self._scenario):
+            value["ties"] = ties
         if mode == "virtual":
             defaults = Limits()
             limits = self._scenario.virtual.limits

@@ -13,8 +13,9 @@ from sqlalchemy import create_engine
 
 from nodes.store.models import Row as Model
 from nodes.store.schema_version import SCHEMA_VERSION
-from sim.audit import AuditResult, audit
+from sim.audit import AuditResult
 from sim.audit.rows import SCHEMA_VERSIONS
+from tests.sim.audit.in_parts import audited_both_ways
 
 Row = dict[str, Any]
 
@@ -64,7 +65,7 @@ class RunFolder:
 
     def audit_in(self, folder: Path) -> AuditResult:
         self.write(folder)
-        return audit(folder)
+        return audited_both_ways(folder)
 
     def write(self, folder: Path) -> Path:
         (folder / "nodes").mkdir(parents=True, exist_ok=True)
