@@ -16,6 +16,7 @@ from sim.worlds.containers.own_world import ComposeWorld
 from sim.worlds.local import LocalWorld
 from sim.worlds.process import resident_bytes, resource_usage
 from sim.worlds.remote import RemoteWorld
+from sim.worlds.standbys import StandbyWorld
 
 _METRIC = re.compile(r"^process_(\w+) (\S+)$", re.MULTILINE)
 
@@ -33,7 +34,8 @@ class _Sample(NamedTuple):
 class UsageWatch:
     """A sampler that asks the system about local nodes, which doesn't disturb them, and reads other nodes' ``/metrics``.
 
-    A process is sampled from when it is ready, because its start is no load.
+    A process is sampled from when it is ready, because its start is no load. A node with a standby is asked for its
+    ``/metrics`` too, because only its proxy knows which process serves.
     """
 
     def __init__(self, world: LocalWorld | ComposeWorld | RemoteWorld, load_s: float) -> None:
@@ -81,7 +83,7 @@ class UsageWatch:
         usage.memory_mb.append(round(after.memory_bytes / 1e6, 1) if after and after.memory_bytes else None)
 
     async def _sample(self, session: aiohttp.ClientSession, node_id: str) -> _Sample | None:
-        if isinstance(self._world, LocalWorld):
+        if isinstance(self._world, LocalWorld) and not isinstance(self._world, StandbyWorld):
             pid = self._world.ready_pid(node_id)
             used = resource_usage(pid)
             return _Sample(time.monotonic(), used["cpu_s"], resident_bytes(pid), pid) if pid and used else None

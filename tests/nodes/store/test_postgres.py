@@ -241,7 +241,7 @@ async def test_another_nodes_schema_is_refused(postgres_server: Postgres, url: U
 
 
 AS_SCHEMA_15 = """
-    drop table clock_mark, restore;
+    drop table clock_mark, restore, known_node;
     alter table station drop clock_shift_ms;
     alter table station drop suspected_lag_ms;
     alter table trip drop by_operator;
