@@ -98,8 +98,14 @@ def hours_of(entries: list[Entry]) -> float:
 
 
 def dark_times(entries: list[Entry], from_s: float, until_s: float) -> list[Entry]:
-    """Return an entry without power for each gap in a period that is longer than an hour, and shorter than a day."""
-    ends = [(from_s, entries[0].line), *((entry.until_s, entry.line) for entry in entries)]
-    starts_s = [*(entry.from_s for entry in entries), until_s]
-    gaps = (Entry(end_s, line, start_s, 0.0) for (end_s, line), start_s in zip(ends, starts_s, strict=True))
+    """Return an entry with the value 0 for each gap that may be a night, in the period from ``from_s`` to ``until_s``.
+
+    Many files of solar power have no rows at night. A gap counts as a night if it is longer than an hour, and shorter than
+    a day. ``entries`` are in the order of time, and not empty.
+    """
+    # A gap has no line in the file, so it takes the line of the entry before it, or else of the first entry.
+    gaps = [Entry(from_s=from_s, until_s=entries[0].from_s, value=0.0, line=entries[0].line)]
+    for before, after in pairwise(entries):
+        gaps.append(Entry(from_s=before.until_s, until_s=after.from_s, value=0.0, line=before.line))
+    gaps.append(Entry(from_s=entries[-1].until_s, until_s=until_s, value=0.0, line=entries[-1].line))
     return [gap for gap in gaps if HOUR_S < gap.until_s - gap.from_s < SHORTEST_DAY_S]

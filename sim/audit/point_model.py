@@ -190,11 +190,21 @@ class PointState:
         return None
 
     def apply(self, event: Event) -> list[Anomaly]:
-        """Apply an event and return its anomalies. An event of a table that isn't read only raises the version."""
-        if self.changed is not None and event.at_ms < self.changed.at_ms:  # the point comes back from the future
+        """Update the state by the point's next event, and return the rules that the event breaks.
+
+        An event of a type that the audit doesn't model only raises the point's version.
+        """
+        has_clock_gone_back = self.changed is not None and event.at_ms < self.changed.at_ms
+        if has_clock_gone_back:
+            # A clock that was ahead may have dated these two times, which must not stay in the future.
             self.restored_ms = min(self.restored_ms, event.at_ms)
             self.ready_ms = min(self.ready_ms, event.at_ms)
-        anomalies = (_unknown(self, event) or _APPLY[event.type](self, event)) if event.type in MEMBERS else []
+        anomalies: list[Anomaly] = []
+        is_modelled = event.type in MEMBERS
+        if is_modelled:
+            anomalies = _check_subject_exists(self, event)
+            if not anomalies:
+                anomalies = _APPLY[event.type](self, event)
         self.seq = event.seq
         self.changed = event
         return anomalies
@@ -228,7 +238,8 @@ _OF_SESSIONS = {
 """The events that change a reservation or a session, which must exist then."""
 
 
-def _unknown(state: PointState, event: Event) -> list[Anomaly]:
+def _check_subject_exists(state: PointState, event: Event) -> list[Anomaly]:
+    """Return an anomaly if the event changes a reservation or session that no earlier event has created."""
     if event.type in _OF_RESERVATIONS and (name := event.data["reservation_id"]) not in state.reservations:
         return _anomaly(event, "unknown", f"{name} {_OF_RESERVATIONS[event.type]}", name)
     if event.type in _OF_SESSIONS and (name := event.data["session_id"]) not in state.sessions:

@@ -31,11 +31,19 @@ Then all vehicles cancel and unplug at once, which must not delay measured reque
 """
 LOWEST_RATE = 1.0
 """Lowest arrival rate, in vehicles a second. At lower rates a step has too few requests to judge."""
+_HIGHEST_RATE = 1e6
+"""Highest arrival rate that an option may name, in vehicles a second."""
 _CONNECTIONS = 256
 """Connections to each node, unless the scenario says otherwise: enough for 5,000 requests a second at 50 ms each."""
 _DEFAULT_LATENCY = Limit(limit="p99(latency_ms) < 250")
 _DEFAULT_ERRORS = Limit(limit="goodput >= 99 % * offered")
 _OF_ERRORS = frozenset({"goodput", "unavailable", "unknown", "timed_out"})
+
+
+def _check_range(option: str, value: float | None, *, low: float, high: float) -> None:
+    """Raise ``BadSweep`` if an option is given, and its value is outside the range."""
+    if value is not None and not low <= value <= high:
+        raise BadSweep(f"{option}: expected {numeral(low)} to {numeral(high)}, found {numeral(value)}")
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -65,10 +73,10 @@ class CapacityPlan:
     """
 
     def __post_init__(self) -> None:
-        bounds = [(0.5, 3_600), (LOWEST_RATE, 1e6), (LOWEST_RATE, self.max_rate or 1e6), (0.02, 1)]
-        for (option, value), (low, high) in zip(self._numbers.items(), bounds, strict=True):
-            if value is not None and not low <= value <= high:
-                raise BadSweep(f"{option}: expected {numeral(low)} to {numeral(high)}, found {numeral(value)}")
+        _check_range("--step-s", self.step_s, low=0.5, high=3_600)
+        _check_range("--max-rate", self.max_rate, low=LOWEST_RATE, high=_HIGHEST_RATE)
+        _check_range("--start-rate", self.start_rate, low=LOWEST_RATE, high=self.max_rate or _HIGHEST_RATE)
+        _check_range("--precision", self.precision, low=0.02, high=1)
 
     @property
     def command(self) -> str:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from dataclasses import replace
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from sim.planted_bugs.planting import planted_bug
 
@@ -157,22 +157,34 @@ def point_stays_in_future(original: Callable[..., None], actor: Any, by_ms: int,
         original(actor, by_ms, to_ms)
 
 
-_copies: dict[int, tuple[Point, Answer]] = {}
-"""Each point and the response with the point's last copied state, by ``id()`` of the point."""
+class _OldCopy(NamedTuple):
+    """The outdated response that ``read_from_old_copy`` gives to reads of a point."""
+
+    answer: Answer
+    point: Point
+    """The point is kept alive here, so that no other point gets its ``id()``."""
+
+
+_CHANGES_PER_COPY = 8
+_old_copies: dict[int, _OldCopy] = {}
+"""The last copy of each point, by ``id()`` of the point."""
 
 
 def _apply_and_copy(
     original: Callable[..., tuple[Any, ...]], point: Point, event: Event, at_ms: int, key: str | None = None
 ) -> tuple[Any, ...]:
+    """Apply an event as usual, and at every eighth change store the response that a read of the point would get now."""
     from nodes.responses.answer import Answer
     from nodes.responses.record_json import encode
 
     changed = original(point, event, at_ms, key)
-    if point.seq % 8 == 1:
-        _copies[id(point)] = (point, Answer(200, encode(point, at_ms), (point.epoch, point.seq)))
+    if point.seq % _CHANGES_PER_COPY == 1:
+        answer = Answer(200, encode(point, at_ms), (point.epoch, point.seq))
+        _old_copies[id(point)] = _OldCopy(answer, point)
     return changed
 
 
+# This bug replaces two functions: ``_apply_and_copy`` makes the copies, and ``read_from_old_copy`` answers from them.
 @planted_bug(
     "nodes.actors.answers:query_answer", "P5", budget_seeds=20, also={"nodes.domain.apply:apply_event": _apply_and_copy}
 )
@@ -187,10 +199,10 @@ def read_from_old_copy(
     """Reads of a point return a copy that is renewed only every eight changes. Reported as ``real-time``."""
     from nodes.requests.request import ReadPoint
 
-    copied, answer = _copies.get(id(point), (None, None))
-    if answer is None or copied is not point or not isinstance(query, ReadPoint):
-        return original(query, point, subject, witness, now_ms)
-    return answer
+    old_copy = _old_copies.get(id(point))
+    if isinstance(query, ReadPoint) and old_copy is not None:
+        return old_copy.answer
+    return original(query, point, subject, witness, now_ms)
 
 
 @planted_bug("nodes.domain.reservation_rules:may_cancel", "P5", budget_seeds=50, scenario=("nuisance_per_hour",))
