@@ -1,4 +1,16 @@
-"""The base class of a node's features. ``docs/contributing/recipes.md`` shows how to add a feature."""
+"""The base class of a node's features. ``docs/contributing/recipes.md`` shows how to add a feature.
+
+The store has the tables of all features. A ``CoreNode`` alone refuses a database with features' records, because it
+would ignore a blocked driver.
+
+Observers must not depend on their order, and must not raise: an error in an observer of the journal stops the node. A
+kind of request without a handler, or with two, stops the start. Hooks and extension points refuse access by default, so
+a node is safe without the feature. A node can serve without ``alerts``, ``mail``, ``ocpi`` and ``partners``.
+
+A contract in ``.importlinter`` forbids the core to import features, and lists the exceptions. These are nearly all pure
+rules and records of ``nodes/domain``: a point's decision includes its tariff, its site's waiting list and leaps of the
+clock.
+"""
 
 from collections.abc import Callable, Iterable, Mapping
 from typing import TYPE_CHECKING, ClassVar

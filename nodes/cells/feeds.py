@@ -3,6 +3,8 @@
 A holder names its area in every question to the owner (``nodes.cluster.gossip.anti_entropy``). So the two need not
 agree on the placement, and nothing is retained at the broker, which would hand a new subscriber only some of the
 retained messages.
+
+A feed goes to the holder's own topic, at most once in ``feed_ms``, with a digest of the points in the holder's area.
 """
 
 from collections.abc import Iterable, Sequence

@@ -1,5 +1,8 @@
 """The placement: how the map is divided into cells, and which two nodes hold each.
 
+Each node publishes a *sample*, the places of up to 64 of its points. The map is halved again and again, until no cell has
+more points than a node owns on average. A hash then assigns the holders, and gives no node much more than an equal share.
+
 Every node computes the placement from the samples of the living nodes, so nodes with the same knowledge agree without a
 vote.
 """

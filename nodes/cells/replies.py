@@ -1,4 +1,7 @@
-"""Reads another node's reply to a search. The sender may be a competitor, so nothing is passed on unchecked."""
+"""Reads another node's reply to a search. The sender may be a competitor, so nothing is passed on unchecked.
+
+If one point in a reply is invalid, the reply counts as a failure, and the other holder is asked.
+"""
 
 from typing import Annotated, NamedTuple
 

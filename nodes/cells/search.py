@@ -3,6 +3,8 @@
 The nearest sources are asked first, and only as many as could still change the page. So most searches take one or two
 requests, however large the network is. A competitor that holds a cell may hide or invent points, so whenever a
 competitor is asked, the nodes of this node's company are asked for their own points as well.
+
+A holder of this node's company is preferred, and a holder that is suspected of being down is asked last.
 """
 
 import asyncio

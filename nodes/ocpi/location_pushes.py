@@ -1,4 +1,9 @@
-"""Pushes the published locations, and the tariffs named by the connectors, to a party."""
+"""Pushes the published locations, and the tariffs named by the connectors, to a party.
+
+A changed EVSE is pushed with PUT, and the whole location if more has changed or the party doesn't take the EVSE. A
+tariff goes before the connector that names it, unless tariffs are failing. After a failure the node waits 2 to 30
+seconds.
+"""
 
 from dataclasses import dataclass, field
 from hashlib import sha256

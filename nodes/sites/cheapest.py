@@ -4,6 +4,8 @@ It also leaves room for the cars that are still to come.
 
 The scheduler raises the billed peak if the cars need that, or if today's saving would pay for it on half of the period's
 remaining days.
+
+A car waits only if that saves money on the expected day, and would cost no energy on a much busier day.
 """
 
 from bisect import bisect_left, bisect_right

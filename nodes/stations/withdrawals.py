@@ -1,4 +1,11 @@
-"""Takes cards that may no longer charge out of the stations' authorization caches and local lists."""
+"""Takes cards that may no longer charge out of the stations' authorization caches and local lists.
+
+Some firmware deletes its stored charges on ``ClearCache``. So that command waits until the station has been connected
+for 150 s without a start, a stop, or readings that catch up with the clock. A station of OCPP 2.0.1 must also report no
+queue in ``GetTransactionStatus``. If the station says that its cache is enabled, the cache is cleared also during a
+charge. If the station doesn't say, the cache is cleared only while no connector is in use. A disabled cache isn't
+cleared.
+"""
 
 from collections import Counter
 from collections.abc import Awaitable, Collection, Sequence

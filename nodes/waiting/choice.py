@@ -3,6 +3,8 @@
 Choosing a point changes nothing. Every attempt goes to the chosen point's mailbox under the caller's idempotency key,
 and the mailbox looks the key up again. So at most one of several repeated requests takes effect, whichever points they
 have chosen.
+
+If the chosen point has been taken meanwhile, its refusal isn't stored, and the node chooses again.
 """
 
 from collections.abc import Callable

@@ -1,4 +1,9 @@
-"""The requests of a client that takes random steps. Each step draws its arguments from what the client has seen."""
+"""The requests of a client that takes random steps. Each step draws its arguments from what the client has seen.
+
+The client reserves, moves, starts, stops and cancels in any order, also other drivers' bookings and ended bookings,
+with optional fields and old versions. Under a used key it repeats the request, sends another command, or changes one
+field. It reads calendars and drivers' lists page by page.
+"""
 
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field, fields, replace

@@ -1,6 +1,11 @@
 """A run without nodes that leaves no files: a sweep needs the vehicles' outcomes, not a history of requests.
 
 The vehicles, their behaviour and the figures are the same as in ``ModelRun``.
+
+A quick run is several times faster than a ``ModelRun``. A sweep uses a ``ModelRun`` instead if the replication's report
+is kept, if a limit or check needs the history, or if a point would refuse a driver. The same goes for a scenario with
+trips, outages, reservations other than a replay's, ``elsewhere_share``, ``open_ended_share``, or ``overstay_share``
+outside of sites.
 """
 
 import os

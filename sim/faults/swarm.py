@@ -52,6 +52,9 @@ overload            in a tenth of the seeds mailboxes and batches hold one or tw
 API                 in a tenth of the seeds requests pass through the HTTP API, which doubles the run's duration
 ==================  ==================================================================================================
 
+A scenario with one node, or with its own ``faults``, ``virtual`` settings or fault rates other than ``aimed``, has no
+seeds with a single fault.
+
 A scenario with ``random_faults.aimed`` first gets the settings of ``sim.faults.short_seeds``.
 
 Each setting has a separate random stream, so that a new fault point or limit changes no other draw.

@@ -1,6 +1,11 @@
 """Measures from the drivers' responses how long a fault's symptoms outlast the fault.
 
 A symptom is a request without a decision, or a list that is stale or incomplete. A 429 is a sign of load, and no symptom.
+
+Symptoms belong to a fault until a minute passes without any, or the next fault begins. They don't count if they are no
+more frequent than before the run's first fault, within chance. After a restart, the recovery ends when the node is
+ready, or with the last symptom. After other faults, it ends when each node with stale lists has given a fresh list, or
+with the next decision if no driver reads lists.
 """
 
 from array import array

@@ -3,6 +3,9 @@
 Weekdays with the same inputs are one kind of day. An hour of the run stands for the same hour of all days of its kind:
 by time for building, solar power and battery, and by the expected demand for vehicles that stay equally long. If an hour
 that matters has no such stand-in, or a file shows another season or another billed peak, the run gives no year.
+
+A sweep leaves its warm-up out of the year, unless the year needs those hours. Recorded sessions and vehicles of the
+whole fleet are scaled by time, so a day with other ``fleet.arrivals`` is another kind of day.
 """
 
 from collections import defaultdict

@@ -3,6 +3,8 @@
 The HTTP client needs about 100 µs for each request, in which a fast server has already decided the previous request. So
 the sockets of a race are corked while the client writes, and are then uncorked, the last call first as at a barrier.
 Only Linux has ``TCP_CORK``; elsewhere each request leaves when it is written.
+
+Holding back the last byte of each request finds no narrower race.
 """
 
 import asyncio

@@ -1,4 +1,8 @@
-"""Tells a hung server from a slow server, and from a server that doesn't answer losers."""
+"""Tells a hung server from a slow server, and from a server that doesn't answer losers.
+
+A server has *hung* if bookings go unanswered, and a further booking is still unanswered after the server was left alone
+for ``race.timeout_ms``, or for up to 30 s if the server is slow.
+"""
 
 import asyncio
 

@@ -1,4 +1,7 @@
-"""Chooses the two stops of a trip. Many servers take only some pairs, such as flights whose legs join."""
+"""Chooses the two stops of a trip. Many servers take only some pairs, such as flights whose legs join.
+
+Without ``is_route``, the run tries up to 200 further pairs of points if the server refuses the first trip.
+"""
 
 import random
 import re

@@ -1,5 +1,19 @@
-"""Plays a scenario's probes, handovers, sequences, races, churn and trips within about a minute, then the crashes, and
-then further races for a time budget.
+"""Plays the phases of a run against other servers. The first eight phases take about a minute at most.
+
+1. The trial tries the adapter once at each server, and at each pair of servers.
+2. Probes book a full point, and book after a cancellation, one request at a time. A server that fails them doesn't
+   check its bookings at all.
+3. In a handover, a driver takes a place while its cancellation is under way. For half of ``race.churn_s``, a third
+   driver must then be refused, so a server that frees the place twice fails.
+4. Sequences of random requests are compared with a model.
+5. Crowds race for one point, through its owner and through the other servers. Other crowds book different points at
+   once, and each of their bookings must hold afterwards.
+6. Two steps of the model race, such as a move and a booking.
+7. In the churn, drivers reserve and cancel three points for some seconds.
+8. Trips race with stops of different servers, in both orders.
+9. Servers are killed, if the scenario starts them.
+10. Further races go on for ``race.budget_s``, if nothing has failed.
+11. To probe the ids, two drivers book, the first cancels, and a third books.
 """
 
 import asyncio

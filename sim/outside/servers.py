@@ -1,4 +1,9 @@
-"""The servers under test: calls the adapter's functions, and records the outcome of each call."""
+"""The servers under test: calls the adapter's functions, and records the outcome of each call.
+
+A refusal counts as a lost place only if a new driver is refused too. If the new driver gets the place, the server seems
+to limit each account. The run then warns, and calls ``login`` with a new driver for each further booking. If ``taken``
+or ``points`` returns a collection after a 404, that collection counts.
+"""
 
 import asyncio
 import secrets

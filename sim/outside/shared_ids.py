@@ -2,6 +2,9 @@
 
 A server may rightly number each account's bookings from 1. But if a driver's cancellation ends another driver's booking, the
 id alone names the booking, and must be unique.
+
+Two live bookings with one id fail if their cancellations are the same request. If only the drivers' cookies or tokens
+differ, a new driver tries to cancel another's booking: the run fails if that works, and warns otherwise.
 """
 
 import time

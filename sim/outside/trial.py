@@ -1,4 +1,8 @@
-"""The trial before any load: reserves one point for each pair of owner and asked server, and so checks the adapter."""
+"""The trial before any load: reserves one point for each pair of owner and asked server, and so checks the adapter.
+
+If a server grants a name that nobody has created, and another server still grants that name after ``race.sync_s`` (5 s
+at most), the two servers share no data. The run then warns, and tests each server alone.
+"""
 
 import asyncio
 from collections.abc import AsyncIterator, Collection, Coroutine, Iterable

@@ -1,4 +1,8 @@
-"""Plays trips: finds a route that a server takes, asks for routes with a full stop, and lets trips race."""
+"""Plays trips: finds a route that a server takes, asks for routes with a full stop, and lets trips race.
+
+Without ``taken``, or with time windows, a refused trip is checked by booking its stops again. A refusal then proves
+that the server has kept a stop only if the stop was free before the run.
+"""
 
 import time
 from itertools import cycle, islice, product

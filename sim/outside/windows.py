@@ -1,4 +1,8 @@
-"""Time windows: what a server books, and whether a request has carried a window unchanged."""
+"""Time windows: what a server books, and whether a request has carried a window unchanged.
+
+Another UTC offset must show in the request as ISO 8601. A free window with two dates must show as ISO 8601 or Unix
+time, and a half hour at least as ``10:30``.
+"""
 
 import re
 from contextlib import suppress

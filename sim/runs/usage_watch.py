@@ -1,4 +1,7 @@
-"""Samples the CPU time and memory of real nodes during the load."""
+"""Samples the CPU time and memory of real nodes during the load.
+
+A node is sampled once a second, or 300 times in a longer load.
+"""
 
 import asyncio
 import re

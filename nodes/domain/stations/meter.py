@@ -2,6 +2,9 @@
 
 Samples give the energy while a charge runs (``with_register``). Its start and stop decide the bill (``with_stop``), because
 some firmware counts samples on another scale. ``docs/reference/meter_readings.md`` has the rules as a table.
+
+``CHARGE_WH`` is plausible between two readings within a minute, and for a whole charge whose samples are missing, or
+are on another scale than its start.
 """
 
 from dataclasses import replace

@@ -1,6 +1,11 @@
 """Tells a station's wrong clock from a delayed message (docs/explanation/clocks.md, *A station's clock*).
 
 A message's *lag* is its arrival minus its timestamp. The *shift* is the lag that the node takes for the clock's error.
+
+A start is *live* if it can't be from a backlog. While a backlog may be under way, a late start is live only if the
+station has shown the same lag before, for at least 45 seconds. A status on the present connection that has the shift as
+its lag *proves* the shift. For a backlog without such proof, the node keeps a shift that no boot or right time has
+contradicted, and doubts the time. Without such a shift, the node doubts the time only if the clock was wrong lately.
 """
 
 from collections import deque

@@ -1,8 +1,8 @@
 """A node's role as a directory node: an index of the owners that have each mark.
 
 A directory node pulls from each owner the marks that the directory node is responsible for (a *handover*), and is told
-of new marks. A handover is valid for one ring and one life of the owner. Owners without a valid handover are part of
-every answer, so a gap in the index only causes extra requests.
+of new marks. A handover is valid for one ring, until the owner restarts or is suspected. Owners without a valid
+handover are part of every answer, so a gap in the index only causes extra requests.
 """
 
 from collections.abc import Iterable

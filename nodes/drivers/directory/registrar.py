@@ -7,6 +7,10 @@ Charges that a station starts and bills that an operator reassigns are registere
 registration. After a change of the ring, the owner also tells the former directory nodes.
 
 After the erasure of a driver, the owner also revokes its handovers, and the next handovers lack the driver's mark.
+
+A company's node registers nothing, and revokes what it has registered. A node counts as a company's node if it has
+terms for a partner, if one of its keys is limited to a set of nodes that includes this node, or if it has served a
+token with such a limit since its start. Only the first two cases outlast a restart.
 """
 
 import asyncio

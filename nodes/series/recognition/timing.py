@@ -1,4 +1,10 @@
-"""Recognises how the times of a series are meant."""
+"""Recognises how the times of a series are meant.
+
+A range, and a time beside a column of ends, are starts. Hours that are numbered from 1 are ends, and so are
+"Messzeitpunkt" and SMA Sunny Explorer's times. Times are also ends in a meter's export of whole days, which begins a
+step after midnight and ends at midnight, or goes from midnight to midnight with only the first value missing. A first
+row at a time such as 00:15 marks the times as ends, unless the file has a column of power and a column ``time``.
+"""
 
 import re
 from contextlib import suppress

@@ -3,6 +3,9 @@
 Each day the controller solves a linear program for two days, and follows the plan for the first day. Without a solver
 the controller follows a simple rule. If the plan or the rule would cost more, the battery is used only to keep the
 limit. The battery ends the run at least as full as at the start.
+
+The plan knows the exact load, sun and prices of its two days, and of the first week of each billing period, because a
+higher peak is billed once and may pay off on all later days.
 """
 
 from enum import StrEnum

@@ -1,4 +1,9 @@
-"""Draws sequences. A step's time is relative to its sequence's origin, so a sequence can be replayed on another day."""
+"""Draws sequences. A step's time is relative to its sequence's origin, so a sequence can be replayed on another day.
+
+A sequence fills a point, and then books, cancels, cancels again, repeats a booking, and moves a booking. Each later
+window equals, overlaps, contains, touches or misses an earlier window. Windows also cross midnight or a month's end,
+have already begun, or have another UTC offset.
+"""
 
 from calendar import monthrange
 from collections.abc import Collection

@@ -1,4 +1,7 @@
-"""Sends two steps to one point at the same moment, and asks whether the point's state fits some order of the two."""
+"""Sends two steps to one point at the same moment, and asks whether the point's state fits some order of the two.
+
+The race also fails if a place stays taken for ``race.sync_s`` after all bookings were cancelled.
+"""
 
 from contextlib import suppress
 from itertools import permutations

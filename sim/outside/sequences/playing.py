@@ -1,4 +1,13 @@
-"""Plays sequences at a server, one request at a time, and compares the grants with the model."""
+"""Plays sequences at a server, one request at a time, and compares the grants with the model.
+
+The only violation is that more drivers hold a point at one moment than it has places, which also shows a lost booking.
+A repeated booking may be refused, return the first booking, or take a second place. These cases count as not tested:
+
+- A kind of window that the server has refused, or that the adapter may have changed (``sim.outside.windows``).
+- A repeated cancellation whose request names only the point, and so rightly ends the next driver's booking. If a server
+  reuses ids, as SQLite does, an id is repeated only until it is issued again.
+- All sequences, if the server chooses the points, or if the adapter has neither ``create``, ``cancel`` nor windows.
+"""
 
 import time
 from collections.abc import Awaitable, Callable, Iterator

@@ -4,6 +4,8 @@ acceptance.
 Only the plain course of a visit is implemented: a free point, a window that the terms allow, a stop within the window.
 Anything else raises ``NotQuick``, and the nodes' own rules (``ModelPoints``) play the run instead. At points with a
 tariff the nodes' rules also follow each visit, to compute the bill.
+
+The vehicles are ``QuickVehicle``, a subclass of ``Vehicle``.
 """
 
 from collections.abc import Collection, Generator, Hashable, Iterator, Sequence

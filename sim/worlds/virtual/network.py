@@ -1,6 +1,9 @@
 """The simulated network and its name resolution.
 
 Messages are delayed, and may be lost, duplicated, reordered or blocked by partitions.
+
+If no link loses or duplicates messages, each link draws 2,048 latencies from its distribution, and every message picks
+one of them. So a latency that is rarer than about 1 in 2,000 may not occur on such a link.
 """
 
 from array import array

@@ -1,4 +1,9 @@
-"""Checks a node from inside when the faults are over, as FoundationDB checks consistency at the end of a test."""
+"""Checks a node from inside when the faults are over, as FoundationDB checks consistency at the end of a test.
+
+The node must count no unfinished work, have no background task that stayed dead after a failure, and know its peers'
+true addresses. A restart on a copy of its database must recover the same points, drivers' holdings, waiting line,
+tariffs and idempotency keys (``restart_check``).
+"""
 
 import asyncio
 from collections.abc import Iterator, Mapping

@@ -1,4 +1,7 @@
-"""Judges each response of a simulated node as a whole: its time, and its likeness to an earlier response."""
+"""Judges each response of a simulated node as a whole: its time, and its likeness to an earlier response.
+
+A response may be late if a fault has suspended the process, or if its kind of request may take longer.
+"""
 
 import asyncio
 from collections.abc import Callable, Container

@@ -1,4 +1,7 @@
-"""Checks that a node that stops gracefully answers the requests that it has accepted."""
+"""Checks that a node that stops gracefully answers the requests that it has accepted.
+
+A node is exempt if its store has failed, or its time for stopping has run out.
+"""
 
 import asyncio
 
