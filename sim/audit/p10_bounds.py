@@ -1,4 +1,12 @@
-"""P10: every queue and cache stays within its limit, rejected requests get a ``Retry-After``, and busy nodes keep deciding."""
+"""P10: every queue and cache stays within its limit, rejected requests get a ``Retry-After``, and busy nodes keep deciding.
+
+The threshold for busy nodes is half the number of reservations that a simulated CPU can forward in a second. If that
+many reservations fail for overload in one second without a fault, the nodes must decide as many requests of any kind in
+the four seconds around that second. This check needs the strategy ``mailbox``, and no stations, lowered limits, short
+timeouts, or slow disks or links.
+
+A proxy's own responses, which lack ``Retry-After``, are allowed only in remote runs, and in local runs with standbys.
+"""
 
 from collections import Counter
 from collections.abc import Sequence

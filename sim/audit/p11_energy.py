@@ -25,6 +25,9 @@ A stop that is never sent (``no-stop``, ``forgets-charge``) is billed from the s
 too. A stop that is sent once (``hangs-up``) is billed in full if a process received it and ran for 5 more minutes;
 otherwise either is right. Meters that count from zero begin above 25 kWh, which leaves out the case that nodes bill too
 high.
+
+A partner's card for which no home has vouched is billed to ``card:<id>``. The note counts these transactions, but the
+audit doesn't check why the home didn't vouch.
 """
 
 from collections import defaultdict

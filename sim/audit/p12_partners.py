@@ -3,6 +3,9 @@
 All that a node receives from other nodes, and all rows of its database, are searched as text. Reported as
 ``name-reached-partner``, and the same for ``key``, ``card``, ``token``, ``contract`` and ``mark``.
 So is all that an outside party has received or pulled. Reported as ``reached-other-party``.
+
+A driver's name, mark, token and idempotency keys may reach only the driver's company. A contract id may also reach the
+partner that the contract is for, and a card the company at whose station the card is shown. Pings aren't searched.
 """
 
 import re

@@ -5,6 +5,11 @@ a name, a card or a trip is taken from the requests, the stations and the nodes'
 
 Nodes forward drivers' requests to each other, but no credentials: no card, and no token that isn't for the receiver. A
 simulated token names its node. Between companies, ``sim.audit.p12_partners`` says who may know what.
+
+The search includes a driver's stated departure and energy, and two stops of one trip. Cards are tested only if the
+scenario has stations, and trips only if vehicles make some. P12 doesn't find data that is hashed, encoded or guessed
+from times, except for a driver's mark. Simulated nodes have no keys, so ``tests/nodes/attacks`` tests signatures and
+roles.
 """
 
 import re

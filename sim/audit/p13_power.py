@@ -22,6 +22,8 @@ All but the first need a virtual run, and a site whose points are all stations'.
 limit alone, the node can only cut the others to their reserved shares: P13 passes, and its note has the longest such
 overload. Where a limit changes, a station whose clock is wrong by more than 50 s counts as disobeying, and a site is
 checked only until its node's clock is wrong by 10 s.
+
+P13 doesn't check changes of a site's definition during a run.
 """
 
 from bisect import bisect_left, bisect_right

@@ -4,6 +4,10 @@
 - ``alert-missing``: the home has refused or disputed one, and has no alert about that partner.
 
 A home can't tell an invented bill from a true one if it has an authorization to spare, so that passes.
+
+The home must still owe only one bill per session, and no more bills at a point than it has authorized. Two lies that no
+home can detect aren't simulated: more energy or time within the authorization's bounds, and a high price for a charge
+by card that the partner has published beforehand.
 """
 
 from sim.audit.audit_input import AuditInput

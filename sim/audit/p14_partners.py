@@ -12,6 +12,9 @@
 - ``stopped-by-rival``: a node was fenced or forked although it was neither replaced nor restored, or doesn't serve at the end.
 
 ``p14_lies`` checks a liar's untrue bills. Its true ones may be disputed along with those of the same contract.
+
+P14 needs a virtual run with companies. After the last fault, nodes get 5 minutes to exchange their bills. The
+statements that add up the bills aren't read.
 """
 
 from collections import defaultdict

@@ -9,6 +9,10 @@
 - No driver holds more than a site allows (``sim.audit.p15_limits``).
 
 Only what certainly fits counts. So points that are kept for groups are left out, because the journal doesn't say who was in these.
+
+An entry that begins to fit only because time passes is judged only in virtual runs, from 90 s after its node's last
+fault or restart. The audit checks neither that ``site-full`` was true, nor the reason ``charged-nearby``. Simulated
+nodes send no mail, so drivers poll their entries.
 """
 
 from collections import Counter, defaultdict, deque

@@ -11,6 +11,8 @@
 
 These rules also hold after a restore, because peers stop a node that runs on an old database. A node without peers
 serves from the old copy, and the audit reports what is lost.
+
+P16 doesn't check tariffs, the results of commands, or OCPI's schemas.
 """
 
 from collections import Counter

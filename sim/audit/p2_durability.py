@@ -2,6 +2,8 @@
 
 Every acknowledgement is looked up in the tables and in the journal. ``sim.audit.p2_tables`` checks that the journal is
 complete and that the tables follow from it.
+
+A response to an operator must name a version that is in the journal.
 """
 
 from collections import defaultdict

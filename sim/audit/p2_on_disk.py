@@ -5,6 +5,8 @@ A virtual run records what was durable at the moment when the owner sent each an
 The point's version or the trip's status in a response must be on disk, and so must a response that is stored under an
 idempotency key. The same holds between nodes: for forwarded requests, for the votes on a trip's stops, and for a
 coordinator's decision to confirm.
+
+Searches, lists and gossip aren't checked in this way.
 """
 
 from collections.abc import Sequence

@@ -2,6 +2,8 @@
 
 Reported are nodes that store or acknowledge anything about another node's point, views with a version that never
 existed, and processes that act after a standby has taken over. (P2 and P5 check the owner itself.)
+
+The versions in views aren't checked after forged gossip, nor if they are from before a node was moved.
 """
 
 from collections.abc import Iterable, Iterator

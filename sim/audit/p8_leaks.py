@@ -12,6 +12,9 @@ A node may be down when something is due; it must be done soon after the last fa
 - From 60 s after it, five requests get at least one decision (``never-answered``, ``never-resolved``). "Busy",
   "unreachable" and no response aren't decisions.
 - The run's last reservation at each node is granted (``last-booking-refused``).
+
+The audit doesn't notice if a driver is refused although they are below their limit of reservations. In a run that
+doesn't end its faults, the audit also misses leaks at a node that is idle or has restarted.
 """
 
 from collections import defaultdict

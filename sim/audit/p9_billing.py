@@ -4,6 +4,10 @@ by the tolerance at most.
 Cost is rounded half up, also while charging, and an ``INVALID`` session costs 0. Readings never fall, unless the last
 one was implausible. Nothing within the tolerance counts as implausible; stations are exempt, because their meters
 decide. Price and power are those announced, and acknowledged costs add up to those in the table.
+
+P9 doesn't detect a meter that counts wrongly, a tariff that is stored wrongly, or idle time that a vehicle wrongly
+reports over HTTP. It also misses a wrong running cost if the final cost is right, and a wrong ``price_per_kwh_minor``
+at a point with a tariff, which only old clients use.
 """
 
 from collections.abc import Iterator, Sequence

@@ -1,6 +1,10 @@
 """Counts the challenges of each promise: the events of a run that put the promise to the test.
 
 Without such an event, a ``PASS`` says little.
+
+Three counts are upper bounds. P4 counts a repetition even if the first attempt never reached its owner. P11 counts a
+lost connection even if that station wasn't charging. P13 counts a site even if its vehicles never wanted more than the
+limit.
 """
 
 from bisect import bisect_right

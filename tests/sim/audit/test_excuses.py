@@ -9,7 +9,7 @@ import pytest
 from rich.console import Console
 
 from nodes.drivers.directory.ring import Ring, mark_of
-from sim.audit import audit
+from sim.audit import audit, verdicts
 from sim.audit.verdicts import Excuse
 from sim.report.terminal import print_promises
 from tests.sim.audit.laboratory import Laboratory
@@ -257,12 +257,12 @@ def test_a_finding_is_excused_just_inside_the_edge_and_a_violation_just_outside(
     assert excuse not in failed.excused
 
 
-def test_the_code_the_edges_and_the_reference_have_the_same_excuses():
+def test_the_code_the_edges_and_the_docstring_have_the_same_excuses():
     tested = defaultdict(set)
     for excuse, promise, *_ in EDGES:
         tested[excuse].add(promise)
-    page = (Path(__file__).parents[3] / "docs/reference/audit.md").read_text()
-    rows = re.findall(r"^\| `([a-z-]+)` \| (P.*?) \|", page, re.MULTILINE)
+    source = Path(verdicts.__file__).read_text()
+    rows = re.findall(r"^- ``([a-z-]+)`` \((P.*?)\):", source, re.MULTILINE)
     assert {excuse: set(promises.split(", ")) for excuse, promises in rows} == tested
     assert tested.keys() == set(get_args(Excuse))
 
