@@ -145,8 +145,9 @@ class Clocks:
         """Whether a booking had ended when the clock leapt back to before its end, at the latest by event ``until_seq``."""
         end_ms = row.released_ms if isinstance(row, ReservationRow) else row.ended_ms
         return log is not None and any(
-            row.seq < later.seq <= until_seq and later.at_ms < (end_ms or 0) and self._metadata.leaps(later.node)
+            self._metadata.leaps(later.node, self.written_ns(later) + _UNSURE_NS)
             for later in log.events
+            if row.seq < later.seq <= until_seq and later.at_ms < (end_ms or 0)
         )
 
     def _holds(self, database: Database) -> Iterator[tuple[float, float]]:

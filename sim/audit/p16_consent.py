@@ -2,6 +2,8 @@
 
 - ``pass-lost``, ``no-consent``: a session's pass isn't stored, or its party hasn't allowed it.
 - ``billed-against-refusal``: a party pays for a charge that began while the node knew that the party refused the card.
+
+The times of consent aren't checked while a node's clock has jumped, and refusals aren't checked at a node that is restored.
 """
 
 from collections.abc import Iterator
@@ -31,7 +33,7 @@ def check_consent(audit_input: AuditInput, connection: Connection, findings: Fin
         if row is None:
             message = f"the pass of session {session.id} isn't stored, so {connection} can't tell who has charged"
             findings.violated("pass-lost", session.point_id, message, rows=[session])
-        elif not _is_allowed(audit_input.metadata, connection, row):
+        elif not _is_allowed(audit_input, connection, row):
             message = f"{connection} hasn't allowed session {session.id} of {row.uid} ({row.auth_method})"
             findings.violated("no-consent", session.point_id, message, rows=[session])
         elif row.auth_method != "COMMAND" and _began_while_refused(audit_input, connection, session, row.uid):
@@ -39,24 +41,26 @@ def check_consent(audit_input: AuditInput, connection: Connection, findings: Fin
             findings.violated("billed-against-refusal", session.point_id, message, rows=[session])
 
 
-def _is_allowed(metadata: RunMetadata, connection: Connection, row: PassRow) -> bool:
+def _is_allowed(audit_input: AuditInput, connection: Connection, row: PassRow) -> bool:
     """Whether the party has consented to this charge, or has pushed a token that allows it."""
     if row.auth_method != "WHITELIST":
         return any((line["uid"], line["reference"]) == (row.uid, row.reference) for line in connection.of("consent"))
     is_listed = any(line["uid"] == row.uid and line["whitelist"] != "NEVER" for line in connection.of("driver"))
-    has_jumped = connection.node in metadata.nodes_with("clock_jump")
-    was_blocked = not has_jumped and _was_blocked(connection, row)
+    was_blocked = _was_blocked(audit_input, connection, row)
     refused_ms = [line["node_ms"] for line in connection.of("refusal") if line["uid"] == row.uid]
     was_just_refused = any(0 <= row.created_ms - at_ms <= _AT_ONCE_MS for at_ms in refused_ms)
     return is_listed and not was_blocked and not was_just_refused
 
 
-def _was_blocked(connection: Connection, row: PassRow) -> bool:
-    """Whether a pass was made well within a block that the node had confirmed."""
+def _was_blocked(audit_input: AuditInput, connection: Connection, row: PassRow) -> bool:
+    """Whether a pass was made well within a block that the node had confirmed, by dates that are beyond doubt."""
+    has_jumped = connection.node in audit_input.metadata.nodes_with("clock_jump")
     unblocked_s = [line["at_s"] for line in connection.of("unblocked") if line["uid"] == row.uid]
     for block in (line for line in connection.of("blocked") if line["uid"] == row.uid):
         lasted_s = min((at_s for at_s in unblocked_s if at_s >= block["at_s"]), default=inf) - block["at_s"]
-        if _DECISION_S < (row.created_ms - block["node_ms"]) / 1000 < lasted_s - _DECISION_S:
+        is_within = _DECISION_S < (row.created_ms - block["node_ms"]) / 1000 < lasted_s - _DECISION_S
+        error_ms = audit_input.clocks.date_error_ms(connection.node, block["node_ms"], row.created_ms)
+        if is_within and not (has_jumped and error_ms):
             return True
     return False
 

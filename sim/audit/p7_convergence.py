@@ -1,6 +1,9 @@
 """P7: after the last fault, every view comes to equal its owner's state; and no view ever goes back to an older version.
 
 Views are read during the run, and at the end from every node for every other node's point that it holds.
+
+In an exploration's run without any fault, at most 1 % of the lists may have points that are marked as stale, plus
+three.
 """
 
 from bisect import bisect_right
@@ -78,7 +81,7 @@ def _lists(audit_input: AuditInput) -> _Lists:
 def _check_fresh_lists(run: WholeRun, parts: Sequence[_Lists], findings: Findings) -> None:
     """Check that an exploration's run without any fault marks hardly any list as stale."""
     metadata = run.metadata
-    has_no_fault = not metadata.faults and metadata.has_one_fault_at_most()
+    has_no_fault = not metadata.faults and metadata.mixed_from_ns() == inf
     if not (metadata.expects_fresh_lists and has_no_fault):
         return
     total = sum(part.total for part in parts)

@@ -2,6 +2,11 @@
 
 At the end every live node lists every other one as alive, at its present epoch. Each start of a node has its own epoch. If
 a node's crash is the run's only fault, the others mark its points as stale in time, and declare the node dead.
+
+The time limits count in *rounds of pings*, in which a node pings each peer once. With the default limits, a round takes
+11 s for each peer, and 9 s for the last ping: 3 * 11 s + 9 s = 42 s with four nodes. Nodes then agree after 17 s for
+restarts and one round (59 s). Points are stale after two rounds (84 s), and a node is dead after two rounds and the
+longest suspicion of 120 s (204 s).
 """
 
 from itertools import product
@@ -38,9 +43,14 @@ def check_membership(audit_input: AuditInput, findings: Findings) -> None:
 
 
 def _single_crash(run: WholeRun) -> list[tuple[str, float, float]]:
-    """Return the node and the period of the crash that is the run's only fault, or nothing."""
-    node_ids = run.databases if run.metadata.has_one_fault_at_most() else ()
-    return [(node_id, *period) for node_id in node_ids for period in run.metadata.periods(node_id, "crash")]
+    """Return the node and the period of the crash that is the run's first fault, until a second fault begins; or nothing."""
+    mixed_from_ns = run.metadata.mixed_from_ns()
+    return [
+        (node_id, from_ns, min(until_ns, mixed_from_ns))
+        for node_id in run.databases
+        for from_ns, until_ns in run.metadata.periods(node_id, "crash")
+        if from_ns < mixed_from_ns
+    ]
 
 
 def _stale_after_s(run: WholeRun) -> float:
@@ -107,7 +117,8 @@ def _check_declared_dead(run: WholeRun, findings: Findings) -> None:
     limits = run.metadata.limits
     nodes = len(run.databases)
     suspicion_ms = limits.suspicion_mult * limits.suspicion_max_mult * max(1, log10(nodes)) * limits.probe_interval_ms
-    for (node_id, from_ns, _), seen in product(_single_crash(run), run.metadata.observations["crashed"]):
+    in_time = [seen for seen in run.metadata.observations["crashed"] if seen.time_ns < run.metadata.mixed_from_ns()]
+    for (node_id, from_ns, _), seen in product(_single_crash(run), in_time):
         down_s = (seen.time_ns - from_ns) / _S
         for observer, state in seen.value.items() if down_s > _stale_after_s(run) + suspicion_ms / 1000 else ():
             findings.checked += 1

@@ -5,13 +5,15 @@
 - ``view-missing``: likewise, a node has no view at all of a point that exists.
 - ``view-unreadable``: a read of a view fails, although the node has no fault and isn't overloaded.
 
-Only runs with at most one fault are judged, because no time limit holds under mixed faults.
+Views are judged only until the run's second fault begins, because no time limit holds under mixed faults. The checks see
+only the views that somebody has read.
 
 Both times of a comparison are read from the history's own clock.
 """
 
 from bisect import bisect_left
 from collections import defaultdict
+from math import inf
 
 from sim.audit.audit_input import AuditInput
 from sim.audit.history import Operation, owner_of
@@ -44,11 +46,15 @@ class ViewAges:
 
     def check(self, findings: Findings) -> None:
         """Check the age of each view, and that each failed read has a reason."""
-        if not self._metadata.has_one_fault_at_most():
-            findings.notes.append("the age of views was not checked: that needs a run with at most one crash or cut")
-            return
+        mixed_from_ns = self._metadata.mixed_from_ns()
+        if mixed_from_ns < inf:
+            findings.notes.append(
+                "the age of views was not checked under mixed faults: that needs at most one crash or cut"
+            )
         unanswered = 0
         for view in self._audit_input.history.views:
+            if (view.end_ns or view.time_ns) >= mixed_from_ns:
+                continue
             if view.is_ok:
                 self._check_age(view, findings)
             elif view.error == _UNKNOWN_POINT:
@@ -76,7 +82,8 @@ class ViewAges:
     def _check_missing(self, view: Operation, findings: Findings) -> None:
         """Check a 404. A node that starts asks the owners at once, so its own restart needs only the time of a repair."""
         is_too_early = view.time_ns < self._repair_s * _S  # points are created when the run begins
-        allowed_s = self._repair_s if self._metadata.periods(view.node, "crash") else self._repaired_s
+        has_restarted = any(from_ns <= view.time_ns for from_ns, _ in self._metadata.periods(view.node, "crash"))
+        allowed_s = self._repair_s if has_restarted else self._repaired_s
         if is_too_early or not self.lacks_point(view) or self._was_cut_off(view, allowed_s):
             return
         findings.checked += 1

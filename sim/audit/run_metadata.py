@@ -217,19 +217,27 @@ class RunMetadata:
         """Return the number of each node's processes in a virtual run, where each process ends with a line of gauges."""
         return Counter({gauge.line: gauge.node for gauge in self.gauges}.values())
 
-    def has_one_fault_at_most(self) -> bool:
-        """Whether the run is simple enough for P7's time limits: at most one crash, cut, or disturbance of gossip.
+    def mixed_from_ns(self) -> float:
+        """Return when the run became too rough for P7's time limits, which allow one crash, cut, or disturbance of gossip.
 
-        Faults of one kind that begin together count as one, such as the two directions of a cut.
+        Faults of one kind that begin together count as one, such as the two directions of a cut. A restart that is no
+        recorded fault has no known time, so such a run is rough from its beginning.
         """
-        begun = {(fault.kind, fault.node, fault.time_ns // 10**9) for fault in self.faults if fault.state == "broken"}
-        crashed = self.nodes_with("crash")
-        has_restarts = self.restarts or any(count > 1 + (node in crashed) for node, count in self.processes().items())
-        return len(begun) <= 1 and self.kinds() <= _TIMED_FAULTS and not has_restarts
+        begun = [fault for fault in self.faults if fault.state == "broken"]
+        crashes = Counter(fault.node for fault in begun if fault.kind == "crash")
+        if self.restarts or any(count > 1 + crashes[node] for node, count in self.processes().items()):
+            return -inf
+        seen = set()
+        for fault in begun:
+            seen.add((fault.kind, fault.node, fault.time_ns // 10**9))
+            if len(seen) > 1 or fault.kind not in _TIMED_FAULTS:
+                return fault.time_ns
+        return inf
 
-    def leaps(self, node_id: str) -> list[Fault]:
+    def leaps(self, node_id: str, until_ns: float = inf) -> list[Fault]:
         """Return the beginnings of the faults that may make a node's clock leap, at once or when they are corrected."""
-        return [fault for fault in self.faults if fault.node == node_id and fault.clock_error_s >= LEAP_MIN_S]
+        begun = (fault for fault, begun_ns, _ in self.clock_faults(node_id) if begun_ns <= until_ns)
+        return [fault for fault in begun if fault.clock_error_s >= LEAP_MIN_S]
 
     def clock_faults(self, node_id: str) -> list[tuple[Fault, float, float]]:
         """Return each fault of a node's clock, with the history's times of its beginning and of its correction."""

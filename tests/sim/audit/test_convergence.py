@@ -49,7 +49,7 @@ def test_views_that_come_to_agree_pass(tmp_path: Path):
     all_last_views(run)
     promise = run.audit_in(tmp_path).promises["P7"]
     assert promise.verdict == Verdict.PASS
-    assert promise.note == "the age of views was not checked: that needs a run with at most one crash or cut"
+    assert "the age of views was not checked" in promise.note
 
 
 def test_reads_of_views_are_no_reads_of_points(tmp_path: Path):

@@ -257,6 +257,14 @@ def test_a_finding_is_excused_just_inside_the_edge_and_a_violation_just_outside(
     assert excuse not in failed.excused
 
 
+def test_a_later_leap_back_excuses_no_overlap(tmp_path: Path):
+    run = used_time_granted(is_after_leap_back=True)
+    (leap,) = (line for line in run.lines if line["process"] == "nemesis")
+    leap["time_ns"] = run.lines[-1]["time_ns"] - 60 * 10**9
+    found = audit(run.write(tmp_path), only="P1").promises["P1"]
+    assert "overlap-in-table" in {violation.check for violation in found.violations}
+
+
 def test_the_code_the_edges_and_the_docstring_have_the_same_excuses():
     tested = defaultdict(set)
     for excuse, promise, *_ in EDGES:

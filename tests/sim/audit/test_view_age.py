@@ -148,3 +148,13 @@ def test_a_view_that_went_back_without_being_read(tmp_path, kind, expected):
     run = after_fault(kind, None, 0)
     run.add_line("run", "setback", node="server2", value={"point": A, "from": [1, 3], "to": [1, 2]})
     assert checks_of(run, tmp_path) == expected
+
+
+@pytest.mark.parametrize("kind", ["crash", "pause"])
+def test_a_second_fault_excuses_no_earlier_view(tmp_path, kind):
+    run = after_fault("crash", "server1", 161)
+    run.add_view("server2", A, [1, 1], stale=True)
+    run.lines[-1]["time_ns"] += 1_000_000_000
+    run.add_line("nemesis", kind, node="server1", value={"state": "broken"})
+    run.lines[-1]["time_ns"] += 1_000_000_000
+    assert checks_of(run, tmp_path) == ["view-frozen"]
