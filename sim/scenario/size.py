@@ -10,9 +10,10 @@ from typing import NamedTuple
 from nodes.documents import DocumentError, Problem
 from sim.scenario.plausibility import Finding
 from sim.scenario.schema import Scenario
+from sim.scenario.ties import ties_of
 from sim.scenario.vehicle_class import VehicleClass
 from sim.scenario.week import mean_arrivals
-from sim.wording import duration, numeral
+from sim.wording import duration, listed, numeral
 
 
 class _Cost(NamedTuple):
@@ -29,6 +30,8 @@ _WITH_NODES = {
     "view": _Cost(0.1, 1.3),
 }
 """A view is one node's copy of a point."""
+_IN_PARTS = _WITH_NODES | {"vehicle's request": _Cost(1.4, 1.5)}
+"""The costs of a run that is audited a few points at a time. A crowd's requests may all go to one point."""
 _WITHOUT_NODES = {"vehicle": _Cost(0.8, 4), "point": _Cost(0.2, 7)}
 _VIEWS_MAX = 10
 """Most copies of a point: in a large network, a node knows only the points of some map cells."""
@@ -44,7 +47,9 @@ def size_warnings(scenario: Scenario, *, has_nodes: bool) -> Iterator[Finding]:
     section, cpu_s, memory_gb = _estimate(scenario, has_nodes=has_nodes)
     if cpu_s > _LONG_S or memory_gb * _ERROR_FACTOR > _machine_gb():
         needs = f"roughly {duration(cpu_s)} of CPU time and {numeral(memory_gb, 1)} GB of memory"
-        yield (section,), f"a run of this size needs {needs}; try a smaller {section} first"
+        ties = ties_of(scenario) if has_nodes and section == "fleet" else []
+        cause = f", because {listed(ties)} make the audit read the whole run at once" if ties else ""
+        yield (section,), f"a run of this size needs {needs}{cause}; try a smaller {section} first"
 
 
 def check_size(scenario: Scenario, locate: Callable[[tuple[str], str], Problem], *, has_nodes: bool) -> None:
@@ -60,7 +65,8 @@ def check_size(scenario: Scenario, locate: Callable[[tuple[str], str], Problem],
 def _estimate(scenario: Scenario, *, has_nodes: bool) -> tuple[str, float, float]:
     """Return the section of the scenario that needs most memory, and the run's CPU seconds and gigabytes."""
     numbers = _numbers(scenario)
-    costs = _WITH_NODES if has_nodes else _WITHOUT_NODES
+    with_nodes = _WITH_NODES if ties_of(scenario) else _IN_PARTS
+    costs = with_nodes if has_nodes else _WITHOUT_NODES
     cpu_s = sum(numbers[thing] * cost.cpu_ms for thing, cost in costs.items()) / 1000
     memory_gb = {thing: numbers[thing] * cost.memory_kb / 1e6 for thing, cost in costs.items()}
     largest = max(memory_gb, key=memory_gb.__getitem__)

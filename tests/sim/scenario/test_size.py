@@ -5,6 +5,7 @@ import pytest
 from nodes.documents import DocumentError
 from sim.fleet.fleet import Fleet
 from sim.scenario.load import scenario_from_data
+from sim.scenario.size import check_size
 
 HUGE_NETWORK = {"nodes": 500, "points_per_node": 20_000}
 
@@ -18,6 +19,19 @@ def loaded(**sections):
 def test_a_huge_run_gets_a_warning_about_time_and_memory(section, value, mode):
     (warning,) = loaded(**{section: value}).warnings(mode)
     assert f"{section}: a run of this size needs roughly" in warning
+
+
+def test_a_long_run_fits_unless_something_ties_its_points_together(monkeypatch):
+    monkeypatch.setattr("sim.scenario.size._machine_gb", lambda: 4)
+    fleet = {"vehicles": 200_000}
+    (split,) = loaded(fleet=fleet).warnings()
+    limited = loaded(fleet=fleet, network={"terms": {"max_reservations": 2}})
+    (tied,) = limited.warnings()
+    assert "limits per driver" in tied
+    assert "audit" not in split
+    check_size(loaded(fleet=fleet).scenario, limited.problem, has_nodes=True)
+    with pytest.raises(DocumentError, match="can't fit"):
+        check_size(limited.scenario, limited.problem, has_nodes=True)
 
 
 def test_thousands_of_vehicles_get_no_warning():
