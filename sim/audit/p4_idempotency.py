@@ -163,7 +163,7 @@ def _check_missing(
     keys = {kept.key for kept in database.answers}
     for key, row in made.items():
         request = audit_input.callers.by_key.get(key)
-        if request is None or key in keys or row.created_ms <= oldest_ms + _error_ms(audit_input, request):
+        if request is None or key in keys or row.created_ms <= oldest_ms + _error_ms(audit_input, request, row):
             continue
         if row.created_ms <= expired_ms and _has_expired(request, findings):
             continue
@@ -174,10 +174,12 @@ def _check_missing(
             _check_decision_is_kept(audit_input, request, oldest_ms, findings)
 
 
-def _error_ms(audit_input: AuditInput, request: Request) -> int:
+def _error_ms(audit_input: AuditInput, request: Request, made: ReservationRow | None = None) -> int:
     """Return how wrong the owner's clock may have been while the owner executed a request."""
     first = request.attempts[0]
     until_ns = (request.decisions[0].end_ns if request.decisions else None) or inf
+    if until_ns == inf and made is not None and (events := audit_input.events_of(made)):
+        return audit_input.clocks.event_error_ms(events[0])
     return audit_input.metadata.clock_error_ms(owner_of(first), first.time_ns, until_ns)
 
 

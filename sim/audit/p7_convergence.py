@@ -69,26 +69,27 @@ class _Lists(NamedTuple):
     total: int
     marked: int
     first_marked: list[Operation]
+    last_end_ns: int
 
 
 def _lists(audit_input: AuditInput) -> _Lists:
     lists = [read for read in audit_input.history.operations if read.is_ok and "count" in read.told]
     marked = [read for read in lists if read.told.get("stale")]
-    return _Lists(len(lists), len(marked), marked[:1])
+    return _Lists(len(lists), len(marked), marked[:1], max((read.end_ns or 0 for read in lists), default=0))
 
 
 @of_run_with(_lists)
 def _check_fresh_lists(run: WholeRun, parts: Sequence[_Lists], findings: Findings) -> None:
-    """Check that an exploration's run without any fault marks hardly any list as stale."""
+    """Check that an exploration's run marks hardly any list as stale, if no fault began before its last list."""
     metadata = run.metadata
-    has_no_fault = not metadata.faults and metadata.mixed_from_ns() == inf
-    if not (metadata.expects_fresh_lists and has_no_fault):
+    disturbed_ns = min([metadata.mixed_from_ns(), *(fault.time_ns for fault in metadata.faults)])
+    if not metadata.expects_fresh_lists or disturbed_ns <= max(part.last_end_ns for part in parts):
         return
     total = sum(part.total for part in parts)
     marked = sum(part.marked for part in parts)
     findings.checked += total
     if marked > _STALE_SHARE_MAX * total + _STALE_BY_CHANCE:
-        message = f"{marked:,} of {total:,} lists had points marked as stale, although the run had no fault"
+        message = f"{marked:,} of {total:,} lists had points marked as stale, before any fault"
         first = min((read for part in parts for read in part.first_marked), key=lambda read: read.index)
         findings.violated("stale-without-fault", None, message, operations=[first])
 

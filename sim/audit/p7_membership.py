@@ -1,7 +1,7 @@
 """P7, continued: nodes agree on which of them are up.
 
 At the end every live node lists every other one as alive, at its present epoch. Each start of a node has its own epoch. If
-a node's crash is the run's only fault, the others mark its points as stale in time, and declare the node dead.
+a node's crash is the run's first fault, the others mark its points as stale in time, and declare the node dead.
 
 The time limits count in *rounds of pings*, in which a node pings each peer once. With the default limits, a round takes
 11 s for each peer, and 9 s for the last ping: 3 * 11 s + 9 s = 42 s with four nodes. Nodes then agree after 17 s for

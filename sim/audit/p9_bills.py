@@ -348,7 +348,8 @@ class _Node:
         if due is None or now_ms is None or metadata.heal_ns is None:
             return
         healed_ms = (metadata.end_ns - metadata.heal_ns) // 1_000_000 - _RECONNECT_MS * due.awaits_station
-        if min(now_ms - due.due_ms, healed_ms) > _OVERDUE_MS and not metadata.leaps(self._database.node.id):
+        may_be_held = metadata.leaps(self._database.node.id, metadata.heal_ns)
+        if min(now_ms - due.due_ms, healed_ms) > _OVERDUE_MS and not may_be_held:
             message = f"the bill of session {session.id} was due at {civil(due.due_ms)}, and has not been issued"
             self._findings.violated("bill-missing", session.point_id, message, rows=[session])
 
