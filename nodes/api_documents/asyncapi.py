@@ -93,7 +93,8 @@ CHANNELS: tuple[Channel, ...] = (
         "The point's present state and its reserved windows. The node that owns the point sends this message "
         "after changes, at most once a second, and for all its points after every connection to the broker. "
         "Of two messages about a point, the message with the higher (epoch, pointseq) is newer. Ignore older "
-        "messages, which may arrive late or repeatedly. By `pointshash`, other nodes notice a lost message. A node that shuts down sends the status `UNKNOWN`. A "
+        "messages, which may arrive late or repeatedly. `pointshash` is the digest's `points_hash`, so a node "
+        "that computes another value has missed a message. A node that shuts down sends the status `UNKNOWN`. A "
         "node that crashes can't do so; the topic `validade` covers that case.",
         _availability(),
     ),
