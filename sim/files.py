@@ -1,6 +1,7 @@
 """JSON and other result files: written atomically, read with a check of their ``schema_version``."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import Any, TypeVar
 
@@ -12,12 +13,23 @@ from sim.errors import LaboratoryError
 T = TypeVar("T")
 
 
-def replace_file(path: Path, content: bytes, error: type[LaboratoryError]) -> None:
-    """Write a file atomically, through a temporary file. Raises ``error``, naming file and cause."""
+@contextmanager
+def replacing(path: Path) -> Iterator[Path]:
+    """Yield a temporary file to write, which then replaces ``path``. After an error or Ctrl-C, it is removed instead."""
     written = path.with_name(f"{path.name}.new")
     try:
-        written.write_bytes(content)
+        yield written
         written.replace(path)
+    finally:
+        with suppress(OSError):
+            written.unlink()
+
+
+def replace_file(path: Path, content: bytes, error: type[LaboratoryError]) -> None:
+    """Write a file atomically, through a temporary file. Raises ``error``, naming file and cause."""
+    try:
+        with replacing(path) as written:
+            written.write_bytes(content)
     except OSError as failure:
         raise error(f"{path}: cannot be written: {failure.strerror}") from failure
 

@@ -77,6 +77,7 @@ def trace(
 
 def _write(history: Path, path: Path, from_s: float, to_s: float) -> int:
     """Write the trace file atomically, and return the number of requests. Only an existing trace is ever replaced."""
+    from sim.files import replacing
     from sim.report.perfetto import write_trace
 
     opened = gzip.open if path.suffix == ".gz" else open
@@ -84,14 +85,8 @@ def _write(history: Path, path: Path, from_s: float, to_s: float) -> int:
         raise CommandError(f"{path.parent}: there is no such folder")
     if path.exists() and not _is_trace(path):
         raise CommandError(f"{path}: exists and is not a trace; choose another file with --out")
-    written = path.with_name(f"{path.name}.new")
-    try:
-        with opened(written, "wb") as file:
-            requests = write_trace(history, cast("BinaryIO", file), from_s, to_s)
-        written.replace(path)
-    finally:
-        written.unlink(missing_ok=True)
-    return requests
+    with replacing(path) as written, opened(written, "wb") as file:
+        return write_trace(history, cast("BinaryIO", file), from_s, to_s)
 
 
 def _is_trace(path: Path) -> bool:

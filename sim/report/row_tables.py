@@ -19,6 +19,7 @@ from nodes.domain.amounts import NO_CURRENCY
 from nodes.domain.ids import owner_of
 from sim.databases import DatabaseInUseError, open_read_only
 from sim.errors import LaboratoryError, ReportError
+from sim.files import replacing
 from sim.history import FUNCTIONS, Json, read_history, select_history
 from sim.measure.columns import NO_COMPLETION, outcome_of
 from sim.measure.databases import _has_bills
@@ -161,17 +162,15 @@ def _write(
     zone = load_scenario(folder.scenario).scenario.time.zone
     path = folder.tables / f"{name}.csv"
     columns = COLUMNS[name]
-    written = path.with_name(f"{path.name}.new")
     are_times = [kind == "time" for kind in columns.values()]
     try:
         folder.tables.mkdir(exist_ok=True)
-        with written.open("w", encoding="utf-8", newline="") as file:
+        with replacing(path) as written, written.open("w", encoding="utf-8", newline="") as file:
             rows = (
                 [_local(value, zone) if is_time else value for is_time, value in zip(are_times, row, strict=True)]
                 for row in rows_of(folder)
             )
             write_csv(file, columns, rows)
-        written.replace(path)
         _write_parquet(path, columns)
     except (LaboratoryError, DatabaseInUseError, sqlite3.Error) as error:
         raise ReportError(str(error)) from error
@@ -206,9 +205,9 @@ def _write_parquet(path: Path, columns: Columns) -> None:
     schema = pa.schema([(name, kinds[kind]) for name, kind in columns.items()])
     path = path.absolute()  # Arrow takes a relative path with a colon for a URI
     target = path.with_suffix(".parquet")
-    written = target.with_name(f"{target.name}.new")
     options = arrow_csv.ConvertOptions(column_types=schema, null_values=[""], strings_can_be_null=True)
     with (
+        replacing(target) as written,
         # a path, and one thread: Arrow's own threads must hold nothing of Python's (``sim.report.tables.as_parquet``)
         arrow_csv.open_csv(
             os.fspath(path), arrow_csv.ReadOptions(use_threads=False), convert_options=options
@@ -217,7 +216,6 @@ def _write_parquet(path: Path, columns: Columns) -> None:
     ):
         for batch in batches:
             writer.write_batch(batch)
-    written.replace(target)
 
 
 def _vehicles(folder: RunFolder) -> Iterator[Row]:

@@ -49,7 +49,7 @@ def size_warnings(scenario: Scenario, *, has_nodes: bool) -> Iterator[Finding]:
         needs = f"roughly {duration(cpu_s)} of CPU time and {numeral(memory_gb, 1)} GB of memory"
         ties = ties_of(scenario) if has_nodes and section == "fleet" else []
         cause = f", because {listed(ties)} make the audit read the whole run at once" if ties else ""
-        yield (section,), f"a run of this size needs {needs}{cause}; try a smaller {section} first"
+        yield (section,), f"a run of this size needs {needs}{cause}; try a smaller {section} or a shorter run first"
 
 
 def check_size(scenario: Scenario, locate: Callable[[tuple[str], str], Problem], *, has_nodes: bool) -> None:
