@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterable
 from nodes.config import Limits
 from nodes.domain.frozen import statically_frozen
 from nodes.ports import Buggify
-from nodes.responses.answer import CachedResponse
+from nodes.responses.answer import CachedResponse, Redating
 
 _LEFT_MAX = 4_096
 """Number of recently evicted keys to remember: more than are evicted while a request waits in a mailbox."""
@@ -43,6 +43,7 @@ class IdempotencyCache:
         self._known_before: set[int] = set()
         self._known_since_ms = 0
         self._blind_until_ms = 0
+        self._redating: Redating | None = None
 
     def __len__(self) -> int:
         """Return the number of responses in memory."""
@@ -70,7 +71,15 @@ class IdempotencyCache:
 
     def is_valid(self, cached: CachedResponse, now_ms: int) -> bool:
         """Whether the response has not expired."""
-        return now_ms < cached.created_ms + self._retention_ms
+        created_ms = cached.created_ms if self._redating is None else self._redating.corrected_ms(cached.created_ms)
+        return now_ms < created_ms + self._retention_ms
+
+    def redate(self, redating: Redating) -> None:
+        """Apply a correction of dates, which the caller also gives to the store."""
+        self._redating = redating
+        self._known_since_ms += redating.by_ms
+        if self._blind_until_ms > redating.until_ms:
+            self._blind_until_ms += redating.by_ms
 
     def may_be_stored(self, key: str, now_ms: int) -> bool:
         """Whether the store may hold a response under the key that is not in memory."""

@@ -62,3 +62,24 @@ class CachedResponse:
     """Digest of the request. Reusing the key with another digest is a client's error."""
     answer: Answer
     created_ms: int
+
+
+@statically_frozen
+class Redating:
+    """A correction of the dates of the responses that were cached while the node doubted a leap of its clock.
+
+    During a doubt, responses are dated without the leap. If the leap turns out right, they would all expire at once.
+    """
+
+    from_ms: int
+    until_ms: int
+    by_ms: int
+
+    @property
+    def id(self) -> int:
+        """The key of the record in a batch."""
+        return self.from_ms
+
+    def corrected_ms(self, created_ms: int) -> int:
+        """Return a response's true date."""
+        return created_ms + self.by_ms if self.from_ms <= created_ms <= self.until_ms else created_ms

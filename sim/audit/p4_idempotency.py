@@ -178,9 +178,11 @@ def _error_ms(audit_input: AuditInput, request: Request, made: ReservationRow | 
     """Return how wrong the owner's clock may have been while the owner executed a request."""
     first = request.attempts[0]
     until_ns = (request.decisions[0].end_ns if request.decisions else None) or inf
-    if until_ns == inf and made is not None and (events := audit_input.events_of(made)):
-        return audit_input.clocks.event_error_ms(events[0])
-    return audit_input.metadata.clock_error_ms(owner_of(first), first.time_ns, until_ns)
+    error_ms = audit_input.metadata.clock_error_ms(owner_of(first), first.time_ns, until_ns)
+    if made is None or not (events := audit_input.events_of(made)):
+        return error_ms
+    event_error_ms = audit_input.clocks.event_error_ms(events[0])  # a point's time doesn't follow a small step back
+    return event_error_ms if until_ns == inf else max(error_ms, event_error_ms)
 
 
 def _check_decision_is_kept(audit_input: AuditInput, request: Request, oldest_ms: int, findings: Findings) -> None:

@@ -7,7 +7,7 @@ from hypothesis import strategies as st
 from nodes.actors import idempotency_cache
 from nodes.actors.idempotency_cache import IdempotencyCache
 from nodes.config import Limits
-from nodes.responses.answer import Answer, CachedResponse
+from nodes.responses.answer import Answer, CachedResponse, Redating
 
 DAY_MS = 86_400_000
 NOW = 1_000_000_000_000
@@ -156,3 +156,16 @@ def test_a_used_key_is_found_in_memory_or_looked_up(uses: list[tuple[str, int]],
             assert bench.book.find(key, now_ms) is None
             bench.remember(key, at_ms=now_ms)
             truth[key] = now_ms
+
+
+@pytest.mark.parametrize("keys_known", [1, 100])
+def test_after_a_confirmed_leap_the_store_is_still_asked_for_a_key_of_the_doubt(keys_known: int) -> None:
+    bench = Bench(answers_recent=1, keys_known=keys_known)
+    bench.book.recover([], NOW - DAY_MS + 1)
+    for key in ("first", "second"):
+        bench.remember(key)
+    bench.book.redate(Redating(NOW, NOW, 30 * DAY_MS))
+    bench.remember("later", at_ms=NOW + 30 * DAY_MS)
+    assert bench.book.may_be_stored("first", NOW + 30 * DAY_MS)
+    assert bench.book.is_valid(cached("first"), NOW + 31 * DAY_MS - 1)
+    assert not bench.book.is_valid(cached("older", NOW - 1), NOW + 30 * DAY_MS)

@@ -29,7 +29,7 @@ from nodes.domain.stations.station import Card, CardDeletion, ConnectorPoint, Re
 from nodes.errors import StoreError, StoreFull, StoreHeld
 from nodes.node import LOADERS
 from nodes.ports import Batch
-from nodes.responses.answer import Answer, CachedResponse
+from nodes.responses.answer import Answer, CachedResponse, Redating
 from nodes.sites.queries import load as load_sites
 from nodes.stations.queries import load as load_stations
 from nodes.store.queries import find_answer, find_reservation, find_session, in_force, journal_after, price_at
@@ -303,6 +303,24 @@ async def test_a_key_used_again_after_it_expired_replaces_the_old_answer(world: 
     found = await store.read(find_answer, "k")
     assert found is not None
     assert found.answer.status == 409
+    await store.close()
+
+
+@pytest.mark.parametrize("world", ["sqlite", "postgres", "virtual"], indirect=True)
+@played
+async def test_responses_are_redated_before_the_expired_ones_are_removed(world: StoreWorld) -> None:
+    month_ms = 30 * 86_400_000
+    store = world.new()
+    store.open(NOW, LOADERS)
+    dates_ms = {"before": NOW - 1, "during": NOW, "after": NOW + month_ms}
+    batch = Batch([], [CachedResponse(key, "f", Answer(201, b"{}"), at_ms) for key, at_ms in dates_ms.items()])
+    batch.register(Redating(NOW, NOW + 5, month_ms))
+    await store.append(batch)
+    await store.close()
+    store = world.new()
+    store.open(NOW + month_ms, LOADERS)
+    found = [await store.read(find_answer, key) for key in dates_ms]
+    assert [cached and cached.created_ms for cached in found] == [None, NOW + month_ms, NOW + month_ms]
     await store.close()
 
 

@@ -416,3 +416,23 @@ def test_a_late_end_from_a_station_whose_clock_is_ahead_adds_no_time_offline(tmp
         assert await bills(place, "incl_minor") == [(price_minor(20, 4_000),)]
 
     play(tmp_path, story)
+
+
+@pytest.mark.parametrize("is_restarted", [False, True])
+def test_a_key_from_the_time_of_a_doubt_lasts_a_day_after_the_leap_is_confirmed(tmp_path, is_restarted):
+    async def story(place):
+        place.clock.jump(30 * DAY_MS)
+        await asyncio.sleep(60)
+        start_ms = place.node.clock.now_ms() + 2 * DAY_MS
+        request = Request(POINT, Reserve("ana", start_ms, start_ms + HOUR_MS), "once")
+        first = await place.node.handle(request)
+        await place.node.timekeeping.confirm()
+        await place.node.handle(Request(SECOND, request.action, "another"))  # each write removes expired responses
+        if is_restarted:
+            await restart_with_leap(place, 0)
+        await asyncio.sleep(23 * 3_600)
+        assert (first.status, (await place.node.handle(request)).body) == (201, first.body)
+        await asyncio.sleep(2 * 3_600)
+        assert (await place.node.handle(request)).status == 409
+
+    play(tmp_path, story)
