@@ -1,4 +1,4 @@
-"""What checks need to know of a node's large tables as a whole, in a few bytes for each row."""
+"""An outline of a node's large tables as a whole, in a few bytes for each row."""
 
 from array import array
 from dataclasses import dataclass, field

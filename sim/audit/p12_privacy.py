@@ -116,7 +116,7 @@ _Routes = dict[bytes, dict[bytes, str]]
 
 
 class _Part(NamedTuple):
-    """What a part of the run tells about who may know what."""
+    """The evidence of who may know which data, from one part of the run."""
 
     owned: list[tuple[str, str, str]]
     routes: _Routes

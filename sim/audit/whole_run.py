@@ -25,7 +25,7 @@ Check = Callable[[AuditInput, Findings], None]
 
 
 class WholeNode(Protocol):
-    """What a check of the whole run may know of a ``Database``."""
+    """The members of a ``Database`` that a check of the whole run may use."""
 
     @property
     def path(self) -> Path:
@@ -37,7 +37,7 @@ class WholeNode(Protocol):
 
     @property
     def archive(self) -> Archive:
-        """What is known of the node's archived rows."""
+        """The description of the node's archived rows."""
 
     @property
     def outline(self) -> Outline:
@@ -45,7 +45,7 @@ class WholeNode(Protocol):
 
 
 class WholeRun(Protocol):
-    """What a check of the whole run may know of an ``AuditInput``."""
+    """The members of an ``AuditInput`` that a check of the whole run may use."""
 
     whole_history: WholeHistory
     companies: Companies | None
