@@ -1,7 +1,9 @@
 """A long run is audited in parts, unless something ties its points together."""
 
 import errno
+import json
 import os
+import shutil
 import tracemalloc
 from pathlib import Path
 
@@ -67,6 +69,24 @@ def test_the_size_of_the_history_decides_on_the_number_of_parts_unless_the_run_i
     monkeypatch.setattr(parts, "_PART_BYTES", (soak / "history.jsonl").stat().st_size // 4)
     assert (parts.count_parts(soak), parts.count_parts(tied)) == (4, 1)
     assert number_of_parts(tied, 3) == 1
+
+
+@pytest.mark.parametrize("tie", ["key", "site", "move"])
+def test_a_tie_that_only_the_history_shows_makes_one_part(soak, tmp_path, tie):
+    folder = shutil.copytree(soak, tmp_path / "run")
+    lines = [json.loads(line) for line in (folder / "history.jsonl").read_text().splitlines()]
+    asked = [line for line in lines if (line["type"], line["f"]) == ("invoke", "reserve")]
+    keys = {line["key"] for line in asked[:20]}
+    for line in (line for line in lines if line.get("key") in keys):
+        if tie == "key":
+            line["key"] = "shared"
+        elif tie == "move":
+            line["f"] = "move"
+            line["value"] = {"id": "server1.p001.r1-2"} | line.get("value", {})
+        elif line["type"] == "invoke":
+            line["value"]["site_id"] = "server1.yard"
+    (folder / "history.jsonl").write_text("".join(json.dumps(line) + "\n" for line in lines))
+    assert number_of_parts(folder, 3) == 1
 
 
 def test_a_run_that_fails_at_every_point_counts_all_violations_in_little_memory(tmp_path):
