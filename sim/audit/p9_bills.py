@@ -199,8 +199,10 @@ class _Node:
         tolerance_s = _AT_ONCE_S + metadata.believed_error_s(node_id, *period_ns)
         if metadata.has_true_times and bill.ended_ms > last_ms + 1000 * (LEAP_MIN_S + tolerance_s):
             # An alert names the first of the bills that were issued by a wrong clock.
-            alerted = (name.removeprefix(f"{node_id}.b") for name in self._database.alerted)
-            if not any(number.isdigit() and int(number) <= bill.number for number in alerted):
+            earlier = (
+                f"{node_id}.b{number}" for number in self._database.outline.bill_numbers if number <= bill.number
+            )
+            if self._database.alerted.isdisjoint(earlier):
                 yield (
                     "date-untrue",
                     f"ends at {civil(bill.ended_ms)}, but truly by {civil(last_ms)}, and no alert says so",
