@@ -21,22 +21,10 @@ _SUMMARY = (
     "Open an operation, then press **Try it out** and **Execute**. If the node has keys, press **Authorize** first. "
     "The complete document has further parameters, for operators and for client programs."
 )
-_NOT_FOR_DRIVERS = frozenset(
-    {
-        *("If-Match", "Recarga-Timeout-Ms", "Recarga-Timing"),  # for client programs
-        *(
-            "by",
-            "among",
-            "driver_contains",
-            "id_tag",
-            "site_id",
-            "with_retired",
-            "maintenance",
-            "totals",
-        ),  # for operators
-        *("version", "party", "country"),  # for OCPI
-    }
-)
+_FOR_PROGRAMS = ("If-Match", "Recarga-Timeout-Ms", "Recarga-Timing")
+_FOR_OPERATORS = ("by", "among", "driver_contains", "id_tag", "site_id", "with_retired", "maintenance", "totals")
+_FOR_OCPI = ("version", "party", "country")
+_NOT_FOR_DRIVERS = frozenset((*_FOR_PROGRAMS, *_FOR_OPERATORS, *_FOR_OCPI))
 """The optional parameters that the drivers' page leaves out."""
 _LEGACY_TAG = "API legada"
 _PROBLEM = "application/problem+json"

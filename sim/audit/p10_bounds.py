@@ -80,7 +80,9 @@ class _Seconds(NamedTuple):
 
 def _seconds(audit_input: AuditInput) -> _Seconds:
     found = _Seconds(Counter(), Counter(), {})
-    for operation in audit_input.history if audit_input.metadata.assured_per_s is not None else ():
+    if audit_input.metadata.assured_per_s is None:
+        return found
+    for operation in audit_input.history:
         if operation.end_ns is None:
             continue
         second = operation.end_ns // _SECOND_NS

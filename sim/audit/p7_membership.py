@@ -120,7 +120,9 @@ def _check_declared_dead(run: WholeRun, findings: Findings) -> None:
     in_time = [seen for seen in run.metadata.observations["crashed"] if seen.time_ns < run.metadata.mixed_from_ns()]
     for (node_id, from_ns, _), seen in product(_single_crash(run), in_time):
         down_s = (seen.time_ns - from_ns) / _S
-        for observer, state in seen.value.items() if down_s > _stale_after_s(run) + suspicion_ms / 1000 else ():
+        if down_s <= _stale_after_s(run) + suspicion_ms / 1000:
+            continue
+        for observer, state in seen.value.items():
             findings.checked += 1
             if state in ("ALIVE", "SUSPECT"):
                 message = f"{observer} lists {node_id} as {state}, which has been down for {down_s:.0f} s"

@@ -218,10 +218,10 @@ class RunMetadata:
         return Counter({gauge.line: gauge.node for gauge in self.gauges}.values())
 
     def mixed_from_ns(self) -> float:
-        """Return when the run became too rough for P7's time limits, which allow one crash, cut, or disturbance of gossip.
+        """Return from when P7's time limits no longer apply. They allow for one crash, cut, or disturbance of gossip.
 
         Faults of one kind that begin together count as one, such as the two directions of a cut. A restart that is no
-        recorded fault has no known time, so such a run is rough from its beginning.
+        recorded fault has no known time, so the limits never apply to a run with such a restart.
         """
         begun = [fault for fault in self.faults if fault.state == "broken"]
         crashes = Counter(fault.node for fault in begun if fault.kind == "crash")

@@ -101,6 +101,7 @@ def _about_diluted_limits(files: RunFiles) -> Iterator[Note]:
     of_all = Measured(files.recording, load_s=load_s)
     of_reserving = Measured(files.recording, load_s=load_s, usual_kind="reserve")
     for limit in scenario.slo:
+        # Unlike ``result``, ``verdict`` is PASS also for a limit that holds without having been tested.
         if (judge_limit(limit, of_all).verdict, judge_limit(limit, of_reserving).result) == (PASS, FAIL):
             text = (
                 f"{limit.limit} holds only because the winners' cancellations count as requests too. To judge the "

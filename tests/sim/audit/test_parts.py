@@ -128,6 +128,6 @@ def test_a_read_only_folder_is_audited_all_the_same(soak, monkeypatch):
 
 @pytest.mark.skipif(not Path("/dev/full").exists(), reason="this system has no /dev/full")
 def test_a_full_disk_is_named(soak, monkeypatch):
-    monkeypatch.setattr(shelves, "TemporaryFile", lambda **_: Path("/dev/full").open("r+b"))  # noqa: SIM115
+    monkeypatch.setattr(shelves, "TemporaryFile", lambda **_: Path("/dev/full").open("r+b"))  # noqa: SIM115 - the audit closes it
     with pytest.raises(AuditError, match="can't write its temporary file: No space left"):
         audit(soak, parts=3)
