@@ -16,7 +16,7 @@ from bench.node import node
 from bench.release import unpack
 from bench.result import Options, Result, Row
 
-RELEASE = "fd5791ea"
+RELEASE = "799a6e7b"
 CONNECTIONS = (32, 256)
 
 

@@ -11,7 +11,7 @@ groups:
         annotations:
           summary: No process of {{ $labels.recarga_node }} serves. Check PostgreSQL and the processes' logs.
       - alert: RecargaNoStandby
-        # as the serving process counts them; one of 0.3.0 doesn't
+        # as the serving process and the standbys count them
         expr: max by (namespace, recarga_node) (recarga_standbys_waiting) == 0 or max by (namespace, recarga_node) (recarga_standby) == 0
         for: 10m
         labels: {severity: warning}

@@ -48,7 +48,7 @@ def _node_json(node: Core, view: NodeView) -> Json:
         "url": view.url,
         "points": view.points,
         "points_seen": node.view.count_points(view.node_id),
-        "loaded": None if node.is_area_loaded() is None else view.loaded == node.view.area_for(view),
+        "loaded": None if node.is_area_loaded() is None else view.loaded == node.view.area,
         "ver": view.ver,
         "since_ms": view.since_ms,
         "heard_ms": view.heard_ms,

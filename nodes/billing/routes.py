@@ -113,7 +113,7 @@ def bills_router(handler: RequestHandler, billing: Billing) -> APIRouter:
             http,
             owner_of(bill_id),
             lambda: billing.operator.correct(bill_id, correction, _operator(http), is_preview=body.preview),
-            body.model_dump(exclude_defaults=True),  # older nodes refuse a preview
+            body.model_dump(),
         )
 
     @api.post(
@@ -141,7 +141,7 @@ def bills_router(handler: RequestHandler, billing: Billing) -> APIRouter:
             http,
             asked,
             lambda: billing.operator.assign(station_id, number, wanted, _operator(http), is_preview=body.preview),
-            body.model_dump(exclude_defaults=True),  # older nodes refuse a preview
+            body.model_dump(),
         )
 
     _add_charges_and_figures(api, handler, billing)

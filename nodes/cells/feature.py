@@ -34,7 +34,6 @@ class CellsFeature(Feature):
 
         # As a holder, the node decides again when it learns more of the others.
         core.view.on_sample.add(holding.review)
-        core.anti_entropy.on_points.add(holding.review)
         core.bus_listener.on_echo.add(holding.decide)
         core.events.durable.add(holding.on_durable)
         core.events.member_changed.add(self._on_member_changed)

@@ -82,7 +82,7 @@ class Feeds:
                 feed.hash.set(point.id, (point.epoch, point.seq))
         return feed.hash
 
-    def hash_for(self, holder: str, of_all: str | None) -> str | None:
+    def hash_for(self, holder: str, of_all: str) -> str:
         """Return the points hash for a ping to a node: the hash of the node's feed, or else ``of_all``, of all
         points.
         """

@@ -140,8 +140,8 @@ class Holding:
         self.on_decided()
 
     def _count_unheard(self) -> int:
-        """Return how many nodes are up, but have sent neither a sample nor points."""
-        return sum(node.sample is None and node.synced is None and _is_up(node) for node in self._view.nodes.values())
+        """Return how many nodes are up, but have not sent their sample."""
+        return sum(node.sample is None and _is_up(node) for node in self._view.nodes.values())
 
     def _held_area(self) -> Area:
         """Return this node's cells of the present and former placements. Beyond the limit, the oldest are left out."""

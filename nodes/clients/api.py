@@ -52,7 +52,7 @@ class PointFilters:
     free_until: int | None = None
     with_retired: bool | None = None
     q: str | None = None
-    """Search words for the name, address, id, company or connector. Nodes before 0.5.0 ignore this filter."""
+    """Search words for the name, address, id, company or connector."""
 
     def query(self) -> dict[str, str | int | float | bool | None]:
         """Return the filters as query parameters."""

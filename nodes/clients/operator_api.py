@@ -70,17 +70,19 @@ class PointChange:
 
     def body(self) -> Json:
         """Return the JSON object that the API expects."""
-        later: Json = {
-            name: getattr(self, name) for name in ("tariff", "max_power_w", "connector", "currency", "retired")
-        }
-        later["location"] = dict(self.location) or None
         return {
             "name": self.name,
             "price_per_kwh_minor": self.price_per_kwh_minor,
             "maintenance": self.maintenance,
             "terms": dict(self.terms) or None,
             "time_zone": self.time_zone,
-        } | {name: value for name, value in later.items() if value is not None}  # older nodes refuse these even as null
+            "tariff": self.tariff,
+            "location": dict(self.location) or None,
+            "max_power_w": self.max_power_w,
+            "connector": self.connector,
+            "currency": self.currency,
+            "retired": self.retired,
+        }
 
 
 class Operator:

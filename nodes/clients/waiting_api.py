@@ -55,7 +55,7 @@ class Waiting:
 
         ``members`` are the window and the needs as in ``Network.reserve``, and ``wait_until_ms``.
         """
-        body = {**place, "driver_id": driver_id, "wait": wait or None, **members}  # older nodes refuse ``wait``
+        body = {**place, "driver_id": driver_id, "wait": wait, **members}
         reply = await self._client.ask("POST", "/v1/reservations", body=body, key=key or new_key())
         return _read_booking(reply.status, reply.data)
 

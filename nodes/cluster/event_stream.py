@@ -181,12 +181,9 @@ class EventStream:
 
 
 def resume_ver(node_id: str, last_event_id: str) -> int:
-    """Return the ``ver`` in the id of an event of this node; for any other id, a number above every ``ver``.
-
-    Ids without a node, as sent by earlier versions, count as this node's.
-    """
+    """Return the ``ver`` in the id of an event of this node; for any other id, a number above every ``ver``."""
     whose, _, ver = last_event_id.rpartition(":")
-    is_own = whose in ("", node_id) and ver.isascii() and ver.isdecimal() and len(ver) <= 15
+    is_own = whose == node_id and ver.isascii() and ver.isdecimal() and len(ver) <= 15
     return int(ver) if is_own else _OF_ANOTHER_NODE
 
 

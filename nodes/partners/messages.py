@@ -73,7 +73,8 @@ class Sync(Message):
     """The bills after the request's ``received``. Only in a response."""
     tariffs: Annotated[dict[_Text, dict[str, Any]], Field(max_length=PAGE)] = {}
     """The tariffs that the entries name, by id."""
-    has_keyed_groups: bool = False
+    has_keyed_groups: bool = True
+    """Sent because a node of 0.13.0 reads this member."""
 
     @model_validator(mode="after")
     def _has_sound_terms(self) -> Self:
@@ -121,7 +122,8 @@ class FindCard(Message):
 
     bucket: _Count
     blinded: _CurvePoint
-    is_keyed: bool = False
+    is_keyed: bool = True
+    """Sent because a node of 0.13.0 reads this member."""
 
 
 class CardsFound(Message):
@@ -136,7 +138,7 @@ class VouchCard(Message):
 
     id_tag: Annotated[str, Field(pattern=ID_TAG_PATTERN)]
     charge: _Text | None = None
-    """A random id of the charge, the same in all of its checks. Older versions send neither this id nor the point."""
+    """A random id of the charge, the same in all of its checks."""
     point_id: _Text | None = None
     """The point at which the charge has begun. None: the charge hasn't begun, as far as is known."""
 

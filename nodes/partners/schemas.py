@@ -54,7 +54,7 @@ class NoteAnswer(AnswerModel):
     parameters: dict[str, str | list[str]] = Field(description="the values that appear in the note's text, by name")
 
 
-_CODED_NOTES = "a machine-readable form of each of `notes`, in the same order; nodes before version 0.5.0 send none"
+_CODED_NOTES = "a machine-readable form of each of `notes`, in the same order"
 
 
 class PartyAnswer(AnswerModel):
@@ -93,7 +93,7 @@ class PartnerAnswer(AnswerModel):
     is_reachable: bool | None = Field(
         description="whether the partner was reachable at the last exchange; null: there has been no exchange"
     )
-    is_too_old: bool
+    is_too_old: bool = Field(description="always false")
     ocpi: PartyAnswer | None = Field(
         default=None, description="the OCPI connection of an outside party; null: the partner is a Recarga node"
     )

@@ -96,7 +96,7 @@ def _field(kind: type, value: Value, **more: Any) -> Any:
 
 @cache
 def _client_model(answer: type[BaseModel], *unread: str | None) -> type[BaseModel]:
-    """Return a model without ranges and patterns. A nullable member may also be missing, as with older nodes."""
+    """Return a model without ranges and patterns. A nullable member may also be missing, as in a stored response."""
     fields: dict[str, Any] = {}
     for name, field in answer.model_fields.items():
         if name not in unread:

@@ -156,8 +156,6 @@ class CompanyAnswer(AnswerModel):
 
     node: NodeId
     name: str | None = Field(description="the company's name; null: clients show the node's id instead")
-    address: str | None = Field(
-        None, description="the company's address; older nodes send neither `address` nor `tax_number`"
-    )
-    tax_number: str | None = None
+    address: str | None = Field(description="the company's address")
+    tax_number: str | None
     party: str | None = None

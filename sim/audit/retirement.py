@@ -23,7 +23,7 @@ def retirement_faults(events: list[Event]) -> Iterator[tuple[str, Event, str, tu
         if event.type in ("point.created", "point.changed"):
             is_retired = _retires(event)
             if is_retired and not event.data.get("maintenance"):
-                yield "retired-in-use", event, "the point is retired, but older nodes see it in service", ()
+                yield "retired-in-use", event, "the point is retired, but not under maintenance", ()
         elif event.type in ("reservation.reserved", "reservation.confirmed"):
             booked[name] = event
         elif event.type in _ENDS:

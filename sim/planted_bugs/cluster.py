@@ -185,9 +185,12 @@ def gap_not_noticed(original: Callable[..., None], view: View, node: NodeView) -
     node.is_missing = node.digest is None
 
 
-def _ignore_position(_original: Callable[..., None], _view: View, node_id: str, position: Witness) -> None:
-    """Ignore a ping without a points hash."""
-    del node_id, position
+def _ignore_empty_hash(
+    original: Callable[..., None], view: View, node_id: str, position: Witness, points_hash: str, now_ms: int
+) -> None:
+    """Ignore a ping whose points hash is empty."""
+    if points_hash:
+        original(view, node_id, position, points_hash, now_ms)
 
 
 @planted_bug(
@@ -195,7 +198,7 @@ def _ignore_position(_original: Callable[..., None], _view: View, node_id: str, 
     "P7",
     budget_seeds=30,
     scenario=("gossip_loss",),
-    also={"nodes.cluster.gossip.view:View.note_position": _ignore_position},
+    also={"nodes.cluster.gossip.view:View.note_digest": _ignore_empty_hash},
     settings={
         "virtual": {"crash_at_commit_share": 0, "operator_acts_per_hour": 600, "view_reads_per_hour": 600},
         "random_faults": _NO_DRAWN_FAULTS,
@@ -203,8 +206,8 @@ def _ignore_position(_original: Callable[..., None], _view: View, node_id: str, 
     faults=({"kind": "gossip_loss", "at_s": 30, "for_s": 900, "share": 1},),
 )
 def busy_owner_hides_its_hash(
-    original: Callable[..., tuple[int, int, str | None]], summary: PointsSummary
-) -> tuple[int, int, str | None]:
+    original: Callable[..., tuple[int, int, str]], summary: PointsSummary
+) -> tuple[int, int, str]:
     """An owner leaves the points hash out of pings while the points keep changing.
 
     A node that misses the owner's gossip therefore never starts a repair. Reported as ``view-old`` and ``view-frozen``.
@@ -213,7 +216,7 @@ def busy_owner_hides_its_hash(
     node_actor = summary._node_actor
     last_change_ms = max((point.updated_ms for point in node_actor.points()), default=0)
     is_busy = node_actor._clock.now_ms() - last_change_ms < _BUSY_MS
-    return points, ver, None if is_busy else points_hash
+    return points, ver, "" if is_busy else points_hash
 
 
 @planted_bug(

@@ -106,7 +106,7 @@ class _OfPoint(Strict):
 
 
 def _gossip_field(member: Member) -> tuple[Any, Any]:
-    """Field rule for gossip: a newer node may have other connectors and wider ranges, an older node fewer members."""
+    """Field rule for gossip: a newer node may have other connectors and wider ranges."""
     kind: Any = member.type
     if kind is int:
         kind = Count
@@ -213,8 +213,7 @@ class Birth(Strict):
     points: Count
     life: Count
     """The number of the node's connection to the broker, counted within the epoch."""
-    sample: SampleOfPoints | None = None
-    """A sample of the node's points. Nodes of earlier versions have no sample, and hold no cells."""
+    sample: SampleOfPoints
 
 
 class Death(Strict):

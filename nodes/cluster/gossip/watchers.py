@@ -11,7 +11,6 @@ from contextlib import contextmanager
 from nodes.cluster.gossip.topics import POINT_KINDS, Kind, feed_topic, node_topic, point_topic, subscriptions
 from nodes.cluster.gossip.view import View
 from nodes.domain.cells import WORLD
-from nodes.domain.cluster import NodeState
 from nodes.ports import Bus, BusListener, Resubscribes
 from nodes.util.supervisor import Supervisor
 
@@ -45,19 +44,15 @@ class Watchers:
             await self._bus.start(listener, self._wanted)
 
     def on_view(self) -> None:
-        """Update the subscriptions after the view's area was decided, or the view's nodes or points have changed."""
+        """Update the subscriptions after the view's area was decided, or the view's nodes have changed."""
         self._is_decided = True
         self._of_view = []
         view = self._view
         cluster = self._cluster
         if view.area is not WORLD:
             self._of_view.append(feed_topic(cluster, _ALL, view.node_id))
-            for node_id, node in view.nodes.items():
-                if node.sample is None and node.state is not NodeState.REMOVED:  # of a version without feeds
-                    self._of_view += (node_topic(cluster, node_id, kind) for kind in (Kind.DIGEST, Kind.POINTS))
-                    self._of_view += (point_topic(point_id, Kind.AVAILABILITY) for point_id in view.ids_of(node_id))
-                elif node.is_witnessed:
-                    self._of_view.append(node_topic(cluster, node_id, Kind.DIGEST))
+            witnessed = (node_id for node_id, node in view.nodes.items() if node.is_witnessed)
+            self._of_view += (node_topic(cluster, node_id, Kind.DIGEST) for node_id in witnessed)
         self._update()
 
     @contextmanager

@@ -191,10 +191,7 @@ class Bill:
     session_seq: Annotated[int | None, Value("`seq` of the session's state that was priced", 18)] = None
     company_address: Annotated[str | None, Layout(since=13)] = None
     tax_number: Annotated[str | None, Value("the company's tax number", "12.345.678/0001-95"), Layout(since=13)] = None
-    """The company's tax number.
-
-    Like ``company_address``, it isn't in ``place``, where nodes of version 0.3.0 can't read a further member.
-    """
+    """The company's tax number."""
 
 
 @statically_frozen

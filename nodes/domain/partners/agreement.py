@@ -54,7 +54,7 @@ class Partner:
     received_month: str = ""
     """The earliest month that is still open for the partner's bills."""
     has_keyed_groups: Annotated[bool | None, Layout(since=15)] = None
-    """Whether the partner can search for a card in keyed groups (``nodes.partners.card_search``)."""
+    """A column of stored agreements, which nothing reads."""
     is_outside: Annotated[bool | None, Layout(since=18)] = None
     """Whether the partner is an OCPI party (``nodes.ocpi``). No node may act under such a partner's name."""
 

@@ -9,7 +9,7 @@ import { now } from "./server_time.js";
 
 const STATES = "pontos/+/disponibilidade";
 const SPLIT_STATES = "pontos/+/+/disponibilidade"; // RabbitMQ takes the dot in a point's id for a slash
-const VALIDITY = "pontos/+/validade"; // a broker with the access list of an earlier version refuses it
+const VALIDITY = "pontos/+/validade";
 const FIRST_VALIDITY_MS = 60_000; // a running node announces its validity three times within this period
 const CONNECT_MS = 10_000;
 const KEEPALIVE_S = 60;

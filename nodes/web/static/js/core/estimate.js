@@ -110,5 +110,5 @@ export async function estimateText(...promises) {
     : probable;
 }
 
-/** Return the line of a tariff or quote in the page's language; that of an older server is in English. */
-export const tariffLine = ({ summary, line }) => summary.lines?.[language().slice(0, 2)] ?? line;
+/** Return the line of a tariff or quote in the page's language. */
+export const tariffLine = ({ summary }) => summary.lines[language().slice(0, 2)];

@@ -19,7 +19,7 @@ export async function refreshSummary() {
     Object.assign(summary, found, { companies: new Map(Object.entries(found.companies)) });
     if (found.missing.length > 0) dueMs = performance.now() + RETRY_MS;
   } catch {
-    // an older node has none; the map then shows only the points that the page holds
+    // Until the next attempt, the map shows only the points that the page holds.
   }
 }
 

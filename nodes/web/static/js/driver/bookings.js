@@ -5,7 +5,6 @@ import { get, missingNodes, Problem } from "../core/api.js";
 import { emitter } from "../core/emitter.js";
 import { onEvent, onReconnect, watchDriver, watchPoints } from "../core/event_stream.js";
 import { driver, onIdentity } from "../core/identity.js";
-import { forget } from "../core/settings.js";
 
 const OPEN_MAX = 500;
 const PAST_MAX = 60;
@@ -79,7 +78,6 @@ function insert(kind, item) {
 
 /** Start to update the store by events. */
 export function followBookings() {
-  forget("mine."); // stored by earlier versions
   onEvent(({ type, subject, data: { data: news } }) => {
     const { reservations, sessions, trips } = currentStore();
     const changes = [...(news?.reservations ?? []), ...(news?.sessions ?? [])].map(({ id }) => id);

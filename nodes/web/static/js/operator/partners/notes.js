@@ -3,11 +3,11 @@
 import { unitPrice } from "../../core/format.js";
 import { tOrNull } from "../../core/i18n.js";
 
-/** Return the notes as `{ code, text }`. A note stays in English if its code is unknown, or an older node sends none. */
-export function notesOf({ notes, coded_notes: codedNotes = [] }) {
+/** Return the notes as `{ code, text }`. A note stays in English if its code is unknown. */
+export function notesOf({ notes, coded_notes: codedNotes }) {
   return notes.map((english, at) => {
-    const { code, parameters } = codedNotes[at] ?? {};
-    const translated = code && tOrNull(`partners.note.${code}`, formatted(parameters));
+    const { code, parameters } = codedNotes[at];
+    const translated = tOrNull(`partners.note.${code}`, formatted(parameters));
     return { code, text: translated ?? english };
   });
 }

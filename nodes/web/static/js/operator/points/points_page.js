@@ -187,11 +187,10 @@ function companyList() {
   async function change(node) {
     const company = companies.get(node);
     const fields = Object.fromEntries(
-      COMPANY_FIELDS.filter(({ name }) => name in company) // an older node has only a name
-        .map(({ name, key, maxlength }) => [
-          name,
-          formField({ id: `company-${name}`, label: t(key), value: company[name] ?? "", maxlength }),
-        ]),
+      COMPANY_FIELDS.map(({ name, key, maxlength }) => [
+        name,
+        formField({ id: `company-${name}`, label: t(key), value: company[name] ?? "", maxlength }),
+      ]),
     );
     const save = (body) => call("PUT", path(node), { body });
     if (
