@@ -39,7 +39,7 @@ async def sees(client: Client, **states: str | None) -> bool:
 def tidings(node_id: str, url: str, *, epoch: int = 1, met: int = 0) -> dict[str, Any]:
     """Return the ping payload of a node."""
     claim = Claim(node_id, NodeState.ALIVE, epoch, 0, url)
-    payload: dict[str, Any] = PING_PAYLOAD.dump_python(PingPayload(claim, 0, 0, None, "", met), mode="json")
+    payload: dict[str, Any] = PING_PAYLOAD.dump_python(PingPayload(claim, 0, 0, "", "", met), mode="json")
     return payload
 
 

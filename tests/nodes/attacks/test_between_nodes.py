@@ -60,7 +60,7 @@ async def test_a_node_speaks_for_itself_only(net: NodesWithKeys) -> None:
     ping = {
         "tidings": {
             "sender": {"node": "server2", "state": "LEFT", "epoch": 9, "incarnation": 9},
-            "points": 0, "ver": 0, "points_hash": None, "members_hash": "", "met": 0,
+            "points": 0, "ver": 0, "points_hash": "", "members_hash": "", "met": 0,
         }
     }  # fmt: skip
     assert (await node.send("POST", "/v1/ping", ping)).problem == "forbidden"

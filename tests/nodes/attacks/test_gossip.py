@@ -107,7 +107,7 @@ async def test_nobodys_token_is_shown_to_whom_gossip_names(tmp_path: Path, broke
         point = (await net.caller().get("/v1/points/server1.a")).body
         birth = encode_event(
             type_="node.birth", node="server9", subject="server9", epoch=1, ver=1, pointseq=0, now_ms=1,
-            data={"url": eve.url, "points": 1, "life": 1},
+            data={"url": eve.url, "points": 1, "life": 1, "sample": {"points": 0, "cells": []}},
         )  # fmt: skip
         async with aiomqtt.Client("127.0.0.1", broker.port) as client:
             await client.publish(node_topic("recarga", "server9", Kind.BIRTH), birth, qos=1, retain=True)

@@ -83,13 +83,8 @@ def test_only_changed_values_are_sent() -> None:
     elsewhere = point(terms=TERMS, time_zone="America/Manaus")
     assert change_from(elsewhere, values_of(elsewhere, PT)).is_empty
     assert change_from(elsewhere, values | {"time_zone": "America/Bahia"}).body()["time_zone"] == "America/Bahia"
-    assert change_from(there, values | {"name": "Cais"}).body() == {
-        "name": "Cais",
-        "price_per_kwh_minor": None,
-        "maintenance": None,
-        "terms": None,
-        "time_zone": None,
-    }
+    body = change_from(there, values | {"name": "Cais"}).body()
+    assert {name: value for name, value in body.items() if value is not None} == {"name": "Cais"}
 
 
 def test_ids_are_derived_from_names() -> None:

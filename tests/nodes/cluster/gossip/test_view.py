@@ -77,7 +77,7 @@ def test_any_order_of_messages_leads_to_the_same_view(order: list[int]) -> None:
         availability(as_of_ms=-1),
         availability(as_of_ms=2**62),
         points(availability(as_of_ms=2**62)),
-        event("recarga/recarga/server2/birth", {"url": "file:///etc", "points": 1, "life": 1}, subject="server2"),
+        event("recarga/recarga/server2/birth", {"url": "file:///etc", "points": 1, "life": 1, "sample": {"points": 0, "cells": []}}, subject="server2"),
         event("recarga/recarga/server2/digest", {"points_hash": "x" * 100}, subject="server2"),
         event("recarga/recarga/server2/digest", {"points_hash": "x"}, subject="server2", epoch=-1),
     ],
@@ -94,12 +94,12 @@ def test_malformed_messages_are_counted_and_ignored(message: Message) -> None:
     [
         (event("pontos/server2.a/disponibilidade", orjson.loads(availability("server2.b").payload)["data"], subject="server2.a"), "forged"),
         (event("pontos/server2.a/reserva", {"reservations": []}, subject="server2.a", node="server3"), "forged"),
-        (event("recarga/recarga/server2/birth", {"url": "http://evil", "points": 1, "life": 9}, subject="server2", node="server3"), "forged"),
+        (event("recarga/recarga/server2/birth", {"url": "http://evil", "points": 1, "life": 9, "sample": {"points": 0, "cells": []}}, subject="server2", node="server3"), "forged"),
         (event("recarga/recarga/server2/death", {"life": 9}, subject="server3"), "forged"),
         (availability("server1.a", epoch=9, seq=9), "forged"),
         (points(availability("server2.a"), availability("server3.a")), "forged"),
         (points(availability("server1.a", epoch=9, seq=9), node="server1", ver=999), "own"),
-        (event("recarga/recarga/server1/birth", {"url": "http://evil", "points": 1, "life": 9}, subject="server1", epoch=4), "forged"),
+        (event("recarga/recarga/server1/birth", {"url": "http://evil", "points": 1, "life": 9, "sample": {"points": 0, "cells": []}}, subject="server1", epoch=4), "forged"),
         (availability("server1.a", epoch=1, seq=9), "own"),
     ],
 )  # fmt: skip

@@ -52,7 +52,7 @@ def event(
 
 
 def birth(node: str = "server2", *, epoch: int = 1, life: int = 1) -> Message:
-    data = {"url": f"http://{node}:9000", "points": 1, "life": life}
+    data = {"url": f"http://{node}:9000", "points": 1, "life": life, "sample": {"points": 0, "cells": []}}
     return event(f"recarga/recarga/{node}/birth", data, subject=node, epoch=epoch)
 
 

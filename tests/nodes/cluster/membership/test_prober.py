@@ -37,7 +37,7 @@ class Bench:
             if node_id in self.silent:
                 await asyncio.Event().wait()
             reached = self.helpful if request.action.reach is not None else None
-            said = PingPayload(claim(node_id), 0, 0, None, "", 0, (), reached)
+            said = PingPayload(claim(node_id), 0, 0, "", "", 0, (), reached)
             return Answer(200, PING_PAYLOAD.dump_json(said))
         finally:
             self.under_way -= 1
@@ -46,7 +46,7 @@ class Bench:
         pass
 
     def write(self, to: str, about: str | None) -> PingPayload:
-        return PingPayload(self.believer.members.claim, 0, 0, None, "", 0)
+        return PingPayload(self.believer.members.claim, 0, 0, "", "", 0)
 
     def read(self, tidings: PingPayload, answered_at: str | None) -> None:
         self.believer.members.meet(tidings.sender, self.believer.now, answered=answered_at is not None)

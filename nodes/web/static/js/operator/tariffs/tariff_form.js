@@ -208,7 +208,7 @@ function jsonEditor(definition) {
   return { element: field.element, byPath: () => ({}), read: () => field.read().value ?? null };
 }
 
-function previewOf({ summary, line, currency, examples, warnings, time_zone: zone }) {
+function previewOf({ summary, currency, examples, warnings, time_zone: zone }) {
   const example = ({
     name,
     start_ms: startMs,
@@ -248,7 +248,7 @@ function previewOf({ summary, line, currency, examples, warnings, time_zone: zon
     );
   return [
     h("h3", {}, t("form.preview")),
-    h("p", { class: "small" }, tariffLine({ summary, line })),
+    h("p", { class: "small" }, tariffLine({ summary })),
     h("ul", { class: "examples" }, examples.map(example)),
     warnings.map((text) => h("p", { class: "note warning small", role: "status" }, text)),
   ];
