@@ -200,8 +200,6 @@ class BillAnswer(ModelOf[AnswerModel, Bill, _signed_field]):
 class ReceiptAnswer(BillAnswer):
     """A bill with its tariff."""
 
-    # Two models have this name, so their released names in OpenAPI include the module.
-    __module__ = "nodes.api.schemas._bills"
     tariff: dict[str, Any] = Field(
         description="the bill's tariff: `line` (the prices in one line of English), `summary`, and `tariff` in "
         "the form of OCPI 2.3.0"

@@ -15,7 +15,7 @@ from nodes.documents import Document, Path, Problem, check
 from nodes.documents.validation import value_at
 from nodes.domain.ids import point_id, slug_from
 from nodes.domain.json_object import Json
-from nodes.ocpi.schemas import EvseBody, LocationBody
+from nodes.ocpi.schemas import EvseBody, OcpiLocationBody
 
 _NOT_IN_SERVICE = ("REMOVED", "PLANNED")
 _LOCATION_ID = re.compile("[ -~]{1,36}")
@@ -101,7 +101,7 @@ class LocationFile:
         if not evses and key not in self._published:
             return
         fields["evses"] = []
-        self._conform(LocationBody, fields, at)
+        self._conform(OcpiLocationBody, fields, at)
         if "time_zone" not in fields and not any(map(self._zones.get, evses)):
             self._refuse((*at, "time_zone"), "required, because none of the points has a time zone")
         self.bodies[location_id] = fields | {"evses": list(evses.values())}

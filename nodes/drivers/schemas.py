@@ -2,7 +2,7 @@
 
 from typing import Annotated
 
-from pydantic import ConfigDict, Field
+from pydantic import Field
 
 from nodes.api.schemas.fields import Body, DriverId, Millis, NodeId, Text
 from nodes.api.schemas.responses import AnswerModel, MissingAnswer
@@ -124,12 +124,9 @@ class NoticesBody(Body):
     items: list[Annotated[str, Field(max_length=3_200, pattern=r"^[ -~]+$")]] = Field(max_length=NOTICES_AT_ONCE)
 
 
-class ReceiptAnswer(AnswerModel):
+class NoticesReceiptAnswer(AnswerModel):
     """Confirms that the notices are stored, except for the refused notices."""
 
-    # Two models have this name, so their released names in OpenAPI include the module.
-    __module__ = "nodes.api.schemas._drivers"
-    model_config = ConfigDict(title="NoticesReceiptAnswer")
     refused: list[int] = Field(
         description="indexes in the request's `items` of the notices whose signature this node doesn't accept"
     )

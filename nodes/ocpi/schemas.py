@@ -4,7 +4,7 @@ import re
 from typing import Annotated, Any, Literal, Self
 from urllib.parse import urlsplit
 
-from pydantic import AfterValidator, ConfigDict, Field, StrictBool, model_validator
+from pydantic import AfterValidator, Field, StrictBool, model_validator
 
 from nodes.api.schemas.fields import Body, PointId, Text, TimeZone
 from nodes.api.schemas.responses import AnswerModel
@@ -277,13 +277,12 @@ class EvseBody(Body):
     )
 
 
-class LocationBody(Body):
+class OcpiLocationBody(Body):
     """A location to publish: points at the same address.
 
     Coordinates and time zone each default to the first value found among the points.
     """
 
-    model_config = ConfigDict(title="OcpiLocationBody")  # generators name classes by title, and points have a location
     name: Annotated[Text, _text(255)] | None = None
     address: Annotated[Text, _text(255)] = Field(
         description="street and number. CDRs and OCPI 2.2.1 get only the first 45 characters"
@@ -321,10 +320,9 @@ class LocationBody(Body):
     )
 
 
-class LocationAnswer(AnswerModel):
+class OcpiLocationAnswer(AnswerModel):
     """A published location."""
 
-    model_config = ConfigDict(title="OcpiLocationAnswer")
     id: str
     definition: dict[str, Any] = Field(
         description="the location's present definition, as a request body that would change nothing"
@@ -335,5 +333,5 @@ class LocationAnswer(AnswerModel):
 class LocationPage(AnswerModel):
     """Locations, oldest first."""
 
-    items: list[LocationAnswer]
+    items: list[OcpiLocationAnswer]
     next_cursor: str | None

@@ -6,7 +6,7 @@ from fastapi import Request as HttpRequest
 from nodes.api.middleware.caller import check_node
 from nodes.api.operations import NODES, Operations
 from nodes.api.request_handler import RequestHandler
-from nodes.drivers.directory.schemas import AskHome, HomeReply
+from nodes.drivers.directory.calls import DirectoryReply
 from nodes.requests.request import AskDirectory
 
 
@@ -20,15 +20,14 @@ def directory_router(handler: RequestHandler) -> APIRouter:
         "takeHomeMessage",
         "Look up or report the nodes at which drivers have bookings (between nodes)",
         NODES,
-        HomeReply,
+        DirectoryReply,
     )
-    async def take_directory_message(http: HttpRequest, body: AskHome) -> Response:
+    async def take_directory_message(http: HttpRequest, body: AskDirectory) -> Response:
         """Handles a message of the directory that records at which nodes drivers have booked.
 
         Drivers appear only as marks, which are short hashes of the drivers' ids. A node may send only in its own name.
         """
         check_node(http, body.sender)
-        message = AskDirectory(body.kind, body.sender, body.ring, body.marks, body.after)
-        return await handler.send(http, node.id, message)
+        return await handler.send(http, node.id, body)
 
     return api.router

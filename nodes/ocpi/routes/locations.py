@@ -18,7 +18,7 @@ from nodes.domain.json_object import Json
 from nodes.domain.ocpi import VERSIONS, Evse
 from nodes.ocpi.messages import ID_PATTERN
 from nodes.ocpi.publication import Publication, names_of
-from nodes.ocpi.schemas import EVSES_MAX, EvseBody, LocationAnswer, LocationBody, LocationPage
+from nodes.ocpi.schemas import EVSES_MAX, EvseBody, LocationPage, OcpiLocationAnswer, OcpiLocationBody
 from nodes.responses.answer import Answer
 from nodes.responses.problem_types import PROBLEM_TYPES
 from nodes.responses.problems import problem
@@ -54,7 +54,7 @@ def locations_router(handler: RequestHandler, publication: Publication) -> APIRo
 
         return await at_owner(handler, http, f"{asked or node.id}.", answer)
 
-    @api.get("/{id:path}", "getLocation", "Get a published location", OPERATORS, LocationAnswer, "unknown-location")
+    @api.get("/{id:path}", "getLocation", "Get a published location", OPERATORS, OcpiLocationAnswer, "unknown-location")
     async def get_location(http: HttpRequest, location_id: _LocationPath, asked: AskedNode = None) -> Response:
         """Returns a location's definition, and the form in which parties see the location.
 
@@ -68,9 +68,9 @@ def locations_router(handler: RequestHandler, publication: Publication) -> APIRo
 
         return await at_owner(handler, http, f"{asked or node.id}.", answer)
 
-    @api.put("/{id:path}", "putLocation", "Publish points over OCPI", OPERATORS, LocationAnswer)
+    @api.put("/{id:path}", "putLocation", "Publish points over OCPI", OPERATORS, OcpiLocationAnswer)
     async def put_location(
-        http: HttpRequest, location_id: _LocationPath, body: LocationBody, asked: AskedNode = None
+        http: HttpRequest, location_id: _LocationPath, body: OcpiLocationBody, asked: AskedNode = None
     ) -> Response:
         """Creates or replaces a location.
 
@@ -111,7 +111,7 @@ def _evse(publication: Publication, given: EvseBody) -> Evse:
     return Evse(point_id=given.point_id, uid=uid, members=members)
 
 
-def _of_points(node: Core, body: LocationBody) -> Json:
+def _of_points(node: Core, body: OcpiLocationBody) -> Json:
     """Return a location's default coordinates and time zone, each from the first point that has a value."""
     members: Json = {}
     for point in filter(None, (node.actor.point(evse.point_id) for evse in body.evses)):

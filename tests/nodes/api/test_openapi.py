@@ -49,6 +49,11 @@ def test_every_operation_is_described(operation: dict[str, object]) -> None:
     assert operation["responses"]
 
 
+def test_every_schema_has_a_plain_name() -> None:
+    """If two models share a name, pydantic prefixes both with their modules, and generated clients inherit those names."""
+    assert [name for name in DOCUMENT["components"]["schemas"] if "__" in name] == []
+
+
 def test_every_required_field_of_a_request_has_an_example() -> None:
     """At /docs, people can send the examples."""
     schemas = DOCUMENT["components"]["schemas"]
