@@ -1,16 +1,17 @@
 """The audit as a whole: its result, its exit codes, and truncated histories."""
 
 import gc
+import re
 from pathlib import Path
 
 import orjson
 import pytest
 
 from sim.audit import AuditError, Verdict, audit
-from sim.audit.__main__ import main
 from sim.audit.verdicts import VIOLATIONS_KEPT
 from tests.sim.audit.run_folder import RESERVATION
 from tests.sim.audit.scripted_run import A, B, at, scripted_run
+from tests.sim.cli.commands import recarga
 
 PROMISES = [f"P{number}" for number in range(1, 17)]
 
@@ -160,18 +161,18 @@ def test_many_audits_leave_nothing_behind(tmp_path: Path):
     assert after_objects <= objects + 50
 
 
-def test_exit_codes_of_the_program(tmp_path: Path, capsys: pytest.CaptureFixture[str]):
+def test_exit_codes_of_the_command(tmp_path: Path):
     """0, 1 and 99 as in all commands. An error is one line without a traceback."""
     scripted_run().run.write(tmp_path / "good")
     bad = scripted_run().copy().run
     bad.acknowledge(bad.add_reservation(A, at(106), at(110), at(120) + 1))
     bad.write(tmp_path / "bad")
-    assert main([str(tmp_path / "good")]) == 0
-    assert "P1  PASS" in capsys.readouterr().out
-    assert main([str(tmp_path / "bad")]) == 99
-    out = capsys.readouterr().out
-    assert "P1  FAIL" in out
-    assert "P1 overlap-in-journal: " in out
-    assert main([str(tmp_path / "none")]) == 1
-    assert capsys.readouterr().err == f"{tmp_path}/none: there is no such folder\n"
-    assert main([]) == 1
+    passed = recarga("audit", tmp_path / "good")
+    assert passed.code == 0
+    assert re.search(r"P1 .*PASS", passed.out)
+    failed = recarga("audit", tmp_path / "bad")
+    assert failed.code == 99
+    assert re.search(r"P1 .*FAIL", failed.out)
+    assert re.search(r"P1: .* overlaps ", failed.out)
+    missing = recarga("audit", tmp_path / "none")
+    assert (missing.code, missing.err) == (1, f"recarga: {tmp_path}/none: there is no such folder\n")
