@@ -8,7 +8,8 @@ from typing import Any
 
 from bench.interleave import ratio
 from bench.result import Options, Result, Row
-from sim.experiments.measuring import measure, read_records
+from sim.experiments.measuring import measure, records_of
+from sim.report.run_files import read_run_files
 from sim.runs.model_run import ModelRun
 from sim.runs.run_folder import RunFolder
 from sim.runs.virtual_run import VirtualRun
@@ -111,7 +112,7 @@ def figures(world: type[VirtualRun | ModelRun], data: dict[str, Any]) -> dict[st
     loaded = scenario_from_data({"name": "worlds", "time": _HOUR, "virtual": {"cpu": "none"}} | data, "worlds")
     with TemporaryDirectory(prefix="recarga-bench-") as path:
         world(loaded, RunFolder(Path(path)), "bench", lambda _: None).play()
-        records = read_records(Path(path))
+        records = records_of(read_run_files(Path(path)))
     revenue = sum(session.cost_minor for database in records.databases for session in database.sessions)
     found = {name: value or 0.0 for name, value in measure(records).figures.items()}
     return found | {"revenue": revenue}

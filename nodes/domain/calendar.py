@@ -21,11 +21,6 @@ class Window(NamedTuple):
     start_ms: int
     end_ms: int
 
-    @property
-    def length_ms(self) -> int:
-        """The length in milliseconds."""
-        return self.end_ms - self.start_ms
-
     def overlaps(self, other: "Window") -> bool:
         """Whether the two windows share an instant. Windows that only touch, end to start, do not overlap."""
         return self.start_ms < other.end_ms and other.start_ms < self.end_ms

@@ -69,12 +69,6 @@ def repair(version: Version, action: str, payload: object, *, is_response: bool 
     return None
 
 
-def repaired(version: Version, action: str, payload: object) -> Json | None:
-    """Return only the payload of ``repair``, for a call."""
-    found = repair(version, action, payload)
-    return None if found is None else found.payload
-
-
 class _Repair:
     """Repairs a single payload, by walking through the payload and the schema together."""
 

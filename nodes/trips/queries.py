@@ -11,7 +11,7 @@ from nodes.store.queries import first_record, records
 
 
 def load(start: Start) -> list[Trip]:
-    """Return the trips that are under way (``Trip.is_under_way``), sorted by id.
+    """Return the trips for which the coordinator still has work to do, sorted by id.
 
     These are the trips that the previous process left undecided or half cancelled, or whose decision not every owner
     has acknowledged.

@@ -207,14 +207,6 @@ class Driver:
         outcome = yield self._send_search(start_s, elsewhere=elsewhere)
         return self._read_search(outcome, elsewhere=elsewhere)
 
-    def search_points(self, start_s: float | None, *, elsewhere: bool = False) -> Generator[Event, Any, RequestOutcome]:
-        """Search as ``find_points`` does; return the request's outcome, with only the usable points in ``items``."""
-        outcome: RequestOutcome = yield self._send_search(start_s, elsewhere=elsewhere)
-        usable = set(self._read_search(outcome, elsewhere=elsewhere))
-        if outcome.kind == "ok":
-            outcome.body["items"] = [item for item in outcome.body["items"] if item["id"] in usable]
-        return outcome
-
     def _send_search(self, start_s: float | None, *, elsewhere: bool) -> Event:
         plan = self.plan
         client = self.client

@@ -492,10 +492,11 @@ async def test_requests_that_wait_for_the_disk_count_for_their_point(bench: Benc
     tasks = [bench.reserve(60) for _ in range(3)]
     tasks.append(asyncio.ensure_future(bench.actor.handle(Request("server1.b", CreatePoint(SPEC)))))
     await run_ready_tasks()
-    assert (bench.actor.in_flight, bench.actor.in_flight_at_busiest_point) == (4, 3)
+    assert bench.actor.in_flight == 4
+    assert bench.actor.in_flight_by_point() == {"server1.a": 3, "server1.b": 1}
     bench.store.release()
     await asyncio.gather(*tasks)
-    assert bench.actor.in_flight_at_busiest_point == 0
+    assert bench.actor.in_flight_by_point().total() == 0
 
 
 async def test_a_stalled_disk_is_a_backlog_even_after_the_requests_have_expired():

@@ -166,8 +166,6 @@ async def test_exactly_what_is_under_way_is_recovered(world: StoreWorld) -> None
     recovered = again.open(NOW, LOADERS)
     expected = sorted((trips[name] for name in UNDER_WAY), key=lambda trip: trip.id)
     assert recovered.loaded[load_trips] == expected
-    assert all(trip.is_under_way for trip in expected)
-    assert not any(trips[name].is_under_way for name in OVER)
     assert recovered.points == {}
 
     author = TripAuthor(recovered)

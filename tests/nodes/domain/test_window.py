@@ -17,12 +17,6 @@ def test_windows_overlap_when_they_share_an_instant(one: Window, other: Window) 
     assert other.overlaps(one) is bool(shared)
 
 
-@given(WINDOWS)
-def test_the_length_counts_the_instants(window: Window) -> None:
-    """The end does not belong to the window."""
-    assert window.length_ms == len(range(*window))
-
-
 def test_windows_that_touch_do_not_overlap() -> None:
     """The rule on which back-to-back bookings rest."""
     assert not Window(0, 10).overlaps(Window(10, 20))

@@ -11,7 +11,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 from websockets.exceptions import InvalidStatus
 
-from nodes.ocpp.repair import repair, repaired
+from nodes.ocpp.repair import repair
 from nodes.ocpp.schemas import Version, check
 from tests.nodes.stations.messages_16 import reading, start, stop
 from tests.nodes.stations.messages_201 import Transaction
@@ -120,7 +120,7 @@ def test_a_deviation_that_may_change_a_reading_is_not_harmless(
 
 def test_of_too_many_readings_the_first_and_last_are_repaired() -> None:
     values = [{"timestamp": TIME, "sampledValue": [{"value": wh}, {"value": wh}]} for wh in range(30_000)]
-    kept = repaired(Version.V1_6, "MeterValues", {"connectorId": 1, "meterValue": values})["meterValue"]
+    kept = repair(Version.V1_6, "MeterValues", {"connectorId": 1, "meterValue": values}).payload["meterValue"]
     assert len(kept) == 6_666
     assert [each["sampledValue"] for each in (kept[0], kept[-1])] == [[{"value": "0"}] * 2, [{"value": "29999"}] * 2]
     assert {len(each["sampledValue"]) for each in kept} == {2}
@@ -291,7 +291,7 @@ async def test_a_charge_without_any_reading_is_pointed_out(place: Site) -> None:
 )
 def test_a_sample_of_unknown_meaning_is_not_taken_for_energy(sample: Any, kept: Any) -> None:
     payload = {"connectorId": 1, "meterValue": [{"timestamp": TIME, "sampledValue": [sample, ENERGY]}]}
-    (value,) = repaired(Version.V1_6, "MeterValues", payload)["meterValue"]
+    (value,) = repair(Version.V1_6, "MeterValues", payload).payload["meterValue"]
     assert value["sampledValue"] == [*filter(None, [kept]), ENERGY]
 
 
@@ -312,5 +312,5 @@ def test_a_repaired_payload_fits_its_schema(data: st.DataObject) -> None:
     payload |= {"transactionInfo": info, "evse": evse, "meterValue": [meter_value]}
     part = data.draw(st.sampled_from(range(5)).map([payload, info, evse, meter_value, sample].__getitem__))
     part[data.draw(st.sampled_from([*part, "unknown"]))] = data.draw(VALUES)
-    if (found := repaired(Version.V2_0_1, "TransactionEvent", payload)) is not None:
-        check(Version.V2_0_1, "TransactionEvent", found)
+    if (found := repair(Version.V2_0_1, "TransactionEvent", payload)) is not None:
+        check(Version.V2_0_1, "TransactionEvent", found.payload)

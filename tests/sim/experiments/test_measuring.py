@@ -5,10 +5,11 @@ from pathlib import Path
 import pytest
 
 from sim.experiments.grid import Axis, cells_of
-from sim.experiments.measuring import SLICES, VehicleRecord, measure, read_records, usual_warm_up, vehicles_present
+from sim.experiments.measuring import SLICES, VehicleRecord, measure, records_of, usual_warm_up, vehicles_present
 from sim.experiments.one_replication import play
 from sim.experiments.replication import Task, task_of
 from sim.report.build import build_report
+from sim.report.run_files import read_run_files
 from sim.runs.run_folder import RunFolder
 from sim.runs.virtual_run import VirtualRun
 from sim.scenario.schema import Scenario
@@ -20,7 +21,7 @@ def test_the_figures_of_a_run_are_those_of_its_report(tmp_path: Path) -> None:
     (cell,) = cells(tmp_path, 120.0)
     folder = RunFolder(tmp_path / "run")
     VirtualRun(cell.with_seed(3), folder, "test", lambda _: None).play()
-    found = measure(read_records(folder.path))
+    found = measure(records_of(read_run_files(folder.path)))
     report = build_report(folder.path, {})
     fates = report.fates[0]
     assert found.figures["served_share"] == pytest.approx(fates.served / fates.vehicles)
@@ -44,7 +45,7 @@ def test_a_run_that_a_limit_ended_is_measured_until_then(tmp_path: Path) -> None
     (cell,) = cells_of(path, [Axis("fleet.rate_per_h", [120.0])])
     folder = RunFolder(tmp_path / "run")
     VirtualRun(cell.with_seed(3), folder, "test", lambda _: None).play()
-    records = read_records(folder.path)
+    records = records_of(read_run_files(folder.path))
     played_s = records.recording.end.ended_early_s
     assert played_s < 300
     rate_per_h = len([each for each in records.vehicles if each.decided_s < played_s]) * 3_600 / played_s

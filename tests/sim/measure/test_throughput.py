@@ -10,10 +10,11 @@ import pytest
 
 from sim.experiments.comparison import compare
 from sim.experiments.figures import format_value
-from sim.experiments.measuring import measure, read_records
+from sim.experiments.measuring import measure, records_of
 from sim.measure.limits import Measured, judge_limit
 from sim.measure.recording import read_recording
 from sim.report.build import build_report
+from sim.report.run_files import read_run_files
 from sim.scenario.limits import Limit
 from tests.sim.cli.commands import recarga
 from tests.sim.measure.made_run import MadeRun
@@ -103,7 +104,7 @@ def test_every_rate_and_peak_agrees_with_the_history(tmp_path: Path, seed: int) 
     for name in SERIES:
         assert next(limits) == pytest.approx(recount.mean(name))
         assert next(limits) == pytest.approx(sum(recount.seconds(name)[second] for second in during) / len(during))
-    assert measure(read_records(out)).figures["goodput_per_h"] == pytest.approx(
+    assert measure(records_of(read_run_files(out))).figures["goodput_per_h"] == pytest.approx(
         3600 * recount.mean("decided", "reserve")
     )
 

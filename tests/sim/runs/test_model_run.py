@@ -9,11 +9,12 @@ from rich.console import Console
 
 from bench.compare_worlds import SCENARIOS, figures
 from sim.audit import audit
-from sim.experiments.measuring import read_records
+from sim.experiments.measuring import records_of
 from sim.history import read_history
 from sim.report.build import build_report
 from sim.report.html import render
 from sim.report.model import Report
+from sim.report.run_files import read_run_files
 from sim.report.terminal import print_report
 from sim.report.wording import share
 from sim.runs.model_run import ModelRun
@@ -106,7 +107,7 @@ def test_the_page_has_waiting_times_by_hour_of_the_day(tmp_path):
 
 
 def waited_s(folder):
-    return [vehicle.waited_s for vehicle in read_records(folder).vehicles if vehicle.waited_s is not None]
+    return [vehicle.waited_s for vehicle in records_of(read_run_files(folder)).vehicles if vehicle.waited_s is not None]
 
 
 @pytest.mark.parametrize("walk_up_share", [0, 1])
@@ -132,7 +133,7 @@ def test_everybody_is_recorded_once(tmp_path):
     folder = played(ModelRun, {"network": SITE, "fleet": {"vehicles": 60}}, tmp_path)
     lines = [orjson.loads(line) for line in (folder / "history.jsonl").read_bytes().splitlines()]
     fates = [line["value"] for line in lines if line["f"] == "fate"]
-    sessions = [session for database in read_records(folder).databases for session in database.sessions]
+    sessions = [session for database in records_of(read_run_files(folder)).databases for session in database.sessions]
     assert len(fates) == 60
     assert sum(each.cost_minor for each in sessions) == sum(fate.get("cost_minor", 0) for fate in fates) > 0
 

@@ -10,7 +10,7 @@ from typing import Any, Literal
 import pytest
 
 import recarga
-from sim.experiments.measuring import REVENUE, measure, read_records
+from sim.experiments.measuring import REVENUE, measure, records_of
 from sim.experiments.quick_run import play_quickly
 from sim.measure.databases import NodeDatabase
 from sim.measure.revenue import sales_of
@@ -193,7 +193,7 @@ def test_waiting_for_a_sites_power_costs_no_time_and_no_idle_fee() -> None:
 def test_a_credit_leaves_the_revenue_of_report_table_and_sweep(tmp_path: Path) -> None:
     run = tmp_path / "run"
     before = played(yard(IDLE), run)
-    per_h = measure(read_records(run)).figures[REVENUE]
+    per_h = measure(records_of(read_run_files(run))).figures[REVENUE]
     with closing(sqlite3.connect(run / "nodes/server1.db")) as connection, connection:
         connection.executescript(
             "CREATE TEMP TABLE credit AS SELECT * FROM bill WHERE number = 1;"
@@ -201,7 +201,7 @@ def test_a_credit_leaves_the_revenue_of_report_table_and_sweep(tmp_path: Path) -
             "INSERT INTO bill SELECT * FROM credit"
         )
     assert sum(point.revenue_minor["EUR"] for point in report_of(read_run_files(run), {}).points) == before["net"] - 889
-    assert 0 < (measure(read_records(run)).figures[REVENUE] or 0) < (per_h or 0)
+    assert 0 < (measure(records_of(read_run_files(run))).figures[REVENUE] or 0) < (per_h or 0)
     assert sorted(row[9] for row in _sessions(RunFolder(run)))[:2] == [0, 889]
 
 

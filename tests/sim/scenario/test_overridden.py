@@ -4,7 +4,8 @@ from pathlib import Path
 
 import pytest
 
-from sim.experiments.measuring import measure, read_records
+from sim.experiments.measuring import measure, records_of
+from sim.report.run_files import read_run_files
 from sim.runs.model_run import ModelRun
 from sim.runs.run_folder import RunFolder
 from sim.scenario.load import load_scenario
@@ -63,7 +64,7 @@ def test_vehicles_fare_the_same_under_an_overridden_setting(tmp_path: Path, text
         folder = RunFolder(tmp_path / f"run{len(changes)}")
         assert overriding(loaded.scenario, change.partition("=")[0], has_nodes=False) is not None
         ModelRun(loaded, folder, "test", lambda _: None).play()
-        found = measure(read_records(folder.path)).figures
+        found = measure(records_of(read_run_files(folder.path))).figures
         figures.append(
             [found[name] for name in ("offered_per_h", "served_share", "waiting_mean_s", "energy_kwh_per_h")]
         )

@@ -48,7 +48,7 @@ def trip_after(*events: TripEvent) -> Trip:
 def test_a_trip_that_was_begun_is_undecided() -> None:
     """It names what was asked, and holds nothing."""
     trip = trip_after()
-    assert (trip.status, trip.stops, trip.decided_ms, trip.is_under_way) == (TripStatus.PENDING, (), None, True)
+    assert (trip.status, trip.stops, trip.decided_ms, trip.is_settled) == (TripStatus.PENDING, (), None, False)
     assert (trip.driver_id, trip.key, trip.created_ms, trip.epoch, trip.seq) == ("ana", "k", 1, 1, 1)
 
 
@@ -56,16 +56,16 @@ def test_a_confirmed_trip_is_under_way_until_every_owner_knows() -> None:
     """Who forgets it before leaves a prepared stop in doubt."""
     trip = trip_after(TripConfirmed(HELD))
     assert (trip.status, trip.stops, trip.decided_ms) == (TripStatus.CONFIRMED, HELD, 99)
-    assert (trip.is_settled, trip.is_under_way, trip.epoch, trip.seq) == (False, True, 2, 2)
+    assert (trip.is_settled, trip.epoch, trip.seq) == (False, 2, 2)
     advance(trip, TripSettled(), 2, 100)
-    assert (trip.is_under_way, trip.seq, trip.decided_ms) == (False, 3, 99)
+    assert (trip.is_settled, trip.seq, trip.decided_ms) == (True, 3, 99)
 
 
 def test_an_aborted_trip_is_over() -> None:
     """Who holds a prepared stop of it asks, and no record is needed to say no (presumed abort)."""
     trip = trip_after(TripAborted("window-taken", 0))
     assert (trip.status, trip.reason, trip.failed_stop) == (TripStatus.ABORTED, "window-taken", 0)
-    assert (trip.decided_ms, trip.is_under_way) == (99, False)
+    assert (trip.decided_ms, trip.is_settled) == (99, True)
 
 
 @pytest.mark.parametrize("first", [TripConfirmed(HELD), TripAborted("aborted")])
@@ -100,18 +100,18 @@ def test_only_a_confirmed_trip_is_given_back(decided: tuple[TripEvent, ...]) -> 
 def test_a_trip_is_cancelled_when_any_of_its_stops_was(outcomes: tuple[CancelOutcome, ...], status: TripStatus) -> None:
     """What its terms keep is kept; with all of it kept the trip stands as it was."""
     trip = trip_after(TripConfirmed(HELD), TripSettled(), TripCancelAsked())
-    assert trip.is_under_way
+    assert trip.cancel_asked
     advance(trip, TripCancelEnded(outcomes), 2, 100)
-    assert (trip.status, trip.outcomes, trip.is_under_way) == (status, outcomes, False)
+    assert (trip.status, trip.outcomes, trip.cancel_asked) == (status, outcomes, False)
 
 
 def test_what_was_kept_may_be_given_back_anew() -> None:
     """What became of the first try is then not told of the second."""
     trip = trip_after(TripConfirmed(HELD), TripSettled(), TripCancelAsked(), TripCancelEnded((KEPT,)))
     advance(trip, TripCancelAsked(), 2, 100)
-    assert (trip.cancel_asked, trip.outcomes, trip.is_under_way) == (True, (), True)
+    assert (trip.cancel_asked, trip.outcomes) == (True, ())
     advance(trip, TripCancelEnded((CANCELED,)), 2, 101)
-    assert (trip.status, trip.is_under_way) == (TripStatus.CANCELED, False)
+    assert (trip.status, trip.cancel_asked) == (TripStatus.CANCELED, False)
 
 
 @pytest.mark.parametrize(
