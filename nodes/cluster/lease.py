@@ -151,6 +151,10 @@ class LeasedBus:
         """Start the wrapped bus, with or without the lease."""
         await self._bus.start(listener, subscriptions)
 
+    async def set_subscriptions(self, subscriptions: Sequence[str]) -> None:
+        """Replace the topic filters of the wrapped bus, with or without the lease."""
+        await self._bus.set_subscriptions(subscriptions)
+
     async def publish(self, *messages: Message) -> None:
         """Publish messages on the wrapped bus. Raises ``BusError`` if the lease has run out."""
         if not self._lease.is_valid:

@@ -41,7 +41,7 @@ class MqttBus:
 
     With several addresses, each new connection goes to the next member of the cluster.
 
-    Implements ``Bus``, ``ReportsRefusals`` and ``Resubscribes``.
+    Implements ``Bus`` and ``ReportsRefusals``.
     """
 
     def __init__(

@@ -11,7 +11,7 @@ from contextlib import contextmanager
 from nodes.cluster.gossip.topics import POINT_KINDS, Kind, feed_topic, node_topic, point_topic, subscriptions
 from nodes.cluster.gossip.view import View
 from nodes.domain.cells import WORLD
-from nodes.ports import Bus, BusListener, Resubscribes
+from nodes.ports import Bus, BusListener
 from nodes.util.supervisor import Supervisor
 
 _SUBSCRIBE_S = 1.0
@@ -20,7 +20,7 @@ _ALL = "+"
 
 
 class Watchers:
-    """Manages a node's subscriptions. A bus that can't change subscriptions is always subscribed to all topics."""
+    """Manages a node's subscriptions."""
 
     def __init__(self, bus: Bus | None, cluster: str, view: View, supervisor: Supervisor | None = None) -> None:
         self._bus = bus
@@ -37,10 +37,7 @@ class Watchers:
     async def start_bus(self, listener: BusListener) -> None:
         """Start the bus with the subscriptions needed now."""
         if self._bus is not None:
-            own = feed_topic(self._cluster, _ALL, self._view.node_id)
-            self._wanted = (
-                self._topics() if isinstance(self._bus, Resubscribes) else [*subscriptions(self._cluster), own]
-            )
+            self._wanted = self._topics()
             await self._bus.start(listener, self._wanted)
 
     def on_view(self) -> None:
@@ -93,7 +90,7 @@ class Watchers:
         ]
 
     def _update(self) -> None:
-        if self._wanted and isinstance(self._bus, Resubscribes) and (wanted := self._topics()) != self._wanted:
+        if self._wanted and self._bus is not None and (wanted := self._topics()) != self._wanted:
             self._wanted = wanted
             bus = self._bus
             self._supervisor.restarting("subscriptions", lambda: bus.set_subscriptions(self._wanted))

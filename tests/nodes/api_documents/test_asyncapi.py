@@ -114,6 +114,8 @@ class Recorder:
 
     async def start(self, listener: object, subscriptions: object) -> None: ...
 
+    async def set_subscriptions(self, subscriptions: object) -> None: ...
+
     async def publish(self, *messages: Message) -> None:
         self.messages += messages
 

@@ -193,6 +193,8 @@ class Deaf:
 
     async def start(self, listener: object, subscriptions: object) -> None: ...
 
+    async def set_subscriptions(self, subscriptions: object) -> None: ...
+
     async def publish(self, *messages: "nodes.ports.Message") -> None:
         self.topics += [message.topic for message in messages]
 

@@ -40,6 +40,8 @@ class Taking:
 
     async def start(self, listener: BusListener, subscriptions: Sequence[str]) -> None: ...
 
+    async def set_subscriptions(self, subscriptions: Sequence[str]) -> None: ...
+
     async def publish(self, *messages: Message) -> None:
         for message in messages:
             self.takes(message)
