@@ -15,7 +15,7 @@ from nodes.domain.alerts import WebhookMessage
 from nodes.domain.json_object import Json
 from nodes.errors import NodeBusy
 from nodes.ocpp.times import time_text
-from nodes.ports import Clock, Outcome, Receiver
+from nodes.ports import Outcome, Receiver
 from nodes.util.backoff import backoff
 from nodes.util.trusted_clock import TrustedClock
 
@@ -41,13 +41,13 @@ class _Outbox:
 class Webhooks:
     """Delivers messages at least once, and in order unless a receiver keeps refusing a message."""
 
-    def __init__(self, node_actor: NodeActor, clock: Clock) -> None:
+    def __init__(self, node_actor: NodeActor, clock: TrustedClock) -> None:
         self.receivers: dict[str, _Outbox] = {}
         self.dropped = 0
         self._node_id = node_actor.config.node_id
         self._limits = node_actor.config.limits
         self._journal = node_actor.journal
-        self._clock = TrustedClock.of(clock)
+        self._clock = clock
         self._recovered = node_actor.recovered(queries.load).messages
         self._number = max((message.number for message in self._recovered), default=0)
         self._supervisor = node_actor.supervisor.child()

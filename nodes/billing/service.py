@@ -18,7 +18,7 @@ from nodes.domain.billing.bill import BillQuery, number_of
 from nodes.domain.ids import owner_of
 from nodes.domain.json_object import Json
 from nodes.domain.tariffs.pricing import Tariff, read_tariff, simple_tariff, summary, summary_line, write_tariff
-from nodes.ports import Clock, Store
+from nodes.ports import Store
 from nodes.requests.principal import Caller
 from nodes.requests.request import Ask, CallApi, Request
 from nodes.responses.answer import Answer
@@ -28,6 +28,7 @@ from nodes.stations.gateway import StationGateway
 from nodes.stations.signatures import ocpi_signed_data
 from nodes.store.queries import find_signed_values
 from nodes.util.long_work import in_thread
+from nodes.util.trusted_clock import TrustedClock
 
 _ELEMENTS_AT_ONCE = 100
 """A tariff with more elements than this is described in a thread."""
@@ -43,7 +44,7 @@ class Billing:
         self,
         node_actor: NodeActor,
         store: Store,
-        clock: Clock,
+        clock: TrustedClock,
         sites: SiteRegistry,
         stations: StationGateway,
         find_tariff: FindTariff,

@@ -26,7 +26,7 @@ from nodes.domain.history.retention import Period, PeriodQuery, Piece, Removal, 
 from nodes.errors import ConfigError, StoreCorrupt, StoreUnreadable
 from nodes.history import queries
 from nodes.history.archive_folder import ArchiveFolder, Draft
-from nodes.ports import Clock, Store
+from nodes.ports import Store
 from nodes.store.journal import Journal
 from nodes.store.schema_version import SCHEMA_VERSION
 from nodes.util.backoff import backoff
@@ -41,8 +41,8 @@ _DAY_MS = 86_400_000
 class Archiver:
     """Moves old history from the database to archive files. Idle without ``keep_history_s`` and ``archive``."""
 
-    def __init__(self, config: NodeConfig, journal: Journal, store: Store, clock: Clock) -> None:
-        self._clock = TrustedClock.of(clock)
+    def __init__(self, config: NodeConfig, journal: Journal, store: Store, clock: TrustedClock) -> None:
+        self._clock = clock
         self.folder = None if config.archive is None else ArchiveFolder(config.archive, config.node_id, journal.epoch)
         self.state = RetentionState(id=config.node_id, clock_ms=self._clock.counted_ms())
         """The progress of archiving. It is the stored state once the first round has begun."""

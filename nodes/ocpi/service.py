@@ -26,10 +26,11 @@ from nodes.ocpi.sessions import Sessions
 from nodes.ocpi.token_pull import TokenPull
 from nodes.ocpi.tokens import Tokens
 from nodes.partners.service import Partners
-from nodes.ports import Clock, Web
+from nodes.ports import Web
 from nodes.requests.request import Ask
 from nodes.stations.gateway import StationGateway
 from nodes.tariffs.catalog import TariffCatalog
+from nodes.util.trusted_clock import TrustedClock
 
 _FAILING_MS = 3_600_000
 _SWEEP_S = 86_400
@@ -44,7 +45,7 @@ class Ocpi:
     def __init__(
         self,
         node_actor: NodeActor,
-        clock: Clock,
+        clock: TrustedClock,
         events: NodeEvents,
         ask: Ask,
         random_bytes: Callable[[int], bytes],

@@ -15,7 +15,6 @@ from nodes.ocpi.messages import Refused, Status, Token, read, time_ms, time_text
 from nodes.ocpi.parties import Parties
 from nodes.ocpi.unlisted_cards import UnlistedCards
 from nodes.partners.books import Books
-from nodes.ports import Clock
 from nodes.stations.gateway import StationGateway
 from nodes.store.journal import Journal
 from nodes.util.trusted_clock import TrustedClock
@@ -40,11 +39,11 @@ class Tokens:
     """Stores and finds the tokens of all parties. Its methods raise ``Refused``."""
 
     def __init__(
-        self, journal: Journal, clock: Clock, parties: Parties, books: Books, stations: StationGateway
+        self, journal: Journal, clock: TrustedClock, parties: Parties, books: Books, stations: StationGateway
     ) -> None:
         self.unlisted = UnlistedCards(journal, clock, books)
         self._journal = journal
-        self._clock = TrustedClock.of(clock)
+        self._clock = clock
         self._parties = parties
         self._books = books
         self._stations = stations

@@ -16,7 +16,7 @@ from nodes.partners import queries
 from nodes.partners.contracts import Contracts
 from nodes.partners.messages import Price, VouchCard
 from nodes.partners.publications import Publications
-from nodes.ports import Clock, Store
+from nodes.ports import Store
 from nodes.store.journal import Journal
 from nodes.util.trusted_clock import TrustedClock
 
@@ -36,7 +36,7 @@ class Authorizations:
         self,
         journal: Journal,
         store: Store,
-        clock: Clock,
+        clock: TrustedClock,
         random_bytes: Callable[[int], bytes],
         contracts: Contracts,
         publications: Publications,
@@ -44,7 +44,7 @@ class Authorizations:
     ) -> None:
         self._journal = journal
         self._store = store
-        self._clock = TrustedClock.of(clock)
+        self._clock = clock
         self._random_bytes = random_bytes
         self._contracts = contracts
         self._publications = publications

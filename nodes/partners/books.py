@@ -21,7 +21,7 @@ from nodes.partners.contracts import Contracts
 from nodes.partners.disputes import Disputes
 from nodes.partners.messages import REASON_CHARS_MAX, Entry
 from nodes.partners.publications import Publications, digest_of, tariff_from
-from nodes.ports import Clock, Query, Store, T, Ts
+from nodes.ports import Query, Store, T, Ts
 from nodes.store.codec import json_text
 from nodes.store.journal import Journal
 from nodes.util.hooks import ExtensionPoint, Observers
@@ -40,7 +40,7 @@ class Books:
         self,
         journal: Journal,
         store: Store,
-        clock: Clock,
+        clock: TrustedClock,
         agreements: Agreements,
         contracts: Contracts,
         publications: Publications,
@@ -54,7 +54,7 @@ class Books:
         self._outside_parties = outside_parties
         self._journal = journal
         self._store = store
-        self._clock = TrustedClock.of(clock)
+        self._clock = clock
         self._agreements = agreements
         self._contracts = contracts
         self._publications = publications

@@ -8,15 +8,15 @@ from nodes.domain.session import Session
 from nodes.ocpp.connection import CALL_TIMEOUT_S, Disconnected
 from nodes.ocpp.messages import ACCEPTING, Call, status_in
 from nodes.ocpp.schemas import CallFailed, Version
-from nodes.ports import Clock
 from nodes.stations.actor import StationActor
 from nodes.util.supervisor import Supervisor
+from nodes.util.trusted_clock import TrustedClock
 
 
 class StationCalls:
     """Sends calls to stations and runs background tasks: the part of ``StationGateway`` that its components use."""
 
-    def __init__(self, clock: Clock, epoch: int, supervisor: Supervisor) -> None:
+    def __init__(self, clock: TrustedClock, epoch: int, supervisor: Supervisor) -> None:
         self.actors: dict[str, StationActor] = {}
         self._clock = clock
         self._epoch = epoch

@@ -21,7 +21,7 @@ from nodes.errors import NodeBusy, TooManyRequests
 from nodes.http_server.websocket_protocol import TIMED_OUT
 from nodes.ocpp.connection import Connection
 from nodes.ocpp.schemas import Version
-from nodes.ports import CLIENT_CERTIFICATE, TRUST, Clock
+from nodes.ports import CLIENT_CERTIFICATE, TRUST
 from nodes.stations.actor import StationActor
 from nodes.stations.gateway import StationGateway
 from nodes.stations.warnings import CONNECTION_REFUSED, NEEDS_RESTART
@@ -66,7 +66,7 @@ class StationEndpoint:
         self,
         app: ASGIApp,
         gateway: StationGateway,
-        clock: Clock,
+        clock: TrustedClock,
         refused: Callable[[str], None],
         fair_queue: FairQueue | None = None,
         admission: Admission | None = None,
@@ -205,7 +205,7 @@ class StationEndpoint:
             else:
                 await self._clock.sleep_s(_UNTRUSTED_PAUSE_S + len(data) / _UNTRUSTED_BYTES_PER_S)
         has_hung_up = message.get("code") != TIMED_OUT and not connection.ended.done()
-        if has_hung_up and not TrustedClock.of(self._clock).has_just_woken():
+        if has_hung_up and not self._clock.has_just_woken():
             actor.heard_ms = self._clock.now_ms()  # so that only the true time offline is free of an idle fee
         if message.get("code") in (_TOO_LARGE, _REFUSED) and not connection.ended.done():
             advice = "" if actor.is_trusted else ". A station that isn't accepted has smaller limits"

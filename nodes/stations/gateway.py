@@ -30,7 +30,7 @@ from nodes.ocpp.meter_values import flow_of
 from nodes.ocpp.schemas import Version
 from nodes.ocpp.v16 import Dialect16
 from nodes.ocpp.v201 import Dialect201
-from nodes.ports import Clock, JournalEvent, Store
+from nodes.ports import JournalEvent, Store
 from nodes.requests.request import Ask
 from nodes.sites.service import PowerControl
 from nodes.sites.usage import Reading
@@ -48,6 +48,7 @@ from nodes.stations.running_costs import RunningCosts
 from nodes.stations.sampling import Sampling
 from nodes.stations.warnings import OpenAlert
 from nodes.stations.withdrawals import CardWithdrawals
+from nodes.util.trusted_clock import TrustedClock
 
 __all__ = ["CALL_TIMEOUT_S", "PLUG_IN_S", "QUIET_MS", "RESERVE_AHEAD_MS", "StationGateway"]
 
@@ -70,7 +71,7 @@ class StationGateway(StationCalls):
         self,
         node_actor: NodeActor,
         store: Store,
-        clock: Clock,
+        clock: TrustedClock,
         ask: Ask,
         check_history: Callable[[], None],
         random_bytes: Callable[[int], bytes] = secrets.token_bytes,

@@ -13,7 +13,7 @@ from nodes.domain.sites.site import Site, SitePoint
 from nodes.domain.tariffs.catalog import MAX_TARIFFS, Company, GroupVersion, TariffVersion, definition_of, name_in
 from nodes.domain.tariffs.pricing import Tariff
 from nodes.domain.tariffs.rules import Offer, assigned, misfit, offer, why_not_in_force, zone_of
-from nodes.ports import Clock, Store
+from nodes.ports import Store
 from nodes.sites.registry import SiteRegistry
 from nodes.store.queries import price_at, settings_at
 from nodes.tariffs import queries
@@ -28,7 +28,7 @@ _POLL_S = 0.005
 class TariffCatalog:
     """A node's tariffs and groups. A change is in force at once, and on disk with the journal's next batch."""
 
-    def __init__(self, node_actor: NodeActor, store: Store, clock: Clock, sites: SiteRegistry) -> None:
+    def __init__(self, node_actor: NodeActor, store: Store, clock: TrustedClock, sites: SiteRegistry) -> None:
         self.catalog = node_actor.tariffs
         self.catalog.site_of = sites.site_of
         self.on_group: Observers[[]] = Observers()
@@ -36,7 +36,7 @@ class TariffCatalog:
         self._node_actor = node_actor
         self._company = node_actor.recovered(queries.load) or Company(node_actor.config.node_id)
         self._store = store
-        self._clock = TrustedClock.of(clock)
+        self._clock = clock
         self._sites = sites
         self._of_sites = {site.id: _shown_by_points(site) for site in sites.all()}
         sites.watch(self._on_site)

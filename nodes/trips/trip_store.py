@@ -9,7 +9,7 @@ from nodes.actors.node_actor import NodeActor
 from nodes.domain.ids import is_trip_id, trip_id
 from nodes.domain.trips.trip import Trip, TripBegun, TripEvent, TripStatus, advance, begin
 from nodes.errors import NodeBusy
-from nodes.ports import Clock, Store
+from nodes.ports import Store
 from nodes.requests.principal import Caller
 from nodes.responses.answer import Answer, CachedResponse
 from nodes.store.queries import find_answer
@@ -59,12 +59,12 @@ _READS_MAX = 4
 class TripStore:
     """Finds trips and records their events. At most ``trips_max`` are in flight."""
 
-    def __init__(self, node_actor: NodeActor, store: Store, clock: Clock) -> None:
+    def __init__(self, node_actor: NodeActor, store: Store, clock: TrustedClock) -> None:
         self.active_trips: dict[str, ActiveTrip] = {}
         """The trips in flight, by id."""
         self._node_actor = node_actor
         self._store = store
-        self._clock = TrustedClock.of(clock)
+        self._clock = clock
         self._count = 0
         self._by_key: dict[str, ActiveTrip] = {}
         self._looked_up: dict[str, None] = {}

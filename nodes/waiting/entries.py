@@ -16,7 +16,7 @@ from nodes.domain.point import Point
 from nodes.domain.reservation import Reservation
 from nodes.domain.reservation_rules import entries_there
 from nodes.domain.waiting.entry import EntryStatus, WaitingEntry
-from nodes.ports import Clock, Store
+from nodes.ports import Store
 from nodes.requests.request import LeaveLine, ReadEntry, Request
 from nodes.responses.answer import Answer
 from nodes.responses.problem_types import PROBLEM_TYPES
@@ -33,11 +33,11 @@ _CANCELLED_PER_TURN = 250
 class Entries:
     """A node's waiting entries. A change is in memory at once, and on disk with the journal's next batch."""
 
-    def __init__(self, node_actor: NodeActor, store: Store, clock: Clock, sites: SiteRegistry) -> None:
+    def __init__(self, node_actor: NodeActor, store: Store, clock: TrustedClock, sites: SiteRegistry) -> None:
         self.line = node_actor.line
         self._node_actor = node_actor
         self._store = store
-        self._clock = TrustedClock.of(clock)
+        self._clock = clock
         self._sites = sites
         self._made = 0
         self._is_halted = False

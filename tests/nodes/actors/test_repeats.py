@@ -14,6 +14,7 @@ from nodes.domain.point import Location, PointSpec
 from nodes.errors import DeadlineExceeded, StoreFailed
 from nodes.requests.request import Query, ReadPoint, Request
 from nodes.responses.answer import Answer
+from nodes.util.trusted_clock import TrustedClock
 from tests.nodes.gated_store import Disk, GatedStore
 from tests.nodes.manual_clock import ManualClock, run_ready_tasks
 
@@ -47,7 +48,7 @@ def start(clock: ManualClock, disk: Disk | None = None, **limits: int) -> Bench:
     store = GatedStore(disk)
     node_actor = NodeActor(
         NodeConfig("server1", limits=Limits(**limits)),
-        clock,
+        TrustedClock(clock),
         store,
         loaders=(),
         on_durable=lambda _: None,

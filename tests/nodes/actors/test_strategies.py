@@ -13,6 +13,7 @@ from nodes.errors import PointBusy
 from nodes.ports import JournalEvent
 from nodes.requests.request import ReadPoint, Request
 from nodes.responses.answer import Answer
+from nodes.util.trusted_clock import TrustedClock
 from tests.nodes.gated_store import GatedStore
 from tests.nodes.manual_clock import ManualClock, run_ready_tasks
 
@@ -35,7 +36,7 @@ class Bench:
         config = NodeConfig("server1", limits=self.limits, strategy=self.strategy)
         self.actor = NodeActor(
             config,
-            self.clock,
+            TrustedClock(self.clock),
             self.store,
             loaders=(),
             on_durable=self.durable.extend,

@@ -12,6 +12,7 @@ from nodes.domain.billing.bill import BillCause, BillKind, Corrections
 from nodes.domain.history.erasure import UNKNOWN_DRIVER
 from nodes.stations.pending import STANDBY_WH
 from nodes.util.supervisor import Supervisor
+from nodes.util.trusted_clock import TrustedClock
 from tests.nodes.manual_clock import ManualClock
 from tests.nodes.partners.examples import PLACE, bill_of
 from tests.nodes.partners.rig import Disk
@@ -32,7 +33,7 @@ class Rig:
         actor = SimpleNamespace(
             supervisor=Supervisor(), config=NodeConfig("server1"), journal=self.disk, recovered=lambda _query: stored
         )
-        self.monitor = AlertMonitor(actor, self, ManualClock())
+        self.monitor = AlertMonitor(actor, self, TrustedClock(ManualClock()))
 
     async def suspects(self, _alerts, _now_ms):
         return []

@@ -14,6 +14,7 @@ from nodes.auth.keys import Algorithm, new_key, public_half, read_keys
 from nodes.auth.tokens import Grant, sign, unverified_claims
 from nodes.errors import ConfigError, Unauthenticated
 from nodes.requests.principal import Role
+from nodes.util.trusted_clock import TrustedClock
 from tests.nodes.auth.ring import Ring
 from tests.nodes.manual_clock import ManualClock
 
@@ -32,7 +33,9 @@ def clock() -> ManualClock:
 
 def authenticator(ring: Ring, clock: ManualClock, remembered_max: int = 100) -> Authenticator:
     source = KeyFile(ring.path, clock, SIGNER)
-    return Authenticator(source, clock, node_id="server1", cluster="recarga", remembered_max=remembered_max)
+    return Authenticator(
+        source, TrustedClock(clock), node_id="server1", cluster="recarga", remembered_max=remembered_max
+    )
 
 
 async def test_a_token_is_verified_once_and_cached_until_it_expires(ring: Ring, clock: ManualClock) -> None:

@@ -12,6 +12,7 @@ from nodes.auth.key_file import KeyFile
 from nodes.auth.tokens import unverified_claims
 from nodes.requests.principal import Role
 from nodes.util.clocks import MachineTime
+from nodes.util.trusted_clock import TrustedClock
 from tests.nodes.commands import run_command
 from tests.nodes.manual_clock import ManualClock
 
@@ -28,7 +29,11 @@ def test_keys_are_created_and_added_and_sign_tokens(tmp_path: Path) -> None:
     assert [jwk["alg"] for jwk in orjson.loads(path.read_bytes())["keys"]] == ["HS256", "EdDSA"]
     clock = ManualClock(MachineTime().now_ms())
     made = Authenticator(
-        KeyFile(path, clock, (Role.NODE, "server1")), clock, node_id="server1", cluster="recarga", remembered_max=10
+        KeyFile(path, clock, (Role.NODE, "server1")),
+        TrustedClock(clock),
+        node_id="server1",
+        cluster="recarga",
+        remembered_max=10,
     )
     ana = made.principal(first.stdout.strip())
     node = made.principal(second.stdout.strip())
@@ -94,7 +99,7 @@ def test_a_company_signs_for_its_own_nodes(tmp_path: Path) -> None:
     clock = ManualClock(MachineTime().now_ms())
     keys = KeyFile(network, clock, (Role.NODE, "server2"))
     assert [key.signs for key in keys.keys().keys] == [True, False]
-    node = Authenticator(keys, clock, node_id="server2", cluster="recarga", remembered_max=10)
+    node = Authenticator(keys, TrustedClock(clock), node_id="server2", cluster="recarga", remembered_max=10)
     assert node.principal(made.stdout.strip()).nodes == {"server1"}
     assert run_command("keys", "add", path, "--algorithm", "HS256").code == 0
     assert "no public half" in run_command("keys", "trust", network, path).stderr
@@ -110,7 +115,11 @@ def test_tokens_are_revoked_by_id_by_file_and_by_principal(tmp_path: Path) -> No
         (tmp_path / f"{sub}.token").write_text(made.stdout)
     clock = ManualClock(MachineTime().now_ms())
     made = Authenticator(
-        KeyFile(path, clock, (Role.NODE, "server1")), clock, node_id="server1", cluster="recarga", remembered_max=10
+        KeyFile(path, clock, (Role.NODE, "server1")),
+        TrustedClock(clock),
+        node_id="server1",
+        cluster="recarga",
+        remembered_max=10,
     )
     ana, bia = (made.principal((tmp_path / f"{sub}.token").read_text().strip()) for sub in ("ana", "bia"))
     assert (ana.sub, bia.sub) == ("ana", "bia")
@@ -126,7 +135,11 @@ def test_tokens_are_revoked_by_id_by_file_and_by_principal(tmp_path: Path) -> No
     assert "long-ago" not in [entry.get("jti") for entry in kept]
     assert 0 < kept[0]["until_s"] - clock.now_ms() // 1000 <= 3_700
     made = Authenticator(
-        KeyFile(path, clock, (Role.NODE, "server1")), clock, node_id="server1", cluster="recarga", remembered_max=10
+        KeyFile(path, clock, (Role.NODE, "server1")),
+        TrustedClock(clock),
+        node_id="server1",
+        cluster="recarga",
+        remembered_max=10,
     )
     for sub in ("ana", "bia"):
         assert not made.counts((tmp_path / f"{sub}.token").read_text().strip())

@@ -42,7 +42,7 @@ def authenticator(clock):
 
 
 def principal(token):
-    return authenticator(ManualClock()).principal(token)
+    return authenticator(TrustedClock(ManualClock())).principal(token)
 
 
 @pytest.mark.parametrize(

@@ -16,6 +16,7 @@ from nodes.broker_acl.secrets import SecretMirror
 from nodes.errors import ConfigError
 from nodes.requests.principal import Role
 from nodes.util.clocks import LiveClock
+from nodes.util.trusted_clock import TrustedClock
 
 POINTS = "points:\n  - {id: a, name: A, location: {lat: 1, lon: 2}, max_power_w: 22000, connector: CHADEMO, price_per_kwh_minor: 1}\n"
 
@@ -75,7 +76,11 @@ async def test_each_node_gets_a_key_that_signs_for_that_node_only(tmp_path: Path
         assert (found.keys[0].signs, found.keys[0].sub) == (True, name)
         assert not any(key.signs for key in found.keys[1:])
         known[name] = Authenticator(
-            KeyFile(path, clock, (Role.NODE, name)), clock, node_id=name, cluster="recarga", remembered_max=9
+            KeyFile(path, clock, (Role.NODE, name)),
+            TrustedClock(clock),
+            node_id=name,
+            cluster="recarga",
+            remembered_max=9,
         )
         with pytest.raises(ConfigError, match="operator root"):
             signing_key(path, (Role.OPERATOR, "root"))

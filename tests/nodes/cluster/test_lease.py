@@ -20,6 +20,7 @@ from nodes.ocpp.schemas import Version
 from nodes.ports import BusListener, Message
 from nodes.requests.request import ReadPoint, Request
 from nodes.responses.answer import Answer
+from nodes.util.trusted_clock import TrustedClock
 from sim.engine.loop import VirtualLoop
 from sim.scenario.virtual import Virtual
 from sim.worlds.virtual.clock import VirtualClock
@@ -137,7 +138,15 @@ def test_a_node_answers_and_sends_only_with_its_lease(tmp_path: Path, has_standb
         disk = VirtualDisk(loop, copy_context(), tmp_path, "server1", Virtual(), Random(1), answer_retention_s=86_400)
         lease = Lease(lock, clock, LIMITS)
         await lease.start(print)
-        node = Node(NodeConfig("server1"), clock, VirtualStore(disk), outside, outside, url="http://a", lease=lease)
+        node = Node(
+            NodeConfig("server1"),
+            TrustedClock(clock),
+            VirtualStore(disk),
+            outside,
+            outside,
+            url="http://a",
+            lease=lease,
+        )
         node.view.configure("server2", "http://b")
         await node.import_points([("p1", PointSpec("Centro", Location(), 22_000, None, 1_000))])
         await node.start()

@@ -22,6 +22,7 @@ from nodes.responses.problems import NOT_FOUND, error_answer, problem
 from nodes.store.journal import Journal
 from nodes.util.hooks import ExtensionPoint
 from nodes.util.supervisor import Supervisor
+from nodes.util.trusted_clock import TrustedClock
 from tests.nodes.manual_clock import ManualClock
 from tests.nodes.partners.examples import CONTRACT, HOME, MONTH, NOW_MS, OWNER, PUBLISHED, THIRD
 
@@ -107,7 +108,7 @@ class Rig:
 
     def __init__(self, clock=None):
         self.disk = Disk()
-        self.clock = clock or ManualClock(NOW_MS)
+        self.clock = clock or TrustedClock(ManualClock(NOW_MS))
         self.view = SimpleNamespace(nodes={})
         self.sent = []
         self.replies = {"ReadPoint": answer_of(asdict(PUBLISHED)), "Totals": DOWN}

@@ -17,6 +17,7 @@ from nodes.domain.commands import ChangePoint, CreatePoint, PlugIn, ReportFault,
 from nodes.domain.point import Connector, Location, PointSpec
 from nodes.point_search.index import Filters, Near, PointIndex
 from nodes.requests.request import Request
+from nodes.util.trusted_clock import TrustedClock
 from tests.nodes.cluster.gossip.views import availability
 from tests.nodes.gated_store import GatedStore
 from tests.nodes.manual_clock import ManualClock
@@ -33,7 +34,7 @@ class Bench:
         self.clock = ManualClock(NOW)
         self.actor = NodeActor(
             NodeConfig("server1"),
-            self.clock,
+            TrustedClock(self.clock),
             GatedStore(),
             loaders=(),
             on_durable=lambda _: None,

@@ -22,6 +22,7 @@ from nodes.ports import Mailer
 from nodes.requests.request import Request
 from nodes.sites.definition import site_from
 from nodes.stations.operator import StationOperator
+from nodes.util.trusted_clock import TrustedClock
 from sim.charger.energy import Vehicle
 from sim.charger.station import Model, Station
 from sim.charger.v16 import Dialect16
@@ -72,7 +73,13 @@ class Garage:
         store = _Store(self._disk)
         self._writes = store.may_write
         self.node = Node(
-            NodeConfig("server1"), self.clock, store, None, _NoPeers(), url="http://server1", mailer=self.mailer
+            NodeConfig("server1"),
+            TrustedClock(self.clock),
+            store,
+            None,
+            _NoPeers(),
+            url="http://server1",
+            mailer=self.mailer,
         )
         self.operator = StationOperator(self.node.stations, self.node.actor, self.clock)
         spec = PointSpec("Garage", Location(), self.max_w, None, 1_000)

@@ -25,6 +25,7 @@ from nodes.ports import Mailer, Web
 from nodes.requests.request import ReadPoint, ReadSession, Request
 from nodes.responses.answer import Answer
 from nodes.stations.operator import StationOperator
+from nodes.util.trusted_clock import TrustedClock
 from sim.engine.loop import VirtualLoop
 from sim.scenario.virtual import Virtual
 from sim.worlds.virtual.clock import VirtualClock
@@ -65,7 +66,7 @@ class VirtualSite:
         store = VirtualStore(self._disk)
         self.node = Node(
             NodeConfig("server1"),
-            self.clock,
+            TrustedClock(self.clock),
             store,
             None,
             _NoPeers(),

@@ -21,6 +21,7 @@ from nodes.ports import Buggify, JournalEvent, never
 from nodes.requests.request import ReadPoint, Request
 from nodes.responses.answer import Answer
 from nodes.util.fault_points import FAULT_POINTS
+from nodes.util.trusted_clock import TrustedClock
 from sim.worlds.virtual import store as virtual_store
 from tests.nodes.cluster.peers.echo import Echo
 from tests.nodes.gated_store import GatedStore
@@ -57,7 +58,7 @@ class Bench:
         self.durable: list[JournalEvent] = []
         self.actor = NodeActor(
             NodeConfig("server1", limits=limits or Limits()),
-            self.clock,
+            TrustedClock(self.clock),
             self.store,
             loaders=(),
             on_durable=self.durable.extend,
@@ -204,7 +205,7 @@ class Deaf:
 def node_with(odd: Buggify, bus: Deaf, peers: Echo, limits: Limits | None = None) -> tuple[Node, ManualClock]:
     clock = ManualClock()
     config = NodeConfig("server1", limits=limits or Limits())
-    return Node(config, clock, GatedStore(), bus, peers, url="http://server1.test", buggify=odd), clock
+    return Node(config, TrustedClock(clock), GatedStore(), bus, peers, url="http://server1.test", buggify=odd), clock
 
 
 @pytest.mark.parametrize("place", ["gossip.skip", "gossip.no_digest", "gossip.again"])

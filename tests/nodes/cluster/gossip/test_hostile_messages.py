@@ -18,6 +18,7 @@ from nodes.config import NodeConfig
 from nodes.domain.cluster import NodeState
 from nodes.point_search.index import Filters, PointIndex
 from nodes.ports import Message
+from nodes.util.trusted_clock import TrustedClock
 from tests.nodes.cluster.event_stream_reading import read
 from tests.nodes.cluster.gossip.views import NOW, OWN, availability, birth, death, event, hear, view
 from tests.nodes.gated_store import GatedStore
@@ -213,7 +214,7 @@ async def test_points_can_be_listed_after_any_message() -> None:
     """One invalid message must not turn everybody's ``GET /v1/points`` into a 500."""
     node_actor = NodeActor(
         NodeConfig("server1"),
-        ManualClock(NOW),
+        TrustedClock(ManualClock(NOW)),
         GatedStore(),
         loaders=(),
         on_durable=print,

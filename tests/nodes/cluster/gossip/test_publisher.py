@@ -19,6 +19,7 @@ from nodes.domain.point import Location, PointSpec
 from nodes.errors import BusError
 from nodes.ports import BusListener, Message
 from nodes.requests.request import Request
+from nodes.util.trusted_clock import TrustedClock
 from tests.nodes.gated_store import GatedStore
 from tests.nodes.manual_clock import ManualClock
 
@@ -58,7 +59,7 @@ def gossiper_with(
     clock = clock or ManualClock()
     node_actor = NodeActor(
         NodeConfig("server1"),
-        clock,
+        TrustedClock(clock),
         GatedStore(),
         loaders=(),
         on_durable=lambda events: publisher.on_durable(events),  # noqa: PLW0108 - it doesn't exist yet
