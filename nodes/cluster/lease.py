@@ -42,7 +42,9 @@ class Lease:
     An expired lease is valid again after the next renewal: the process only pauses, since nobody has taken over.
     """
 
-    def __init__(self, lock: Lock, clock: Clock, limits: Limits, now_s: Callable[[], float] | None = None) -> None:
+    def __init__(
+        self, lock: Lock, clock: Clock, limits: Limits, supervisor: Supervisor, now_s: Callable[[], float] | None = None
+    ) -> None:
         """Create the lease, not valid before ``start``.
 
         ``now_s`` returns a time that also runs while the machine is suspended; by default the clock's process time.
@@ -55,9 +57,8 @@ class Lease:
         self._until_s = -inf
         self._on_lost: Callable[[StoreError], None] | None = None
         """The callback for a lost lease; None before ``start`` and after ``revoke``."""
-        self.supervisor = Supervisor()
-        """The supervisor of the renewals, which begin before the node is built. The node adopts this supervisor."""
-        self.supervisor.on_fatal.add(self._lose)
+        self._supervisor = supervisor
+        self._supervisor.on_fatal.add(self._lose)
 
     @property
     def is_valid(self) -> bool:
@@ -76,19 +77,19 @@ class Lease:
         """
         self._on_lost = on_lost
         await self._renew()
-        self.supervisor.vital("lease", self._keep)
+        self._supervisor.vital("lease", self._keep)
 
     def revoke(self) -> None:
         """Invalidate the lease for good. The lock stays taken."""
         self._until_s = -inf
         self._on_lost = None
-        self.supervisor.halt()
+        self._supervisor.halt()
 
     async def release(self) -> None:
         """Invalidate the lease, and let a standby take over."""
         self.is_released = True
         self.revoke()
-        await self.supervisor.stop()
+        await self._supervisor.stop()
         await self.lock.release()
 
     async def _keep(self) -> None:
@@ -109,7 +110,7 @@ class Lease:
             timer.cancel()
         if self._on_lost is None:
             return
-        if self.supervisor.tasks and not self.is_valid:
+        if self._supervisor.tasks and not self.is_valid:
             _log.warning("this process did not serve for a while: it was stalled, or its database confirmed no commit")
         self._until_s = sent_s + self._limits.lease_s
 

@@ -131,7 +131,8 @@ class HttpServer(uvicorn.Server):
         config: uvicorn.Config,
         contexts: Mapping[socket.socket, ssl.SSLContext] | None = None,
         authorities: Path | None = None,
-        supervisor: Supervisor | None = None,
+        *,
+        supervisor: Supervisor,
     ) -> None:
         """Create the server.
 
@@ -140,7 +141,7 @@ class HttpServer(uvicorn.Server):
         """
         super().__init__(config)
         self._contexts = contexts or {}
-        self._supervisor = supervisor or Supervisor()
+        self._supervisor = supervisor
         self.listening = asyncio.Event()
         self._stop_requested = asyncio.Event()
         self._authorities = authorities

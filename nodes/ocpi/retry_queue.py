@@ -41,7 +41,7 @@ class RetryQueue:
     """
 
     def __init__(
-        self, name: str, clock: Clock, send: Callable[[str], Awaitable[Reply]], supervisor: Supervisor | None = None
+        self, name: str, clock: Clock, send: Callable[[str], Awaitable[Reply]], supervisor: Supervisor
     ) -> None:
         self.failing: dict[str, Failure] = {}
         """Objects whose last attempt failed, by key. The object that has been failing longest comes first."""
@@ -50,7 +50,7 @@ class RetryQueue:
         self._name = name
         self._clock = clock
         self._send = send
-        self._supervisor = supervisor or Supervisor()
+        self._supervisor = supervisor
         self._fresh: OrderedDict[str, None] = OrderedDict()
         self._backlog: OrderedDict[str, None] = OrderedDict()
         """Keys of low priority, which are sent only while ``_fresh`` is empty."""

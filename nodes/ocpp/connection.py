@@ -131,7 +131,7 @@ class Connection:
         observer: Observer | None = None,
         after: "Connection | None" = None,
         tap: _Tap | None = None,
-        supervisor: Supervisor | None = None,
+        supervisor: Supervisor,
     ) -> None:
         """Create a connection.
 
@@ -144,7 +144,7 @@ class Connection:
         self.close_reason: str | None = None
         """The reason why this side has closed the connection."""
         self._tap = tap
-        self._supervisor = supervisor or Supervisor()
+        self._supervisor = supervisor
         self._link = link
         self._answer = answer
         self._answer_invalid = answer_invalid

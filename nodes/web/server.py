@@ -15,6 +15,7 @@ from nodes.http_server.root_path import RootPath
 from nodes.http_server.uvicorn_server import HttpServer, listen, url_of, uvicorn_config
 from nodes.redaction import is_http_url, redacted_url
 from nodes.util.process import allow_connections, is_loopback, stop_signals
+from nodes.util.supervisor import Supervisor
 from nodes.web.proxy import Proxy, Upstream, create_proxy
 from nodes.web.station_tunnel import StationTunnel
 from nodes.web.tiles import OPENSTREETMAP, Tiles
@@ -53,7 +54,7 @@ async def serve_web(
     config = uvicorn_config(app, host, port, limits, tls, root_path=root_path)
     config.ws = partial(StationTunnel, upstream, root_path, WeakValueDictionary())  # type: ignore[assignment] # uvicorn calls it like a class
     config.timeout_graceful_shutdown = _SHUTDOWN_S
-    server = HttpServer(config)
+    server = HttpServer(config, supervisor=Supervisor())
     await upstream.start()
     serving = asyncio.create_task(server.serve(sockets=[listener]))
     try:

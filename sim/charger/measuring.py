@@ -10,6 +10,7 @@ import orjson
 from nodes.domain.json_object import Json
 from nodes.ocpp.connection import Answer, Connection, Disconnected, Link
 from nodes.ocpp.schemas import CallFailed, Version, is_known
+from nodes.util.supervisor import Supervisor
 from sim.charger.dialect import Dialect
 
 _CODE_CHARS_MAX = 40
@@ -61,8 +62,12 @@ class MeasuredConnection(Connection):
         link: Link,
         answer: Answer,
         new_id: Callable[[], str],
+        *,
+        supervisor: Supervisor,
     ) -> None:
-        super().__init__(version, link, self._answer_command, new_id, self._refuse_command, observer=self)
+        super().__init__(
+            version, link, self._answer_command, new_id, self._refuse_command, observer=self, supervisor=supervisor
+        )
         self._log = log
         self._station_id = station_id
         self._dialect = dialect

@@ -10,6 +10,7 @@ from functools import partial
 from nodes.ocpp.connection import Answer, Connection, Disconnected, Link
 from nodes.ocpp.schemas import CallFailed, ErrorCode, Version
 from nodes.ports import Clock
+from nodes.util.supervisor import Supervisor
 from sim.charger.dialect import Call, Dialect
 from sim.charger.firmware import Firmware, FirmwareLink
 from sim.charger.memory import Memory, StoredMessage, Transaction
@@ -68,7 +69,11 @@ class Uplink:
     ) -> None:
         self.registration = Registration.NONE
         self.firmware = firmware or Firmware(clock, memory, timers, dialect)
-        self.new_connection: Callable[[Version, Link, Answer, Callable[[], str]], Connection] = Connection
+        self.supervisor = Supervisor()
+        """The root of the tasks of the station's connections."""
+        self.new_connection: Callable[[Version, Link, Answer, Callable[[], str]], Connection] = partial(
+            Connection, supervisor=self.supervisor
+        )
         """Factory for connections. A run replaces the factory to measure the calls."""
         self._clock = clock
         self._memory = memory

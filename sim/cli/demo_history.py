@@ -30,6 +30,7 @@ from nodes.responses.answer import Answer
 from nodes.stations.operator import StationOperator
 from nodes.store.database import SqliteDatabase
 from nodes.store.sqlite.file import FLEETING
+from nodes.util.supervisor import Supervisor
 from nodes.util.trusted_clock import TrustedClock
 from sim.charger.background import DRIVERS, StationPlan, dialect
 from sim.charger.energy import Vehicle
@@ -143,7 +144,9 @@ async def _live_week(
     clock = VirtualClock(loop, end_ms - _WEEK_MS, Random(1))  # noqa: S311 - a simulation
     config = NodeConfig(node_id)
     database = SqliteDatabase(folder, node_id, answer_retention_s=config.limits.answer_retention_s, settings=FLEETING)
-    node = Node(config, TrustedClock(clock), _Store(database), None, _NoPeers(), url="http://127.0.0.1")
+    node = Node(
+        config, TrustedClock(clock), _Store(database), None, _NoPeers(), url="http://127.0.0.1", supervisor=Supervisor()
+    )
     path = folder / f"{node_id}.points.json"
     path.write_bytes(orjson.dumps(file))
     read = read_points_file(path)

@@ -394,14 +394,26 @@ def old_backup_served(
     own: Callable[[], Witness],
     on_forked: Callable[[str], None],
     rivals: Rivals | None = None,
-    supervisor: Supervisor | None = None,
+    *,
+    supervisor: Supervisor,
 ) -> None:
     """A starting node checks only its epoch against the position that other nodes have seen.
 
     Each start raises the epoch, so an old backup passes the check, and changes acknowledged since the backup are lost.
     Reported as ``event-lost``.
     """
-    original(detector, node_id, clock, peers, view, limits, lambda: (own()[0], 2**62), on_forked, rivals, supervisor)
+    original(
+        detector,
+        node_id,
+        clock,
+        peers,
+        view,
+        limits,
+        lambda: (own()[0], 2**62),
+        on_forked,
+        rivals,
+        supervisor=supervisor,
+    )
 
 
 @planted_bug("nodes.cluster.peers.circuit_breaker:Breaker.wait_s", "P8", budget_seeds=20)

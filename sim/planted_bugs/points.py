@@ -295,7 +295,7 @@ def mailbox_unbounded(
     call_soon: Callable[[Callable[[], None]], object],
     capacity: int,
     burst: int,
-    supervisor: Supervisor | None = None,
+    supervisor: Supervisor,
 ) -> None:
     """A point's mailbox accepts every request, however many requests are waiting. Reported as ``over-bound``."""
     original(mailbox, handle, backpressure, call_soon, capacity=2**62, burst=burst, supervisor=supervisor)

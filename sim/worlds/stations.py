@@ -146,7 +146,9 @@ class StationFleet(ABC):
         station = kind(model, clock, Dialect201 if is_201 else Dialect16, partial(self._tell, place.id))
         if Quirk.RARE_READINGS not in quirks and Quirk.SAMPLES_NOTHING not in quirks:
             station.configuration["MeterValueSampleInterval"] = str(round(self._scenario.fleet.meter_every_s))
-        station.uplink.new_connection = partial(MeasuredConnection, self.messages, place.id, station.dialect)
+        station.uplink.new_connection = partial(
+            MeasuredConnection, self.messages, place.id, station.dialect, supervisor=station.uplink.supervisor
+        )
         self._stations.append(station)
         return station
 

@@ -52,7 +52,8 @@ class MqttBus:
         rng: Rng,
         limits: Limits,
         check_topics: tuple[str, str] | None = None,
-        supervisor: Supervisor | None = None,
+        *,
+        supervisor: Supervisor,
     ) -> None:
         """Create the bus without connecting. With ``check_topics``, each broker is first tested on these topics."""
         self.connects = 0
@@ -75,7 +76,7 @@ class MqttBus:
         """When the broker accepted the login of the present attempt."""
         self._unconfirmed: Message | None = None
         """The first message of a failed publication on the present connection."""
-        self._supervisor = supervisor or Supervisor()
+        self._supervisor = supervisor
         self._wanted: Sequence[str] = ()
         self._subscribed: set[str] = set()
         """The topic filters subscribed on the present connection."""

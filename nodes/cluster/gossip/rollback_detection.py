@@ -58,7 +58,8 @@ class RollbackDetector:
         own: Callable[[], Witness],
         on_forked: Callable[[str], None],
         rivals: Rivals | None = None,
-        supervisor: Supervisor | None = None,
+        *,
+        supervisor: Supervisor,
     ) -> None:
         self._rivals = rivals or Rivals(node_id, None, lambda _peer: False)
         self.checks = 0
@@ -73,7 +74,7 @@ class RollbackDetector:
         self._on_forked = on_forked
         self._checked_s: float | None = None
         self._timer: Timer | None = None
-        self._supervisor = supervisor or Supervisor()
+        self._supervisor = supervisor
 
     async def check(self) -> None:
         """Ask every peer once. Waits up to ``fork_check_ms``; peers that don't respond are ignored."""

@@ -22,7 +22,7 @@ _ALL = "+"
 class Watchers:
     """Manages a node's subscriptions."""
 
-    def __init__(self, bus: Bus | None, cluster: str, view: View, supervisor: Supervisor | None = None) -> None:
+    def __init__(self, bus: Bus | None, cluster: str, view: View, supervisor: Supervisor) -> None:
         self._bus = bus
         self._cluster = cluster
         self._view = view
@@ -32,7 +32,7 @@ class Watchers:
         """Number of readers of the event stream by point; ``_ALL`` counts the readers of all points."""
         self._of_view: list[str] = []
         self._wanted: list[str] = []
-        self._supervisor = supervisor or Supervisor()
+        self._supervisor = supervisor
 
     async def start_bus(self, listener: BusListener) -> None:
         """Start the bus with the subscriptions needed now."""

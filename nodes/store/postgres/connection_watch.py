@@ -24,7 +24,7 @@ class SessionWatch:
         socket: int,
         check_health: Callable[[], Awaitable[None]],
         on_lost: Callable[[StoreError], None],
-        supervisor: Supervisor | None = None,
+        supervisor: Supervisor,
     ) -> None:
         self._socket = socket
         self._check_health = check_health
@@ -33,7 +33,7 @@ class SessionWatch:
         self._became_readable = asyncio.Event()
         self._users = 0
         self._is_listening = False
-        self._supervisor = supervisor or Supervisor()
+        self._supervisor = supervisor
 
     def start(self) -> None:
         """Begin to watch the socket and to run health checks. ``on_lost`` is called if the connection fails."""

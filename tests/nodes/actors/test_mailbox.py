@@ -8,6 +8,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from nodes.actors.mailbox import Mailbox
+from nodes.util.supervisor import Supervisor
 
 
 class Gate:
@@ -54,7 +55,12 @@ class Bench:
         self.backpressure = Gate(room)
         self.handled: list[int] = []
         self.box: Mailbox[int] = Mailbox(
-            self.handle, self.backpressure, self.loop.ready.append, capacity=capacity, burst=burst
+            self.handle,
+            self.backpressure,
+            self.loop.ready.append,
+            capacity=capacity,
+            burst=burst,
+            supervisor=Supervisor(),
         )
 
     def handle(self, message: int) -> None:

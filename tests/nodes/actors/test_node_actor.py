@@ -31,6 +31,7 @@ from nodes.errors import DeadlineExceeded, Draining, NodeBusy, PointBusy, StoreF
 from nodes.ports import JournalEvent
 from nodes.requests.request import Query, ReadPoint, ReadReservation, ReadSession, Request
 from nodes.responses.answer import Answer, CachedResponse, Timing
+from nodes.util.supervisor import Supervisor
 from nodes.util.trusted_clock import TrustedClock
 from tests.nodes.gated_store import Disk, GatedStore
 from tests.nodes.manual_clock import ManualClock, run_ready_tasks
@@ -72,6 +73,7 @@ def start(clock: ManualClock, disk: Disk | None = None, limits: Limits | None = 
         on_durable=durable.extend,
         on_time=lambda _: None,
         on_failed=failures.append,
+        supervisor=Supervisor(),
     )
     return Bench(clock, store, node_actor, durable, failures)
 

@@ -14,6 +14,7 @@ from nodes.domain.point import Location, PointSpec
 from nodes.errors import DeadlineExceeded, StoreFailed
 from nodes.requests.request import Query, ReadPoint, Request
 from nodes.responses.answer import Answer
+from nodes.util.supervisor import Supervisor
 from nodes.util.trusted_clock import TrustedClock
 from tests.nodes.gated_store import Disk, GatedStore
 from tests.nodes.manual_clock import ManualClock, run_ready_tasks
@@ -54,6 +55,7 @@ def start(clock: ManualClock, disk: Disk | None = None, **limits: int) -> Bench:
         on_durable=lambda _: None,
         on_time=lambda _: None,
         on_failed=lambda _: None,
+        supervisor=Supervisor(),
     )
     return Bench(clock, store, node_actor)
 

@@ -13,6 +13,7 @@ from nodes.errors import PointBusy
 from nodes.ports import JournalEvent
 from nodes.requests.request import ReadPoint, Request
 from nodes.responses.answer import Answer
+from nodes.util.supervisor import Supervisor
 from nodes.util.trusted_clock import TrustedClock
 from tests.nodes.gated_store import GatedStore
 from tests.nodes.manual_clock import ManualClock, run_ready_tasks
@@ -42,6 +43,7 @@ class Bench:
             on_durable=self.durable.extend,
             on_time=lambda _: None,
             on_failed=print,
+            supervisor=Supervisor(),
         )
         assert (await self.ask(CreatePoint(PointSpec("A", Location(), 22_000, None, 100)))).status == 201
         return self

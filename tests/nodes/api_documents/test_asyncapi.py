@@ -20,6 +20,7 @@ from nodes.domain.point import Location, PointSpec
 from nodes.node import Node
 from nodes.ports import Message
 from nodes.requests.request import Request
+from nodes.util.supervisor import Supervisor
 from nodes.util.trusted_clock import TrustedClock
 from tests.nodes.cluster.peers.echo import Echo
 from tests.nodes.gated_store import GatedStore
@@ -128,7 +129,15 @@ async def messages_of_a_node() -> list[Message]:
     clock = ManualClock()
     bus = Recorder()
     point = "server1.a"
-    node = Node(NodeConfig("server1"), TrustedClock(clock), GatedStore(), bus, Echo(), url="http://server1.test:9000")
+    node = Node(
+        NodeConfig("server1"),
+        TrustedClock(clock),
+        GatedStore(),
+        bus,
+        Echo(),
+        url="http://server1.test:9000",
+        supervisor=Supervisor(),
+    )
     await node.import_points([("a", PointSpec("A", Location(1, 2, "Recife"), 22_000, None, 100))])
     await node.start()
     bus.messages.append(node.bus_listener.will())

@@ -20,6 +20,7 @@ from nodes.ocpp.schemas import Version
 from nodes.ports import BusListener, Message
 from nodes.requests.request import ReadPoint, Request
 from nodes.responses.answer import Answer
+from nodes.util.supervisor import Supervisor
 from nodes.util.trusted_clock import TrustedClock
 from sim.engine.loop import VirtualLoop
 from sim.scenario.virtual import Virtual
@@ -33,7 +34,7 @@ LIMITS = Limits()
 
 
 async def started(clock: ManualClock, lost: list[StoreError]) -> tuple[Lease, Lock]:
-    lease = Lease(lock := Lock(), clock, LIMITS)
+    lease = Lease(lock := Lock(), clock, LIMITS, Supervisor())
     await lease.start(lost.append)
     await run_ready_tasks()
     return lease, lock
@@ -63,7 +64,7 @@ async def test_a_lease_counts_from_when_its_renewal_was_sent(late_s: float, is_v
 
 async def test_a_suspend_ends_the_lease_although_no_timer_has_fired() -> None:
     now_s = [0.0]
-    lease = Lease(Lock(), ManualClock(), LIMITS, lambda: now_s[0])
+    lease = Lease(Lock(), ManualClock(), LIMITS, Supervisor(), lambda: now_s[0])
     await lease.start(print)
     lease.check()
     now_s[0] += LIMITS.lease_s
@@ -106,6 +107,9 @@ class Outside:
         listener.will()
         listener.on_connected()
 
+    async def set_subscriptions(self, subscriptions: Sequence[str]) -> None:
+        pass
+
     async def publish(self, *messages: Message) -> None:
         self.sent += [message.topic for message in messages]
 
@@ -136,7 +140,8 @@ def test_a_node_answers_and_sends_only_with_its_lease(tmp_path: Path, has_standb
         lock = Lock()
         outside = Outside()
         disk = VirtualDisk(loop, copy_context(), tmp_path, "server1", Virtual(), Random(1), answer_retention_s=86_400)
-        lease = Lease(lock, clock, LIMITS)
+        supervisor = Supervisor()
+        lease = Lease(lock, clock, LIMITS, supervisor.child())
         await lease.start(print)
         node = Node(
             NodeConfig("server1"),
@@ -146,6 +151,7 @@ def test_a_node_answers_and_sends_only_with_its_lease(tmp_path: Path, has_standb
             outside,
             url="http://a",
             lease=lease,
+            supervisor=supervisor,
         )
         node.view.configure("server2", "http://b")
         await node.import_points([("p1", PointSpec("Centro", Location(), 22_000, None, 1_000))])

@@ -13,6 +13,7 @@ from nodes.cluster.gossip.mqtt import BrokerAddress, MqttBus
 from nodes.config import Limits
 from nodes.ports import Bus, Message
 from nodes.util.clocks import LiveClock
+from nodes.util.supervisor import Supervisor
 from sim.scenario.virtual import Virtual
 from sim.worlds.virtual import broker as virtual_broker
 from sim.worlds.virtual.broker import VirtualBroker, VirtualBus
@@ -116,7 +117,7 @@ class LiveBusWorld(BusWorld):
 
     def make(self, name: str, limits: Limits) -> Bus:
         address = BrokerAddress.parse(self._broker.url)
-        return MqttBus(address, f"test-{name}", LiveClock(), random.Random(1), limits)
+        return MqttBus(address, f"test-{name}", LiveClock(), random.Random(1), limits, supervisor=Supervisor())
 
     async def start_broker(self) -> None:
         await self._broker.start()

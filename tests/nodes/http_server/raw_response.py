@@ -6,12 +6,13 @@ from starlette.types import ASGIApp
 
 from nodes.config import Limits
 from nodes.http_server.uvicorn_server import HttpServer, listen, uvicorn_config
+from nodes.util.supervisor import Supervisor
 
 
 async def response_of(app: ASGIApp, version: bytes = b"1.1") -> bytes:
     """Serve an application, and return all that it sends in response to one request."""
     with listen("127.0.0.1", 0) as listener:
-        server = HttpServer(uvicorn_config(app, "127.0.0.1", 0, Limits()))
+        server = HttpServer(uvicorn_config(app, "127.0.0.1", 0, Limits()), supervisor=Supervisor())
         task = asyncio.create_task(server.serve(sockets=[listener]))
         await server.listening.wait()
         reader, writer = await asyncio.open_connection(*listener.getsockname())

@@ -22,6 +22,7 @@ from nodes.http_server.uvicorn_server import HttpServer, listen, uvicorn_config
 from nodes.http_server.waiting_request import enqueue
 from nodes.util.clocks import LiveClock
 from nodes.util.hooks import ExtensionPoint
+from nodes.util.supervisor import Supervisor
 from tests.nodes.running import running_node
 from tests.support.waiting import until
 
@@ -67,7 +68,9 @@ async def site(routes):
     site.send = send
     with listen("127.0.0.1", 0) as listener:
         site.address = listener.getsockname()
-        site.server = HttpServer(uvicorn_config(app, "127.0.0.1", 0, limits, reception=ExtensionPoint(reception)))
+        site.server = HttpServer(
+            uvicorn_config(app, "127.0.0.1", 0, limits, reception=ExtensionPoint(reception)), supervisor=Supervisor()
+        )
         serving = asyncio.create_task(site.server.serve([listener]))
         await site.server.listening.wait()
         yield site

@@ -6,6 +6,7 @@ import pytest
 
 from nodes.ocpi.client import Reply
 from nodes.ocpi.retry_queue import DONE, RetryQueue
+from nodes.util.supervisor import Supervisor
 from tests.nodes.manual_clock import ManualClock
 
 
@@ -24,7 +25,7 @@ async def test_a_queue_is_idle_once_its_object_has_been_sent(is_fresh):
         sent.set()
         return DONE
 
-    queue = RetryQueue("locations", ManualClock(), send)
+    queue = RetryQueue("locations", ManualClock(), send, Supervisor())
     if is_fresh:
         queue.add("quay")
     else:

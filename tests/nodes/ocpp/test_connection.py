@@ -10,6 +10,7 @@ import pytest
 from nodes.ocpp.connection import Connection, Disconnected, NotSent, TryLater
 from nodes.ocpp.frames import LARGE_BYTES, parse_interruptibly
 from nodes.ocpp.schemas import CallFailed, ErrorCode, Version
+from nodes.util.supervisor import Supervisor
 from tests.support.waiting import until
 
 HEARTBEAT = '[2,"1","Heartbeat",{}]'
@@ -38,7 +39,7 @@ async def heartbeat(action: str, payload: dict[str, Any]) -> dict[str, Any]:
 def connected(version: Version = Version.V1_6, answer: Any = heartbeat) -> tuple[Connection, Wire]:
     wire = Wire()
     ids = iter(range(1, 1_000))
-    return Connection(version, wire, answer, lambda: f"n{next(ids)}"), wire
+    return Connection(version, wire, answer, lambda: f"n{next(ids)}", supervisor=Supervisor()), wire
 
 
 async def turns(count: int = 5) -> None:
@@ -191,7 +192,7 @@ async def test_calls_of_ended_connections_are_processed_before_those_of_the_next
 
     connection = None
     for tags in ("ABC", "", "DE", "F"):
-        connection = Connection(Version.V1_6, Wire(), answer, str, after=connection)
+        connection = Connection(Version.V1_6, Wire(), answer, str, after=connection, supervisor=Supervisor())
         for tag in tags:
             connection.receive(f'[2,"1","Authorize",{{"idTag":"{tag}"}}]')
         connection.end()
@@ -247,7 +248,7 @@ async def test_a_large_message_is_read_like_a_small_message(value: bytes) -> Non
             return NOW
 
         wire = Wire()
-        connection = Connection(Version.V1_6, wire, heartbeat, lambda: "n", answer)
+        connection = Connection(Version.V1_6, wire, heartbeat, lambda: "n", answer, supervisor=Supervisor())
         await connection.receive_any_size(b'[2,"7","Heartbeat",{"a":%b}%b]' % (value, b" " * padding))
         await until(lambda: wire.sent)
         return payloads, wire.sent[0][:3]

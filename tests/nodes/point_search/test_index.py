@@ -17,6 +17,7 @@ from nodes.domain.commands import ChangePoint, CreatePoint, PlugIn, ReportFault,
 from nodes.domain.point import Connector, Location, PointSpec
 from nodes.point_search.index import Filters, Near, PointIndex
 from nodes.requests.request import Request
+from nodes.util.supervisor import Supervisor
 from nodes.util.trusted_clock import TrustedClock
 from tests.nodes.cluster.gossip.views import availability
 from tests.nodes.gated_store import GatedStore
@@ -40,6 +41,7 @@ class Bench:
             on_durable=lambda _: None,
             on_time=lambda _: None,
             on_failed=lambda _: None,
+            supervisor=Supervisor(),
         )
         self.view = View("server1", "recarga", Limits())
         self.point_index = PointIndex(self.actor, self.view, self.clock)

@@ -16,6 +16,7 @@ from nodes.runtime.assembly import Settings
 from nodes.runtime.standby import Standby
 from nodes.store.postgres.election import Election
 from nodes.store.sql_store import SqlStore
+from nodes.util.supervisor import Supervisor
 from tests.nodes.manual_clock import ManualClock, run_ready_tasks
 from tests.nodes.running import running_node
 from tests.nodes.runtime.standbys import NOWHERE, PATIENT, Lock
@@ -79,7 +80,7 @@ async def test_a_frame_that_was_queued_with_the_lease_is_not_sent_without_it(tmp
 
 def standby_at(url=None):
     config = NodeConfig("server1", limits=PATIENT)
-    return Standby(Settings(config, database=make_url(NOWHERE), url=url), lambda: PointsFile([], ""))
+    return Standby(Settings(config, database=make_url(NOWHERE), url=url), lambda: PointsFile([], ""), Supervisor())
 
 
 @pytest.mark.parametrize(("is_able", "status"), [(True, 200), (False, 503)])
@@ -141,7 +142,7 @@ async def test_a_renewal_that_is_confirmed_after_the_lease_was_given_up_does_not
     clock = ManualClock()
     slow = Lock()
     lost = []
-    lease = Lease(slow, clock, PATIENT)
+    lease = Lease(slow, clock, PATIENT, Supervisor())
     slow.answers.clear()
     starting = asyncio.create_task(lease.start(lost.append))
     await run_ready_tasks()

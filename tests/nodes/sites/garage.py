@@ -22,6 +22,7 @@ from nodes.ports import Mailer
 from nodes.requests.request import Request
 from nodes.sites.definition import site_from
 from nodes.stations.operator import StationOperator
+from nodes.util.supervisor import Supervisor
 from nodes.util.trusted_clock import TrustedClock
 from sim.charger.energy import Vehicle
 from sim.charger.station import Model, Station
@@ -80,6 +81,7 @@ class Garage:
             _NoPeers(),
             url="http://server1",
             mailer=self.mailer,
+            supervisor=Supervisor(),
         )
         self.operator = StationOperator(self.node.stations, self.node.actor, self.clock)
         spec = PointSpec("Garage", Location(), self.max_w, None, 1_000)

@@ -25,6 +25,7 @@ from nodes.ports import Mailer, Web
 from nodes.requests.request import ReadPoint, ReadSession, Request
 from nodes.responses.answer import Answer
 from nodes.stations.operator import StationOperator
+from nodes.util.supervisor import Supervisor
 from nodes.util.trusted_clock import TrustedClock
 from sim.engine.loop import VirtualLoop
 from sim.scenario.virtual import Virtual
@@ -74,6 +75,7 @@ class VirtualSite:
             mailer=self.mailer,
             web=self.web,
             lease=self.lease,
+            supervisor=Supervisor(),
         )
         self.operator = StationOperator(self.node.stations, self.node.actor, self.clock)
         is_new = not self.node.actor.points()

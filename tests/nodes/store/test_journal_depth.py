@@ -8,6 +8,7 @@ from nodes.domain.stations.readings import Reading
 from nodes.domain.stations.station import Card
 from nodes.ports import Batch
 from nodes.store.journal import Journal
+from nodes.util.supervisor import Supervisor
 
 
 async def test_the_readings_of_one_report_are_one_record():
@@ -19,7 +20,9 @@ async def test_the_readings_of_one_report_are_one_record():
 
     store: Any = SimpleNamespace(append=append)
     session: Any = SimpleNamespace(id="server1.a.s1-2", point_id="server1.a", seq=2, started_ms=0, meter_start_wh=0)
-    journal = Journal(store, epoch=1, ver=0, segment_records=3, on_durable=print, on_failed=print)
+    journal = Journal(
+        store, epoch=1, ver=0, segment_records=3, on_durable=print, on_failed=print, supervisor=Supervisor()
+    )
     journal.add_readings(session, [Reading(60_000 * minute, 100 * minute) for minute in range(1, 46)], is_end=True)
     for driver_id in ("ana", "bia"):
         journal.register(Card(id_tag="04A1", driver_id=driver_id, created_ms=0))
@@ -40,7 +43,9 @@ async def test_callers_that_wait_for_room_stay_within_two_segments():
         depths.append(journal.depth)
 
     store: Any = SimpleNamespace(append=append)
-    journal = Journal(store, epoch=1, ver=0, segment_records=3, on_durable=print, on_failed=print)
+    journal = Journal(
+        store, epoch=1, ver=0, segment_records=3, on_durable=print, on_failed=print, supervisor=Supervisor()
+    )
     await asyncio.gather(*map(add_card, range(30)))
     await journal.flushed()
     assert (len(depths), max(depths) <= 6) == (30, True)

@@ -9,6 +9,7 @@ from nodes.domain.stations.readings import Reading
 from nodes.domain.stations.station import Card
 from nodes.errors import StoreFailed, StoreLocked
 from nodes.store.journal import Journal
+from nodes.util.supervisor import Supervisor
 from tests.nodes.gated_store import GatedStore
 from tests.support.waiting import until
 
@@ -16,7 +17,9 @@ CARD = Card(id_tag="04A1", driver_id="ana", created_ms=0)
 
 
 def journal_on(store, on_failed=print):
-    return Journal(store, epoch=1, ver=0, segment_records=3, on_durable=print, on_failed=on_failed)
+    return Journal(
+        store, epoch=1, ver=0, segment_records=3, on_durable=print, on_failed=on_failed, supervisor=Supervisor()
+    )
 
 
 async def test_a_failed_journal_keeps_its_first_error_and_refuses_everything():

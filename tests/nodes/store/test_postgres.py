@@ -22,6 +22,7 @@ from nodes.responses.answer import Answer, CachedResponse
 from nodes.stations.queries import load as load_stations
 from nodes.store.postgres.schema import PostgresSchema
 from nodes.store.queries import find_answer, journal_after
+from nodes.util.supervisor import Supervisor
 from tests.nodes.contracts.author import NOW, numbered_batch
 from tests.nodes.store.postgres_stores import store_at
 from tests.support.waiting import until
@@ -85,7 +86,7 @@ async def test_who_loses_its_session_hears_of_it_at_once_and_writes_nothing_more
     lost: list[StoreError] = []
     first = store_at(url)
     first.open(NOW, LOADERS)
-    first.watch(lost.append)
+    first.watch(lost.append, Supervisor())
     await first.append(numbered_batch(1, 0))
     assert lost == []
     _end_sessions(postgres_server, url)
@@ -115,7 +116,7 @@ async def test_an_older_life_gets_nothing_in_though_the_lock_failed(url: URL, mo
     for batch in (numbered_batch(2, 3), Batch([], [CachedResponse("only", "f", Answer(201, b""), NOW)])):
         with pytest.raises(StoreHeld, match="at a higher epoch"):
             await first.append(batch)
-    first.watch(lost.append)
+    first.watch(lost.append, Supervisor())
     first._watch._on_readable()  # type: ignore[union-attr]
     await until(lambda: lost)
     assert "at epoch 2" in str(lost[0])

@@ -21,6 +21,7 @@ from nodes.node import LOADERS
 from nodes.responses.answer import Answer, CachedResponse
 from nodes.store.queries import find_answer, journal_after
 from nodes.store.sql_store import SqlStore
+from nodes.util.supervisor import Supervisor
 from tests.nodes.contracts.author import NOW, numbered_batch
 from tests.nodes.small_file_system import small_file_system
 from tests.nodes.store.postgres_stores import store_at
@@ -62,7 +63,7 @@ async def test_a_server_that_dies_stops_the_store_and_has_all_that_was_acknowled
         assert recovered.ver % 3 == 0
         assert len(recovered.points) == recovered.ver
         assert sorted(recovered.keys) == sorted(f"k{number + 1}" for number in range(recovered.ver // 3))
-        store.watch(lost.append)
+        store.watch(lost.append, Supervisor())
         acknowledged = await _append_until_killed(own_server, store, recovered.ver, 10 * (crash + 1))
         await until(lambda lost=lost: lost)
         with pytest.raises(StoreError):
@@ -82,7 +83,7 @@ async def test_a_server_that_hangs_is_waited_for_like_a_disk(own_server: Postgre
     lost: list[StoreError] = []
     store = store_at(url)
     store.open(NOW, LOADERS)
-    store.watch(lost.append)
+    store.watch(lost.append, Supervisor())
     own_server.signal(signal.SIGSTOP)
     try:
         appending = asyncio.ensure_future(store.append(numbered_batch(1, 0)))

@@ -31,6 +31,7 @@ from nodes.responses.answer import Answer, CachedResponse
 from nodes.store.queries import find_answer, find_reservation
 from nodes.store.sql_store import SqlStore
 from nodes.store.sqlite.file import SqliteFile
+from nodes.util.supervisor import Supervisor
 from tests.nodes.contracts.author import applied, created
 from tests.nodes.small_file_system import small_file_system
 
@@ -300,7 +301,7 @@ async def test_the_death_of_the_writer_fails_the_store(tmp_path: Path, is_writin
     store = store_in(tmp_path)
     lost = asyncio.get_running_loop().create_future()
     store.open(NOW, LOADERS)
-    store.watch(lost.set_result)
+    store.watch(lost.set_result, Supervisor())
     await store.append(Batch([created(1, "server1.a")]))
     process = store._process._process
     if is_writing:

@@ -21,6 +21,7 @@ from nodes.ports import Buggify, JournalEvent, never
 from nodes.requests.request import ReadPoint, Request
 from nodes.responses.answer import Answer
 from nodes.util.fault_points import FAULT_POINTS
+from nodes.util.supervisor import Supervisor
 from nodes.util.trusted_clock import TrustedClock
 from sim.worlds.virtual import store as virtual_store
 from tests.nodes.cluster.peers.echo import Echo
@@ -65,6 +66,7 @@ class Bench:
             on_time=lambda _: None,
             on_failed=lambda _: None,
             buggify=odd,
+            supervisor=Supervisor(),
         )
 
     async def create(self) -> Answer:
@@ -164,7 +166,7 @@ async def test_a_hesitant_gate_keeps_order_and_opens_by_itself() -> None:
             raise AssertionError("nobody would open it")
 
     gate = InjectedBackpressure(Open(), ready.append, Odd("journal.no_room", times=5))
-    box: Mailbox[int] = Mailbox(handled.append, gate, ready.append, capacity=8, burst=3)
+    box: Mailbox[int] = Mailbox(handled.append, gate, ready.append, capacity=8, burst=3, supervisor=Supervisor())
     assert all(box.offer(number) for number in range(6))
     turns = 0
     while ready:
@@ -205,7 +207,16 @@ class Deaf:
 def node_with(odd: Buggify, bus: Deaf, peers: Echo, limits: Limits | None = None) -> tuple[Node, ManualClock]:
     clock = ManualClock()
     config = NodeConfig("server1", limits=limits or Limits())
-    return Node(config, TrustedClock(clock), GatedStore(), bus, peers, url="http://server1.test", buggify=odd), clock
+    return Node(
+        config,
+        TrustedClock(clock),
+        GatedStore(),
+        bus,
+        peers,
+        url="http://server1.test",
+        buggify=odd,
+        supervisor=Supervisor(),
+    ), clock
 
 
 @pytest.mark.parametrize("place", ["gossip.skip", "gossip.no_digest", "gossip.again"])

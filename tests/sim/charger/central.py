@@ -9,6 +9,7 @@ from simpy import Environment
 
 from nodes.ocpp.connection import Connection
 from nodes.ocpp.schemas import CallFailed, ErrorCode
+from nodes.util.supervisor import Supervisor
 from sim.charger.dialect import Dialect
 from sim.charger.station import Model, Station
 from sim.charger.times import to_text
@@ -76,7 +77,11 @@ class Central:
                 here = End()
                 there = End()
                 self.connection = here.own = there.other = Connection(
-                    self.station.dialect.version, here, self._answer, iter(map(str, range(10**9))).__next__
+                    self.station.dialect.version,
+                    here,
+                    self._answer,
+                    iter(map(str, range(10**9))).__next__,
+                    supervisor=Supervisor(),
                 )
                 here.other = self.station.connect(there)
 

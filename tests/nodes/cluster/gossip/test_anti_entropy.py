@@ -19,6 +19,7 @@ from nodes.requests.request import ReadJournal, ReadSnapshot, Request
 from nodes.responses.answer import Answer, Witness
 from nodes.responses.problems import FORKED, JOURNAL_TRIMMED, problem
 from nodes.util.hooks import Observers
+from nodes.util.supervisor import Supervisor
 from tests.nodes.cluster.gossip.views import NOW, OWN, availability, birth, death, event, met
 from tests.nodes.manual_clock import ManualClock, run_ready_tasks
 
@@ -87,7 +88,7 @@ class Reader:
         bounds = Limits(**limits)
         signs: Observers[[str, bool]] = Observers()
         self.view = View("server1", "recarga", bounds, on_sign=signs)
-        self.task = AntiEntropy("server1", self.clock, owner, self.view, bounds)
+        self.task = AntiEntropy("server1", self.clock, owner, self.view, bounds, Supervisor())
         signs.add(self.task.sign)
         self.view.configure("server2", "http://server2:9000")
         self.hear(birth())

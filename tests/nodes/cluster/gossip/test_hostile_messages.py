@@ -18,6 +18,7 @@ from nodes.config import NodeConfig
 from nodes.domain.cluster import NodeState
 from nodes.point_search.index import Filters, PointIndex
 from nodes.ports import Message
+from nodes.util.supervisor import Supervisor
 from nodes.util.trusted_clock import TrustedClock
 from tests.nodes.cluster.event_stream_reading import read
 from tests.nodes.cluster.gossip.views import NOW, OWN, availability, birth, death, event, hear, view
@@ -220,6 +221,7 @@ async def test_points_can_be_listed_after_any_message() -> None:
         on_durable=print,
         on_time=print,
         on_failed=print,
+        supervisor=Supervisor(),
     )
     for place, values in (
         ("data.terms", [{"x": 10**30}]),

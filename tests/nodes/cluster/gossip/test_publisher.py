@@ -19,6 +19,7 @@ from nodes.domain.point import Location, PointSpec
 from nodes.errors import BusError
 from nodes.ports import BusListener, Message
 from nodes.requests.request import Request
+from nodes.util.supervisor import Supervisor
 from nodes.util.trusted_clock import TrustedClock
 from tests.nodes.gated_store import GatedStore
 from tests.nodes.manual_clock import ManualClock
@@ -65,6 +66,7 @@ def gossiper_with(
         on_durable=lambda events: publisher.on_durable(events),  # noqa: PLW0108 - it doesn't exist yet
         on_time=print,
         on_failed=print,
+        supervisor=Supervisor(),
     )
     publisher = GossipPublisher(node_actor, "recarga", "http://server1", clock, bus, limits or Limits())  # type: ignore[arg-type] # of Broken
     return publisher

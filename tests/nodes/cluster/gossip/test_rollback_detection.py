@@ -11,6 +11,7 @@ from nodes.config import Limits
 from nodes.errors import PeerUnreachable
 from nodes.requests.request import ReadConfirmedPosition, Request
 from nodes.responses.answer import Answer, Witness
+from nodes.util.supervisor import Supervisor
 from tests.nodes.cluster.gossip.views import NOW, birth
 from tests.nodes.manual_clock import ManualClock, run_ready_tasks
 
@@ -51,7 +52,14 @@ class Asker:
             else:
                 self.view.hear(birth(node_id), OWN, NOW)
         self.past = RollbackDetector(
-            "server1", self.clock, self.peers, self.view, Limits(), lambda: OWN, self.reasons.append
+            "server1",
+            self.clock,
+            self.peers,
+            self.view,
+            Limits(),
+            lambda: OWN,
+            self.reasons.append,
+            supervisor=Supervisor(),
         )
 
 

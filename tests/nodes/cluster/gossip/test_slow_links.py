@@ -14,6 +14,7 @@ from nodes.cluster.gossip.mqtt import BrokerAddress, MqttBus
 from nodes.config import Limits
 from nodes.ports import Message
 from nodes.util.clocks import LiveClock
+from nodes.util.supervisor import Supervisor
 from sim.worlds.process import free_port
 from tests.nodes.brokers import new_broker
 from tests.nodes.cluster.gossip.scripted_broker import opened, publish
@@ -46,7 +47,9 @@ async def test_retained_messages_may_take_longer_than_the_time_limit(tmp_path: P
                 await feeder.publish(f"points/{number}", b"x" * 20_000, qos=1, retain=True)
         server = await stack.enter_async_context(await asyncio.start_server(link, "127.0.0.1"))
         address = BrokerAddress("127.0.0.1", server.sockets[0].getsockname()[1])
-        bus = MqttBus(address, "near", LiveClock(), random.Random(1), Limits(broker_timeout_s=1))
+        bus = MqttBus(
+            address, "near", LiveClock(), random.Random(1), Limits(broker_timeout_s=1), supervisor=Supervisor()
+        )
         listener = Listener("a")
         await bus.start(listener, ["points/+"])
         stack.push_async_callback(bus.stop)

@@ -9,6 +9,7 @@ from nodes.config import Limits
 from nodes.domain.cluster import NodeState
 from nodes.requests.request import PING_PAYLOAD, Ping, PingPayload, Request
 from nodes.responses.answer import Answer
+from nodes.util.supervisor import Supervisor
 from tests.nodes.cluster.membership.nodes_meeting import Believer, claim
 from tests.nodes.manual_clock import ManualClock, run_ready_tasks
 
@@ -26,7 +27,14 @@ class Bench:
         self.silent: dict[str, None] = {}
         self.helpful = True
         self.prober = Prober(
-            self.believer.members, self.believer.nodes, self.clock, self, LIMITS, write=self.write, read=self.read
+            self.believer.members,
+            self.believer.nodes,
+            self.clock,
+            self,
+            LIMITS,
+            write=self.write,
+            read=self.read,
+            supervisor=Supervisor(),
         )
 
     async def ask(self, node_id: str, url: str, request: Request, timeout_ms: int) -> Answer:
