@@ -125,7 +125,7 @@ CHANNELS: tuple[Channel, ...] = (
         "Sent after every connection to the broker, and again when the node has a new `sample` of its points' "
         "locations. `life` numbers the node's connections within an epoch, which is one run of the node's "
         "process.",
-        {"url": "http://127.0.0.1:9001", "points": 20, "life": 1},
+        {"url": "http://127.0.0.1:9001", "points": 20, "life": 1, "sample": {"points": 1, "cells": [83_500_000_000]}},
     ),
     Channel(
         Kind.DEATH,

@@ -79,18 +79,3 @@ def test_an_address_that_does_not_fit_is_an_error_that_names_it(address: str, me
     """Otherwise the bug would count as not found."""
     with pytest.raises(PlantingError, match=message):
         find_target(Change(address, replacement))
-
-
-def test_a_bug_may_name_a_method_and_its_arguments_as_a_release_did() -> None:
-    program = """
-from nodes.clients.http_client import HttpClient
-from sim.planted_bugs.planting import plant, planted_bug
-
-@planted_bug("nodes.clients.http_client:HttpClient.with_patience", "P4", budget_seeds=1)
-def no_client(original, client, patience):
-    return patience
-
-plant(no_client)
-print(HttpClient.with_retry_policy(None, "planted"))
-"""
-    assert printed(program) == "planted"

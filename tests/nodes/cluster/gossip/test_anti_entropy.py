@@ -67,7 +67,14 @@ class Owner:
         truth = PointsHash()
         for point_id, witness in self.points.items():
             truth.set(point_id, witness)
-        said = {"node": "server2", "epoch": self.epoch, "life": self.life, "head_ver": self.ver, "count": 1, "sample": {"points": 0, "cells": []}}
+        said = {
+            "node": "server2",
+            "epoch": self.epoch,
+            "life": self.life,
+            "head_ver": self.ver,
+            "count": 1,
+            "sample": {"points": 0, "cells": []},
+        }
         for name in ("points", "items"):
             if name in members:
                 members[name] = [self.point_json(point_id) for point_id in members[name]]

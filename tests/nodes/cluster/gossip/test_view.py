@@ -77,7 +77,11 @@ def test_any_order_of_messages_leads_to_the_same_view(order: list[int]) -> None:
         availability(as_of_ms=-1),
         availability(as_of_ms=2**62),
         points(availability(as_of_ms=2**62)),
-        event("recarga/recarga/server2/birth", {"url": "file:///etc", "points": 1, "life": 1, "sample": {"points": 0, "cells": []}}, subject="server2"),
+        event(
+            "recarga/recarga/server2/birth",
+            {"url": "file:///etc", "points": 1, "life": 1, "sample": {"points": 0, "cells": []}},
+            subject="server2",
+        ),
         event("recarga/recarga/server2/digest", {"points_hash": "x" * 100}, subject="server2"),
         event("recarga/recarga/server2/digest", {"points_hash": "x"}, subject="server2", epoch=-1),
     ],
