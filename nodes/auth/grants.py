@@ -21,9 +21,9 @@ from hashlib import sha256
 from typing import Any, Literal, TypeVar
 
 import orjson
-from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey, Ed25519PublicKey
-from jwt import InvalidTokenError, api_jws
-from jwt.utils import base64url_decode, base64url_encode
+from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
+from jwt import InvalidTokenError, PyJWK, api_jws
+from jwt.utils import base64url_encode
 from pydantic import BaseModel, ConfigDict, Field, ValidationError
 
 from nodes.auth.keys import Key, KeySet
@@ -113,7 +113,9 @@ class Secret:
 
     def sign(self, payload: Signed, headers: dict[str, str] | None = None) -> str:
         """Sign a payload with the derived key, and return the JWS."""
-        return _jws(payload, self._private_key(), "EdDSA", headers or {})
+        private_half = base64url_encode(self._private_key().private_bytes_raw()).decode()
+        key = PyJWK({"kty": "OKP", "crv": "Ed25519", "x": self.public_key, "d": private_half})
+        return _jws(payload, key, headers or {})
 
     def _private_key(self) -> Ed25519PrivateKey:
         return Ed25519PrivateKey.from_private_bytes(sha256(b"recarga grant\n" + self.text.encode()).digest())
@@ -152,7 +154,7 @@ def new_grant(secret: Secret, to: Grant, now_ms: int, lifetime_s: int, **more: A
 
 def sign_grant(key: Key, grant: Signed) -> str:
     """Sign a payload, such as the first grant of a chain, with a key of the network. Returns the JWS."""
-    return _jws(grant, key.material, key.algorithm, {"kid": key.kid})
+    return _jws(grant, key.material, {"kid": key.kid})
 
 
 def token_with(key: Key, grant: SignedGrant, chain: str, secret: Secret) -> str:
@@ -186,7 +188,7 @@ def read_chain(chain: str, keys: KeySet, cluster: str) -> SignedGrant:
     key = key_of(first, keys)
     if key is None:
         raise Unauthenticated("the grant's key is unknown")
-    grant = _read(SignedGrant, first, key.material, key.algorithm)
+    grant = _read(SignedGrant, first, key.material)
     if not key.is_for(grant.role, grant.sub, grant.nodes):
         raise Unauthenticated("the grant's key may not sign for this role, subject and nodes")
     _check(grant, keys, cluster, LIFETIME_S_MAX)
@@ -204,7 +206,7 @@ def read_chain(chain: str, keys: KeySet, cluster: str) -> SignedGrant:
 
 def read_signed(kind: type[S], text: str, holder: SignedGrant) -> S:
     """Verify and return a payload signed by the holder of a grant. Raises ``Unauthenticated``."""
-    return _read(kind, text, _public(holder.key), "EdDSA")
+    return _read(kind, text, _public(holder.key))
 
 
 def check_source(text: str, said: Signed, grant: SignedGrant, keys: KeySet, node_id: str | None) -> None:
@@ -218,7 +220,7 @@ def check_source(text: str, said: Signed, grant: SignedGrant, keys: KeySet, node
         raise Unauthenticated("the operator's token is not for the node that presents this")
     if grant.is_operators_link and node_id != grant.node:
         seal = _read_of_node(_Seal, _header(text, "seal"), keys, [grant.node or ""])
-        signed = _read(_Digest, _header(text, "device"), _public(seal.device_key), "EdDSA")
+        signed = _read(_Digest, _header(text, "device"), _public(seal.device_key))
         if (seal.link, signed) != (grant.jti, _digest(said)):
             raise Unauthenticated("the device that used the operator's link has not signed this")
 
@@ -264,8 +266,8 @@ def _header(text: str, name: str) -> str:
     return str(api_jws.get_unverified_header(text).get(name))
 
 
-def _public(key: str) -> Ed25519PublicKey:
-    return Ed25519PublicKey.from_public_bytes(base64url_decode(key))
+def _public(key: str) -> PyJWK:
+    return PyJWK({"kty": "OKP", "crv": "Ed25519", "x": key})
 
 
 def _read_of_node(kind: type[S], text: str, keys: KeySet, node_ids: Iterable[str] | None) -> S:
@@ -273,16 +275,16 @@ def _read_of_node(kind: type[S], text: str, keys: KeySet, node_ids: Iterable[str
     key = key_of(text, keys)
     if key is None or not any(key.is_for(Role.NODE, node_id) for node_id in node_ids or [key.sub or ""]):
         raise Unauthenticated("a signature is not that of the right node")
-    return _read(kind, text, key.material, key.algorithm)
+    return _read(kind, text, key.material)
 
 
-def _jws(payload: Signed, material: Any, algorithm: str, headers: dict[str, str]) -> str:
+def _jws(payload: Signed, key: PyJWK, headers: dict[str, str]) -> str:
     text = payload.model_dump_json(exclude_none=True).encode()
-    return api_jws.encode(text, material, algorithm, headers={"typ": None, **headers})
+    return api_jws.encode(text, key, headers={"typ": None, **headers})
 
 
-def _read(kind: type[S], text: str, material: Any, algorithm: str) -> S:
+def _read(kind: type[S], text: str, key: PyJWK) -> S:
     try:
-        return kind.model_validate_json(api_jws.decode(text, material, [algorithm]))
+        return kind.model_validate_json(api_jws.decode(text, key))
     except (InvalidTokenError, ValidationError, RecursionError) as error:
         raise Unauthenticated("a signature of the grant is wrong, or what it signs is invalid") from error

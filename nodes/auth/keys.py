@@ -39,7 +39,7 @@ class Key:
     algorithm: Algorithm
     signs: bool
     """Whether the key has a private half, and so can sign."""
-    material: Any = field(repr=False)
+    material: PyJWK = field(repr=False)
     """The key object for PyJWT."""
     roles: frozenset[Role] = frozenset(SIGNED_IN)
     """The roles for which the key may sign."""
@@ -128,7 +128,7 @@ def _read_key(jwk: Any, where: str) -> Key:
     try:
         if algorithm is Algorithm.HS256 and len(base64url_decode(jwk["k"])) < _SECRET_BYTES_MIN:
             raise ConfigError(f"{where}.k: a secret for HS256 has at least {_SECRET_BYTES_MIN} bytes")
-        material = PyJWK.from_dict(jwk, algorithm=algorithm).key
+        material = PyJWK.from_dict(jwk, algorithm=algorithm)
     except (PyJWTError, ValueError, KeyError, TypeError, AttributeError) as error:
         raise ConfigError(f"{where}: the key is invalid ({type(error).__name__})") from None
     return Key(kid, algorithm, algorithm is Algorithm.HS256 or "d" in jwk, material, *_limits(jwk, where))

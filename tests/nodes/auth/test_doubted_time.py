@@ -10,7 +10,7 @@ COUNTED_S = 1_000
 
 
 def token(**claims):
-    return jwt.encode(claims, "k" * 32)
+    return jwt.encode(claims, jwt.PyJWK({"kty": "oct", "k": "k" * 43}))
 
 
 @pytest.mark.parametrize(
