@@ -32,7 +32,7 @@ _HEIGHT = 200.0
 _FOOT = 26.0
 
 
-def not_charging(report: Report) -> list[float]:
+def _not_charging(report: Report) -> list[float]:
     """Return the mean number of vehicles under way that were not plugged in, per bucket."""
     return [
         max(0.0, round(all_ - some, 3)) for all_, some in zip(report.activity.under_way, _plugged(report), strict=True)
@@ -52,7 +52,7 @@ def vehicles_figure(report: Report, size: Size, label: str) -> Markup:
     charging = report.activity.charging
     idle = report.activity.idle
     plugged = _plugged(report)
-    others = not_charging(report)
+    others = _not_charging(report)
     most = max(one + other for one, other in zip(plugged, others, strict=True))
     bottom = _TOP + _HEIGHT
     width_s = report.activity.civil_bucket_ms / 1000

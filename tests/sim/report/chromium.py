@@ -53,8 +53,6 @@ class Visit:
     """What can be read on it, with all sections open."""
     tip: str = ""
     """What appears when the pointer is on the first figure."""
-    charts: int = 0
-    """Time series that can be zoomed."""
 
 
 def visit(path: Path, *windows: Window) -> Iterator[Visit]:
@@ -128,7 +126,6 @@ def _look(chromium: Any, path: Path, window: Window) -> Visit:
     if window.javascript and target.count():
         target.first.hover(force=True)  # whatever lies above it says something, too
         found.tip = page.inner_text(".tip")
-    found.charts = page.locator(".live canvas >> visible=true").count()
     if window.width >= DESKTOP_WIDTHS[0] and not window.tables_may_scroll:
         assert not (clipped := clipped_tables(page)), clipped
     context.close()

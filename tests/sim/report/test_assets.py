@@ -2,21 +2,29 @@
 
 from importlib.resources import files
 
+from markupsafe import Markup
+
 from sim.report.html import render
+from sim.report.replay import Replay
 from tests.sim.report.conftest import Reported
 
 UPLOT = files("nodes.web") / "static" / "vendor" / "uplot"
+REPLAY = Replay(Markup("{}"), Markup(), Markup())
 
 
-def test_uplot_comes_with_its_licence_in_the_package_and_in_every_page(reported: Reported) -> None:
+def test_uplot_comes_with_its_licence_in_the_package_and_in_every_page_with_a_replay(reported: Reported) -> None:
     """MIT: the notice goes with every copy; and a page is one."""
     licence = (UPLOT / "LICENSE").read_text()
     assert "MIT License" in licence
-    assert licence in render(reported("one_second")[0])
+    assert licence in render(reported("one_second")[0], replay=REPLAY)
 
 
 def test_uplot_is_the_release_that_its_licence_page_names(reported: Reported) -> None:
     """A minified file says its version itself: nobody edits it here."""
     script = (UPLOT / "uPlot.iife.min.js").read_text()
     assert script.startswith("/*! https://github.com/leeoniya/uPlot (v1.6.32) */")
-    assert script in render(reported("one_second")[0])
+    assert script in render(reported("one_second")[0], replay=REPLAY)
+
+
+def test_a_page_without_a_replay_has_no_uplot(reported: Reported) -> None:
+    assert "uplot" not in render(reported("one_second")[0]).lower()

@@ -117,10 +117,8 @@ def test_hostile_names_stay_text(tmp_path: Path) -> None:
     html = _html(tmp_path, hostile_names(), BROKEN)
     page = read_page(html)
     shown = HOSTILE.replace("\u202e", "\N{REPLACEMENT CHARACTER}")
-    scripts = page.all("script")
-    assert [script.attributes.get("type") for script in scripts] == ["application/json", None, None]
-    assert not any("alert(" in script.text for script in scripts[1:])
-    assert "<" not in scripts[0].text
+    (script,) = page.all("script")
+    assert "alert(" not in script.text
     assert not [element for element in page.all() if any(name.startswith("on") for name in element.attributes)]
     assert page.text.count(shown) > 10
     assert "<script>alert" not in html

@@ -5,13 +5,12 @@ from pathlib import Path
 import pytest
 
 from tests.sim.cli.commands import recarga
-from tests.sim.report.chromium import Window, clipped_tables, open_sections, opened, visit
+from tests.sim.report.chromium import Window, clipped_tables, opened, visit
 from tests.sim.report.conftest import Reported
 from tests.sim.report.sample_runs import RUNS
 
 pytestmark = pytest.mark.system
 BOTTOM = "(element) => element.getBoundingClientRect().bottom + scrollY"
-ZOOMS = "() => window.timeSeries.map((chart) => `${chart.scales.x.min} ${chart.scales.x.max}`)"
 
 
 @pytest.mark.parametrize("name", RUNS)
@@ -45,8 +44,6 @@ def test_a_load_test_shows_whole_tables_and_the_time_since_its_start(tmp_path: P
         assert [chart.locator(".fault >> visible=true").count() for chart in charts] == [1, 1, 1]
         assert charts[-1].evaluate(BOTTOM) <= 1350, "a screen and a half"
         assert clipped_tables(page) == []
-        labels = page.evaluate("timeSeries[0].axes[0].values(null, [timeSeries[0].scales.x.min, 12, 720], 0, 0, 1)")
-        assert labels == ["0 s", "12 s", "12 min"]
         assert page.inner_text(".watch-clock").startswith("00:0")
         page.set_viewport_size({"width": 390, "height": 660})
         assert page.locator("aside.verdict").evaluate(BOTTOM) <= 660, "a phone's first screen"
@@ -60,46 +57,13 @@ def test_a_figure_says_its_values_when_pointed_at(reported: Reported) -> None:
         assert found.tip == "16:00:00 (0 s): 2 sent, 2 decided, 0 failed"
 
 
-def test_time_series_can_be_zoomed_where_scripts_run(reported: Reported) -> None:
-    """And are drawn where they do not."""
-    path = reported("ordinary")[1] / "report.html"
-    with_scripts, without = visit(path, Window(1280), Window(1280, javascript=False))
-    assert with_scripts.charts == 3
-    assert without.charts == 0
-
-
-def test_zooming_one_time_series_zooms_the_others(reported: Reported) -> None:
-    """What happened at that moment is one question, whichever figure one begins with."""
-    path = reported("ordinary")[1] / "report.html"
-    with opened(path, Window(1280)) as page:
-        open_sections(page)
-        before = page.evaluate(ZOOMS)
-        over = page.locator(".live .u-over").first
-        over.scroll_into_view_if_needed()
-        box = over.bounding_box()
-        assert box is not None
-        page.mouse.move(box["x"] + box["width"] * 0.4, box["y"] + 50)
-        page.mouse.down()
-        page.mouse.move(box["x"] + box["width"] * 0.6, box["y"] + 50, steps=5)
-        page.mouse.up()
-        after = page.evaluate(ZOOMS)
-        assert len(set(after)) == 1
-        assert after[0] != before[0]
-
-
 @pytest.mark.long
 @pytest.mark.parametrize(("window", "height_max"), [(Window(1280), 3500), (Window(390), 5000)], ids=["desk", "phone"])
 def test_a_page_is_short_and_its_sections_open_by_keyboard(reported: Reported, window: Window, height_max: int) -> None:
-    """A chart that was drawn in a closed section gets its size when that opens."""
     with opened(reported("ordinary")[1] / "report.html", window) as page:
         assert page.evaluate("document.documentElement.scrollHeight") < height_max
-        page.set_viewport_size({"width": window.width - 30, "height": 900})
         page.locator("summary:has(#contention-title)").press("Enter")
-        page.locator("#contention .live canvas").first.wait_for()
-        page.wait_for_function(
-            "() => [...document.querySelectorAll('#contention .uplot')]"
-            ".every((chart) => chart.querySelector('.u-wrap').clientWidth === chart.closest('figure').clientWidth)"
-        )
+        page.locator("#contention figure svg >> visible=true").first.wait_for()
         page.get_by_role("button", name="Open all sections").press("Enter")
         assert page.locator(".fold:not([open])").count() == 0
 
