@@ -59,14 +59,12 @@ _DEMANDS = (
 )
 _RECARGA = {
     "model": "Recarga without nodes",
-    "report": "Recarga without nodes, with a report",
     "full": "Recarga with nodes",
 }
 _SCHEDULERS = {
     "ELVIS": ("", "earliest_deadline"),
     "Ciw": ("",),
     _RECARGA["full"]: ("",),
-    _RECARGA["report"]: ("", "earliest_deadline"),
 }
 """Of those that don't play all demands; the empty name stands for no limit."""
 

@@ -1,6 +1,6 @@
 """The demand in Recarga, as one replication of a sweep: from the scenario's data to its figures and verdict.
 
-``model``: without nodes. ``report``: the same with history, audit and report, as the first of each setting. ``full``: with nodes.
+``model``: without nodes. ``full``: with nodes.
 """
 
 from __future__ import annotations
@@ -18,14 +18,10 @@ _SITE = {"name": "Site", "chargers": 1, "vehicles_per_day": 5, "power": {"limit_
 _FIRST = {"name": "first", "time": {"duration_s": 86_400}, "network": {"sites": [_SITE]}}
 
 
-def _kind(world: str) -> dict[str, bool]:
-    return {"has_nodes": world == "full", "with_report": world == "report"}
-
-
 def play(world: str, task: Task) -> Callable[[], Outcome]:
     """Play the task."""
     found = one_replication.play(
-        replication.Task("bench", 0, 1, scenario(task), "none", "bench", **_kind(world))
+        replication.Task("bench", 0, 1, scenario(task), "none", "bench", has_nodes=world == "full")
     ).figures
 
     def evaluate() -> Outcome:
@@ -42,6 +38,6 @@ def play(world: str, task: Task) -> Callable[[], Outcome]:
 
 if __name__ == "__main__":
     # A sweep's worker imports modules and builds validators once for all its replications, and then freezes them.
-    one_replication.play(replication.Task("first", 0, 1, _FIRST, "none", "bench", **_kind(sys.argv[2])))
+    one_replication.play(replication.Task("first", 0, 1, _FIRST, "none", "bench", has_nodes=sys.argv[2] == "full"))
     gc.freeze()
     run(partial(play, sys.argv[2]))

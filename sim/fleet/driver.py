@@ -26,7 +26,7 @@ from sim.scenario.visits import TERMS_BY_ERROR
 
 _RETRY_S = 0.2
 """First pause before a retry, in wall-clock seconds; exponential backoff with jitter."""
-SEARCH_LIMIT = 50
+_SEARCH_LIMIT = 50
 _SITE_SEARCH_LIMIT = 1_000
 """Result limit of a search at a site: the nodes' maximum, because a driver at a site sees all of its chargers."""
 _REQUESTS_PER_LANE = 1_000_000
@@ -212,7 +212,7 @@ class Driver:
         client = self.client
         if plan.site is None or elsewhere:
             radius_m = client.scenario.fleet.look_radius_m
-            limit = max(SEARCH_LIMIT, client.scenario.fleet.candidates)
+            limit = max(_SEARCH_LIMIT, client.scenario.fleet.candidates)
         else:
             radius_m = plan.site.radius_m
             limit = _SITE_SEARCH_LIMIT

@@ -157,21 +157,19 @@ class Fleet:
         plans = _drawn_ahead(self._plans(range(index, self.numbers, count)))
         self._prepared = chain(list(islice(plans, 1)), plans)
 
-    def start(self, client: "FleetClient", kind: "type[Vehicle] | None" = None) -> Event:
-        """Start every vehicle at its arrival time, as a ``Vehicle`` or a subclass. The event triggers when all have finished."""
-        from sim.fleet.vehicle import Vehicle  # with all requests of nodes, which checking a scenario does not need
-
+    def start(self, client: "FleetClient") -> Event:
+        """Start every vehicle at its arrival time. The event triggers when all have finished."""
         for steered in self._scenario.fleet.classes:
             if steered.behaviour is not None:  # loaded only now, because a worker process gets this object as a pickle
                 client.behaviours[steered.name] = steered.behaviour, load(steered.behaviour, "behaviour")
                 # SimPy has no hook for new processes, and binds ``process`` to each instance in this way itself.
                 client.environment.process = partial(start_process, client.environment)  # type: ignore[method-assign]
         if self._scenario.fleet.user_ramp:
-            return Users(client, partial(self._visit, client, kind or Vehicle), *self._part).start()
-        return client.environment.process(self._send_off(client, kind or Vehicle))
+            return Users(client, partial(self._visit, client), *self._part).start()
+        return client.environment.process(self._send_off(client))
 
-    def _visit(self, client: "FleetClient", kind: "type[Vehicle]", plan: Plan) -> Generator[Event, Any, None]:
-        yield from kind(plan, client).run()
+    def _visit(self, client: "FleetClient", plan: Plan) -> Generator[Event, Any, None]:
+        yield from _new_vehicle(plan, client).run()
         self.departed += 1
 
     def _plans(self, part: range | None = None) -> Iterator[Plan]:
@@ -207,13 +205,13 @@ class Fleet:
         at = bisect_right(self._visitors, vehicle, key=lambda visitors: visitors.vehicles.start)
         return self._visitors[at - 1] if at else None
 
-    def _send_off(self, client: "FleetClient", kind: "type[Vehicle]") -> Generator[Event, Any, None]:
+    def _send_off(self, client: "FleetClient") -> Generator[Event, Any, None]:
         def come_back(plan: Plan, previous: Process | None) -> Generator[Event, Any, tuple[Plan, int]]:
             """Run one stay of a site's own vehicle, after the vehicle's previous stay is over."""
             if previous is not None:
                 before, energy_wh = yield previous
                 plan = next_days_plan(plan, before, energy_wh, environment.now)
-            vehicle = kind(plan, client)
+            vehicle = _new_vehicle(plan, client)
             yield from vehicle.run()
             log_missed_duties(plan, vehicle.energy_wh, client.power_log)
             return plan, vehicle.energy_wh
@@ -227,7 +225,7 @@ class Fleet:
             if client.closing.triggered:
                 break
             if plan.own is None:
-                process = environment.process(kind(plan, client).run())
+                process = environment.process(_new_vehicle(plan, client).run())
             else:
                 process = last_stays[plan.own] = environment.process(come_back(plan, last_stays.get(plan.own)))
             under_way[plan.vehicle] = process
@@ -244,3 +242,9 @@ def _drawn_ahead(plans: Iterator[Plan]) -> Iterator[Plan]:
     """Yield the plans, drawn some at a time: the code stays in the processor's caches, which halves the time."""
     while some := list(islice(plans, 128)):
         yield from some
+
+
+def _new_vehicle(plan: Plan, client: "FleetClient") -> "Vehicle":
+    from sim.fleet.vehicle import Vehicle  # with all requests of nodes, which checking a scenario does not need
+
+    return Vehicle(plan, client)

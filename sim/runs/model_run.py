@@ -23,12 +23,12 @@ from sim.worlds.model.client import ModelClient, NoNodes
 from sim.worlds.model.points import ModelPoints
 from sim.worlds.model.tables import ModelTables
 
-UNPLUG_S = 300.0
+_UNPLUG_S = 300.0
 """Time that vehicles have to unplug after the end, as in a virtual run."""
 _BUFFER_BYTES = 1 << 17
 
 
-class ModelBridge:
+class _ModelBridge:
     """A ``Bridge`` without an event loop: the history's time equals the simulation's time."""
 
     def __init__(self, environment: Environment) -> None:
@@ -107,7 +107,7 @@ class ModelRun:
         return ModelClient(
             scenario=self._scenario,
             environment=self._environment,
-            bridge=ModelBridge(self._environment),
+            bridge=_ModelBridge(self._environment),
             target=NoNodes(),
             history=history,
             randomness=Randomness(self._scenario.seed),
@@ -132,4 +132,4 @@ class ModelRun:
         environment.process(record.report_progress(self._on_progress))
         yield driving | self._limits.or_aborted(environment.timeout(self._fleet.end_s))
         client.closing.succeed()
-        yield driving | environment.timeout(UNPLUG_S)
+        yield driving | environment.timeout(_UNPLUG_S)

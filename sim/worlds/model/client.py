@@ -26,7 +26,7 @@ if TYPE_CHECKING:
 _SEARCH: Json = {"what": "points"}
 
 
-def has_plain_visits(scenario: Scenario) -> bool:
+def _has_plain_visits(scenario: Scenario) -> bool:
     """Whether the scenario has only simple visits.
 
     All chargers work, and drivers either repeat recorded sessions, or walk in and leave at the announced time.
@@ -75,7 +75,7 @@ class ModelClient(FleetClient):
         self._trips = ModelTrips(self.points)
         self._items = {point.id: {"id": point.id} for point in self.points}
         self._chargers_fail = self.scenario.network.has_outages
-        self.is_queue_told_all = has_plain_visits(self.scenario)
+        self.is_queue_told_all = _has_plain_visits(self.scenario)
 
     def send_as_event(
         self,

@@ -5,19 +5,21 @@ import sqlite3
 from collections import Counter
 from contextlib import closing
 from pathlib import Path
+from tempfile import TemporaryDirectory
 from typing import Any, Literal
 
 import pytest
 
 import recarga
 from sim.experiments.measuring import REVENUE, measure, records_of
-from sim.experiments.quick_run import play_quickly
+from sim.history import select_history
 from sim.measure.databases import NodeDatabase
 from sim.measure.revenue import sales_of
 from sim.report.build import report_of
 from sim.report.files import read_report
 from sim.report.row_tables import _sessions
 from sim.report.run_files import read_run_files
+from sim.runs.model_run import ModelRun
 from sim.runs.run_folder import RunFolder
 from sim.scenario.load import scenario_from_data
 
@@ -50,13 +52,20 @@ def yard(tariff: Data, /, *kinds: Data, count: int = 12, **site: Any) -> Data:
     }
 
 
-def quickly(scenario: Data) -> tuple[list[Data], Counter[str]]:
+def play_model(scenario: Data, path: Path) -> RunFolder:
+    folder = RunFolder(path)
+    ModelRun(scenario_from_data(scenario, "test"), folder, "", lambda _: None).play()
+    return folder
+
+
+def without_nodes(scenario: Data) -> tuple[list[Data], Counter[str]]:
     """Return the vehicles' outcomes in the order of their arrival, and the revenue by kind."""
-    run = play_quickly(scenario_from_data(scenario, "test"), "")
-    assert run is not None
-    outcomes = sorted((line["value"] for line in run.outcomes), key=lambda each: each["decided_ms"])
+    with TemporaryDirectory() as path:
+        folder = play_model(scenario, Path(path))
+        outcomes = [line["value"] for line in select_history(folder.history, ("fate",))]
+        revenue = by_kind(read_run_files(folder.path).databases)
     assert len(outcomes) >= 3
-    return outcomes, by_kind(run.files.databases)
+    return sorted(outcomes, key=lambda outcome: outcome["decided_ms"]), revenue
 
 
 def by_kind(databases: list[NodeDatabase]) -> Counter[str]:
@@ -72,14 +81,14 @@ def played(scenario: Data, folder: Path, mode: Literal["model", "virtual", "loca
 
 
 def test_a_charge_costs_energy_start_fee_and_idle_time_after_the_grace() -> None:
-    outcomes, revenue = quickly(yard(IDLE))
+    outcomes, revenue = without_nodes(yard(IDLE))
     assert {each["cost_minor"] for each in outcomes} == {289 + 100 + 500}
     assert [revenue[kind] / len(outcomes) for kind in ("energy", "start", "idle")] == [289, 100, 500]
 
 
 def test_a_group_pays_by_its_own_tariff() -> None:
     tariff = IDLE | {"groups": {"staff": "cheap"}}
-    assert {each["cost_minor"] for each in quickly(yard(tariff, {}, {"name": "own", "group": "staff"}))[0]} == {
+    assert {each["cost_minor"] for each in without_nodes(yard(tariff, {}, {"name": "own", "group": "staff"}))[0]} == {
         889,
         100,
     }
@@ -89,16 +98,16 @@ def test_a_group_pays_by_its_own_tariff() -> None:
     ("delay_s", "idle_s", "fee"), [(120, 720, 20), (-300, 300, 0), (-900, 0, 0), (9_000, 3_600, 500)]
 )
 def test_drivers_unplug_when_the_idle_fee_begins(delay_s: int, idle_s: int, fee: int) -> None:
-    outcomes, _ = quickly(yard(IDLE, {"avoids_idle_fee_share": 1, "idle_fee_delay_s": delay_s}))
+    outcomes, _ = without_nodes(yard(IDLE, {"avoids_idle_fee_share": 1, "idle_fee_delay_s": delay_s}))
     assert [each.get("idle_s", 0) for each in outcomes] == pytest.approx([idle_s] * len(outcomes), abs=1)
     assert {each["cost_minor"] for each in outcomes} == {389 + fee}
 
 
 def test_an_idle_fee_shortens_the_queue_of_the_same_drivers() -> None:
     kind = {"avoids_idle_fee_share": 1, "idle_fee_delay_s": 0, "patience_s": 86_400}
-    free, _ = quickly(yard({"energy": 0.289}, kind, count=2))
-    with_fee, _ = quickly(yard(IDLE, kind, count=2))
-    unaware, _ = quickly(yard(IDLE, {"patience_s": 86_400}, count=2))
+    free, _ = without_nodes(yard({"energy": 0.289}, kind, count=2))
+    with_fee, _ = without_nodes(yard(IDLE, kind, count=2))
+    unaware, _ = without_nodes(yard(IDLE, {"patience_s": 86_400}, count=2))
     assert [each["decided_ms"] for each in free] == [each["decided_ms"] for each in with_fee]
     assert [each["waited_s"] for each in free] == [each["waited_s"] for each in unaware]
     assert free[2]["waited_s"] - with_fee[2]["waited_s"] == pytest.approx(3_000, abs=1)
@@ -115,7 +124,7 @@ def test_an_idle_fee_shortens_the_queue_of_the_same_drivers() -> None:
     ],
 )
 def test_drivers_judge_the_probable_cost_of_their_own_charge(kind: Data, outcome: str) -> None:
-    assert {each["fate"] for each in quickly(yard(IDLE, kind))[0]} == {outcome}
+    assert {each["fate"] for each in without_nodes(yard(IDLE, kind))[0]} == {outcome}
 
 
 def test_a_higher_price_loses_a_part_of_the_same_drivers_also_without_a_tariff() -> None:
@@ -123,7 +132,7 @@ def test_a_higher_price_loses_a_part_of_the_same_drivers_also_without_a_tariff()
     served = []
     for cents in (40, 60):
         chargers = {"count": 60, "price_per_kwh_minor": cents}
-        outcomes, _ = quickly(yard(IDLE, kind, chargers=chargers, tariff="none", vehicles_per_h=30))
+        outcomes, _ = without_nodes(yard(IDLE, kind, chargers=chargers, tariff="none", vehicles_per_h=30))
         served.append({each["decided_ms"] for each in outcomes if each["fate"] == "served"})
     assert set() < served[1] < served[0]
 
@@ -176,7 +185,7 @@ def test_model_and_nodes_give_the_same_revenue(tmp_path: Path) -> None:
 @pytest.mark.parametrize("ocpp", ["1.6", "2.0.1"])
 def test_vehicles_at_stations_pay_and_avoid_idle_fees_as_in_the_model(ocpp: str, tmp_path: Path) -> None:
     scenario = yard(IDLE, {"avoids_idle_fee_share": 0.5, "idle_fee_delay_s": 300})
-    _, model = quickly(scenario)
+    _, model = without_nodes(scenario)
     scenario["network"]["sites"][0]["chargers"]["ocpp"] = ocpp
     nodes = played(scenario, tmp_path / "run", "virtual")
     assert dict(model) == pytest.approx(dict(nodes), rel=0.02)
@@ -185,7 +194,7 @@ def test_vehicles_at_stations_pay_and_avoid_idle_fees_as_in_the_model(ocpp: str,
 def test_waiting_for_a_sites_power_costs_no_time_and_no_idle_fee() -> None:
     power = {"limit_w": 10_000, "scheduler": "first_come"}
     scenario = yard(IDLE | {"per_min": 0.1}, {"stay_s": 36_000}, power=power)
-    outcomes, revenue = quickly(scenario)
+    outcomes, revenue = without_nodes(scenario)
     assert revenue["time"] == pytest.approx(600 * len(outcomes), abs=3)
     assert revenue["idle"] == pytest.approx(sum(each["idle_s"] - 600 for each in outcomes) / 6, abs=5)
 
@@ -229,12 +238,12 @@ def test_recorded_sessions_pay_idle_fees_from_their_time_of_done_charging(
         "network": {"currency": "EUR", "tariff": IDLE},
         "fleet": {"replay": replay},
     }
-    outcomes, revenue = quickly(scenario)
+    outcomes, revenue = without_nodes(scenario)
     assert sorted(each["cost_minor"] for each in outcomes) == [389, 889, 889]
     assert revenue["idle"] == 1_000
-    run = play_quickly(scenario_from_data(scenario, "test"), "")
-    assert run is not None
-    assert "1 of 3 sessions have no time of done charging" in run.files.recording.begin.warnings[-1]
+    (tmp_path / "run").mkdir()
+    files = read_run_files(play_model(scenario, tmp_path / "run").path)
+    assert "1 of 3 sessions have no time of done charging" in files.recording.begin.warnings[-1]
 
 
 @pytest.mark.parametrize("leaves_when_full", [True, False])
@@ -244,6 +253,6 @@ def test_readings_that_the_model_leaves_out_change_no_bill(
 ) -> None:
     kind = {"stay_s": 36_000, "leaves_when_full": leaves_when_full}
     scenario = yard(tariff, kind, power={"limit_w": 10_000, "scheduler": "first_come"})
-    revenue = quickly(scenario)[1]
+    revenue = without_nodes(scenario)[1]
     monkeypatch.setattr("sim.fleet.charging_stay.Stay._readings_count", lambda *_: True)
-    assert quickly(scenario)[1] == revenue
+    assert without_nodes(scenario)[1] == revenue
