@@ -16,7 +16,7 @@ from typing import Any
 import aiohttp
 import aiomqtt
 import pytest
-from ruamel.yaml import YAML
+import yaml
 
 from bench.postgres import Postgres
 from nodes.auth.algorithm import Algorithm
@@ -334,7 +334,7 @@ def test_a_nodes_settings_replace_the_common_ones() -> None:
     """And a points file arrives as it is, whatever Helm or YAML would make of its text."""
     own = {"database": {"secret": "own"}, "env": {"RECARGA_LOG_LEVEL": "debug"}, "points": "  # {{ São }}\r\n---\n"}
     done = _template({"nodes": {"a": own, "b": {}}, "env": {"RECARGA_LOG_LEVEL": "error"}})
-    found = {(each["kind"], each["metadata"]["name"]): each for each in YAML(typ="safe").load_all(done.stdout) if each}
+    found = {(each["kind"], each["metadata"]["name"]): each for each in yaml.safe_load_all(done.stdout) if each}
     assert found["ConfigMap", "recarga-a-points"]["data"] == {"points.yaml": own["points"]}
     for node_id, secret, level in (("a", "own", "debug"), ("b", "postgres-app", "error")):
         pod = found["StatefulSet", f"recarga-{node_id}"]["spec"]["template"]["spec"]
@@ -347,7 +347,7 @@ def test_a_nodes_settings_replace_the_common_ones() -> None:
 def test_a_broker_cluster_replaces_mosquitto() -> None:
     urls = ["mqtt://{id}@one:1883", "mqtt://{id}@two:1883"]
     done = _template({"broker": {"urls": urls, "passwordSecret": "mqtt"}})
-    found = {(each["kind"], each["metadata"]["name"]): each for each in YAML(typ="safe").load_all(done.stdout) if each}
+    found = {(each["kind"], each["metadata"]["name"]): each for each in yaml.safe_load_all(done.stdout) if each}
     pod = found["StatefulSet", "recarga-server1"]["spec"]["template"]["spec"]
     env = {variable["name"]: variable.get("value") for variable in pod["containers"][0]["env"]}
     assert env["RECARGA_BROKER"] == "mqtt://server1@one:1883 mqtt://server1@two:1883"

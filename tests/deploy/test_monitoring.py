@@ -8,8 +8,8 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+import yaml
 from prometheus_client.parser import text_string_to_metric_families
-from ruamel.yaml import YAML
 
 from nodes.runtime.standby import _METRICS as STANDBY_METRICS
 from tests.deploy.dashboard import DASHBOARD, EXPRESSIONS, MONITORING
@@ -31,7 +31,7 @@ def promtool(*arguments: str) -> None:
 
 
 def read_yaml(path: Path) -> Any:
-    return YAML(typ="safe").load(path)
+    return yaml.safe_load(path.read_bytes())
 
 
 @pytest.mark.parametrize(("name", "tls"), [("duo", ""), ("trio", ""), ("trio", ".tls")])

@@ -12,7 +12,7 @@ from urllib.parse import quote
 
 import aiohttp
 import pytest
-from ruamel.yaml import YAML
+import yaml
 
 from tests.deploy.engine import ROOT, TAG, Project, run
 from tests.deploy.http import Server
@@ -56,7 +56,7 @@ def _mounts(project: Project, files: tuple[str, ...]) -> dict[str, str]:
     """Return what is mounted read-only, by where."""
     mounts = {}
     for file in files:
-        service = YAML(typ="safe").load(Path(ROOT / file))["services"]["prometheus"]
+        service = yaml.safe_load(Path(ROOT / file).read_bytes())["services"]["prometheus"]
         for source, target, *_ in (each.split(":") for each in service["volumes"] if each.endswith((":ro", ":ro,z"))):
             is_file = source.startswith("./")
             mounts[target] = str(ROOT / "docker" / source) if is_file else f"{project.name}_{source}"

@@ -40,7 +40,7 @@ def _imported(program: str, *libraries: str) -> set[str]:
 
 
 def test_help_imports_nothing_that_only_the_commands_work_needs():
-    needless = "aiohttp", "aiomqtt", "fastapi", "jwt", "pydantic", "ruamel.yaml", "sqlalchemy", "uvicorn"
+    needless = "aiohttp", "aiomqtt", "fastapi", "jwt", "pydantic", "sqlalchemy", "uvicorn", "yaml"
     assert _imported(_HELP_OF_ALL, *needless) == set()
 
 

@@ -3,7 +3,7 @@
 import json
 
 import pytest
-from ruamel.yaml import YAML
+import yaml
 
 from tests.sim.cli.commands import recarga
 
@@ -14,18 +14,18 @@ def test_a_project_has_a_service_a_port_and_points_for_each_node(tmp_path):
     changes = ("--set", "network.nodes=4", "--set", "network.container_cpus=0.5")
     said = recarga("compose", "contention", "--out", tmp_path, "--port", "7001", *changes)
     assert said.code == 0, said.err
-    node = YAML().load(tmp_path / "compose.yaml")["services"]["server4"]
+    node = yaml.safe_load((tmp_path / "compose.yaml").read_bytes())["services"]["server4"]
     assert (node["ports"], node["cpus"]) == (["127.0.0.1:7004:9000"], 0.5)
     assert len(node["environment"]["RECARGA_PEERS"].split()) == 3
     assert len(json.loads((tmp_path / "settings/server4.points.json").read_bytes())["points"]) == 3
-    assert "node" in YAML().load(tmp_path / "services.yaml")["services"]
+    assert "node" in yaml.safe_load((tmp_path / "services.yaml").read_bytes())["services"]
 
 
 def test_a_project_keeps_the_retention_and_has_one_service_that_builds(tmp_path):
     assert recarga("compose", "contention", "--out", tmp_path, "--set", "network.keep_history_s=400d").code == 0
-    services = YAML().load(tmp_path / "compose.yaml")["services"]
+    services = yaml.safe_load((tmp_path / "compose.yaml").read_bytes())["services"]
     assert services["server1"]["command"][1:3] == ["--keep-history", f"{400 * 86_400}s"]
-    bases = YAML().load(tmp_path / "services.yaml")["services"]
+    bases = yaml.safe_load((tmp_path / "services.yaml").read_bytes())["services"]
     assert [name for name, service in services.items() if "build" in bases[service["extends"]["service"]]] == [
         "volume_owner"
     ]

@@ -5,7 +5,7 @@ from pathlib import Path
 from typing import Any
 
 import sqlalchemy
-from ruamel.yaml import YAML
+import yaml
 
 from nodes.store import models
 from nodes.store.schema_version import SCHEMA_VERSION
@@ -207,7 +207,7 @@ class MadeRun:
             "slo": self.slo,
         }
         with folder.scenario.open("w", encoding="utf-8") as file:
-            YAML().dump(scenario, file)
+            yaml.safe_dump(scenario, file, sort_keys=False)
 
     def _write_history(self, folder: RunFolder) -> None:
         begin = {

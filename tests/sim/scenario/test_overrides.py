@@ -69,7 +69,7 @@ def test_changes_apply_after_extends_and_before_the_schema(tmp_path: Path) -> No
         ("a..b=2", "--set a..b=2:1:1: a..b: expected path.to.key=value"),
         (".=2", "--set .=2:1:1: .: expected path.to.key=value"),
         ("", "--set :1:1: (document): expected path.to.key=value"),
-        ("name=[1", "--set name=[1:1:1: name: the value: not YAML: expected ',' or ']', but got '<stream end>', while parsing a flow sequence"),
+        ("name=[1", "--set name=[1:1:1: name: the value: not YAML: did not find expected ',' or ']', while parsing a flow sequence"),
         ("name=# no value", "--set name=# no value:1:1: name: the value: the document is empty"),
         ("seed=.inf", "--set seed=.inf:1:1: seed: the value: expected a finite number of at most 64 bits, found .inf"),
         ("seed=18446744073709551616", "--set seed=18446744073709551616:1:1: seed: the value: expected a finite number of at most 64 bits, found 18446744073709551616"),
