@@ -1,6 +1,6 @@
 """Readers of YAML 1.2 and JSON files written by people. Every error names line and column.
 
-``document`` reads files, ``parsing`` parses the text (``quick_yaml`` handles most YAML), ``validation`` checks the data
+``document`` reads files, ``text`` decodes their bytes, ``parsing`` parses the text, ``validation`` checks the data
 against a pydantic model, and ``problems`` has the errors and the wording of messages. ``own_functions`` loads the Python
 functions that such files name.
 """

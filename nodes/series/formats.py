@@ -12,6 +12,7 @@ from zoneinfo import ZoneInfo
 
 from nodes.documents.parsing import Mark, fail
 from nodes.documents.problems import one_line
+from nodes.documents.text import open_text
 from nodes.series.meter_formats import (
     FRONIUS_ENERGY,
     fronius_readings,
@@ -30,8 +31,10 @@ def rows_in_format(content: bytes, file: SeriesFile, rows_max: int) -> list[dict
         has_format = re.match(rf"(\xef\xbb\xbf)?\s*{beginning}".encode(), content, re.DOTALL)
         if not has_format or (read is nem12_readings and names_plain_table):
             continue
+        is_xml = parse is _xml  # XML names its own encoding
+        source = content if is_xml else open_text(content, file.file).read()
         try:
-            rows = list(islice(read(parse(content)), rows_max))
+            rows = list(islice(read(parse(source)), rows_max))
         except ET.ParseError as error:
             fail(file.file, f"expected {expected}: {error}", Mark(error.position[0], error.position[1] + 1))
         except (ValueError, ArithmeticError, LookupError, OSError, RecursionError, csv.Error) as error:
@@ -44,13 +47,6 @@ def _xml(content: bytes) -> ET.Element:
     if b"<!DOCTYPE" in content:  # its entities could fill the memory
         raise ValueError("found a document with a DOCTYPE")
     return ET.fromstring(content)  # noqa: S314 - without a DOCTYPE there are no entities
-
-
-def _decoded(content: bytes) -> str:
-    try:
-        return content.decode("utf-8-sig")
-    except UnicodeDecodeError:
-        return content.decode("latin-1")
 
 
 def _entso_e_prices(root: ET.Element) -> Iterator[dict[str, str]]:
@@ -105,13 +101,13 @@ def _omie_prices(text: str) -> list[dict[str, str]]:
 
 
 _XML = r"(?=<\?xml|<(\w+:)?(Publication_MarketDocument|feed|entry|ValidatedMeteredData))"
-_FORMATS: list[tuple[str, str, Callable[[bytes], Any], Callable[[Any], Iterable[dict[str, Any]]]]] = [
+_FORMATS: list[tuple[str, str, Callable[[Any], Any], Callable[[Any], Iterable[dict[str, Any]]]]] = [
     ("Green Button's readings of electrical energy", rf"{_XML}.*<(\w+:)?IntervalBlock\b", _xml, green_button_readings),
     ("SDAT's readings", rf"{_XML}.*<(\w+:)?ValidatedMeteredData", _xml, sdat_readings),
     ("ENTSO-E's day-ahead prices, or Green Button's XML", _XML, _xml, _entso_e_prices),
-    ("OMIE's prices for the hours of a day", r"OM(IE|EL) - [^\n]*;Precio ", _decoded, _omie_prices),
-    ("Solar-Log's readings", r'm\[mi\+\+\]="', _decoded, solar_log_readings),
+    ("OMIE's prices for the hours of a day", r"OM(IE|EL) - [^\n]*;Precio ", str, _omie_prices),
+    ("Solar-Log's readings", r'm\[mi\+\+\]="', str, solar_log_readings),
     ("Fronius's readings", rf'(?=\{{.*?"Body").*{FRONIUS_ENERGY}', json.loads, fronius_readings),
-    ("NEM12's records 200 and 300, or day_columns for a plain table", "100,NEM12", _decoded, nem12_readings),
+    ("NEM12's records 200 and 300, or day_columns for a plain table", "100,NEM12", str, nem12_readings),
 ]
 """The known formats, each with its name in errors, the pattern of a file's beginning, its parser and its row reader."""

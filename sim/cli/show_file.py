@@ -144,7 +144,8 @@ def _is_timetable(path: Path) -> bool:
 def _kind_of(path: Path) -> _Kind:
     """Recognise the kind of a file by keys or columns."""
     from nodes.documents.table_json import is_json
-    from nodes.documents.tables import encoding_of, read_content
+    from nodes.documents.tables import read_content
+    from nodes.documents.text import open_text
     from nodes.documents.workbooks import is_workbook
 
     content = read_content(str(path))
@@ -154,7 +155,7 @@ def _kind_of(path: Path) -> _Kind:
         return "series"
     if content.lstrip(b"\xef\xbb\xbf \t\r\n").startswith(b"<?xml"):  # only series are read from XML
         return "series"
-    text = content.decode(encoding_of(content, str(path))) if content else ""
+    text = open_text(content, str(path)).read()
     keys = _json_keys(text) if is_json(content) else set(re.findall(r"(?m)^['\"]?(\w+)['\"]?\s*:", text))
     if keys & _POINTS_KEYS and not keys & _SCENARIO_KEYS:
         return "points"

@@ -5,8 +5,9 @@ from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
 
+from nodes.documents import DocumentError, Plain, Problem
 from nodes.documents import Path as DataPath
-from nodes.documents import Plain, Problem
+from nodes.documents.text import open_text
 
 GROUPED = re.compile(r"[1-9]\d{0,2}\.\d{3}\b")
 _QUANTITY = re.compile(r"(?<!zipf)_(ms|s|h|hour|day|w|wh|m)$")
@@ -45,8 +46,11 @@ def with_thousands_hint(problem: Problem) -> Problem:
 
 def text_at(problem: Problem) -> str:
     """Return the text from a problem's position on, because parsed data doesn't tell ``2.000`` from ``2.0``."""
-    file = Path(problem.file)
     if problem.file.startswith("--set "):
         return problem.file.partition("=")[2]
-    lines = file.read_text("utf-8-sig", "replace").split("\n") if file.is_file() else []
+    file = Path(problem.file)
+    try:
+        lines = open_text(file.read_bytes(), problem.file).readlines() if file.is_file() else []
+    except DocumentError:  # a workbook, or a packed table
+        return ""
     return "".join(lines[problem.line - 1 : problem.line])[problem.column - 1 :]

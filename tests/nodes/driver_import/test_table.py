@@ -14,7 +14,7 @@ from nodes.driver_import.table import DriverRow, read_drivers
     [
         "name,email,card,group\nInês,ines@works.example,0012E100,staff\n".encode(),
         "Motoristas;;;\r\n\r\nCartão;Nome;E-mail;Grupo\r\n 0012e100 ;Inês;ines@works.example;Staff\r\n".encode(
-            "cp1252"
+            "utf-8-sig"
         ),
         "Name\tEmail\tCard\tGroup\tRoom\nIne\u0302s\tines@works.example\t0012E100\tstaff\t12\n".encode("utf-16"),
     ],

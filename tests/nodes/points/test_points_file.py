@@ -219,7 +219,7 @@ def test_more_points_than_a_node_may_own_are_refused(file: File, monkeypatch: py
         ("- {id: a}", "1:3: [0].evses: expected the Location's list of EVSEs, found nothing (null)"),
         ("type: FeatureCollection", "1:1: features: expected a list of features, found nothing (null)"),
         ("points:\n\t- a", "2:1: (document): found a tab; YAML is indented with spaces"),
-        (b"\x00\x01", "1:1: (document): unexpected character U+0000; is this a text file?"),
+        (b"\x00\x01\x02", "1:1: (document): unexpected character U+0000; is this a text file?"),
         ("", "1:1: (document): the file is empty"),
     ],
 )  # fmt: skip

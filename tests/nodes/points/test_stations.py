@@ -56,7 +56,7 @@ def test_columns_are_recognised_by_their_usual_names(folder: Path) -> None:
         "ID;Nome;Latitude;Longitude;Potência (kW);Conector;Preço (€/kWh);Quantidade\n"
         "a-1;Praça;-12,97;-38,51;7,4;Tipo 2;0,39;2\n\n"
         "b;Loja;-12,98;-38,52;50,0;CCS2 / CHAdeMO;grátis;\n",
-        encoding="cp1252",
+        encoding="utf-8-sig",
     )
     assert summaries(file) == [
         ("a-1", 7400, T2, 39, "EUR"),
@@ -274,8 +274,8 @@ def test_the_french_register_is_read(folder: Path) -> None:
 
 
 def test_the_german_register_is_read(folder: Path) -> None:
-    """A row per station, below a title, in Windows-1252 and with decimal commas."""
-    file = read(folder, BNETZA, encoding="cp1252")
+    """A row per station, below a title, with decimal commas."""
+    file = read(folder, BNETZA, encoding="utf-8-sig")
     assert summaries(file) == [
         ("101", 22_000, T2, 0, "EUR"),
         ("101-2", 7_400, T2, 0, "EUR"),

@@ -131,7 +131,7 @@ def test_an_unreadable_file_is_reported(tmp_path: Path) -> None:
     """A missing file, a folder, binary data, damaged archives."""
     assert refusal(tmp_path / "none.csv").startswith("none.csv:1:1: (document): cannot be read: No such file")
     assert "cannot be read: Is a directory" in refusal(tmp_path)
-    assert "expected text in UTF-16" in refusal(recorded(tmp_path, b"\xff\xfe\x00\xd8arrival"))
+    assert "expected text in UTF-8 or UTF-16" in refusal(recorded(tmp_path, b"\xff\xfe\x00\xd8arrival"))
     whole = gzip.compress((HEADER + ROWS * 50).encode())
     for torn in (whole[:-20], whole[:30] + b"\xff" * 40 + whole[70:]):
         path = tmp_path / "torn.csv.gz"
