@@ -1,28 +1,16 @@
 """JSON and other result files: written atomically, read with a check of their ``schema_version``."""
 
-from collections.abc import Callable, Iterator
-from contextlib import contextmanager, suppress
+from collections.abc import Callable
 from pathlib import Path
 from typing import Any, TypeVar
 
 import orjson
 from pydantic import ValidationError
 
+from nodes.util.files import replacing
 from sim.errors import LaboratoryError
 
 T = TypeVar("T")
-
-
-@contextmanager
-def replacing(path: Path) -> Iterator[Path]:
-    """Yield a temporary file to write, which then replaces ``path``. After an error or Ctrl-C, it is removed instead."""
-    written = path.with_name(f"{path.name}.new")
-    try:
-        yield written
-        written.replace(path)
-    finally:
-        with suppress(OSError):
-            written.unlink()
 
 
 def replace_file(path: Path, content: bytes, error: type[LaboratoryError]) -> None:

@@ -13,7 +13,7 @@ from nodes.auth.revocations import REVOKED_MAX, REVOKED_MEMBER, Revocation, read
 from nodes.errors import ConfigError
 from nodes.ports import Clock
 from nodes.requests.principal import Role
-from nodes.util.files import durable_draft, sync_folder
+from nodes.util.files import replacing
 
 _CHECK_INTERVAL_S = 1.0
 """How often the file is checked for changes, and so how long a removed key stays valid."""
@@ -102,23 +102,14 @@ def write_key_file(
     text = orjson.dumps({"keys": jwks, **revoked}, option=orjson.OPT_INDENT_2 | orjson.OPT_APPEND_NEWLINE)
     try:
         mode, owner = (0o600, None) if is_new else _rights_of(path)
-        draft = durable_draft(path, text, mode=mode)
-    except OSError as error:
-        raise ConfigError(f"{path}: {error.strerror}") from error
-    try:
-        if owner is not None and owner != (os.geteuid(), os.getegid()):
-            os.chown(draft, *owner)  # the new file has the owner of the old one, so that the same users can read it
-        if is_new:
-            os.link(draft, path)  # unlike a rename, this fails if the file exists
-        else:
-            draft.replace(path)
-        sync_folder(path.parent)
+        with replacing(path, mode=mode, durable=True, exclusive=is_new) as draft:
+            draft.write_bytes(text)
+            if owner is not None and owner != (os.geteuid(), os.getegid()):
+                os.chown(draft, *owner)  # the new file has the old one's owner, so that the same users can read it
     except FileExistsError as error:
         raise ConfigError(f"{path}: the file exists; add a key to it with 'recarga keys add'") from error
     except OSError as error:
         raise ConfigError(f"{path}: {error.strerror}") from error
-    finally:
-        draft.unlink(missing_ok=True)
 
 
 def read_key_file(path: Path) -> tuple[list[dict[str, Any]], list[Revocation]]:

@@ -20,7 +20,7 @@ from nodes.cluster.gossip.topics import (
     validity_topic,
 )
 from nodes.domain.ids import is_point_id, owner_of
-from nodes.util.files import write_whole
+from nodes.util.files import read_secret, write_whole
 
 UPTIME_TOPIC = "$SYS/broker/uptime"
 """A topic that any client may read, for health checks."""
@@ -126,7 +126,7 @@ class AccessFolder:
             path = self._folder / node_id / PASSWORD
             if not path.exists():
                 write_whole(path, new_password().encode(), mode=0o600)
-            passwords[node_id] = path.read_text()
+            passwords[node_id] = read_secret(path)
         write_whole(self._broker / PASSWORDS, password_file(passwords).encode(), mode=_READABLE)
         definitions = json.dumps(rabbitmq_definitions(self._cluster, passwords), indent=2)
         write_whole(self._broker / RABBITMQ_DEFINITIONS, definitions.encode(), mode=_READABLE)

@@ -13,7 +13,7 @@ from pydantic import BaseModel
 from yarl import URL
 
 from nodes.errors import ConfigError
-from nodes.util.files import write_whole
+from nodes.util.files import read_secret, write_whole
 
 _TIMEOUT = aiohttp.ClientTimeout(total=10)
 
@@ -57,7 +57,7 @@ class SecretMirror:
 
     async def sync(self) -> None:
         """Make folders and Secrets equal. Raises ``ConfigError``."""
-        headers = {"Authorization": f"Bearer {self._token.read_text().strip()}"}  # the kubelet renews it
+        headers = {"Authorization": f"Bearer {read_secret(self._token)}"}  # the kubelet renews it
         connector = aiohttp.TCPConnector(ssl=self._tls)
         async with aiohttp.ClientSession(connector=connector, headers=headers, timeout=_TIMEOUT) as session:
             for name, folder in self._folders.items():

@@ -13,6 +13,7 @@ from yarl import URL
 from nodes.errors import ConfigError
 from nodes.ports import Outcome, WebRequest
 from nodes.runtime.http_web import HttpWeb, proxy_for
+from nodes.util.files import read_secret
 
 _SECRET = re.compile(r"(?:whsec_)?((?:[A-Za-z0-9+/]{4}){8,}(?:[A-Za-z0-9+/]{2,3})?)={0,2}")
 """Pattern of a webhook secret: at least 24 bytes in Base64."""
@@ -76,7 +77,7 @@ def _signers(file: Path | None, secret: str | None) -> list[Webhook]:
         raise ConfigError(f"--webhook needs either --webhook-secret-file or RECARGA_WEBHOOK_SECRET; {_ADVICE}")
     place = "RECARGA_WEBHOOK_SECRET" if file is None else "--webhook-secret-file"
     try:
-        words = ((secret or "") if file is None else file.read_text("utf-8-sig", "replace")).split()
+        words = ((secret or "") if file is None else read_secret(file)).split()
     except OSError as error:
         raise ConfigError(f"{place}: {error.strerror}") from None  # the secret itself may have been given as the file
     found = [match for word in words if (match := _SECRET.fullmatch(word))]

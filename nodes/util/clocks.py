@@ -12,6 +12,7 @@ from pydantic import BaseModel, ConfigDict, Field, ValidationError
 
 from nodes.errors import ConfigError
 from nodes.ports import Timer
+from nodes.util.files import replacing
 
 _TIMER_WAIT_MAX_S = 60.0
 """Longest timer on the machine's time, so that a jump of the clock is noticed."""
@@ -63,9 +64,8 @@ class ClockRate(BaseModel):
 
     def write(self, path: Path) -> None:
         """Write the rate to the file atomically."""
-        draft = path.with_suffix(".new")
-        draft.write_bytes(orjson.dumps(self.model_dump()))
-        draft.replace(path)
+        with replacing(path) as draft:
+            draft.write_bytes(orjson.dumps(self.model_dump()))
 
 
 class LaboratoryTime:

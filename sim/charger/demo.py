@@ -10,6 +10,7 @@ from pathlib import Path
 
 from nodes.clients.api import Network, PointFilters
 from nodes.clients.http_client import HttpClient
+from nodes.util.files import read_secret
 from nodes.util.process import stop_signals
 from sim.charger.background import StationPlan, charge_in_background
 
@@ -45,4 +46,4 @@ def _tell(text: str) -> None:
 if __name__ == "__main__":
     token_file, ready, *nodes = sys.argv[1:]
     node_urls = dict(node.split("=", 1) for node in nodes)
-    asyncio.run(run_stations(node_urls, Path(token_file).read_text().strip(), Path(ready)))
+    asyncio.run(run_stations(node_urls, read_secret(Path(token_file)), Path(ready)))

@@ -17,9 +17,9 @@ from typing import Any, Literal, TypeAlias
 
 from nodes.domain.amounts import NO_CURRENCY
 from nodes.domain.ids import owner_of
+from nodes.util.files import replacing
 from sim.databases import DatabaseInUseError, open_read_only
 from sim.errors import LaboratoryError, ReportError
-from sim.files import replacing
 from sim.history import FUNCTIONS, Json, read_history, select_history
 from sim.measure.columns import NO_COMPLETION, outcome_of
 from sim.measure.databases import _has_bills

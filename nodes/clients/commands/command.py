@@ -32,6 +32,7 @@ from nodes.clients.output import LANGUAGES, Localizer, json_line, language_of_us
 from nodes.clients.times import now_ms
 from nodes.redaction import redacted
 from nodes.util.durations import seconds_of
+from nodes.util.files import read_secret
 
 if TYPE_CHECKING:
     from nodes.clients.api import Network
@@ -172,10 +173,9 @@ class Settings:
         """Read the token. Raises ``BadInput``, whose text never includes the token."""
         if self.token_file is not None:
             try:
-                text = self.token_file.read_text(encoding="utf-8").strip()
-            except (OSError, UnicodeDecodeError) as error:
-                reason = getattr(error, "strerror", None) or error
-                raise BadInput("bad.token_file", file=redacted(str(self.token_file)), reason=reason) from error
+                text = read_secret(self.token_file)
+            except OSError as error:
+                raise BadInput("bad.token_file", file=redacted(str(self.token_file)), reason=error.strerror) from error
             source = f"--token-file {self.token_file}"
         else:
             text = os.environ.get("RECARGA_TOKEN", "").strip()

@@ -16,6 +16,7 @@ from nodes.clients.commands.tables import _table
 from nodes.clients.errors import BadInput, NotFound
 from nodes.clients.output import json_line, plain
 from nodes.clients.times import local_zone, parse_duration_s
+from nodes.util.files import read_secret
 
 if TYPE_CHECKING:
     from nodes.clients.partner_api import Partner, Statement
@@ -235,7 +236,7 @@ def _party_token(context: CommandContext, file: Path | None) -> str:
     The token is never an argument, which other users of the machine could see.
     """
     try:
-        token = os.environ.get("RECARGA_PARTY_TOKEN", "") if file is None else file.read_text("utf-8-sig", "replace")
+        token = os.environ.get("RECARGA_PARTY_TOKEN", "") if file is None else read_secret(file)
     except OSError as error:
         raise BadInput("bad.party_token_file", reason=error.strerror) from error
     if not token and file is None and sys.stdin.isatty():

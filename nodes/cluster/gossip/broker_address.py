@@ -10,6 +10,7 @@ from urllib.parse import quote, unquote, urlsplit
 
 from nodes.errors import ConfigError
 from nodes.redaction import redacted_url
+from nodes.util.files import read_secret
 
 _PORTS = {"mqtt": 1883, "mqtts": 8883, "ws": 80, "wss": 443}
 """Default port by URL scheme (IANA)."""
@@ -67,9 +68,9 @@ class BrokerAddress:
     def with_password_of(self, file: Path) -> "BrokerAddress":
         """Return the address with the password from a file. Raises ``ConfigError``."""
         try:
-            return replace(self, password=file.read_text().strip())
-        except (OSError, UnicodeDecodeError) as error:
-            reason = getattr(error, "strerror", "it isn't UTF-8 text")  # not the name, which may be the password
+            return replace(self, password=read_secret(file))
+        except OSError as error:
+            reason = error.strerror  # not the name, which may be the password
             raise ConfigError(f"the broker's password: cannot read --broker-password-file: {reason}") from None
 
     def with_certificate(self, certificate: Path, key: Path | None) -> "BrokerAddress":

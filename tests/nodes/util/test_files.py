@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from nodes.util.files import durable_draft, write_whole
+from nodes.util.files import read_secret, replacing, write_whole
 
 
 def test_it_takes_the_place_of_the_one_before_with_its_own_mode(tmp_path: Path) -> None:
@@ -40,7 +40,30 @@ def test_what_cannot_be_put_there_leaves_nothing(tmp_path: Path) -> None:
 
 def test_a_draft_is_beside_it_and_for_its_reader_alone(tmp_path: Path) -> None:
     """Another file system could not put it there at once."""
-    draft = durable_draft(tmp_path / "keys.json", b"secret", mode=0o600)
-    assert draft.parent == tmp_path
-    assert draft.stat().st_mode & 0o777 == 0o600
-    assert draft.read_bytes() == b"secret"
+    with replacing(tmp_path / "keys.json", mode=0o640) as draft:
+        assert draft.parent == tmp_path
+        assert draft.stat().st_mode & 0o777 == 0o600
+
+
+def test_an_interrupted_write_keeps_the_old_file_and_leaves_no_other(tmp_path: Path) -> None:
+    def write_half(path: Path) -> None:
+        with replacing(path) as draft:
+            draft.write_text("half")
+            raise KeyboardInterrupt
+
+    table = tmp_path / "table.csv"
+    table.write_text("old")
+    with pytest.raises(KeyboardInterrupt):
+        write_half(table)
+    assert {path.name: path.read_text() for path in tmp_path.iterdir()} == {"table.csv": "old"}
+
+
+def test_a_secret_is_read_without_byte_order_mark_and_line_end(tmp_path: Path) -> None:
+    (tmp_path / "token").write_bytes(b"\xef\xbb\xbfabc.def\r\n")
+    assert read_secret(tmp_path / "token") == "abc.def"
+
+
+def test_a_secret_in_another_encoding_is_refused_with_advice(tmp_path: Path) -> None:
+    (tmp_path / "token").write_text("abc.def", "utf-16")
+    with pytest.raises(OSError, match="save the file as UTF-8"):
+        read_secret(tmp_path / "token")
