@@ -10,6 +10,7 @@ import pytest
 
 from sim.report.answers import explanation_words
 from sim.report.build import build_report
+from sim.report.charts import script_json
 from sim.report.html import render
 from tests.sim.measure.made_run import MadeRun
 from tests.sim.report.conftest import Reported
@@ -123,6 +124,10 @@ def test_hostile_names_stay_text(tmp_path: Path) -> None:
     assert page.text.count(shown) > 10
     assert "<script>alert" not in html
     assert "\u202e" not in html
+
+
+def test_a_hostile_name_cannot_end_the_script_with_the_replays_data() -> None:
+    assert "<" not in script_json({"name": HOSTILE})
 
 
 def test_control_characters_do_not_reach_the_page(tmp_path: Path) -> None:
