@@ -11,7 +11,7 @@ from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 
-from nodes.util.files import write_whole
+from nodes.files import write_whole
 
 _AUTHORITY = "ca"
 _AUTHORITY_DAYS = 3_650

@@ -20,7 +20,7 @@ from nodes.cluster.gossip.topics import (
     validity_topic,
 )
 from nodes.domain.ids import is_point_id, owner_of
-from nodes.util.files import read_secret, write_whole
+from nodes.files import read_secret, write_whole
 
 UPTIME_TOPIC = "$SYS/broker/uptime"
 """A topic that any client may read, for health checks."""

@@ -13,7 +13,7 @@ from pydantic import BaseModel
 from yarl import URL
 
 from nodes.errors import ConfigError
-from nodes.util.files import read_secret, write_whole
+from nodes.files import read_secret, write_whole
 
 _TIMEOUT = aiohttp.ClientTimeout(total=10)
 

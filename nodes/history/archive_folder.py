@@ -11,7 +11,7 @@ from pathlib import Path
 
 import orjson
 
-from nodes.util.files import sync_folder
+from nodes.files import sync_folder
 
 _GZIP = 31
 """zlib's ``wbits`` for the gzip format."""

@@ -17,6 +17,7 @@ from uvicorn.config import create_ssl_context
 
 from nodes.config import Limits
 from nodes.errors import ConfigError
+from nodes.files import versions_of
 from nodes.http_server.admitting_protocol import AdmittingHttpProtocol, Reception
 from nodes.http_server.cross_origin import CrossOrigin
 from nodes.http_server.http_protocol import LimitedHttpProtocol, close_idle_connections
@@ -24,7 +25,6 @@ from nodes.http_server.listener import Listener
 from nodes.http_server.tls_listener import TlsListener, mutual_tls_context
 from nodes.http_server.unchunked import Unchunked
 from nodes.http_server.websocket_protocol import MESSAGE_BYTES_MAX, LimitedWebSocket
-from nodes.util.files import versions_of
 from nodes.util.hooks import ExtensionPoint
 from nodes.util.process import Hangups
 from nodes.util.supervisor import Supervisor

@@ -1,1 +1,1 @@
-"""Helpers without knowledge of charging: tasks, files, clocks, logs."""
+"""Helpers without knowledge of charging: tasks, clocks, logs."""

@@ -10,7 +10,7 @@ from pathlib import Path
 
 from nodes.clients.api import Network, PointFilters
 from nodes.clients.http_client import HttpClient
-from nodes.util.files import read_secret
+from nodes.files import read_secret
 from nodes.util.process import stop_signals
 from sim.charger.background import StationPlan, charge_in_background
 

@@ -77,7 +77,7 @@ def trace(
 
 def _write(history: Path, path: Path, from_s: float, to_s: float) -> int:
     """Write the trace file atomically, and return the number of requests. Only an existing trace is ever replaced."""
-    from nodes.util.files import replacing
+    from nodes.files import replacing
     from sim.report.perfetto import write_trace
 
     opened = gzip.open if path.suffix == ".gz" else open

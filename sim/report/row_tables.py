@@ -17,7 +17,7 @@ from typing import Any, Literal, TypeAlias
 
 from nodes.domain.amounts import NO_CURRENCY
 from nodes.domain.ids import owner_of
-from nodes.util.files import replacing
+from nodes.files import replacing
 from sim.databases import DatabaseInUseError, open_read_only
 from sim.errors import LaboratoryError, ReportError
 from sim.history import FUNCTIONS, Json, read_history, select_history
