@@ -213,6 +213,8 @@ class Conditions:
 
     def _of_station(self, station: Station, known: Container[Key], now_ms: int) -> Iterator[Condition]:
         yield from self._offline(station, known, now_ms)
+        if self._node_actor.config.has_keys and station.is_open and not station.without_credentials:
+            yield Condition(AlertKind.STATION_UNPROTECTED, station.id, now_ms, AlertDetails(station_id=station.id))
         if shift_ms := station.clock_shift_ms:
             lag = f"{round(abs(shift_ms) / 60_000)} min {'behind' if shift_ms > 0 else 'ahead'}"
             details = AlertDetails(station_id=station.id, fault=lag)
@@ -265,6 +267,9 @@ _SENTENCES = {
     AlertKind.DRIVER_DISPLACED: "A driver can't use the reserved point {subject}, and has no other. Repair the point, or free another",
     AlertKind.CLOCK_IN_DOUBT: f"Check the clock of {{subject}}: {{details.fault}}. To go on, {ADVICE}",
     AlertKind.STATION_CLOCK_WRONG: "The clock of station {subject} is {details.fault}. Check its time source and time zone",
+    AlertKind.STATION_UNPROTECTED: (
+        "Anybody can connect as station {subject}. Run recarga station accept with --password or --without-credentials"
+    ),
     AlertKind.DATABASE_LOCKED: "Node {subject} refuses requests, because another program holds its database's write lock",
     AlertKind.BILLS_MISDATED: "A wrong clock has dated {details.fault}. Check the prices, and dismiss this alert",
     AlertKind.BROKER_FAILING: "Node {subject} cannot gossip: {details.fault}",

@@ -223,6 +223,8 @@ def station_sheet(station: "Station", localizer: Localizer, now_ms: int) -> Text
     sheet.append("\n" + " · ".join(plain(fact) for fact in facts if fact))
     if station.certificate_name is not None:
         sheet.append(f"\n{localizer('certificate')}: {plain(station.certificate_name)}")
+    if station.without_credentials:
+        sheet.append(f"\n{localizer('station_open')}")
     if station.lenient:
         sheet.append(f"\n{localizer('station_lenient')}")
     for number, connector in station.connectors.items():

@@ -71,6 +71,8 @@ class AlertKind(StrEnum):
     """A station's clock differs from the node's. The subject is the station. `fault` gives the lag."""
     NODE_CUT_OFF = "node_cut_off"
     """A peer refuses the node, because the peer has met a later process of the node. `fault` names the remedy."""
+    STATION_UNPROTECTED = "station_unprotected"
+    """An accepted station has no credentials, and no operator has chosen that. The subject is the station."""
 
 
 DOUBTS = (AlertKind.DOUBTFUL_BILL, AlertKind.STOP_MISSING, AlertKind.BILLS_MISDATED, AlertKind.DATABASE_RESTORED)

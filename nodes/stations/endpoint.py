@@ -123,7 +123,7 @@ class StationEndpoint:
         is_accepted = station is not None and station.registration is Registration.ACCEPTED
         headers = [(b"recarga-station", quote(name).encode())] if is_accepted else []  # for ``recarga web``'s limits
         await send({"type": "websocket.accept", "subprotocol": subprotocol and subprotocol.value, "headers": headers})
-        await self._serve(name, version, scope, receive, send)
+        await self._serve(name, station, version, scope, receive, send)
 
     async def _admit(self, station_id: str, scope: Scope) -> tuple[int, str]:
         """Authenticate a connecting station. Returns 200, or the HTTP status and reason of a refusal."""
@@ -140,7 +140,10 @@ class StationEndpoint:
         if station.password_hash is None:
             if password is not None and station.next_password_hash is not None:
                 # If it is right, it is demanded from now on.
-                await self._check_password(station, password, _address(scope))
+                verdict = await self._check_password(station, password, _address(scope))
+                present = self._gateway.registry.find(station_id)  # it may have got a password during the check
+                if present is not None and present.password_hash is not None:
+                    return verdict
             return 200, ""
         if password is None:  # not counted: some stations send theirs only after this challenge
             return 401, "the station needs its password, with its id as user"
@@ -165,11 +168,20 @@ class StationEndpoint:
             self._rates.give_back(address)
         return 200, ""
 
-    async def _serve(self, station_id: str, version: Version, scope: Scope, receive: Receive, send: Send) -> None:
+    def _check_unchanged(self, station_id: str, admitted: Station | None) -> None:
+        """Raise ``NodeBusy`` if a station has got another password since its handshake was admitted."""
+        present = self._gateway.registry.find(station_id)
+        if (present and present.password_hash) != (admitted and admitted.password_hash):
+            raise NodeBusy("the station's password has changed during the handshake")
+
+    async def _serve(
+        self, station_id: str, admitted: Station | None, version: Version, scope: Scope, receive: Receive, send: Send
+    ) -> None:
         link = _WebSocketLink(send)
         sender = self._gateway.supervisor.child()
         sending = sender.restarting("station_link", link.send_all)
         try:
+            self._check_unchanged(station_id, admitted)
             connection = self._gateway.connect(station_id, version, link, _certificate_name(scope))
         except NodeBusy as error:
             link.close(1013, str(error))

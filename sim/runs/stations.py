@@ -2,7 +2,7 @@
 
 from collections.abc import AsyncIterator, Callable, Generator, Iterable, Mapping
 from contextlib import asynccontextmanager
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from secrets import token_hex
 from typing import Any
 
@@ -27,6 +27,8 @@ async def own_stations(
     """Register and return the stations, at nodes that the run has started. ``headers`` have an operator's token."""
     registry = StationRegistry(urls, headers or {})
     accounts = [account_of(place, scenario.network.stations) for place in city.stations]
+    if headers:  # a node with keys accepts no station without credentials
+        accounts = [replace(account, password=token_hex(10)) for account in accounts]
     await registry.register(accounts)
     return LiveStations(scenario, accounts, registry.endpoints, city.power_site_of)
 

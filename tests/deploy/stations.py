@@ -38,7 +38,7 @@ class Stations:
 
     async def run(self, name: str, operator: Server, client: aiohttp.ClientSession) -> None:
         async with self._turns:
-            assert (await operator.send("PUT", f"/v1/stations/{name}", {"registration": "ACCEPTED"})).status < 300
+            assert (await operator.send("PUT", f"/v1/stations/{name}", {"without_credentials": True})).status < 300
         while True:
             with suppress(aiohttp.ClientError, ConnectionError):
                 async with self._turns:

@@ -86,22 +86,30 @@ class StationActions(Actions):
         fields.append(Field("certificate", localizer("certificate")))
         values["certificate"] = name_before = station.certificate_name or ""
 
-        async def send(_: str) -> Station:
+        async def send(_: str) -> str:
+            """Accept the station, and return the password that was made up, or an empty text."""
             chosen = {number: values[number] for number in numbers if values[number] != "-"}
             if not chosen or len(set(chosen.values())) < len(chosen):
                 raise InvalidField(numbers[0])
             name = values["certificate"].strip()
-            return await self._stations.change(
+            password = None if name else await self._stations.make_up_password(station)
+            await self._stations.change(
                 station.id,
                 station.node,
                 registration="ACCEPTED",
                 connectors=chosen,
+                password=password,
                 certificate_name=None if name == name_before else name,
             )
+            return password or ""
 
         title = localizer("ask.accept", station=plain(station.id))
-        form = FormScreen[Station](title, localizer("key.accept"), localizer, fields, values, send)
-        if await self._app.push_screen_wait(form) is not None:
+        form = FormScreen[str](title, localizer("key.accept"), localizer, fields, values, send)
+        password = await self._app.push_screen_wait(form)
+        if password:
+            text = localizer("station_password", station=plain(station.id), password=password)
+            await self._app.push_screen_wait(ConfirmScreen(text, [("ok", "OK")]))
+        if password is not None:
             self._app.show_message(localizer("station_accepted", station=plain(station.id)))
             await self.read()
 

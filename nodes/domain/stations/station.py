@@ -183,8 +183,20 @@ class Station:
     """How far the station's clock was measured to be behind; negative if it is ahead. None: no error is known."""
     suspected_lag_ms: Annotated[int | None, Layout(is_public=False, since=27)] = None
     """An error that the station's clock has had since it was last seen to be right, such as the shift before a boot."""
+    without_credentials: Annotated[bool, Layout(since=29)] = False
+    """Whether an operator has chosen that the station needs neither a password nor a certificate."""
     is_deleted: Annotated[bool, IN_MEMORY] = False
     """Makes the store delete the row."""
+
+    @property
+    def has_credentials(self) -> bool:
+        """Whether the station must present a password or a certificate."""
+        return self.password_hash is not None or self.certificate_name is not None
+
+    @property
+    def is_open(self) -> bool:
+        """Whether anybody can connect in the station's name, and charge."""
+        return self.registration is Registration.ACCEPTED and not self.has_credentials
 
     def point_of(self, connector: int) -> str | None:
         """Return the id of the point that a connector is mapped to, or None."""

@@ -43,6 +43,7 @@ class StationRow(Row, table=True):
     shown_after: str | None = Field(default=None, sa_type=JSON_TEXT)
     clock_shift_ms: int | None = None
     suspected_lag_ms: int | None = None
+    without_credentials: bool | None = None
 
 
 class StationEventRow(Row, table=True):

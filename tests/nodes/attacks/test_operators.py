@@ -64,7 +64,7 @@ REQUESTS: dict[str, tuple[str, str, Any]] = {
     "getMetrics": ("GET", "/metrics", None),
     "listStations": ("GET", "/v1/stations?node=server2", None),
     "getStation": ("GET", "/v1/stations/CP1?node=server2", None),
-    "putStation": ("PUT", "/v1/stations/CP1?node=server2", {"registration": "ACCEPTED"}),
+    "putStation": ("PUT", "/v1/stations/CP1?node=server2", {"without_credentials": True}),
     "listAllStationEvents": ("GET", "/v1/station-events?node=server2", None),
     "listStationEvents": ("GET", "/v1/stations/CP1/events?node=server2", None),
     "listStationMessages": ("GET", "/v1/stations/CP1/messages?node=server2", None),

@@ -47,7 +47,7 @@ class Servers:
         await self._stack.enter_async_context(self._clients)
 
     async def accept(self, name: str, **more: str) -> None:
-        body = {"registration": "ACCEPTED", **more}
+        body = {"registration": "ACCEPTED", **(more or {"without_credentials": True})}
         assert (await self._net.caller("operator", "root").send("PUT", f"/v1/stations/{name}", body)).status < 300
 
     async def connect(self, host: str = HOST) -> tuple[asyncio.StreamReader, asyncio.StreamWriter]:

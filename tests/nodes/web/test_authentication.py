@@ -7,7 +7,9 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from websockets.sync.client import connect
 
+from tests.nodes.charging_station import call
 from tests.nodes.web.browser_user import (
     TIMEOUT_MS,
     BrowserUser,
@@ -219,3 +221,26 @@ def test_a_failed_sign_out_is_reported(protected: ProtectedNode, user: BrowserUs
     page.unroute("**/v1/session")
     press_and_confirm(page.locator(".who"))
     page.wait_for_selector("dialog[open]")
+
+
+@pytest.mark.parametrize("is_open", [False, True])
+def test_a_new_station_gets_a_password_unless_the_operator_chooses_none(
+    protected: ProtectedNode, user: BrowserUser, is_open: bool
+) -> None:
+    page = user.open(protected.web.url, "/#/operator/stations", waits_for="dialog[open]", expects=is_unauthorized)
+    sign_in(page, protected.token("olga", "operator"))
+    page.get_by_role("button", name="Attach a station").click()
+    page.get_by_label("Station id").fill("CP1")
+    page.get_by_label("Connector 1").select_option("server1.farol")
+    page.get_by_label("Without credentials").set_checked(is_open)
+    page.locator("dialog .primary").click()
+    login = ""
+    if not is_open:
+        shown = page.locator("dialog", has_text="shown only now")
+        login = f"CP1:{shown.locator('code').inner_text()}@"
+        shown.get_by_role("button", name="Close").click()
+    page.get_by_text("It has no password" if is_open else "It signs in with the user CP1").wait_for()
+    with connect(
+        protected.node.url.replace("http://", f"ws://{login}") + "/ocpp/CP1", subprotocols=["ocpp1.6"]
+    ) as link:
+        assert call(link, "BootNotification", chargePointVendor="v", chargePointModel="m")["status"] == "Accepted"

@@ -333,7 +333,9 @@ async def test_remote_runs_leave_what_others_have_and_use_their_own_points_again
 
             point = {"id": "loadtest-2", "name": "Theirs", "max_power_w": 11_000, "price_per_kwh_minor": 1}
             await session.post("/v1/points", json=point, headers={"Idempotency-Key": "theirs"})
-            await session.put("/v1/stations/server1-cp1", json={"connectors": {"1": "server1.p1"}})
+            await session.put(
+                "/v1/stations/server1-cp1", json={"connectors": {"1": "server1.p1"}, "without_credentials": True}
+            )
             await session.put("/v1/cards/SERVER1-CP1-1", json={"driver_id": "somebody"})
             before = [await listed(what) for what in ("stations", "cards", "points")]
             for name in ("first", "second"):

@@ -16,6 +16,7 @@ const AT_FIRST = 5;
 const URGENCY = [
   "station_offline",
   "station_clock_wrong",
+  "station_unprotected",
   "stop_missing",
   "doubtful_bill",
   "bills_misdated",

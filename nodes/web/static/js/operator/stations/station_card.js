@@ -24,7 +24,7 @@ import { toastError } from "../../core/problems.js";
 import { now } from "../../core/server_time.js";
 import { toast } from "../../core/toast.js";
 import { findingsOfStation } from "../sites/site_check.js";
-import { askForCard, askForPoints } from "./station_dialogs.js";
+import { acceptStation, askForCard, askForPoints } from "./station_dialogs.js";
 import { changeStation, deleteStation, dismissUnassigned, readCards, restart, start, unlock } from "./stations.js";
 
 const IDLE = ["Available", "Preparing", "Occupied", "Reserved", null];
@@ -97,12 +97,7 @@ export function stationCard(read) {
       actionButton(t(`station.${name}`), () => act(card.station), { class: kind });
     const accept = async (station) => {
       const wanted = await askForPoints(station);
-      if (wanted !== null)
-        run(
-          card,
-          () => changeStation(station, { registration: "ACCEPTED", ...wanted }),
-          t("station.accepted", { id: station.id }),
-        );
+      if (wanted !== null) run(card, () => acceptStation(station, wanted), t("station.accepted", { id: station.id }));
     };
     const actions = {
       accept: button("accept", accept, "primary"),

@@ -1,11 +1,11 @@
 // Dialogs for charging stations: a new one, the points of its connectors, and the card for a remote start.
 
-import { askWithForm } from "../../core/dialog.js";
+import { askWithForm, inform } from "../../core/dialog.js";
 import { caption, errorText, h, linkButton, linkTo, setChildren } from "../../core/dom.js";
 import { formField } from "../../core/form_field.js";
 import { compareTexts } from "../../core/format.js";
 import { t } from "../../core/i18n.js";
-import { mayManage } from "../../core/identity.js";
+import { identity, mayManage } from "../../core/identity.js";
 import { address } from "../../core/page_parts.js";
 import { points } from "../../core/point_store.js";
 import { explain } from "../../core/problems.js";
@@ -14,6 +14,7 @@ import { stationAddress } from "./station_address.js";
 import { CARD_TAG, changeStation, readStations } from "./stations.js";
 
 const PASSWORD = /^[!-~]{16,40}$/;
+const BASE32 = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";
 const STATION_ID = /^[ -.0-~À-ɏ]{1,48}$/; // of a trimmed text
 const CONNECTORS_MOST = 20;
 
@@ -80,6 +81,34 @@ const passwordField = () =>
     spellcheck: "false",
   });
 
+/** Return the checkbox for the choice to go without credentials. Its value is undefined unless the user changes it. */
+function openField(station) {
+  const checked = Boolean(station.without_credentials);
+  const field = formField({
+    id: "station-open",
+    label: t("station.without_credentials"),
+    type: "checkbox",
+    checked,
+    check: () => ({ value: field.input.checked === checked ? undefined : field.input.checked }),
+  });
+  return field;
+}
+
+/** Return 20 random letters and digits, which suit every OCPP version. */
+const randomPassword = () =>
+  Array.from(crypto.getRandomValues(new Uint8Array(20)), (byte) => BASE32[byte % 32]).join("");
+
+/** Accept a station with the `wanted` settings. If the node would miss credentials, make up a password and show it. */
+export async function acceptStation(station, wanted) {
+  const hasCredentials =
+    wanted.password || station.has_password || (wanted.certificate_name ?? station.certificate_name);
+  const mayBeOpen = station.registration === "ACCEPTED" || (wanted.without_credentials ?? station.without_credentials);
+  const password = identity.authentication && !hasCredentials && !mayBeOpen ? randomPassword() : undefined;
+  await changeStation(station, { ...wanted, registration: "ACCEPTED", password: password ?? wanted.password });
+  if (password) await inform(t("station.made_up", { id: station.id }), h("code", {}, password));
+  return null;
+}
+
 /** Ask for a new station, and store it as accepted. Resolves to `{id, node}`, or to null. */
 export function askToAttach(stations) {
   const where = stationAddress();
@@ -100,6 +129,7 @@ export function askToAttach(stations) {
   id.element.append(caption(t("stations.id_hint")));
   const connectors = connectorFields({ connectors: {} }, stations, showAddress);
   const password = passwordField();
+  const open = openField({});
   const error = errorText();
   function showAddress() {
     where.show(connectors.node() ?? present()[0], "");
@@ -107,14 +137,18 @@ export function askToAttach(stations) {
   showAddress();
   return askWithForm(
     t("stations.attach"),
-    [id.element, connectors.elements, password.element, where.element, error],
+    [id.element, connectors.elements, password.element, open.element, where.element, error],
     t("stations.attach_yes"),
     async () => {
       const [name, chosen, secret] = [id.read(), connectors.read(), password.read()];
       if (chosen === null || (name.flaw ?? secret.flaw) !== undefined) return null;
       const station = { id: name.value, node: connectors.node() };
       try {
-        await changeStation(station, { registration: "ACCEPTED", connectors: chosen, password: secret.value });
+        await acceptStation(station, {
+          connectors: chosen,
+          password: secret.value,
+          without_credentials: open.read().value,
+        });
         return station;
       } catch (failure) {
         setChildren(error, explain(failure));
@@ -143,6 +177,7 @@ export async function askForPoints(station) {
   });
   certificate.fill(nameBefore);
   certificate.element.append(caption(t("station.certificate_hint")));
+  const open = openField(station);
   const deviations = formField({
     id: "station-lenient",
     label: t("station.deviations"),
@@ -154,7 +189,8 @@ export async function askForPoints(station) {
   deviations.fill(station.lenient ? "lenient" : "");
   const title = t(station.registration === "ACCEPTED" ? "station.points_of" : "station.accept_ask", { id: station.id });
   const yes = t(station.registration === "ACCEPTED" ? "save" : "station.accept");
-  return askWithForm(title, [fields.elements, password.element, certificate.element, deviations.element], yes, () => {
+  const content = [fields.elements, password.element, certificate.element, open.element, deviations.element];
+  return askWithForm(title, content, yes, () => {
     const connectors = fields.read();
     const { value, flaw } = password.read();
     const name = certificate.read();
@@ -165,6 +201,7 @@ export async function askForPoints(station) {
           connectors,
           password: value,
           certificate_name: name.value,
+          without_credentials: open.read().value,
           lenient: lenient === Boolean(station.lenient) ? undefined : lenient,
         };
   });

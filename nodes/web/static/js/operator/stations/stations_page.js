@@ -35,10 +35,10 @@ import { toast } from "../../core/toast.js";
 import { down, followNodes, present } from "../cluster.js";
 import { stationAddress } from "./station_address.js";
 import { connectorState, stateTag, stationCard } from "./station_card.js";
-import { askForPoints, askToAttach } from "./station_dialogs.js";
+import { acceptStation, askForPoints, askToAttach } from "./station_dialogs.js";
 import { refusedCards, stationHistory, stationUptime } from "./station_history.js";
 import { stationConfiguration, stationMessages } from "./station_inside.js";
-import { changeStation, readStations, stationPath } from "./stations.js";
+import { readStations, stationPath } from "./stations.js";
 
 await addStyles("stations.css");
 
@@ -149,7 +149,7 @@ function listView(root, query) {
     try {
       const wanted = await askForPoints(station);
       if (wanted === null) return;
-      await changeStation(station, { registration: "ACCEPTED", ...wanted });
+      await acceptStation(station, wanted);
       toast(t("station.accepted", { id }));
       await read();
     } catch (error) {
