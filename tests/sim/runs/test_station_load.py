@@ -30,6 +30,7 @@ from sim.runs.local_run import LocalRun
 from sim.runs.ocpp_run import OcppRun
 from sim.runs.remote_run import RemoteRun
 from sim.runs.run_folder import RunFolder
+from sim.runs.stations import own_stations
 from sim.runs.virtual_run import VirtualRun
 from sim.scenario.limits import parse_limit
 from sim.scenario.load import load_scenario
@@ -351,3 +352,22 @@ async def test_remote_runs_leave_what_others_have_and_use_their_own_points_again
         await world.stop()
     assert [stations, cards, [each for each in points if not each["maintenance"]]] == before
     assert [each["id"] for each in points if each["maintenance"]] == [f"server1.loadtest-{n}" for n in (1, 3, 4, 5)]
+
+
+@pytest.mark.long
+@pytest.mark.system
+async def test_stations_get_passwords_at_a_runs_own_nodes_with_keys(tmp_path: Path) -> None:
+    write_key_file(tmp_path / "keys.json", [new_key(Algorithm.EDDSA)], is_new=True)
+    tokens = Credentials(None, token_issuer(tmp_path / "keys.json", "recarga"))
+    scenario = load_scenario(SCENARIO, ["network.stations.per_node=2"]).scenario
+    fleet = Fleet(scenario)
+    world = LocalWorld(fleet.city, tmp_path, variables={"RECARGA_AUTH_KEYS": str(tmp_path / "keys.json")})
+    await world.start()
+    try:
+        stations = await own_stations(scenario, fleet.city, world.urls, tokens.operator)
+        await stations.probe()
+        async with aiohttp.ClientSession(world.urls["server1"], headers=tokens.operator) as session:
+            listed = await (await session.get("/v1/stations")).json()
+        assert [station["has_password"] for station in listed["items"]] == [True, True]
+    finally:
+        await world.stop()
