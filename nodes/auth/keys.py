@@ -6,7 +6,7 @@ own node.
 """
 
 import secrets
-from collections.abc import Collection
+from collections.abc import Collection, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
@@ -107,6 +107,18 @@ def new_key(
     private = Ed25519PrivateKey.generate()
     halves = {"x": _text(private.public_key().public_bytes_raw()), "d": _text(private.private_bytes_raw())}
     return {"kty": "OKP", "crv": "Ed25519", "kid": kid, "alg": "EdDSA", **halves, **limits}
+
+
+def successors(jwks: Sequence[dict[str, Any]], algorithm: Algorithm) -> list[dict[str, Any]]:
+    """Return the new keys of a rotation, which may sign no more than the private keys among ``jwks``.
+
+    Each set of limits gets one successor. A key without limits needs no others beside it.
+    """
+    keys = (_read_key(jwk, "keys") for jwk in jwks)
+    limits = dict.fromkeys((key.roles, key.sub, key.nodes) for key in keys if key.signs)
+    if (frozenset(SIGNED_IN), None, None) in limits:
+        return [new_key(algorithm)]
+    return [new_key(algorithm, roles, sub, nodes or ()) for roles, sub, nodes in limits]
 
 
 def public_half(jwk: dict[str, Any]) -> dict[str, Any] | None:

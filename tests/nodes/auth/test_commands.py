@@ -9,6 +9,7 @@ import pytest
 
 from nodes.auth.authenticator import Authenticator
 from nodes.auth.key_file import KeyFile
+from nodes.auth.keys import read_keys
 from nodes.auth.tokens import unverified_claims
 from nodes.requests.principal import Role
 from nodes.util.clocks import MachineTime
@@ -189,8 +190,46 @@ def test_a_partners_keys_are_trusted_only_within_its_nodes(tmp_path, limits, is_
     own, theirs, sent = (tmp_path / name for name in ("own.json", "theirs.json", "public.json"))
     run_command("keys", "new", own)
     run_command("keys", "new", theirs, *limits.split())
-    run_command("keys", "trust", theirs, own)
+    run_command("keys", "trust", theirs, own, "--all-nodes")
     sent.write_text(run_command("keys", "public", theirs).stdout)
     assert sent.read_text().count('"kid"') == 1 and '"d"' not in sent.read_text()
     assert (run_command("keys", "trust", own, sent, "--node", "server2").code == 0) is is_trusted
     assert own.read_text().count('"kid"') == 1 + is_trusted
+
+
+def limits_in(path):
+    return [(key.roles, key.sub, key.nodes) for key in read_keys(path.read_text(), "keys").keys if key.signs]
+
+
+def test_a_rotation_keeps_the_limits_of_each_key(tmp_path):
+    path = tmp_path / "keys.json"
+    run_command("keys", "new", path, "--role", "node", "--sub", "hill")
+    run_command("keys", "add", path, "--role", "operator", "--role", "driver", "--node", "hill")
+    before = limits_in(path)
+    assert run_command("keys", "add", path).code == 0
+    assert limits_in(path) == before + before
+    assert run_command("keys", "add", path).code == 0
+    assert limits_in(path) == before + before + before
+
+
+def test_a_file_of_public_keys_has_nothing_to_rotate(tmp_path):
+    run_command("keys", "new", tmp_path / "keys.json")
+    public = tmp_path / "public.json"
+    public.write_text(run_command("keys", "public", tmp_path / "keys.json").stdout)
+    assert "no private key" in run_command("keys", "add", public).stderr
+    assert limits_in(public) == []
+
+
+@pytest.mark.parametrize(("limits", "is_public"), [("", True), ("", False), ("--role operator --node vale", True)])
+def test_somebody_elses_keys_are_trusted_only_with_their_nodes(tmp_path, limits, is_public):
+    own = tmp_path / "keys.json"
+    theirs = tmp_path / "theirs.json"
+    run_command("keys", "new", own)
+    run_command("keys", "new", theirs, *limits.split())
+    if is_public:
+        theirs.write_text(run_command("keys", "public", theirs).stdout)
+    before = own.read_text()
+    refused = run_command("keys", "trust", own, theirs)
+    assert (refused.code, "--node" in refused.stderr, own.read_text()) == (2, True, before)
+    assert run_command("keys", "trust", own, theirs, "--all-nodes").code == 0
+    assert own.read_text() != before
