@@ -11,7 +11,6 @@ services:
       RECARGA_DATABASE_URL: postgresql://recarga@postgres:5432/recarga
       PGPASSFILE: /run/postgres/pgpass
       RECARGA_POINTS: /points/server1.yaml
-      RECARGA_SEED_CONTRACT: token
       RECARGA_TRUSTED_PROXIES: ${RECARGA_SUBNET:-172.29.90.0/24}
       RECARGA_KEEP_HISTORY: ${RECARGA_KEEP_HISTORY:-} # such as 400d
       RECARGA_ARCHIVE: /data/archive

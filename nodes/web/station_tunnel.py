@@ -17,6 +17,7 @@ from urllib.parse import urlsplit
 from weakref import WeakValueDictionary
 
 from nodes.http_server.forwarded import FORWARDED_FOR
+from nodes.http_server.locality import forwarded_for
 from nodes.util.tasks import end
 from nodes.web.proxy import CONNECT_TIMEOUT_S, Upstream
 
@@ -155,7 +156,9 @@ class StationTunnel(asyncio.StreamReaderProtocol):
             for header_line in rest.split(b"\r\n")
             if header_line and not header_line.lower().startswith(FORWARDED_FOR + b":")
         ]
-        lines.append(FORWARDED_FOR + b": " + self._caller)
+        fields = (header_line.partition(b":") for header_line in rest.split(b"\r\n"))
+        callers = forwarded_for(((name.lower(), value) for name, _, value in fields), self._caller.decode())
+        lines.append(FORWARDED_FOR + b": " + callers.encode())
         to_node.write(b" ".join((method, target, b"\r\n".join(lines))) + _HEAD_END)
         return url, node, to_node
 

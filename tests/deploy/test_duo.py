@@ -7,6 +7,7 @@ import pytest
 from tests.deploy.engine import Project, compose_command, run
 from tests.deploy.http import Server, session
 from tests.deploy.seed_walk import create, walk
+from tests.support import visitor
 
 pytestmark = [pytest.mark.system, pytest.mark.long, pytest.mark.timeout(900)]
 
@@ -53,6 +54,12 @@ async def test_the_seed_contract_holds_at_both_servers(
         nome = f"Centro {server_id}"
         await create(Server(http, SERVERS[owner]), nome)
         await walk(Server(http, SERVERS[owner]), Server(http, SERVERS[other]), server_id, nome)
+
+
+async def test_a_visitor_gets_only_what_is_listed_as_open(duo: Project) -> None:
+    await visitor.check_alone_and_behind_the_proxy(SERVERS["server_1"], open_at_localhost=visitor.LEGACY)
+    async with session() as http:
+        assert (await Server(http, CLIENTS["client_1"]).post("/reservar", {})).status in (401, 404, 405)
 
 
 def test_containers_can_do_little(duo: Project) -> None:

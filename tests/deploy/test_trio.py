@@ -18,6 +18,7 @@ from tests.deploy.engine import ROOT, TAG, Project, project, run
 from tests.deploy.http import Server, session
 from tests.deploy.seed_walk import create, walk
 from tests.deploy.terminal import CTRL_C, IN_THE_FILTER, UNDER_THE_CURSOR, Terminal
+from tests.support import visitor
 
 pytestmark = [pytest.mark.system, pytest.mark.long, pytest.mark.timeout(900)]
 
@@ -75,7 +76,8 @@ def test_make_up_ends_with_every_service_healthy(trio: Project) -> None:
 async def test_each_server_has_the_points_of_its_file_and_speaks_the_seed_contract(trio: Project) -> None:
     """At the port that its users know."""
     async with session() as http:
-        servers = {name: Server(http, port) for name, port in SERVERS.items()}
+        token = trio.token("operator", "me")
+        servers = {name: Server(http, port, token) for name, port in SERVERS.items()}
         for name, server in servers.items():
             listed = {point["id"] for point in (await server.get("/")).body}
             file = (ROOT / "data" / f"{name}.yaml").read_text()
@@ -85,6 +87,10 @@ async def test_each_server_has_the_points_of_its_file_and_speaks_the_seed_contra
         for number, name in enumerate(names, start=1):
             await create(servers[name], f"Novo {number}")
             await walk(servers[name], servers[names[number % 3]], number, f"Novo {number}")
+
+
+async def test_a_visitor_gets_only_what_is_listed_as_open(trio: Project) -> None:
+    await visitor.check_alone_and_behind_the_proxy(SERVERS["server1"])
 
 
 @pytest.mark.parametrize(("port", "transport"), [(MQTT, "tcp"), (WEBSOCKETS, "websockets")])

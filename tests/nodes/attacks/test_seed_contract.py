@@ -35,7 +35,7 @@ async def test_who_may_speak_it(net: NodesWithKeys) -> None:
             assert (await who.send("POST", POINT)).status == 404
             assert (await who.send("POST", "/reservar", {})).status == 404
         return
-    is_open = mode is LegacyApi.OPEN
+    is_open = mode in (LegacyApi.OPEN, LegacyApi.LOCAL)
     assert (await guest.get("/")).status == (200 if is_open else 401)
     assert (await guest.send("POST", POINT)).status == (200 if is_open else 401)
     assert (await driver.send("POST", POINT.replace("Praia", "B"))).status == (200 if is_open else 403)
@@ -47,3 +47,12 @@ async def test_who_may_speak_it(net: NodesWithKeys) -> None:
         assert (await reserve(driver, "ana"))[0] == 200
     assert (await reserve(operator, "Carlos", "server1"))[0] == 200
     assert (await guest.get("/v1/points")).status == 401
+
+
+@pytest.mark.parametrize("headers", [{"X-Forwarded-For": "127.0.0.1"}, {"Host": "charging.example"}])
+async def test_the_local_mode_needs_a_token_behind_a_proxy(tmp_path, headers):
+    async with network(tmp_path, "server1", seed_contract=LegacyApi.LOCAL) as net:
+        assert (await net.guest().send("POST", POINT, **headers)).status == 401
+        assert (await reserve(net.guest(), "Bia", "server1", **headers))[0] == 401
+        assert (await net.caller("driver", "ana").send("POST", POINT, **headers)).status == 403
+        assert (await net.caller("operator", "root").send("POST", POINT, **headers)).status == 200

@@ -89,8 +89,12 @@ async def test_our_own_pages_and_everybody_who_is_no_page_go_on(net: NodesWithKe
         {"Origin": alone.url, "Sec-Fetch-Site": "same-origin"},
         {"Origin": alone.url},
         {"Origin": f"http://{host.upper()}"},
-        {"Origin": "http://localhost:8001", "X-Forwarded-Host": "localhost:8001"},
-        {"Origin": "https://outer.localhost", "X-Forwarded-Host": "outer.localhost, inner:8001"},
+        {"Origin": "http://localhost:8001", "X-Forwarded-Host": "localhost:8001", "X-Forwarded-For": "::1"},
+        {
+            "Origin": "https://outer.localhost",
+            "X-Forwarded-Host": "outer.localhost, inner:8001",
+            "X-Forwarded-For": "::1",
+        },
         {"Origin": "http://outer", "Recarga-Client": "web"},
     ]
     for number, headers in enumerate(ours):
@@ -121,7 +125,11 @@ async def test_a_strange_name_that_leads_here_leads_nowhere(alone: Client, metho
         page = {"Host": host, "Origin": f"http://{host}", "Sec-Fetch-Site": "same-origin"}
         assert (await ask(alone.url, method, CREATE.format(f"{method} {number}"), page))[0] == status, host
     for forwarded in ("evil.example:8001", "localhost, evil.example", "evil.example, localhost"):
-        assert (await ask(alone.url, method, CREATE.format("Mal"), {"X-Forwarded-Host": forwarded}))[0] == 403
+        assert (
+            await ask(
+                alone.url, method, CREATE.format("Mal"), {"X-Forwarded-Host": forwarded, "X-Forwarded-For": "::1"}
+            )
+        )[0] == 403
 
 
 async def test_a_node_may_have_a_name_of_its_own(tmp_path: Path) -> None:
@@ -129,4 +137,6 @@ async def test_a_node_may_have_a_name_of_its_own(tmp_path: Path) -> None:
     port = free_port()
     async with running_node(tmp_path, url="http://node-1.company.example:9000", port=port):
         for host, status in (("node-1.company.example:9000", 200), ("node-2.company.example:9000", 403)):
-            assert (await ask(f"http://127.0.0.1:{port}", "GET", "/healthz", {"Host": host}))[0] == status
+            assert (
+                await ask(f"http://127.0.0.1:{port}", "GET", "/healthz", {"Host": host, "X-Forwarded-For": "127.0.0.1"})
+            )[0] == status

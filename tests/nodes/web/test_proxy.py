@@ -175,7 +175,7 @@ def test_the_proxy_removes_hop_by_hop_and_internal_headers() -> None:
         ("Authorization", "Bearer t"),
         ("Recarga-Client", "web"),
         ("X-Forwarded-Host", "x"),
-        ("X-Forwarded-For", "127.0.0.1"),
+        ("X-Forwarded-For", "unknown, 127.0.0.1"),
         ("X-Forwarded-Proto", "http"),
     ]
     behind_another = request_headers([("Host", "inner"), ("X-Forwarded-Host", "outer:8443")], "::1", "http")

@@ -1,0 +1,31 @@
+"""Middleware of a node without keys, which lets every caller do everything and so must serve only its own machine."""
+
+from collections.abc import Awaitable, Callable
+
+from starlette.types import ASGIApp, Receive, Scope, Send
+
+from nodes.api.request_handler import respond
+from nodes.errors import Forbidden
+from nodes.http_server.locality import is_from_elsewhere
+from nodes.responses.problems import error_answer
+
+_REFUSAL = (
+    "this node has no keys, so it serves only its own machine, at localhost. To serve others through a proxy, "
+    "run 'recarga keys new keys.json', and start the node with --auth-keys keys.json"
+)
+
+
+class OwnMachineOnly:
+    """ASGI middleware: answers 403 to the requests and the stations that a proxy passes on for another machine."""
+
+    def __init__(self, app: ASGIApp, refused: Callable[[str], None]) -> None:
+        """Wrap ``app``. ``refused`` is called with the reason of each rejection."""
+        self._app = app
+        self._refused = refused
+
+    def __call__(self, scope: Scope, receive: Receive, send: Send) -> Awaitable[None]:
+        """Serve a request or a connection."""
+        if not is_from_elsewhere(scope.get("headers", ())):
+            return self._app(scope, receive, send)
+        self._refused(Forbidden.__name__)
+        return respond(error_answer(Forbidden(_REFUSAL)))(scope, receive, send)
