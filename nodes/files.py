@@ -1,11 +1,26 @@
-"""Reading of secrets, and atomic and durable writing of files."""
+"""Reading of secrets, and atomic, durable and private writing of files."""
 
 import errno
 import os
 import secrets
+import stat
 from collections.abc import Iterable, Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from pathlib import Path
+
+PRIVATE = 0o600
+"""The mode of a file with cards, tokens or secrets: only its owner can read the file."""
+
+
+def close_to_others(paths: Iterable[Path]) -> None:
+    """Make the files private that everybody can read. A file that only its group can read was shared on purpose.
+
+    A file that is gone, or that belongs to another user, is left alone.
+    """
+    for path in paths:
+        with suppress(OSError):
+            if (mode := path.stat().st_mode) & stat.S_IRWXO:
+                path.chmod(mode & stat.S_IRWXU)
 
 
 def read_secret(path: Path) -> str:
@@ -30,7 +45,7 @@ def replacing(path: Path, *, mode: int | None = None, durable: bool = False, exc
     ``exclusive``: raise ``FileExistsError`` instead of replacing a file.
     """
     draft = path.parent / f".{path.name}.{secrets.token_hex(4)}"
-    descriptor = os.open(draft, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o666 if mode is None else 0o600)
+    descriptor = os.open(draft, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o666 if mode is None else PRIVATE)
     try:
         yield draft
         if mode is not None:

@@ -11,7 +11,7 @@ from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 
-from nodes.files import write_whole
+from nodes.files import PRIVATE, write_whole
 
 _AUTHORITY = "ca"
 _AUTHORITY_DAYS = 3_650
@@ -111,4 +111,4 @@ def _pem(certificate: x509.Certificate) -> bytes:
 def _write_key(path: Path, key: ec.EllipticCurvePrivateKey) -> None:
     encoding = serialization.Encoding.PEM
     form = serialization.PrivateFormat.PKCS8
-    write_whole(path, key.private_bytes(encoding, form, serialization.NoEncryption()), mode=0o600)
+    write_whole(path, key.private_bytes(encoding, form, serialization.NoEncryption()), mode=PRIVATE)

@@ -11,7 +11,7 @@ import orjson
 from nodes.auth.keys import KEYS_MAX, Key, KeySet, read_keys
 from nodes.auth.revocations import REVOKED_MAX, REVOKED_MEMBER, Revocation, read_revocations
 from nodes.errors import ConfigError
-from nodes.files import replacing
+from nodes.files import PRIVATE, replacing
 from nodes.ports import Clock
 from nodes.requests.principal import Role
 
@@ -101,7 +101,7 @@ def write_key_file(
     revoked = {REVOKED_MEMBER: [revocation.json() for revocation in revocations]} if revocations else {}
     text = orjson.dumps({"keys": jwks, **revoked}, option=orjson.OPT_INDENT_2 | orjson.OPT_APPEND_NEWLINE)
     try:
-        mode, owner = (0o600, None) if is_new else _rights_of(path)
+        mode, owner = (PRIVATE, None) if is_new else _rights_of(path)
         with replacing(path, mode=mode, durable=True, exclusive=is_new) as draft:
             draft.write_bytes(text)
             if owner is not None and owner != (os.geteuid(), os.getegid()):

@@ -42,6 +42,15 @@ def access(
         typer.Option(metavar="SECONDS", parser=seconds_parser(0.1), help="Seconds between two queries of each node."),
     ] = 1.0,
     once: Annotated[bool, typer.Option("--once", help="Write the files and exit.")] = False,
+    in_volumes: Annotated[
+        bool,
+        typer.Option(
+            "--in-volumes",
+            envvar="RECARGA_ACCESS_IN_VOLUMES",
+            help="Each subfolder is a volume that only its container mounts. Let that container's user read the broker's "
+            "files and the tokens. Otherwise only their owner can.",
+        ),
+    ] = False,
     secret: Annotated[
         list[str] | None,
         typer.Option(help="FOLDER=SECRET: in a Kubernetes pod, keep the files of a folder in this Secret."),
@@ -61,7 +70,9 @@ def access(
     try:
         mirror = SecretMirror(secret, service_account) if secret else None
         pause_s = None if once else every_s
-        asyncio.run(keep_access(folder, node, points or (), keys, token or (), cluster, pause_s, mirror))
+        asyncio.run(
+            keep_access(folder, node, points or (), keys, token or (), cluster, pause_s, mirror, in_volumes=in_volumes)
+        )
     except (ConfigError, DocumentError, OSError) as error:
         typer.echo(f"recarga: {error}", err=True)
         raise typer.Exit(2) from error

@@ -20,7 +20,7 @@ from nodes.cluster.gossip.topics import (
     validity_topic,
 )
 from nodes.domain.ids import is_point_id, owner_of
-from nodes.files import read_secret, write_whole
+from nodes.files import PRIVATE, read_secret, write_whole
 
 UPTIME_TOPIC = "$SYS/broker/uptime"
 """A topic that any client may read, for health checks."""
@@ -97,7 +97,6 @@ RABBITMQ_DEFINITIONS = "rabbitmq.json"
 ERLANG_COOKIE = "erlang_cookie"
 """The secret by which the members of a RabbitMQ cluster know each other."""
 _READABLE = 0o644
-"""File mode readable by all: broker and programs run as other users, each with a separate volume."""
 
 
 class AccessFolder:
@@ -107,7 +106,9 @@ class AccessFolder:
     volume.
     """
 
-    def __init__(self, folder: Path, cluster: str) -> None:
+    def __init__(self, folder: Path, cluster: str, *, in_volumes: bool = False) -> None:
+        """``in_volumes``: each folder is a private volume, whose reader may be another user than this process's."""
+        self._shared_mode = _READABLE if in_volumes else PRIVATE
         self._folder = folder
         self._broker = folder / "broker"
         self._cluster = cluster
@@ -125,22 +126,23 @@ class AccessFolder:
         for node_id in nodes:
             path = self._folder / node_id / PASSWORD
             if not path.exists():
-                write_whole(path, new_password().encode(), mode=0o600)
+                write_whole(path, new_password().encode(), mode=PRIVATE)
             passwords[node_id] = read_secret(path)
-        write_whole(self._broker / PASSWORDS, password_file(passwords).encode(), mode=_READABLE)
+        write_whole(self._broker / PASSWORDS, password_file(passwords).encode(), mode=self._shared_mode)
         definitions = json.dumps(rabbitmq_definitions(self._cluster, passwords), indent=2)
-        write_whole(self._broker / RABBITMQ_DEFINITIONS, definitions.encode(), mode=_READABLE)
+        write_whole(self._broker / RABBITMQ_DEFINITIONS, definitions.encode(), mode=self._shared_mode)
         if not (self._broker / ERLANG_COOKIE).exists():
-            write_whole(self._broker / ERLANG_COOKIE, secrets.token_hex(32).encode(), mode=_READABLE)
+            write_whole(self._broker / ERLANG_COOKIE, secrets.token_hex(32).encode(), mode=PRIVATE)
+        (self._broker / ERLANG_COOKIE).chmod(self._shared_mode)
 
     def keys_of(self, node_id: str) -> Path:
         """Return the path of a node's key file."""
         return self._folder / node_id / KEYS
 
     def write_token(self, name: str, token: str) -> None:
-        """Write a program's token. The program may run as any user."""
-        write_whole(self._folder / name / TOKEN, token.encode(), mode=_READABLE)
+        """Write a program's token."""
+        write_whole(self._folder / name / TOKEN, token.encode(), mode=self._shared_mode)
 
     def write_acl(self, points: Mapping[str, Collection[str]]) -> None:
-        """Write the access control list."""
+        """Write the access control list, which holds no secret."""
         write_whole(self._broker / ACL, acl_text(self._cluster, points).encode(), mode=_READABLE)

@@ -13,7 +13,7 @@ from pydantic import BaseModel
 from yarl import URL
 
 from nodes.errors import ConfigError
-from nodes.files import read_secret, write_whole
+from nodes.files import PRIVATE, read_secret, write_whole
 
 _TIMEOUT = aiohttp.ClientTimeout(total=10)
 
@@ -84,7 +84,7 @@ class SecretMirror:
         seen = self._seen.get(name, {})
         for file, content in secret.data.items():
             if content != seen.get(file):
-                write_whole(folder / file, b64decode(content), mode=0o600)
+                write_whole(folder / file, b64decode(content), mode=PRIVATE)
         self._seen[name] = secret.data
         files = _encoded_files(folder)
         if files != secret.data:

@@ -28,11 +28,13 @@ async def keep_access(
     tokens: Sequence[str],
     cluster: str,
     every_s: float | None,
-    mirror: SecretMirror | None = None,
+    mirror: SecretMirror | None,
+    *,
+    in_volumes: bool,
 ) -> None:
     """Write all files; with ``every_s``, keep them up to date until a stop signal."""
     clock = LiveClock()
-    access = AccessFolder(folder, cluster)
+    access = AccessFolder(folder, cluster, in_volumes=in_volumes)
     urls = dict(_named(text, "--node", "http://host:port") for text in nodes)
     for url in urls.values():
         if not is_http_url(url):

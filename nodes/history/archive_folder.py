@@ -11,7 +11,7 @@ from pathlib import Path
 
 import orjson
 
-from nodes.files import sync_folder
+from nodes.files import PRIVATE, sync_folder
 
 _GZIP = 31
 """zlib's ``wbits`` for the gzip format."""
@@ -27,7 +27,8 @@ class Draft:
         self._compressor = zlib.compressobj(wbits=_GZIP)  # it releases the GIL
 
     def create(self) -> None:
-        """Create the empty file."""
+        """Create the empty file, for its owner alone: events name drivers and cards."""
+        self.path.touch(PRIVATE)
         self.path.write_bytes(b"")
 
     def add(self, lines: Sequence[Mapping[str, object]]) -> None:

@@ -39,7 +39,7 @@ async def test_a_node_with_keys(tmp_path):
     with command(tmp_path, "node", *options, "--points", str(visitor.DOCS.parent / "data/server1.yaml")) as node:
         url = url_of(node)
         await visitor.check_alone_and_behind_the_proxy(port_of(url))
-        accept = ("station", "accept", "CP1", "--connector", "1=server1.centro-01")
+        accept = ("station", "accept", "CP1", "--connector", "1=server1.salvador-01")
         await asyncio.to_thread(succeeds, tmp_path, *accept, "--node", url, "--token-file", "token")
         assert await registration(url, "CP1") == 401
 

@@ -14,8 +14,10 @@ from nodes.auth.tokens import unverified_claims
 from nodes.requests.principal import Role
 from nodes.util.clocks import MachineTime
 from nodes.util.trusted_clock import TrustedClock
+from sim.cli import app
 from tests.nodes.commands import run_command
 from tests.nodes.manual_clock import ManualClock
+from tests.support.cli_runner import CliRunner
 
 
 def test_keys_are_created_and_added_and_sign_tokens(tmp_path: Path) -> None:
@@ -233,3 +235,17 @@ def test_somebody_elses_keys_are_trusted_only_with_their_nodes(tmp_path, limits,
     assert (refused.code, "--node" in refused.stderr, own.read_text()) == (2, True, before)
     assert run_command("keys", "trust", own, theirs, "--all-nodes").code == 0
     assert own.read_text() != before
+
+
+@pytest.mark.parametrize("command", ["token --role operator", "invite --url http://localhost/ui/ --at vale"])
+def test_beside_another_company_a_token_is_for_all_nodes_only_by_choice(tmp_path, command):
+    own = tmp_path / "keys.json"
+    run_command("keys", "new", own)
+    signing = (*command.split(), "--keys", str(own), "--sub", "me")
+    assert CliRunner().invoke(app, signing).exit_code == 0
+    run_command("keys", "new", tmp_path / "theirs.json", "--role", "operator", "--node", "hill")
+    run_command("keys", "trust", own, tmp_path / "theirs.json", "--node", "hill")
+    refused = CliRunner().invoke(app, signing)
+    assert (refused.exit_code, refused.stdout, "--node" in refused.stderr) == (2, "", True)
+    assert CliRunner().invoke(app, [*signing, "--node", "vale"]).exit_code == 0
+    assert CliRunner().invoke(app, [*signing, "--all-nodes"]).exit_code == 0

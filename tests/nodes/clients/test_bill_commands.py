@@ -42,6 +42,7 @@ def test_a_bill_is_shown_corrected_refunded_and_exported(
     said = bills.run("export", str(tmp_path / "bills.csv"), "--locale", "de_DE.UTF-8").stderr
     assert f"total at server1, server2: R$ {(corrected['incl_minor'] - 250) / 100:.2f} (" in said
     assert ";12,500;BRL;" in (tmp_path / "bills.csv").read_text(encoding="utf-8")
+    assert (tmp_path / "bills.csv").stat().st_mode & 0o777 == 0o600
     bills.run("export", str(tmp_path / "cdrs.json"))
     assert len(json.loads((tmp_path / "cdrs.json").read_text())) == 5
     bills.run("export", str(tmp_path / "none.csv"), "--server", "server9", code=5)

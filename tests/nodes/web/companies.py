@@ -67,7 +67,8 @@ def running_companies(folder: Path) -> Iterator[Companies]:
             recarga("keys", "new", file, "--role", "operator", "--role", "driver", *limit)
             recarga("keys", "trust", trusted, file)
         for role, sub in (("operator", "olga"), ("driver", "ana")):
-            companies.tokens[key, role] = recarga("token", "--keys", file, "--role", role, "--sub", sub, *limit).strip()
+            signing = ("token", "--keys", file, "--role", role, "--sub", sub)
+            companies.tokens[key, role] = recarga(*signing, *(limit or ["--all-nodes"])).strip()
     with ExitStack() as stack:
         port = str(free_port())
         stack.callback(Process("broker", "--port", port).stop)
