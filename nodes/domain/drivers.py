@@ -1,9 +1,10 @@
-"""Drivers' invitations and signed-in devices, and the notices that block a driver or a device, or erase a driver."""
+"""Drivers' invitations and signed-in devices, and the notices that block a driver or a device, erase a driver or change a card."""
 
 from dataclasses import dataclass
 from typing import Annotated
 
 from nodes.domain.fields import IN_MEMORY, Millis
+from nodes.domain.stations.station import CardStatus
 
 LEEWAY_MS = 60_000
 """How far the clock of a token's or a notice's signer may be ahead."""
@@ -43,8 +44,21 @@ class Invitation:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class CardState:
+    """A card as a notice describes it, without the card's identifier and without names."""
+
+    status: CardStatus
+    expires_ms: Millis | None = None
+    concurrent: bool
+    driver: str
+    """A hash of the card's identifier and driver."""
+    parent: str | None = None
+    """A hash of the card's identifier and group."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class DriverNotice:
-    """An operator's decision to block or unblock a driver or a device, or to erase a driver.
+    """An operator's decision to block or unblock a driver or a device, to erase a driver, or to change a card.
 
     At each node, the latest notice counts.
     """
@@ -52,7 +66,7 @@ class DriverNotice:
     id: str
     """Identifies the subject and the nodes. A later notice replaces the notice with the same id."""
     subject: str
-    """``driver:`` or ``erasure:`` and a hash of the name, or ``device:`` and an invitation's id."""
+    """``driver:`` or ``erasure:`` and a hash of the name, ``card:`` and a hash, or ``device:`` and an invitation's id."""
     is_blocked: bool
     at_ms: Millis
     nodes: tuple[str, ...]
@@ -63,6 +77,13 @@ class DriverNotice:
     """The driver's name. Known only to the node that the operator asked."""
     cards: Annotated[tuple[str, ...], IN_MEMORY] = ()
     """Hashes of the erased driver's cards that the operator's nodes knew. Only erasures have cards."""
+    card: Annotated[CardState | None, IN_MEMORY] = None
+    """The new state of the card that the notice is about. None: the card is deleted, or the subject is no card."""
+
+    @property
+    def is_about_card(self) -> bool:
+        """Whether the notice changes or deletes a card."""
+        return self.subject.startswith("card:")
 
     @property
     def is_erasure(self) -> bool:

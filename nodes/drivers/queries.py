@@ -10,8 +10,9 @@ from typing import NamedTuple
 from sqlalchemy import Connection, Table
 from sqlmodel import col, func, select
 
-from nodes.domain.drivers import DEVICE_S, DriverNotice, DriverQuery, Invitation
+from nodes.domain.drivers import DEVICE_S, CardState, DriverNotice, DriverQuery, Invitation
 from nodes.domain.history.erasure import UNKNOWN_DRIVER
+from nodes.domain.stations.station import CardStatus
 from nodes.ports import Start
 from nodes.store.models import BillRow, ContactRow, DriverNoticeRow, InvitationRow, ReservationRow, SessionRow
 from nodes.store.queries import records
@@ -39,19 +40,21 @@ def load(start: Start) -> Loaded:
 
 
 def _with_cards(notice: DriverNotice) -> DriverNotice:
-    """Return a stored notice with the ``cards`` that its text names, because the table has no column for them.
+    """Return a stored notice with the ``cards`` and the ``card`` of its text, because the table has no columns for them.
 
     The text is JSON, or at a node with keys a chain of JWS whose last payload is that JSON. The signatures were
     verified before the notice was stored.
     """
-    if not notice.is_erasure:
+    if not (notice.is_erasure or notice.is_about_card):
         return notice
     if notice.text.startswith("{"):
         statement = json.loads(notice.text)
     else:
         *_, payload, _signature = notice.text.split(".")
         statement = json.loads(urlsafe_b64decode(f"{payload}=="))
-    return replace(notice, cards=tuple(statement.get("cards") or ()))
+    state = statement.get("card")
+    card = None if state is None else CardState(**state | {"status": CardStatus(state["status"])})
+    return replace(notice, cards=tuple(statement.get("cards") or ()), card=card)
 
 
 def known_names(connection: Connection, others: Collection[str]) -> set[str]:

@@ -130,3 +130,4 @@ class NoticesReceiptAnswer(AnswerModel):
     refused: list[int] = Field(
         description="indexes in the request's `items` of the notices whose signature this node doesn't accept"
     )
+    cards: bool = Field(False, description="whether this node takes notices about cards")

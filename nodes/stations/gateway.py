@@ -22,7 +22,7 @@ from nodes.domain.events import (
 from nodes.domain.json_object import Json
 from nodes.domain.point import Point, StationState
 from nodes.domain.stations.history import EventKind
-from nodes.domain.stations.station import Registration, Station, canonical_tag
+from nodes.domain.stations.station import Card, Registration, Station, canonical_tag
 from nodes.errors import NodeBusy, RequestError
 from nodes.ocpp.connection import CALL_TIMEOUT_S, Connection, Link, TryLater
 from nodes.ocpp.messages import Dialect, Phase, TransactionReport
@@ -322,6 +322,15 @@ class StationGateway(StationCalls):
     def on_cards_changed(self, driver_id: str) -> None:
         """Send a driver's reservations to the stations again, because a station reserves a connector for one card."""
         self.instructions.on_cards_changed(driver_id)
+
+    def point_charging_with(self, card: Card) -> str | None:
+        """Return a point at which a card is charging, or at which the card's driver has just started by app."""
+        for point in self._node_actor.points():
+            if (session := point.session) is not None:
+                is_starting = session.station_id is None and point.id in self.registry.connectors
+                if session.id_tag == card.id_tag or (is_starting and session.driver_id == card.driver_id):
+                    return point.id
+        return None
 
     def is_offline(self, point_id: str) -> bool:
         """Whether a point has a station that is not connected, or may not charge."""

@@ -222,7 +222,7 @@ async def test_a_nodes_key_neither_blocks_nor_unblocks_nor_learns_names(net: Com
     unblock = _Statement(subject=driver_subject("joana"), is_blocked=False, at_ms=now_ms + 1_000)
     texts = [Authority(chain, secret).sign(unblock) for chain in (own, before.partition("~")[0])]
     sent = await thief.send("POST", "/v1/driver-notices", {"items": [*texts, unblock.model_dump_json(), before]})
-    assert sent.body == {"refused": [0, 1, 2]}
+    assert sent.body["refused"] == [0, 1, 2]
     assert [net.nodes["server2"].drivers.is_blocked(name) for name in ("ingrid", "joana")] == [False, True]
     assert (await thief.send("POST", "/v1/blocks", {"driver_id": "ana", "blocked": True})).status == 403
     assert (await thief.send("POST", "/v1/invitations", {"driver_id": "ana"})).status == 403
