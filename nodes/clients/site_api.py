@@ -80,9 +80,12 @@ class Sites:
         """Return a site. Raises ``NotFound``."""
         return await self._network.get(Site, _path(site_id))
 
-    async def put(self, site_id: str, definition: Json) -> Site:
-        """Create or replace a site. Raises ``InvalidRequest``, whose ``body["errors"]`` lists the problems."""
-        return await self._network.read(Site, "PUT", _path(site_id), definition)
+    async def put(self, site_id: str, definition: Json, if_version: int | None = None) -> Site:
+        """Create or replace a site. Raises ``InvalidRequest``, whose ``body["errors"]`` lists the problems.
+
+        With ``if_version``, the site must still have this version; 0: the site must be new.
+        """
+        return await self._network.read(Site, "PUT", _path(site_id), definition, {"if_version": if_version})
 
     async def delete(self, site_id: str) -> Site:
         """Delete a site, and return the deleted site. The site's points are no longer limited."""

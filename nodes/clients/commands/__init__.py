@@ -16,6 +16,7 @@ from nodes.clients.commands.command import (
     Settings,
     TokenFileOption,
     add_command,
+    is_from_environment,
     localizer_from,
     open_network,
     print_error,
@@ -73,7 +74,7 @@ def client(
     json: Annotated[bool, typer.Option("--json", hidden=True)] = False,
 ) -> None:
     """Keep the options for the subcommand, or run the terminal application. The help text comes from ``_HELP``."""
-    ctx.obj = Settings(node or [], token_file, driver, deadline, language, json)
+    ctx.obj = Settings(node or [], token_file, driver, deadline, language, json, is_from_environment(ctx, "driver"))
     if ctx.invoked_subcommand is None:
         open_application(ctx.obj)
 

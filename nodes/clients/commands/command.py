@@ -155,6 +155,7 @@ class Settings:
     deadline_s: float | None = None
     language: str | None = None
     json: bool = False
+    is_driver_from_environment: bool = False
 
     def with_defaults(self, defaults: "Settings | None") -> "Settings":
         """Return the settings with missing values taken from ``defaults``, the options before the subcommand."""
@@ -167,6 +168,7 @@ class Settings:
             self.deadline_s or defaults.deadline_s,
             self.language or defaults.language,
             self.json or defaults.json,
+            not self.driver and defaults.is_driver_from_environment,
         )
 
     def token(self) -> str | None:
@@ -211,9 +213,14 @@ def _unset_environment(ctx: typer.Context, options: dict[str, Any]) -> None:
     if ctx.obj is None:
         return
     for name, (_, default) in _SHARED_OPTIONS.items():
-        source = ctx.get_parameter_source(name)
-        if source is not None and source.name == "ENVIRONMENT":
+        if is_from_environment(ctx, name):
             options[name] = default
+
+
+def is_from_environment(ctx: typer.Context, name: str) -> bool:
+    """Whether an option has its value from an environment variable."""
+    source = ctx.get_parameter_source(name)
+    return source is not None and source.name == "ENVIRONMENT"
 
 
 def localizer_from(settings: Settings) -> Localizer:

@@ -155,12 +155,13 @@ async def _connect(
             help="An origin at which the node may call the party, such as https://ocpi.example. May be repeated.",
         ),
     ],
-    no_drivers: Annotated[
-        bool,
+    accept_drivers: Annotated[
+        bool | None,
         typer.Option(
-            "--no-drivers", help="Don't accept the party's drivers; the party only gets locations and tariffs."
+            "--accept-drivers/--no-drivers",
+            help="Whether the party's drivers may charge, as for a new party. If not, the party only gets locations and tariffs.",
         ),
-    ] = False,
+    ] = None,
     group: Annotated[
         str | None,
         typer.Option(metavar="NAME", help="The group whose tariff the party gets; '' for the public tariff."),
@@ -202,7 +203,7 @@ async def _connect(
     """Connect an outside party over OCPI, and print the details to pass on to the party.
 
     By default the party is invited, and registers later. A party without a handshake sends no drivers. A party that is
-    connected again gets new tokens, and keeps its bills.
+    connected again gets new tokens, and keeps its bills and what omitted options have set.
     """
     from nodes.clients.http_client import query_text
 
@@ -210,10 +211,13 @@ async def _connect(
     if sum(map(bool, (versions_url, endpoints, pull_only))) > 1:
         raise BadInput("bad.party_ways")
     partners = (await context.network.client.ask("GET", "/v1/partners", query={"node": server})).data["items"]
-    states = {item["node"]: (item.get("ocpi") or {}).get("state") for item in partners}
-    if states.get(name) == "connected" and not replace:
+    known: Json = next((item for item in partners if item["node"] == name), {})
+    party = known.get("ocpi") or {}
+    if party.get("state") == "connected" and not replace:
         raise BadInput("bad.party_connected", name=name)
-    body: Json = {"origins": origin, "accept_drivers": not no_drivers, "group": group, "version": ocpi_version}
+    if accept_drivers is None:
+        accept_drivers = known["own"]["accept_drivers"] if party.get("state") in ("invited", "connected") else True
+    body: Json = {"origins": origin, "accept_drivers": accept_drivers, "group": group, "version": ocpi_version}
     if hub_client:
         body["hub_clients"] = hub_client
     if versions_url:
@@ -221,6 +225,7 @@ async def _connect(
     elif endpoints or pull_only:
         token = _party_token(context, party_token_file) if endpoints else None
         body |= {"endpoints": endpoints, "token": token, "accept_drivers": False}
+        body["version"] = ocpi_version or party.get("version")
 
     # Not retried: a party takes its token A only once.
     path = f"{_path(name)}/ocpi{query_text({'node': server})}"

@@ -73,7 +73,7 @@ async def _set(
 ) -> None:
     """Create or change a site. A file replaces the definition; without a file, omitted options stay unchanged.
 
-    A site without a limit has no power control. Drivers can still ask for any point of the site, and wait in the site's
+    --kw '' or --amperes '' removes that limit. A site without a limit has no power control. Drivers can still ask for any point of the site, and wait in the site's
     line.
     """
     api = _sites(context, site)
@@ -85,7 +85,9 @@ async def _set(
             definition |= (await api.get(site)).raw
     else:
         place, definition = _site_in(document)
-    changes = _limits(kw, amperes) | {"scheduler": scheduler}
+    if_version = definition.get("version", 0) if document is None else None
+    changes = _limits(kw or None, amperes or None) | {"scheduler": scheduler}
+    definition |= {name: None for name, typed in (("limit_w", kw), ("limit_a", amperes)) if typed == ""}
     definition |= {name: value for name, value in changes.items() if value is not None}
     if points and isinstance(known := definition.setdefault("points", []), list):
         wired = {entry.get("point_id") for entry in known if isinstance(entry, dict) and document is None}
@@ -99,7 +101,7 @@ async def _set(
         if definition["points"] == listed:
             raise BadInput("bad.not_in_site", point=name[:60], site=site)
     try:
-        _print(context, saved := await api.put(site, definition))
+        _print(context, saved := await api.put(site, definition, if_version))
         context.print_warnings(saved)
     except InvalidRequest as error:
         if document is None or context.json or points or any(changes.values()) or "errors" not in error.body:

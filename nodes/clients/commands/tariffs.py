@@ -143,7 +143,8 @@ async def _assign(
         raise BadInput("bad.assignment")
     if site is not None:
         sites = Sites(context.network)
-        changed = await sites.put(site, (await sites.get(site)).raw | {"tariff": name if "." in tariff else None})
+        present = (await sites.get(site)).raw
+        changed = await sites.put(site, present | {"tariff": name if "." in tariff else None}, present["version"])
         context.print_object(changed, context.localizer("changed", point=plain(changed.id)))
     for point_id in points or ():
         point = await Operator(context.network.client).change_point(point_id, PointChange(tariff=name))

@@ -91,6 +91,9 @@ class StationActions(Actions):
             chosen = {number: values[number] for number in numbers if values[number] != "-"}
             if not chosen or len(set(chosen.values())) < len(chosen):
                 raise InvalidField(numbers[0])
+            for number, connector in station.connectors.items():
+                if number not in numbers and connector.point_id is not None:  # the form has no room for it
+                    chosen[number] = connector.point_id
             name = values["certificate"].strip()
             password = None if name else await self._stations.make_up_password(station)
             await self._stations.change(

@@ -55,6 +55,7 @@ def test_an_invitation_prints_a_token_that_opens_the_versions(partner: CommandRu
     url, token = (line.rpartition(" ")[2] for line in output.splitlines()[1:])
     assert ask(url, Authorization=f"Token {token}").json["status_code"] == 1000
     assert "invited, not yet registered" in partner.run("list").stdout
+    partner.run("connect", "east", "--origin", "http://127.0.0.1:2")  # which keeps --no-drivers
     assert not partner.one("show", "east")["own"]["accept_drivers"]
     assert "sem registro" in partner.run("end", "east", "--language", "pt").stdout
 

@@ -20,6 +20,8 @@ def test_a_site_is_defined_limited_and_deleted(nodes: tuple[NodeProcess, NodePro
     changed = site.one("set", SITE, "--kw", "30", "--point", "a", "--point", "b")
     assert (changed["limit_a"], changed["limit_w"], len(changed["points"])) == (63, 30_000, 2)
     assert [each["point_id"] for each in site.one("set", SITE, "--without", "a")["points"]] == ["server2.b"]
+    changed = site.one("set", SITE, "--kw", "")
+    assert (changed["limit_a"], changed["limit_w"]) == (63, None)
     assert "a is not in the site" in site.run("set", SITE, "--without", "a", code=2).stderr
     file.write_text("limit_a: 32\npoints:\n  - a\n  - nowhere\n")
     assert (
@@ -39,6 +41,9 @@ def test_a_site_is_defined_limited_and_deleted(nodes: tuple[NodeProcess, NodePro
     assert re.search(
         r"server2.a \(ABSENT\).*profile +None accepted.*to do .*Connect", site.run("check", SITE).stdout, re.DOTALL
     )
+    for option, points in (("2=server2.b", ["server2.a", "server2.b"]), ("1=", ["server2.b"])):
+        connectors = station.one("accept", "ABSENT", "--connector", option)["connectors"]
+        assert [connector["point_id"] for connector in connectors.values() if connector["point_id"]] == points
     station.run("delete", "ABSENT")
     assert "no grid limit peek; did you mean 'peak'?" in site.run("lift", SITE, "peek", code=5).stderr
     assert site.one("lift", SITE, "peak")["grid_limits"] == []
@@ -50,5 +55,6 @@ def test_a_site_is_defined_limited_and_deleted(nodes: tuple[NodeProcess, NodePro
 def test_a_driver_states_and_changes_needs(client: CommandRunner) -> None:
     session = client.one("start", "server2.a", "--leave", "+3h", "--want-kwh", "40")
     assert session["wanted_wh"] == 40_000 and session["departure_ms"] > session["started_ms"]
-    assert client.run("needs", session["id"], "--want-kwh", "12,5").stdout == "departure: –; energy: 12.50 kWh\n"
+    assert client.one("needs", session["id"], "--want-kwh", "12,5")["departure_ms"] == session["departure_ms"]
+    assert client.run("needs", session["id"], "--leave", "").stdout == "departure: –; energy: 12.50 kWh\n"
     client.run("stop", session["id"])

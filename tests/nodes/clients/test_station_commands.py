@@ -144,6 +144,21 @@ def test_cards_are_the_same_on_all_nodes(card: CommandRunner, nodes: Nodes) -> N
     assert "is not one of" in card.run("set", "AA11", "--status", "lost", code=2).stderr
 
 
+def test_setting_a_card_changes_only_what_is_given(card: CommandRunner) -> None:
+    """The runner's environment names the driver ana."""
+    expected = card.one("set", "KEPT", "--driver", "ines", "--status", "blocked", "--parent", "FLEET", "--concurrent")
+    for options, changes in (
+        (("--expires", "2001-01-01T00:00Z"), {"expires_ms": 978_307_200_000}),
+        (("--no-concurrent",), {"concurrent": False}),
+        (("--parent", ""), {"parent": None}),
+        (("--driver", "rui"), {"driver_id": "rui"}),
+        (("--status", "accepted"), {"status": "EXPIRED"}),
+        (("--expires", ""), {"status": "ACCEPTED", "expires_ms": None}),
+    ):
+        expected |= changes
+        assert card.one("set", "KEPT", *options) == expected
+
+
 def test_a_card_that_one_node_knows_is_not_new(card: CommandRunner, nodes: Nodes) -> None:
     assert ask(f"{nodes[1].url}/v1/cards/OLGA", "PUT", {"driver_id": "olga"}).status == 200
     assert "registered already" in card.run("set", "olga", "--if-new", code=4).stderr
