@@ -78,3 +78,19 @@ def test_an_alert_of_another_node_shows_on_today_and_leads_to_its_point(network:
     _assert_accessible(page)
     assert ask(f"{url}/server2.alerted", "PATCH", {"fault": ""}).status == 200
     link.wait_for(state="detached")
+
+
+def test_editing_a_card_keeps_its_block_and_all_else(network: WebNetwork, user: BrowserUser) -> None:
+    card = {"driver_id": "Olga", "status": "BLOCKED", "parent": "FLEET", "concurrent": True}
+    for node in (network.server1, network.server2):
+        for tag in ("EDIT1", "EDIT10"):
+            assert ask(f"{node.url}/v1/cards/{tag}", "PUT", card).status == 200
+    page = user.open(network.client_1.url, "/#/operator/cards?card=edit1")
+    page.get_by_role("button", name="Edit EDIT1").click()
+    assert page.get_by_text("EDIT10").count() == 0, "a link names the whole card"
+    page.get_by_role("dialog").get_by_label("Expires").fill("2099-12-31")
+    page.get_by_role("dialog").get_by_role("button", name="Save card").click()
+    page.wait_for_selector(".toast >> text=EDIT1 is blocked")
+    for node in (network.server1, network.server2):
+        (saved,) = ask(f"{node.url}/v1/cards?id_tag=EDIT1").json["items"]
+        assert saved.items() >= card.items() and saved["expires_ms"] is not None

@@ -116,3 +116,22 @@ def test_an_operator_with_a_token_exports_the_month(tmp_path: Path, user: Browse
         page.close()
     finally:
         process.stop()
+
+
+def test_a_link_to_charges_matches_the_whole_name(tmp_path: Path, user: BrowserUser) -> None:
+    server = node(tmp_path, "server1", {"p1": "One", "p10": "Ten"})
+    try:
+        charge(server.url, "server1.p1", "ana", 0)
+        charge(server.url, "server1.p10", "mariana", 0)
+        for origin in ("drivers/ana", "points/server1.p1"):
+            page = user.open(server.url, f"/ui/#/operator/{origin}")
+            page.locator(".page-header").get_by_role("link", name="Charges").click()
+            page.locator(".charge-list tbody tr").first.wait_for()
+            assert page.locator(".charge-list tbody tr").count() == 1
+            with page.expect_download() as download:
+                page.get_by_role("button", name="Export CSV").click()
+            rows = csv.DictReader(Path(download.value.path()).read_text(encoding="utf-8-sig").splitlines())
+            assert [row["driver"] for row in rows] == ["ana"]
+            page.close()
+    finally:
+        server.stop()

@@ -1,7 +1,7 @@
 // Saving a card: its fields, and the question before a known card changes its owner or is unblocked.
 
 import { get } from "../../core/api.js";
-import { askWithForm, confirm } from "../../core/dialog.js";
+import { askForFields, askWithForm, confirm } from "../../core/dialog.js";
 import { actionButton, h, setChildren } from "../../core/dom.js";
 import { formField, needed } from "../../core/form_field.js";
 import { t } from "../../core/i18n.js";
@@ -9,6 +9,7 @@ import { addStyles } from "../../core/lazy_view.js";
 import { explain } from "../../core/problems.js";
 import { now } from "../../core/server_time.js";
 import { toast } from "../../core/toast.js";
+import { localText } from "../../core/zones.js";
 import { CARD_TAG } from "../stations/stations.js";
 import { findCards, saveCard } from "./cards.js";
 import { settledName } from "./driver_name.js";
@@ -43,6 +44,40 @@ function mayReplace(copies, { id_tag: tag, driver_id: driver }) {
   );
 }
 
+const endOfDay = (day) => new Date(`${day}T23:59:59`).getTime();
+
+const expiryField = (prefix, day) =>
+  formField({ id: `${prefix}-expires`, label: t("card.expires"), type: "date", value: day });
+
+const atOnceField = (prefix, isSeveral) =>
+  formField({
+    id: `${prefix}-at-once`,
+    label: t("card.at_once"),
+    options: [
+      ["", t("card.one")],
+      ["several", t("card.several")],
+    ],
+    value: isSeveral ? "several" : "",
+  });
+
+/** Change a card's expiry, or how many charges it may have at once. All else stays, and so does a block at any node. */
+export function editCard(card) {
+  const hasRunOut = ({ status, expires_ms: ms }) => status === "EXPIRED" && ms !== null && ms <= now();
+  const blocked = card.copies.find((copy) => copy.status !== "ACCEPTED" && !hasRunOut(copy));
+  const day = card.expires_ms === null ? "" : localText(card.expires_ms).slice(0, 10);
+  const fields = { expires_ms: expiryField("edit", day), concurrent: atOnceField("edit", card.concurrent) };
+  return askForFields(t("card.edit_of", { tag: card.id_tag }), null, fields, t("card.save"), async (typed) => {
+    const typedMs = typed.expires_ms === "" ? null : endOfDay(typed.expires_ms);
+    await saveAndTell({
+      ...card,
+      status: blocked?.status ?? "ACCEPTED",
+      expires_ms: typed.expires_ms === day ? card.expires_ms : typedMs,
+      concurrent: typed.concurrent === "several",
+    });
+    return true;
+  });
+}
+
 /** Return `{elements, save, clear}`: the fields of a card. What is `given` (`tag`, `driver`) has none. `save()` resolves to whether it was saved. */
 export function cardFields(prefix, given = {}) {
   const tag = formField({
@@ -62,15 +97,10 @@ export function cardFields(prefix, given = {}) {
     maxlength: 100,
     value: given.driver ?? "",
   });
-  const expires = formField({ id: `${prefix}-expires`, label: t("card.expires"), type: "date" });
-  const atOnce = formField({
-    id: `${prefix}-at-once`,
-    label: t("card.at_once"),
-    options: [
-      ["", t("card.one")],
-      ["several", t("card.several")],
-    ],
-  });
+  const expires = expiryField(prefix, "");
+  const atOnce = atOnceField(prefix, false);
+  let isAtOnceChosen = false;
+  atOnce.input.addEventListener("change", () => (isAtOnceChosen = true));
 
   async function save() {
     const [number, name] = [tag.read(), driver.read()];
@@ -89,10 +119,10 @@ export function cardFields(prefix, given = {}) {
             ? kept?.expires_ms > now()
               ? kept.expires_ms
               : null
-            : new Date(`${expires.input.value}T23:59:59`).getTime(),
+            : endOfDay(expires.input.value),
         parent: kept?.parent ?? null,
         copies: known?.copies,
-        concurrent: atOnce.input.value === "several",
+        concurrent: atOnce.input.value === "several" || (!isAtOnceChosen && kept?.concurrent === true),
       };
       if (known !== undefined && !(await mayReplace(known.copies, card))) return false;
       await saveAndTell(card, known === undefined);
@@ -114,6 +144,7 @@ export function cardFields(prefix, given = {}) {
     driver,
     save,
     clear: () => {
+      isAtOnceChosen = false;
       for (const field of [tag, driver, expires, atOnce]) field.fill("");
     },
   };

@@ -19,7 +19,7 @@ import {
 import { toastError } from "../../core/problems.js";
 import { now } from "../../core/server_time.js";
 import { toast } from "../../core/toast.js";
-import { addCard, saveAndTell } from "./card_dialogs.js";
+import { addCard, editCard, saveAndTell } from "./card_dialogs.js";
 import { deleteCard, findCards } from "./cards.js";
 
 export const POLL_MS = 10_000;
@@ -47,7 +47,7 @@ function stateOf(card) {
   return twoLines(label, joinFacts(notes));
 }
 
-/** Return `{elements, read}`. `read()` shows the cards that fit `filter()`: `q` or `driver_id`. */
+/** Return `{elements, read}`. `read()` shows the cards that fit `filter()`: `q`, `tags` or `driver_id`. */
 export function cardTable(filter) {
   const isOfDriver = "driver_id" in filter();
   let limit = PAGE;
@@ -90,6 +90,7 @@ export function cardTable(filter) {
       "div",
       { class: "card-actions" },
       toggle,
+      iconButton("edit", t("card.edit"), act(editCard), { "aria-label": t("card.edit_of", { tag: number }) }),
       iconButton("trash", t("card.delete"), act(remove), { "aria-label": t("card.delete_of", { tag: number }) }),
     );
   }
@@ -119,7 +120,10 @@ export function cardTable(filter) {
     try {
       const { cards, hasMore, missing } = await findCards({ ...filter(), limit: Math.min(limit, MOST) });
       if (turn !== reads) return;
-      setText(empty, t(isOfDriver ? "card.none_of_driver" : filter().q ? "card.no_match" : "card.empty"));
+      setText(
+        empty,
+        t(isOfDriver ? "card.none_of_driver" : filter().q || filter().tags ? "card.no_match" : "card.empty"),
+      );
       table.show(cards);
       note.missing(missing);
       more.hidden = !hasMore || limit >= MOST;

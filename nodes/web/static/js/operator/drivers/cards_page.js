@@ -4,7 +4,16 @@ import { actionButton, buttonRow, h, linkTo, setChildren } from "../../core/dom.
 import { capital, moment } from "../../core/format.js";
 import { t, tOrNull } from "../../core/i18n.js";
 import { icon } from "../../core/icons.js";
-import { address, dataTable, filterBar, pageHeader, poll, section, tableColumn } from "../../core/page_parts.js";
+import {
+  address,
+  dataTable,
+  filterBar,
+  pageHeader,
+  poll,
+  section,
+  setQuery,
+  tableColumn,
+} from "../../core/page_parts.js";
 import { cardFields, registerCard } from "./card_dialogs.js";
 import { cardTable, POLL_MS } from "./card_list.js";
 import { refusedCards } from "./cards.js";
@@ -13,12 +22,17 @@ const REFUSED_MOST = 8;
 
 /** Show the page; returns a function that ends it. */
 export function view(root, { query }) {
+  let linked = query.card; // a link names one card, until the search is changed
   const search = filterBar(
     [{ name: "q", label: t("card.search"), type: "search", placeholder: t("card.search_hint") }],
-    query,
-    () => cards.read(),
+    { q: linked ?? query.q },
+    () => {
+      linked = undefined;
+      setQuery({ card: "" });
+      cards.read();
+    },
   );
-  const cards = cardTable(() => ({ q: search.values().q.slice(0, 100) }));
+  const cards = cardTable(() => (linked ? { tags: [linked.toUpperCase()] } : { q: search.values().q.slice(0, 100) }));
   const fields = cardFields("card");
   const save = h("button", { type: "submit", class: "primary" }, icon("plus"), t("card.save"));
   const form = h(

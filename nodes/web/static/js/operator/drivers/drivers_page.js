@@ -103,7 +103,7 @@ function driverView(root, name) {
   const data = h("div", {});
   const charges = h(
     "a",
-    { class: "button", href: address("charges", null, { driver: name, period: "all" }) },
+    { class: "button", href: address("charges", null, { driver: name, match: "whole", period: "all" }) },
     icon("list"),
     t("page.charges"),
   );

@@ -94,7 +94,8 @@ function editLocation(node, former, idProps) {
 
   function save({ id, evses, alwaysOpen, green, evOnly, ...texts }) {
     const body = { ...former, ...texts, evses: evses.map((pointId) => evseOf(pointId, evOnly)) };
-    body.energy_mix = { ...former.energy_mix, is_green_energy: green };
+    if (green !== Boolean(former.energy_mix?.is_green_energy))
+      body.energy_mix = { ...former.energy_mix, is_green_energy: green };
     if (alwaysOpen) body.opening_times = { ...former.opening_times, twentyfourseven: true, regular_hours: null };
     else if (wasAlwaysOpen) body.opening_times = null;
     return call("PUT", pathOf(id, node), { body });

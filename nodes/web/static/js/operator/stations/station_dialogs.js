@@ -40,7 +40,12 @@ function connectorFields(station, stations, onChange = () => {}) {
 
   function add(pointId) {
     const number = selects.length + 1;
-    const field = formField({ id: `connector-${number}`, label: t("station.connector", { number }), options });
+    const isOffered = options.some(([id]) => id === pointId); // a retired point isn't
+    const field = formField({
+      id: `connector-${number}`,
+      label: t("station.connector", { number }),
+      options: isOffered ? options : [...options, [pointId, pointId]],
+    });
     field.fill(pointId);
     selects.push(field.input);
     fields.append(field.element);
@@ -51,7 +56,7 @@ function connectorFields(station, stations, onChange = () => {}) {
     add(station.connectors[number]?.point_id ?? "");
   if (station.node === undefined && free.length === 1) selects[0].value = free[0].id;
   const chosen = () => selects.map((select, at) => [at + 1, select.value]).filter(([, id]) => id !== "");
-  const owners = () => [...new Set(chosen().map(([, id]) => points.get(id)?.node))];
+  const owners = () => [...new Set(chosen().map(([, id]) => id.split(".")[0]))];
 
   function read() {
     const ids = chosen().map(([, id]) => id);
@@ -65,7 +70,10 @@ function connectorFields(station, stations, onChange = () => {}) {
             ? t("stations.one_server")
             : "",
     );
-    return error.textContent === "" ? Object.fromEntries(chosen()) : null;
+    const unshown = Object.entries(station.connectors)
+      .map(([number, { point_id: id }]) => [number, id])
+      .filter(([number, id]) => number > selects.length && id);
+    return error.textContent === "" ? Object.fromEntries([...chosen(), ...unshown]) : null;
   }
 
   const none = free.length === 0 && h("p", {}, linkTo(address("points"), t("stations.no_free_point")));

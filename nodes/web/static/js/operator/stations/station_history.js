@@ -78,7 +78,7 @@ export function refusedCards({ withStation }) {
         "aria-label": `${t("stations.register")} ${card}`,
       });
     return ["blocked", "expired", "invalid", "driver-blocked"].includes(code)
-      ? linkTo(address("cards", null, { q: card }), t("stations.open_card"))
+      ? linkTo(address("cards", null, { card }), t("stations.open_card"))
       : "";
   };
   const columns = [
