@@ -160,36 +160,101 @@ def test_clients_on_two_ports_have_separate_sessions(protected: ProtectedNode, u
     }
 
 
-def test_a_tab_notices_that_another_tab_has_changed_the_user(protected: ProtectedNode, user: BrowserUser) -> None:
-    """When it gets the focus, or after a 403."""
-    first = user.open(
-        protected.web.url,
-        waits_for="dialog[open]",
-        expects=lambda text: is_unauthorized(text) or "403 (Forbidden)" in text,
-    )
-    sign_in(first, protected.token("ops", "operator"))
-    first.wait_for_selector(".who >> text=ops")
-    first.get_by_role("link", name="Operator").click()
-    first.get_by_role("link", name="Points and sites").click()
-    first.wait_for_selector("tbody tr")
-    second = second_page(first, protected.web.url)
-    second.wait_for_selector(".who >> text=ops")
+def plan_a_trip(page: Any) -> None:
+    """Store a trip's draft, as the trip's view does, and show the draft."""
+    stop = {"point_id": "server1.farol", "startMs": 4_000_000_000_000, "endMs": 4_000_003_600_000}
+    page.evaluate("stop => { localStorage['recarga.trip'] = JSON.stringify([stop]); location.hash = '#/trip'; }", stop)
+    page.reload()
+    page.wait_for_selector("main >> text=Farol >> visible=true")
 
-    def change_user(name: str) -> None:
-        """The first tab is hidden meanwhile, as in a real browser: a poll without a user would open its sign-in dialog."""
-        first.evaluate("void Object.defineProperty(document, 'hidden', { value: true, configurable: true })")
-        press_and_confirm(second.locator(".who"))
-        sign_in(second, protected.token(name))
-        second.wait_for_selector(f".who >> text={name}")
 
-    first.get_by_role("switch", name="Farol in service").click()
-    change_user("rita")
-    # In one step, because a poll of the visible tab would also get a 403, and close the dialog.
-    first.locator("dialog .primary").evaluate("button => { delete document.hidden; button.click(); }")
+def assert_is_fresh(page: Any, name: str) -> None:
+    page.wait_for_selector(f".who >> text={name}")
+    assert page.url.endswith("#/")
+    assert "farol" not in page.evaluate("JSON.stringify(localStorage)")
+
+
+def leave_a_request_open(page: Any) -> None:
+    """Ask for a charge that reaches no node."""
+    page.route("**/start", lambda route: route.abort())
+    page.evaluate("location.hash = '#/point/server1.farol'")
+    page.get_by_role("button", name="Charge now").click()
+    page.get_by_role("button", name="Stop trying").wait_for()
+
+
+def test_signing_out_asks_about_open_requests_and_clears_all_tabs(protected: ProtectedNode, user: BrowserUser) -> None:
+    first = user.open(protected.web.url, waits_for="dialog[open]", expects=is_connection_error)
+    sign_in(first, protected.token("rita"))
     first.wait_for_selector(".who >> text=rita")
-    change_user("sara")
-    first.evaluate("delete document.hidden; dispatchEvent(new Event('focus'))")  # headless pages never lose the focus
-    first.wait_for_selector(".who >> text=sara")
+    second = second_page(first, protected.web.url)
+    second.wait_for_selector(".who >> text=rita")
+    plan_a_trip(second)
+    leave_a_request_open(first)
+    second.locator(".who").click()
+    second.get_by_text("Some requests have no response yet").wait_for()
+    second.locator("dialog .primary").click()
+    first.wait_for_selector("#token")
+    sign_in(second, protected.token("sara"))
+    for page in (first, second):
+        assert_is_fresh(page, "sara")
+
+
+def test_a_request_of_an_expired_session_is_not_sent_for_the_next_driver(
+    protected: ProtectedNode, user: BrowserUser
+) -> None:
+    page = user.open(protected.web.url, waits_for="dialog[open]", expects=is_connection_error)
+    sign_in(page, protected.token("rita"))
+    page.wait_for_selector(".who >> text=rita")
+    leave_a_request_open(page)
+    page.context.clear_cookies()
+    page.wait_for_selector("#token")
+    sent: list[str] = []
+    page.on("request", lambda request: sent.append(request.url))
+    sign_in(page, protected.token("sara"))
+    assert_is_fresh(page, "sara")
+    assert not [url for url in sent if url.endswith("/start")]
+
+
+def test_a_tab_notices_a_sign_in_of_which_no_page_has_told_it(protected: ProtectedNode, user: BrowserUser) -> None:
+    page = user.open(protected.web.url, waits_for="dialog[open]", expects=is_unauthorized)
+    sign_in(page, protected.token("rita"))
+    page.wait_for_selector(".who >> text=rita")
+    plan_a_trip(page)
+    page.request.post(f"{protected.web.url}/v1/session", headers={"Authorization": f"Bearer {protected.token('sara')}"})
+    page.evaluate("dispatchEvent(new Event('focus'))")  # headless pages never lose the focus
+    assert_is_fresh(page, "sara")
+
+
+def test_an_invitation_for_another_driver_clears_all_tabs(protected: ProtectedNode, user: BrowserUser) -> None:
+    first = user.open(protected.web.url, waits_for="dialog[open]", expects=is_unauthorized)
+    sign_in(first, protected.token("rita"))
+    first.wait_for_selector(".who >> text=rita")
+    plan_a_trip(first)
+    body = {"driver_id": "sara", "page_url": f"{protected.web.url}/"}
+    operator = f"Bearer {protected.token('ops', 'operator')}"
+    second = first.context.new_page()
+    second.goto(ask(f"{protected.node.url}/v1/invitations", "POST", body, Authorization=operator).json["url"])
+    second.get_by_role("button", name="Sign in on this device").click()
+    for page in (first, second):
+        assert_is_fresh(page, "sara")
+
+
+def test_another_name_clears_all_tabs_where_nobody_signs_in(user: BrowserUser, tmp_path: Path) -> None:
+    keyless = node(tmp_path, "server1", {"farol": "Farol"})
+    try:
+        first = user.open(keyless.url, "/ui/#/", expects=is_connection_error)
+        second = second_page(first, f"{keyless.url}/ui")
+        second.wait_for_selector(".light.live")
+        plan_a_trip(second)
+        leave_a_request_open(first)
+        second.locator("#trip-driver").fill("Bia")
+        second.keyboard.press("Tab")
+        second.get_by_role("button", name="Change the driver").click()
+        for page in (first, second):
+            assert_is_fresh(page, "Bia")
+            page.close()
+    finally:
+        keyless.stop()
 
 
 def test_escape_does_not_close_the_sign_in_dialog(protected: ProtectedNode, user: BrowserUser) -> None:

@@ -28,7 +28,7 @@ def test_an_outage_keeps_the_input_and_the_request(tmp_path: Path, user: Browser
     port = free_port()
     alone = node(tmp_path, "server1", {"farol": "Farol"}, port=port)
     try:
-        page = user.open(alone.url, "/ui/#/point/server1.farol", width=390, expects=is_connection_error)
+        page = user.open(alone.url, "/ui/#/point/server1.farol", width=390, driver="", expects=is_connection_error)
         to_tomorrow(page)
         wait_for_class(page, "10:00", "free")
         slot(page, "10:00").click()

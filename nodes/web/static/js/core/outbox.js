@@ -1,20 +1,29 @@
 // Requests that change something, until their final response. Each has an idempotency key and is stored in the
 // browser, so that it can be repeated after a failure or a reload and still takes effect only once.
 
-import { call, Problem, retryAfterMs, rootPath, Unreachable } from "./api.js";
+import { call, Problem, retryAfterMs, Unreachable } from "./api.js";
 import { backoff, pause } from "./backoff.js";
 import { onConnection } from "./connection.js";
 import { emitter } from "./emitter.js";
-import { keep, recall } from "./settings.js";
+import { isCurrent, keepOwn, recallOwn } from "./user_data.js";
 
 const ENTRIES_MAX = 20;
 const KEY_VALID_MS = 23 * 3_600_000; // nodes store keys for 24 hours
 
-const STORED = rootPath === "/" ? "outbox" : `outbox ${rootPath}`; // a proxy may have several networks at one origin
+const STORED = "outbox";
 
 const entries = new Map();
 const unreportedEntries = new Set(); // of an earlier page load; no view has shown their results
 const changed = emitter();
+let checkUser = async () => {};
+
+/** Set the check that precedes each repetition of a request: the browser may have signed in as somebody else meanwhile. */
+export function beforeRepeating(check) {
+  checkUser = check;
+}
+
+/** Whether the user has open requests, in this tab or in another. */
+export const hasOpenRequests = () => entries.size > 0 || recallOwn(STORED, []).length > 0;
 
 /**
  * Call `listener` with an entry whenever it changes: `{key, kind, method, path, body, state, tries, answer,
@@ -47,7 +56,7 @@ export function submit({ kind, method, path, body }) {
 
 /** Continue the requests of an earlier page load. Returns their entries. */
 export function resumeRequests() {
-  for (const entry of recall(STORED, [])) {
+  for (const entry of recallOwn(STORED, [])) {
     if (Date.now() - entry.madeMs < KEY_VALID_MS) unreportedEntries.add(enqueue(entry));
   }
   store();
@@ -78,6 +87,8 @@ async function run(entry) {
     let pauseMs = 0;
     try {
       update(entry, entry.state === "deciding" ? "deciding" : "sending", { tries: entry.tries + 1 });
+      if (entry.tries > 1) await checkUser();
+      if (!isCurrent() || entry.state === "abandoned") return;
       const answer = await call(entry.method, entry.path, { body: entry.body, key: entry.key });
       if (entry.state === "abandoned") return;
       const isUndecided = answer.status === 202 && answer.data?.status !== "WAITING"; // a place in line is final
@@ -110,7 +121,7 @@ function finish(entry, state, more = {}) {
 }
 
 function store() {
-  keep(
+  keepOwn(
     STORED,
     openRequests().map(({ key, kind, method, path, body, madeMs }) => ({
       key,

@@ -12,21 +12,24 @@ export function recall(name, fallback) {
   }
 }
 
-/** Store a value. */
+/** Store a value; null deletes it. A user's values belong in `user_data.js`. */
 export function keep(name, value) {
   try {
-    localStorage.setItem(PREFIX + name, JSON.stringify(value));
+    if (value === null) localStorage.removeItem(PREFIX + name);
+    else localStorage.setItem(PREFIX + name, JSON.stringify(value));
   } catch {
     // storage is full or disabled: the value lasts as long as the page
   }
 }
 
-/** Delete the values whose names begin with `prefix`. */
-export function forget(prefix) {
+/** Return the names of all stored values. */
+export function storedNames() {
   try {
-    for (const name of Object.keys(localStorage)) if (name.startsWith(PREFIX + prefix)) localStorage.removeItem(name);
+    return Object.keys(localStorage)
+      .filter((key) => key.startsWith(PREFIX))
+      .map((key) => key.slice(PREFIX.length));
   } catch {
-    // storage is disabled: there is nothing to delete
+    return []; // storage is disabled
   }
 }
 

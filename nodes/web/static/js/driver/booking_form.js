@@ -258,7 +258,7 @@ export function bookingForm(point, { onTrip }) {
 
   async function askToRepeat() {
     if (!form.reportValidity()) return;
-    if (!identity.authentication) setDriver(name.value);
+    if (!identity.authentication && !setDriver(name.value)) return;
     await repeatDialog(place.members(), draft, zone);
   }
 
@@ -276,7 +276,7 @@ export function bookingForm(point, { onTrip }) {
   async function request(wish) {
     const stated = needs.read();
     if (stated === null) return;
-    if (!identity.authentication) setDriver(name.value);
+    if (!identity.authentication && !setDriver(name.value)) return;
     const entry = submit({
       kind: "reserve",
       method: "POST",

@@ -4,9 +4,12 @@ import { call, get, Problem } from "../core/api.js";
 import { actionButton, errorText, h, primaryButton, setChildren, setText, softText, stack } from "../core/dom.js";
 import { date } from "../core/format.js";
 import { t } from "../core/i18n.js";
-import { setDriver } from "../core/identity.js";
+import { userOf } from "../core/identity.js";
 import { addStyles } from "../core/lazy_view.js";
+import { hasOpenRequests } from "../core/outbox.js";
 import { explain } from "../core/problems.js";
+import { change } from "../core/settings.js";
+import { isOfOther, noteUser } from "../core/user_data.js";
 
 await addStyles("drivers.css");
 
@@ -48,7 +51,8 @@ export function view(root, { id }) {
     button.disabled = true;
     try {
       const { role, sub, authentication } = await open({ accept: true, device: deviceName() });
-      if (!authentication) setDriver(sub);
+      change("driver", authentication ? "" : sub);
+      noteUser(userOf(authentication ? role : "driver", sub), { signsIn: true });
       enter(role);
     } catch (problem) {
       setText(error, why(problem));
@@ -67,6 +71,7 @@ export function view(root, { id }) {
         h("p", {}, t(`invite.${role}`, { date: date(expiresMs) })),
         softText(t("invite.once")),
         isOther && h("div", { class: "note" }, h("p", {}, t("invite.replaces", { name: present.sub }))),
+        isOfOther(userOf(role, sub)) && hasOpenRequests() && h("p", { class: "note" }, t("session.open_requests")),
         error,
         primaryButton(t("invite.accept"), accept),
       );

@@ -8,8 +8,8 @@ import { icon } from "../core/icons.js";
 import { driver } from "../core/identity.js";
 import { nameOfPoint, onPoints, points, zoneAt } from "../core/point_store.js";
 import { now } from "../core/server_time.js";
-import { keep, recall } from "../core/settings.js";
 import { isOutOfService } from "../core/status.js";
+import { keepOwn, recallOwn } from "../core/user_data.js";
 import { bookings, onBookings, refreshBookings, waitingEntries } from "./bookings.js";
 
 const seen = new Set(); // ids of those that the page of bookings has shown since their points went out of service
@@ -55,13 +55,13 @@ let readFor = ""; // the driver whose past reservations were read
 /** Return `{element, draw}`: the notice of reservations that a retirement has cancelled, until their time or until it is closed. */
 function retiredNotice() {
   let first;
-  let closed = recall("retired", []); // ids of reservations
+  let closed = recallOwn("retired", []); // ids of reservations
   const text = h("p", {});
   const element = noticeBar("", "warn", text, actionButton(t("close"), close));
 
   function close() {
     closed = [first.id, ...closed].slice(0, 100);
-    keep("retired", closed);
+    keepOwn("retired", closed);
     draw();
   }
 

@@ -1,12 +1,12 @@
 // Draft of a trip: its stops in order, stored in the browser until the trip is reserved or discarded.
 
 import { emitter } from "../../core/emitter.js";
-import { keep, recall } from "../../core/settings.js";
+import { keepOwn, recallOwn } from "../../core/user_data.js";
 
 const STOPS_MAX = 20;
 const HOUR_MS = 3_600_000;
 
-let stops = recall("trip", []).filter(
+let stops = recallOwn("trip", []).filter(
   ({ point_id: id, startMs, endMs }) => typeof id === "string" && Number.isFinite(startMs) && Number.isFinite(endMs),
 );
 const changed = emitter();
@@ -45,7 +45,7 @@ export function moveStop(at, by) {
 /** Replace all stops. */
 export function setStops(next) {
   stops = next;
-  keep("trip", stops);
+  keepOwn("trip", stops);
   changed.emit();
 }
 

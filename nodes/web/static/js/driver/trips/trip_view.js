@@ -225,7 +225,7 @@ export function tripView(place) {
   }
 
   function send() {
-    if (!identity.authentication) setDriver(name.value);
+    if (!identity.authentication && !setDriver(name.value)) return;
     refusal = null;
     const stops = draftStops().map(({ point_id, startMs, endMs }) => ({ point_id, start_ms: startMs, end_ms: endMs }));
     watch(submit({ kind: "trip", method: "POST", path: "/v1/trips", body: { driver_id: driver(), stops } }));
