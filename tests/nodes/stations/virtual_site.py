@@ -63,11 +63,11 @@ class VirtualSite:
             loop, copy_context(), folder, "server1", Virtual(), Random(1), answer_retention_s=86_400
         )
 
-    async def start(self) -> None:
+    async def start(self, *, trusts_clock: bool = False) -> None:
         store = VirtualStore(self._disk)
         self.node = Node(
             NodeConfig("server1"),
-            TrustedClock(self.clock),
+            TrustedClock(self.clock, trusts_start=trusts_clock),
             store,
             None,
             _NoPeers(),

@@ -419,14 +419,21 @@ def test_a_late_end_from_a_station_whose_clock_is_ahead_adds_no_time_offline(tmp
 
 
 @pytest.mark.parametrize("is_restarted", [False, True])
-def test_a_key_from_the_time_of_a_doubt_lasts_a_day_after_the_leap_is_confirmed(tmp_path, is_restarted):
+@pytest.mark.parametrize("is_confirmed_by_start", [False, True])
+def test_a_key_from_the_time_of_a_doubt_lasts_a_day_after_the_leap_is_confirmed(
+    tmp_path, is_restarted, is_confirmed_by_start
+):
     async def story(place):
         place.clock.jump(30 * DAY_MS)
         await asyncio.sleep(60)
         start_ms = place.node.clock.now_ms() + 2 * DAY_MS
         request = Request(POINT, Reserve("ana", start_ms, start_ms + HOUR_MS), "once")
         first = await place.node.handle(request)
-        await place.node.timekeeping.confirm()
+        if is_confirmed_by_start:
+            await place.node.stop()
+            await place.start(trusts_clock=True)
+        else:
+            await place.node.timekeeping.confirm()
         await place.node.handle(Request(SECOND, request.action, "another"))  # each write removes expired responses
         if is_restarted:
             await restart_with_leap(place, 0)
