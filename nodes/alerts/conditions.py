@@ -275,7 +275,7 @@ _SENTENCES = {
     AlertKind.BROKER_FAILING: "Node {subject} cannot gossip: {details.fault}",
     AlertKind.NODE_CUT_OFF: "Node {subject} is cut off: {details.fault}",
     AlertKind.DATABASE_RESTORED: (
-        "Node {subject} was restored from a backup of {details.fault}. "
+        "Node {subject} was restored from a backup, or has lost its write-ahead log, and has its data of {details.fault}. "
         "Check the bookings, cards, blocks, tariffs and bills since then, and dismiss this alert"
     ),
     AlertKind.TASK_FAILING: "The background task {subject} keeps failing; the node's log has the error",

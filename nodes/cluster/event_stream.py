@@ -32,15 +32,6 @@ class StreamItem:
     source: JournalEvent | None = field(default=None, repr=False, compare=False)
     """The whole journal event, for events of this node. Never sent."""
 
-    @property
-    def id(self) -> str | None:
-        """The event's id, such as ``server1:17``.
-
-        The id names the node, because a proxy may later send the reader to another node, whose events have other
-        numbers.
-        """
-        return None if self.ver is None else f"{self.node}:{self.ver}"
-
 
 @statically_frozen
 class Interest:
@@ -65,7 +56,7 @@ NextItem = Callable[[], Awaitable[StreamItem | None]]
 EVENTS_MISSED = "events.missed"
 """Type of the event at the beginning of a stream that cannot resume."""
 _FOR_ALL = (NODE_STATE, BOOKINGS_CHANGED, EVENTS_MISSED)
-_OF_ANOTHER_NODE = 2**53
+_OF_ANOTHER_HISTORY = 2**53
 _CLOSE_ONE_S = 5
 """``Retry-After`` for a reader with too many streams, which must close a stream first."""
 
@@ -180,11 +171,24 @@ class EventStream:
         self._readers.clear()
 
 
-def resume_ver(node_id: str, last_event_id: str) -> int:
-    """Return the ``ver`` in the id of an event of this node; for any other id, a number above every ``ver``."""
+def history_name(node_id: str, restored_ms: int | None) -> str:
+    """Return the name with which the ids of a node's events begin, as in ``server1:17``.
+
+    Events have other numbers at another node, to which a proxy may send the reader, and after a restore.
+    """
+    return node_id if restored_ms is None else f"{node_id}.{restored_ms}"
+
+
+def event_id(history: str, item: StreamItem) -> str | None:
+    """Return the id by which a reader resumes after an item; None for other nodes' events."""
+    return None if item.ver is None else f"{history}:{item.ver}"
+
+
+def resume_ver(history: str, last_event_id: str) -> int:
+    """Return the ``ver`` in the id of an event of this history; for any other id, a number above every ``ver``."""
     whose, _, ver = last_event_id.rpartition(":")
-    is_own = whose == node_id and ver.isascii() and ver.isdecimal() and len(ver) <= 15
-    return int(ver) if is_own else _OF_ANOTHER_NODE
+    is_own = whose == history and ver.isascii() and ver.isdecimal() and len(ver) <= 15
+    return int(ver) if is_own else _OF_ANOTHER_HISTORY
 
 
 def missed_item(node_id: str, ver: int) -> StreamItem:

@@ -99,7 +99,7 @@ def test_the_public_is_not_told_which_trip_an_event_is_about(kind: Any) -> None:
     public = own_event_item("server1", marked(kind))
     own = restricted_event_item("server1", marked(kind))
     assert TRIP not in f"{public}"
-    assert (public.id, public.subject) == ("server1:7", "server1")
+    assert (public.ver, public.subject) == (7, "server1")
     assert orjson.loads(own.data)["point_id"] == own.subject == TRIP
 
 

@@ -1,12 +1,14 @@
 """The event stream of a running node, resumed over HTTP while drivers reserve."""
 
 import asyncio
+from datetime import UTC, datetime
 from pathlib import Path
 
 import pytest
 
 from nodes.cluster.event_reader import read_events
 from nodes.cluster.event_stream import StreamItem
+from nodes.store.backup import back_up, restore
 from tests.nodes.running import Client, running_node
 from tests.support.waiting import until
 
@@ -61,3 +63,35 @@ async def test_a_replay_ends_although_every_read_of_the_journal_is_followed_by_a
             else:
                 pytest.fail("the stream is still replaying")
             await items.aclose()
+
+
+async def first_event(client, last_id):
+    """Return the fields of the first event that follows an id."""
+    async with (
+        asyncio.timeout(60),
+        client.session.get(f"{client.url}/v1/events", headers={"Last-Event-ID": last_id}) as stream,
+    ):
+        return dict(
+            line.split(": ", 1) for line in (await stream.content.readuntil(b"\n\n")).decode().strip().splitlines()
+        )
+
+
+async def test_an_id_from_before_a_restore_gets_events_missed_and_one_from_before_a_restart_does_not(tmp_path):
+    database = tmp_path / "server1.db"
+    async with running_node(tmp_path) as client:
+        await client.create()
+        back_up(database, tmp_path / "copy.db")
+        await client.reserve(60)
+        last_id = (await first_event(client, "server1:1"))["id"]
+    for _ in range(2):
+        with (tmp_path / "copy.db").open("rb") as copy:
+            restore(copy, database, datetime.now(UTC), discards_newer=True)
+        async with running_node(tmp_path) as client:
+            await client.reserve(120, key="second")
+            await client.reserve(180, key="third")
+            missed = await first_event(client, last_id)
+            assert missed["event"] == "events.missed"
+        async with running_node(tmp_path) as client:
+            await client.reserve(240, key="fourth")
+            assert (await first_event(client, missed["id"]))["event"] == "reservation.reserved"
+        last_id = missed["id"]

@@ -58,7 +58,8 @@ async def folders(tmp_path):
             if number == 2:
                 back_up(tmp_path / "stopped/server1.db", tmp_path / "backup.db")
                 shutil.copytree(tmp_path / "stopped", tmp_path / "early")
-    async with running_node(tmp_path / "stopped"):
+    async with running_node(tmp_path / "stopped") as client:
+        await client.send("PATCH", "/v1/points/server1.centro-01", {"name": "An event for the log"}, key="late")
         shutil.copytree(tmp_path / "stopped", tmp_path / "late")
     return tmp_path
 

@@ -18,6 +18,7 @@ from nodes.stations.queries import load as load_stations
 from nodes.store.queries import find_answer, find_session, journal_after
 from nodes.store.schema_version import SCHEMA_VERSION
 from nodes.store.sql_store import SqlStore
+from nodes.store.sqlite import file as sqlite_file
 from nodes.trips.queries import find_stops, find_trip
 from nodes.trips.queries import load as load_trips
 from tests.nodes.contracts.author import NOW, Author
@@ -308,10 +309,12 @@ async def test_a_node_killed_while_it_migrates_leaves_all_or_nothing(old: Path, 
 
 
 @pytest.mark.long
-async def test_a_power_loss_while_it_migrates_leaves_all_or_nothing(old: Path, tmp_path: Path) -> None:
+async def test_a_power_loss_while_it_migrates_leaves_all_or_nothing(old, tmp_path, monkeypatch):
     """The log of the one transaction, cut anywhere."""
     store = store_in(old)
-    store.open(LATER, LOADERS)
+    with monkeypatch.context() as patch:
+        patch.setattr(sqlite_file, "checkpoint", lambda _connection: None)  # the power fails before the checkpoint
+        store.open(LATER, LOADERS)
     whole = copied(old, tmp_path / "whole")
     await store.close()
     log = (whole / "server1.db-wal").read_bytes()

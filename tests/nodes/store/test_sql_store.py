@@ -193,8 +193,8 @@ async def test_a_refused_opening_leaves_nothing_locked(tmp_path: Path) -> None:
 
 @pytest.fixture
 def small_disk(tmp_path: Path) -> Iterator[Path]:
-    """A file system of 1 MB."""
-    with small_file_system(tmp_path / "small", megabytes=1) as folder:
+    """A file system of 2 MB: the empty tables take half a megabyte in the log, and again in the file."""
+    with small_file_system(tmp_path / "small", megabytes=2) as folder:
         yield folder
 
 

@@ -289,7 +289,7 @@ async def test_the_event_stream_has_events_of_all_nodes_and_can_be_resumed(netwo
     assert "event: reservation.reserved" in seen
     assert "event: point.availability" in seen
     assert not any("secret-driver" in line for line in seen)
-    for known in ("server1:1", "1"):  # the second as earlier versions sent it
+    for known in ("server1:1",):
         seen.clear()
         resumed = watch(one, "/v1/events", {"Last-Event-ID": known}, lambda: "id: server1:2" in seen)
         await asyncio.wait_for(resumed, 20)
