@@ -59,7 +59,7 @@ async def folders(tmp_path):
                 back_up(tmp_path / "stopped/server1.db", tmp_path / "backup.db")
                 shutil.copytree(tmp_path / "stopped", tmp_path / "early")
     async with running_node(tmp_path / "stopped") as client:
-        await client.send("PATCH", "/v1/points/server1.centro-01", {"name": "An event for the log"}, key="late")
+        await client.send("PATCH", "/v1/points/server1.centro-01", {"name": "An event for the log"})
         shutil.copytree(tmp_path / "stopped", tmp_path / "late")
     return tmp_path
 

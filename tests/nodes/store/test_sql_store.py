@@ -219,7 +219,7 @@ async def test_a_full_disk_fails_the_append_and_keeps_what_was_durable(small_dis
 
 async def test_a_full_disk_at_the_start_is_said_and_nothing_starts(small_disk: Path) -> None:
     """A clear message, no partial start."""
-    (small_disk / "ballast").write_bytes(b"x" * 1_000_000)
+    (small_disk / "ballast").write_bytes(b"x" * 2_050_000)
     with pytest.raises(StoreError, match="disk is full"):
         store_in(small_disk).open(NOW, LOADERS)
 
