@@ -6,22 +6,18 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from nodes.alerts import queries
+from nodes.alerts.bill_doubts import BillDoubts
 from nodes.alerts.broker import BrokerConditions
 from nodes.alerts.conditions import Conditions
 from nodes.alerts.cut_off import cut_off_conditions
 from nodes.alerts.monitor import AlertMonitor
 from nodes.billing.service import Billing
 from nodes.core import Core
-from nodes.domain.alerts import AlertDetails, AlertKind
-from nodes.domain.billing.time_doubt import TimeDoubt, could_differ
-from nodes.domain.session import Session
-from nodes.domain.tariffs.pricing import Tariff
 from nodes.feature import Feature
 from nodes.history.feature import HistoryFeature
 from nodes.ports import Receiver
 from nodes.sites.service import PowerControl
 from nodes.stations.feature import StationsFeature
-from nodes.stations.warnings import MISDATED
 
 if TYPE_CHECKING:
     from fastapi import APIRouter
@@ -57,19 +53,7 @@ class AlertsFeature(AlertMonitor, Feature):
         billing.issuer.on_misdated.add(self.name_misdated)
         stations.on_doubt.add(self.add_doubt)
         history.eraser.text_rewriters.append(self._rewrite_texts)
-        self._time_doubts = stations.registry.time_doubts
-        billing.issuer.on_drafted.add(self._check_time)
-
-    def _check_time(self, session: Session, tariff: Tariff | None) -> None:
-        """Name a bill whose amount depends on a doubt about the station's clock. A steady lag also survives a restart."""
-        doubts = (self._time_doubts.pop(session.id, TimeDoubt(0)), TimeDoubt(session.clock_error_ms))
-        if (
-            tariff
-            and session.energy_wh
-            and any(could_differ(session, tariff, doubt) for doubt in doubts if doubt.by_ms)
-        ):
-            details = AlertDetails(station_id=session.station_id, fault=MISDATED.format(session.id))
-            self.add_doubt(AlertKind.DOUBTFUL_BILL, session.id, details)
+        self._bill_doubts = BillDoubts(core, self, stations.registry, billing.issuer)
 
     def routers(self, handler: "RequestHandler") -> "Iterable[APIRouter]":
         """Return the routes for alerts and for testing webhooks."""
@@ -85,6 +69,7 @@ class AlertsFeature(AlertMonitor, Feature):
 
     def on_halt(self) -> None:
         """Stop changing alerts and sending webhooks."""
+        self._bill_doubts.halt()
         self.stop()
 
     def _on_serving(self, receivers: Sequence[Receiver], folders: Mapping[str, Path]) -> None:

@@ -122,6 +122,8 @@ class TransactionReport:
     """The transaction's ``chargingState`` in OCPP 2.0.1."""
     time_doubt: TimeDoubt | None = None
     """How far the report's time may be off, where the node can't tell if the report was delayed or dated by a wrong clock."""
+    is_time_unproven: bool = False
+    """Whether the report comes late, in a backlog, so that only a later message can show an error of the station's clock."""
 
 
 @statically_frozen

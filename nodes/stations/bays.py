@@ -29,12 +29,18 @@ class Bays:
     """Turns statuses and stops into the charge states ``OF_BAY``. Callers hold the station's ``turn`` lock."""
 
     def __init__(
-        self, connectors: Connectors, cards: Authorization, clock: Clock, stopping: Mapping[str, str], wait_s: int
+        self,
+        connectors: Connectors,
+        cards: Authorization,
+        clock: Clock,
+        stopping: Mapping[str, str],
+        wait_s: int,
+        unseen_departures: set[str],
     ) -> None:
         """Create the bay tracker of one station.
 
         ``stopping``: by point, the session that a card has stopped. ``wait_s``: the longest parking time that is
-        billed.
+        billed. ``unseen_departures`` gets the sessions whose parking ends with the next charge, and not with a free connector.
         """
         self.statuses: dict[str, StatusReport] = {}
         """The last status report on this connection, by point."""
@@ -43,6 +49,7 @@ class Bays:
         self._clock = clock
         self._stopping = stopping
         self._wait_ms = wait_s * 1000
+        self._unseen_departures = unseen_departures
         self._undecided: set[str] = set()
         """Points whose connector has reported no status since a driver's stop."""
 
@@ -61,6 +68,8 @@ class Bays:
                 await self._tell(point.session, ChargeState.CLEARED, None)
             if (session := _last_at(point)) is None:
                 continue
+            if session.is_parked and not session.is_open and status in ("Preparing", *CHARGING):
+                self._unseen_departures.add(session.id)
             if report.has_error or status not in ("Finishing", "Occupied"):
                 await self._clear(session, report.at_ms)
             elif session.is_parked and status == "Finishing":  # ``Occupied`` may be another car by now
@@ -76,6 +85,8 @@ class Bays:
             before = point.ended_session
             session = _last_at(point)
             if before and before is not session:
+                if before.is_parked:
+                    self._unseen_departures.add(before.id)
                 # Another charge has begun. If that may come from a backlog, nothing says when the car before it left.
                 await self._clear(before, 0 if session is None or self._cards.may_be_backlog(0) else session.started_ms)
             if session is None:

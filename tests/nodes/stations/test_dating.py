@@ -171,3 +171,29 @@ def test_a_late_end_is_dated_without_the_clocks_lead(
         assert (ended_ms - started_ms) / 1000 == pytest.approx(duration_s, abs=0.5)
 
     play(tmp_path, story)
+
+
+@pytest.mark.parametrize("proof", ["statuses", "start"])
+@pytest.mark.parametrize("behind_s", [0, BEHIND_S])
+def test_a_backlog_is_doubted_if_the_clock_turns_out_slow_afterwards(tmp_path, version, behind_s, proof):
+    async def story(place):
+        box = await online(place, version)
+        box.disconnect()
+        await asyncio.sleep(BEHIND_S + 100)
+        box.connect()
+        await box.begin(ago_s=BEHIND_S)
+        await box.end(2_000, ago_s=BEHIND_S - 600)
+        assert (await bills(place, "incl_minor"), await alerts(place)) == ([(100,)], {})
+        if proof == "start":
+            await asyncio.sleep(1_000)
+            await box.authorize("ANA1")
+            await box.begin(ago_s=behind_s)
+        else:
+            for _ in range(2):
+                await box.shows("Available", ago_s=behind_s)
+                await asyncio.sleep(60)
+        await asyncio.sleep(1)
+        assert ("doubtful_bill" in await alerts(place)) == bool(behind_s)
+        assert await bills(place, "incl_minor") == [(100,)]
+
+    play(tmp_path, story)
