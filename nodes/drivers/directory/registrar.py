@@ -169,8 +169,9 @@ class Registrar:
         return node_id in self._handed or not self._network.is_company_node(node_id)
 
     def _revoke(self) -> None:
-        deliveries = [self._deliver(REVOCATION, [node_id]) for node_id in self._handed]
-        self._keep_pending(REVOCATION, deliveries, self._network.limits.home_wait_ms / 1000)
+        deliveries = {node_id: self._deliver(REVOCATION, [node_id]) for node_id in self._handed}
+        awaited = [delivery for node_id, delivery in deliveries.items() if not self._network.is_gone(node_id)]
+        self._keep_pending(REVOCATION, awaited, self._network.limits.home_wait_ms / 1000)
 
     def _keep_pending(self, mark: int, deliveries: list[asyncio.Task[Any]], timeout_s: float | None = None) -> None:
         """Record a mark's running deliveries in ``pending``, so that bookings can wait for the deliveries to end."""

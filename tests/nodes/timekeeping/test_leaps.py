@@ -443,3 +443,20 @@ def test_a_key_from_the_time_of_a_doubt_lasts_a_day_after_the_leap_is_confirmed(
         assert (await place.node.handle(request)).status == 409
 
     play(tmp_path, story)
+
+
+def test_a_key_from_the_time_of_a_doubt_outlasts_a_second_doubt(tmp_path):
+    async def story(place):
+        place.clock.jump(30 * DAY_MS)
+        await asyncio.sleep(60)
+        start_ms = place.node.clock.now_ms() + 2 * DAY_MS
+        request = Request(POINT, Reserve("ana", start_ms, start_ms + HOUR_MS), "once")
+        first = await place.node.handle(request)
+        await place.node.timekeeping.confirm()
+        await asyncio.sleep(900)
+        place.clock.jump(HOUR_MS // 10)
+        await asyncio.sleep(60)
+        await place.node.timekeeping.confirm()
+        assert (first.status, (await place.node.handle(request)).body) == (201, first.body)
+
+    play(tmp_path, story)

@@ -5,6 +5,7 @@ import json
 import logging
 import os
 import re
+import select
 import socket
 import subprocess
 import sys
@@ -98,3 +99,23 @@ def test_an_exit_waits_for_a_reader_that_is_slow_but_alive(monkeypatch):
         while wait([flushed], timeout=0.1).not_done:  # 40 kB a second
             received += os.read(reading, 4096)
     assert len((received + os.read(reading, 1 << 20)).split()) == 200
+
+
+def test_every_write_ends_with_a_line_and_fits_a_pipe_unless_one_line_is_longer():
+    lines = ["x" * length for length in (*range(1, 900, 7), 9_000, 5)]
+    reading, writing = socket.socketpair(type=socket.SOCK_DGRAM)  # each write arrives by itself
+    with reading, writing:
+        for end in (reading, writing):
+            for buffer in (socket.SO_SNDBUF, socket.SO_RCVBUF):
+                end.setsockopt(socket.SOL_SOCKET, buffer, 200_000)
+        reading.settimeout(60)
+        handler = LogBuffer(writing.fileno())
+        for line in lines:
+            handler.handle(logging.makeLogRecord({"msg": line}))
+        received = []
+        while len(received) < len(lines):
+            written = reading.recv(65_536).decode()
+            assert written.endswith("\n")
+            assert len(written) <= select.PIPE_BUF or written.count("\n") == 1
+            received += written.splitlines()
+    assert received == lines

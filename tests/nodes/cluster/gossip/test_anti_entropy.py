@@ -295,7 +295,10 @@ async def test_a_node_that_has_lost_confirmed_events_is_forked_until_it_has_them
         owner.epoch = 3
         owner.ver = 15
         owner.points = {"server2.a": (3, 3)}
+        reviews = []
+        reader.view.on_sample.add(lambda: reviews.append(reader.state))
         await reader.clock.advance(600)
+        assert reviews == [NodeState.ALIVE], "the cells are placed again"
         assert (reader.state, reader.versions()) == (NodeState.ALIVE, {"server2.a": (3, 3)})
 
 

@@ -309,7 +309,9 @@ def test_a_view_is_stale_exactly_if_a_later_state_shows_a_loss(changes, has_hash
         assert seen.is_stale("server2") == (bool(lacking) or not has_hashes)
 
 
-@pytest.mark.parametrize(("ver", "is_doubted", "is_stale"), [(5, False, False), (4, False, True), (5, True, True)])
+@pytest.mark.parametrize(
+    ("ver", "is_doubted", "is_stale"), [(6, False, False), (5, False, True), (4, False, True), (6, True, True)]
+)
 def test_a_state_with_a_hash_overrides_no_later_ping_and_no_doubt(ver: int, is_doubted: bool, is_stale: bool) -> None:
     seen = view()
     met(seen)
