@@ -1,6 +1,11 @@
 # The trio with a simulated station at every point (`make demo`). It is read after compose.trio.yaml, in a project of its own.
 # The stations' energy is invented, so never add this file to a real deployment.
 services:
+  server1: &sample # load tests may use these nodes
+    environment: {RECARGA_SAMPLE: "1"}
+  server2: *sample
+  server3: *sample
+
   stations:
     extends: {file: services.yaml, service: program}
     entrypoint: [python, -m, sim.charger.demo, /run/recarga/token, /tmp/ready]

@@ -107,6 +107,7 @@ def capacity(
     token: str | None = None,
     auth_keys: str | os.PathLike[str] | None = None,
     cluster: str = "recarga",
+    live_nodes: bool = False,
     workers: int | None = None,
     engine: str = "local",
     progress: bool = True,
@@ -116,6 +117,7 @@ def capacity(
     ``mode``: ``virtual`` predicts the capacity; ``local`` measures the capacity on processes of this machine.
     ``target``: the URL of a running node, or several; implies ``remote``. ``token``: an operator's token (default: the
     variable ``RECARGA_TOKEN``). ``auth_keys``, ``cluster``: the nodes' key file and their network's name, for a token per driver.
+    ``live_nodes``: also test nodes that are in real use, where the bills of the test stay.
     ``scenario``, ``set``, ``out``: as in ``run``.
     ``step_s``: seconds for which each rate is measured. ``start_rate``, ``max_rate``: vehicles a second (default: 25
     and 10,000 per node). ``precision``: share by which the rates that held and failed may differ (default: 0.1).
@@ -143,6 +145,7 @@ def capacity(
         raise ScenarioError("workers and engine are for real nodes; a run in virtual time has one process")
     words = [word for url in targets for word in ("--target", url)]
     words += [] if auth_keys is None else ["--auth-keys", os.fspath(auth_keys), "--cluster", cluster]
+    words += ["--live-nodes"] if live_nodes else []
     words += [] if workers is None else ["--workers", str(workers)]
     words += [] if engine == LOCAL else ["--engine", engine]
     temporary = TemporaryFolder() if out is None else None
@@ -156,6 +159,7 @@ def capacity(
             credentials=Credentials(token or os.environ.get("RECARGA_TOKEN") or None, mint)
             if targets
             else Credentials(),
+            live_nodes=live_nodes,
             where_words=words,
             out=temporary.path / "capacity" if temporary is not None else Path(out or ""),
             step_s=step_s,

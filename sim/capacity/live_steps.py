@@ -89,6 +89,8 @@ class LivePlayer:
         with TemporaryDirectory(prefix="recarga-") as folder:
             world = RemoteWorld(self._plan.targets, Path(folder), self._plan.credentials)
             await world.discover()
+            if not self._plan.live_nodes:
+                await world.refuse_live_nodes()
             files = await world.fetch_points()
             points = [point for file in files.values() for point in orjson.loads(file.read_bytes())["points"]]
         self._urls = world.urls
@@ -132,6 +134,7 @@ class LivePlayer:
                 self._warn,
                 head_start_s=self._head_start_s + rate * plan.load_s / _VEHICLES_PLANNED_PER_S,
                 workers=plan.workers,
+                live_nodes=True,  # the survey has checked the nodes
             )
         else:
             loaded = load_scenario(plan.scenario, self._changes(rate))

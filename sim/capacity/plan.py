@@ -56,6 +56,8 @@ class CapacityPlan:
     """Mode of the steps: ``virtual``, ``local``, or ``remote`` with ``targets``."""
     targets: Sequence[str] = ()
     credentials: Credentials = field(default_factory=Credentials)
+    live_nodes: bool = False
+    """Whether targets that are in real use are tested too."""
     where_words: Sequence[str] = ()
     """The options that name targets, credentials and workers, for ``command``."""
     workers: "Sequence[Worker] | None" = None

@@ -91,6 +91,13 @@ def capacity(
     cluster: Annotated[
         str, typer.Option(help="With --target: name of the nodes' network, for the tokens created with --auth-keys.")
     ] = CLUSTER,
+    live_nodes: Annotated[
+        bool,
+        typer.Option(
+            "--live-nodes",
+            help="Also test nodes that are in real use. The test takes their points, starts their stations, and issues bills that stay.",
+        ),
+    ] = False,
     workers: WorkersOption = None,
     engine: EngineOption = LOCAL,
     json: JsonOption = False,
@@ -107,7 +114,7 @@ def capacity(
     from sim.worlds.credentials import Credentials
 
     with foreseen(json=json):
-        remote = RemoteOptions(tuple(target or ()), token_file, auth_keys, cluster)
+        remote = RemoteOptions(tuple(target or ()), token_file, auth_keys, cluster, live_nodes=live_nodes)
         where = chosen_mode(Mode(mode), remote)
         if remote.is_central_system:
             raise BadOption("--target: capacity needs nodes, at http://…; to load a central system, use recarga run")
@@ -123,6 +130,7 @@ def capacity(
                 mode=where.value,
                 targets=remote.targets,
                 credentials=remote.credentials() if remote.targets else Credentials(),
+                live_nodes=live_nodes,
                 where_words=[*remote.words(), *spread.words()],
                 out=out,
                 step_s=step_s,

@@ -143,7 +143,9 @@ async def _live_week(
 ) -> None:
     clock = VirtualClock(loop, end_ms - _WEEK_MS, Random(1))  # noqa: S311 - a simulation
     config = NodeConfig(node_id)
-    database = SqliteDatabase(folder, node_id, answer_retention_s=config.limits.answer_retention_s, settings=FLEETING)
+    database = SqliteDatabase(
+        folder, node_id, answer_retention_s=config.limits.answer_retention_s, settings=FLEETING, is_sample=True
+    )
     node = Node(
         config, TrustedClock(clock), _Store(database), None, _NoPeers(), url="http://127.0.0.1", supervisor=Supervisor()
     )

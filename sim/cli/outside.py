@@ -37,7 +37,9 @@ def check_race_options(scenario: Scenario, targets: Sequence[str], words: Sequen
     if not 0 < len(urls) <= _TARGETS_MAX or not all(map(is_http_url, as_http)):
         expected = f"expected 1 to {_TARGETS_MAX} options such as --target http://127.0.0.1:8000"
         raise BadOption(f"{name} tests servers that already run: {expected}, or race.servers")
-    if others := [word for word in words[::2] if word not in ("--target", "--compose")]:
+    if others := [
+        word for word in words if word.startswith("--") and word not in ("--target", "--compose", "--live-nodes")
+    ]:
         raise BadOption(f"{others[0]} is for Recarga's nodes; with {name}, an adapter can send a token")
 
 
@@ -62,11 +64,12 @@ def race(
     *,
     json: bool,
     project: RunningProject | None = None,
+    live_nodes: bool = False,
 ) -> ExitCode:
     """Play the races, write and print the report, and return the exit code. Only a violation has the code 1."""
     try:
         with stopping_in_order():
-            report = asyncio.run(run_races(scenario, targets, command, folder.path, project))
+            report = asyncio.run(run_races(scenario, targets, command, folder.path, project, live_nodes=live_nodes))
         write_report(report, folder.path)
     except KeyboardInterrupt:
         warn(["interrupted; points named recarga-… and reservations may stay on the servers"], json=json)

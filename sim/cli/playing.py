@@ -87,6 +87,7 @@ def play_remote(
                     workers=workers,
                     project=project,
                     spectator=spectator,
+                    live_nodes=remote.live_nodes,
                 )
                 run_loop(remote_run.play())
         except RemoteError as error:

@@ -34,6 +34,8 @@ class RemoteOptions:
     """File with the ids, passwords and cards known to another central system."""
     compose: Path | None = None
     """The file of a running Compose project, whose containers the run may disturb."""
+    live_nodes: bool = False
+    """Whether nodes that are in real use are tested too."""
 
     @property
     def is_central_system(self) -> bool:
@@ -54,6 +56,8 @@ class RemoteOptions:
             yield from ("--stations", str(self.stations))
         if self.compose is not None:
             yield from ("--compose", str(self.compose))
+        if self.live_nodes:
+            yield "--live-nodes"
 
     def credentials(self) -> "Credentials":
         """Return the credentials for the nodes. Raises ``RemoteError`` or ``ConfigError`` for invalid files."""

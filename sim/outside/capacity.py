@@ -43,7 +43,8 @@ def find_outside_capacity(plan: CapacityPlan, scenario: Scenario, listener: List
     stack = AsyncExitStack()
     with asyncio.Runner() as runner:
         try:
-            bench = runner.run(stack.enter_async_context(tried_servers(plan.targets, scenario.race, search.folder)))
+            trial = tried_servers(plan.targets, scenario.race, search.folder, live_nodes=plan.live_nodes)
+            bench = runner.run(stack.enter_async_context(trial))
             servers = bench.servers
             if bench.failure:
                 raise TargetError(bench.failure)

@@ -62,11 +62,17 @@ _SIDE_BY_SIDE = 8
 
 
 async def run_races(
-    scenario: Scenario, targets: Sequence[str], command: str, folder: Path, project: RunningProject | None = None
+    scenario: Scenario,
+    targets: Sequence[str],
+    command: str,
+    folder: Path,
+    project: RunningProject | None = None,
+    *,
+    live_nodes: bool = False,
 ) -> RaceReport:
     """Play a scenario with ``race``, and write the history. Raises ``TargetError`` for a wrong target or adapter."""
     assert scenario.race is not None
-    async with tried_servers(targets, scenario.race, folder, project) as bench:
+    async with tried_servers(targets, scenario.race, folder, project, live_nodes=live_nodes) as bench:
         servers = bench.servers
         run = _Run(bench, scenario.time.duration_s)
         try:

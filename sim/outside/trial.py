@@ -12,6 +12,9 @@ from itertools import permutations
 from pathlib import Path
 from typing import Any
 
+import aiohttp
+
+from nodes.redaction import is_http_url
 from nodes.util.process import allow_open_files
 from sim.errors import TargetError
 from sim.measure.columns import Outcome
@@ -26,7 +29,9 @@ from sim.outside.servers import Servers, together
 from sim.outside.supply import PLACES_MAX, Supply
 from sim.scenario.race import RaceSettings
 from sim.worlds.containers.running_project import RunningProject
+from sim.worlds.real_use import read_real_use, refuse_real_use, register_load_test
 
+_REAL_USE_S = 5.0
 _TRIAL_S = 30.0
 _SPARE_POINTS = 4
 _EXISTING_TRIES = 100
@@ -138,11 +143,17 @@ class Bench:
 
 @asynccontextmanager
 async def tried_servers(
-    targets: Iterable[str], settings: RaceSettings, folder: Path, project: RunningProject | None = None
+    targets: Iterable[str],
+    settings: RaceSettings,
+    folder: Path,
+    project: RunningProject | None = None,
+    *,
+    live_nodes: bool = False,
 ) -> AsyncIterator[Bench]:
     """Start the scenario's servers, and play the trial. Raises ``TargetError`` for a wrong target or adapter.
 
-    With a Compose ``project``, the run can kill the containers that publish the targets' ports.
+    With a Compose ``project``, the run can kill the containers that publish the targets' ports. Nodes of Recarga that
+    are in real use are refused without ``live_nodes``.
     """
     targets = [url.rstrip("/") for url in targets]
     urls = list(dict.fromkeys(url.rstrip("/") for url in (*(server.url for server in settings.servers), *targets)))
@@ -163,6 +174,7 @@ async def tried_servers(
             stack.push_async_callback(container.leave_running)
         broker = None if settings.broker is None else await stack.enter_async_context(mqtt.connected(settings.broker))
         servers = Servers(session, broker, urls, adapter, settings)
+        await _register_at_nodes(session, targets, servers.prefix, live_nodes=live_nodes)
         bench = Bench(servers, Supply(servers), [*processes, *containers])
         try:
             async with asyncio.timeout(_TRIAL_S):
@@ -172,6 +184,20 @@ async def tried_servers(
         except TimeoutError:
             bench.failure = f"the trial took more than {_TRIAL_S:.0f} s"
         yield bench
+
+
+async def _register_at_nodes(
+    session: aiohttp.ClientSession, targets: list[str], test_id: str, *, live_nodes: bool
+) -> None:
+    """Register the test at the targets that are nodes of Recarga. Raises ``TargetError`` if one is in real use."""
+    real_use: dict[str, list[str]] = {}
+    for url in filter(is_http_url, targets):
+        with suppress(TargetError, TimeoutError):  # another kind of server
+            real_use[url] = await asyncio.wait_for(read_real_use(session, url), _REAL_USE_S)
+    if not live_nodes:
+        for url, kinds in real_use.items():
+            refuse_real_use(url, kinds)
+    await register_load_test(session, real_use, test_id)
 
 
 class _Trial:

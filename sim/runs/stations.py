@@ -35,9 +35,8 @@ async def own_stations(
 
 @dataclass(frozen=True, slots=True)
 class GuestStations:
-    """Stations registered at remote nodes, with the run's id."""
+    """Stations registered at remote nodes."""
 
-    run_id: str
     places: list[CityStation]
     stations: LiveStations
 
@@ -53,15 +52,14 @@ async def guest_stations(
     if not scenario.network.stations.per_node:
         yield None
         return
-    run_id = token_hex(4)
     registry = StationRegistry(world.urls, world.credentials.operator)
     try:
         city = build_city(scenario.network, 0, Randomness(scenario.seed))
-        accounts = await registry.register_as_guest(city, scenario.network.stations, run_id)
+        accounts = await registry.register_as_guest(city, scenario.network.stations, world.run_id)
         world.point_ids |= registry.point_ids
         stations = LiveStations(scenario, accounts, registry.endpoints)
         await stations.probe()
-        yield GuestStations(run_id, [account.place for account in accounts], stations)
+        yield GuestStations([account.place for account in accounts], stations)
     finally:
         warn(await uninterrupted(registry.remove()))
 

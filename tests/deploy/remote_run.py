@@ -62,7 +62,7 @@ def remote_run(trio: Project, folder: Path, duration_s: int) -> Iterator[RemoteR
     command = [sys.executable, "-m", "sim", "run", "scenarios/remote_rush.yaml", "--auth-keys", str(keys)]
     command += [word for url in TARGETS for word in ("--target", url)]
     command += [word for change in (*_CHANGES, f"time.duration_s={duration_s}") for word in ("--set", change)]
-    command += ["--out", str(folder / "run")]
+    command += ["--out", str(folder / "run"), "--live-nodes"]  # other tests have booked at the trio
     environment = {**os.environ, "PYTHONPATH": str(ROOT)}
     process = subprocess.Popen(
         command, cwd=ROOT, env=environment, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True

@@ -14,10 +14,17 @@ class ThreadedStore(SqlStore):
     from the file.
     """
 
-    def __init__(self, place, node_id, *, answer_retention_s, holder=""):
-        super().__init__(place, node_id, answer_retention_s=answer_retention_s, holder=holder)
+    def __init__(self, place, node_id, *, answer_retention_s, holder="", is_sample=False, **options):
+        super().__init__(
+            place, node_id, answer_retention_s=answer_retention_s, holder=holder, is_sample=is_sample, **options
+        )
         if isinstance(place, Path):
             self._process = None
             self._database = SqliteDatabase(
-                place, node_id, answer_retention_s=answer_retention_s, holder=holder, settings=FLEETING
+                place,
+                node_id,
+                answer_retention_s=answer_retention_s,
+                holder=holder,
+                settings=FLEETING,
+                is_sample=is_sample,
             )

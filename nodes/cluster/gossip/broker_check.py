@@ -22,6 +22,8 @@ from nodes.ports import BrokerRefusal, Message
 
 _ECHO_S = 1.0
 """Time for a message to come back from a responsive broker."""
+_RETAINED_S = 0.1
+"""Time for a retained message to follow the acknowledgement of the subscription."""
 _POINT_BYTES = 2_000
 """Size of the state of a point with many reservations."""
 _ARRIVED_MAX = 100
@@ -78,6 +80,14 @@ class CheckClient:
         if message is None:
             raise NotDelivered("it has dropped the message")
         return message
+
+    async def read_retained(self, topic: str) -> bytes:
+        """Return the payload of a topic's retained message; empty if there is none. Raises like ``subscribe``."""
+        await self.subscribe(topic)
+        with suppress(TimeoutError):
+            async with asyncio.timeout(_RETAINED_S):
+                return (await self._arrived.get()).payload
+        return b""
 
     def _on_message(self, message: Message) -> None:
         if self._arrived.full():

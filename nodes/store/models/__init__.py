@@ -17,6 +17,7 @@ from nodes.store.models.billing import *
 from nodes.store.models.drivers import *
 from nodes.store.models.history import *
 from nodes.store.models.journal import *
+from nodes.store.models.load_tests import *
 from nodes.store.models.mail import *
 from nodes.store.models.ocpi import *
 from nodes.store.models.partners import *

@@ -14,6 +14,7 @@ from nodes.config import Limits
 from nodes.store import export
 from nodes.store.export import ExportedTable
 from nodes.store.schema_version import SCHEMA_VERSION
+from sim.worlds.pseudonyms import Pseudonyms
 from sim.worlds.remote import RemoteError, save_export
 from tests.nodes.running import Client, running_node
 from tests.nodes.store.trimmed import trim
@@ -111,7 +112,7 @@ async def test_a_reader_that_stalls_holds_no_snapshot(client: Client) -> None:
 async def test_a_remote_run_resumes_and_refuses_a_mixture_of_moments(tmp_path: Path) -> None:
     async with running_node(tmp_path, limits=ONE_PAGE) as client:
         await book(client, 1, 2, 3)
-        assert (await save_export(client.session, client.url, tmp_path / "a.db"))["ver"] == 4
+        assert (await save_export(client.session, client.url, tmp_path / "a.db", Pseudonyms("1f3a9c02")))["ver"] == 4
         with closing(sqlite3.connect(tmp_path / "a.db")) as copy:
             assert copy.execute("select count(*) from reservation").fetchone() == (3,)
         get = client.session.get
@@ -124,4 +125,4 @@ async def test_a_remote_run_resumes_and_refuses_a_mixture_of_moments(tmp_path: P
 
         client.session.get = get_after_a_booking  # type: ignore[method-assign,assignment] # another user's request
         with pytest.raises(RemoteError, match="the node changed meanwhile"):
-            await save_export(client.session, client.url, tmp_path / "b.db")
+            await save_export(client.session, client.url, tmp_path / "b.db", Pseudonyms("1f3a9c02"))

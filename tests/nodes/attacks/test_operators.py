@@ -61,6 +61,8 @@ REQUESTS: dict[str, tuple[str, str, Any]] = {
     "getTrip": ("GET", f"/v1/trips/{TRIP}", None),
     "cancelTrip": ("DELETE", f"/v1/trips/{TRIP}", None),
     "exportTable": ("GET", "/v1/export/node", None),
+    "getRealUse": ("GET", "/v1/load-tests", None),
+    "registerLoadTest": ("PUT", "/v1/load-tests/1f3a9c02", None),
     "getMetrics": ("GET", "/metrics", None),
     "listStations": ("GET", "/v1/stations?node=server2", None),
     "getStation": ("GET", "/v1/stations/CP1?node=server2", None),
@@ -143,7 +145,15 @@ REQUESTS: dict[str, tuple[str, str, Any]] = {
     "reservar": ("POST", "/reservar", {"server_id": 2, "nome_posto": POINT["name"], "nome_cliente": "ana"}),
 }
 """A request about server2 for each operation that not every role may use."""
-ABOUT_THE_NODE_ASKED = ("exportTable", "getMetrics", "criarPonto", "previewTariff", "previewDriverImport")
+ABOUT_THE_NODE_ASKED = (
+    "exportTable",
+    "getRealUse",
+    "registerLoadTest",
+    "getMetrics",
+    "criarPonto",
+    "previewTariff",
+    "previewDriverImport",
+)
 
 
 @pytest.mark.slow

@@ -73,6 +73,7 @@ restore: digest discarded_digest
 retention: id file
 clock_mark: id point_lags
 known_node: id
+load_test: id
 session: point_id reservation_id status currency reason station_id transaction_id stop_reason tariff_id time_zone curve states
 site: id name time_zone circuits points scheduler schedule load solar meter prices grid_limits file_digest tariff
 station: id registration connectors protocol vendor model serial firmware password_hash next_password_hash

@@ -111,7 +111,9 @@ async def test_an_empty_database_is_not_served_beside_a_process_that_is_ready(lo
 
     lock.is_new = is_empty
     async with RawTestServer(readyz) as other:
-        assert await standby_at(str(other.make_url("/"))).wait(stop_requested()) == serves
+        standby = standby_at(str(other.make_url("/")))
+        standby._election.has_waited = True
+        assert await standby.wait(stop_requested()) == serves
     assert lock.is_released != serves
     await lock.lease.release()
 

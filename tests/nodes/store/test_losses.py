@@ -31,6 +31,7 @@ HARMLESS = {
     "clock_mark": "moves with the time",
     "idempotency_key": "expires, and what a request has changed is compared",
     "known_node": "the node meets the other nodes again",
+    "load_test": "only tells the data of tests from real data",
     "node_run": "uptime",
     "old_charge": "a migration derives it from sessions",
     "restore": "the last bill's number is passed on",

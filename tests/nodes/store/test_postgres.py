@@ -242,9 +242,11 @@ async def test_another_nodes_schema_is_refused(postgres_server: Postgres, url: U
 
 
 AS_SCHEMA_15 = """
-    drop table clock_mark, restore, known_node;
+    drop table clock_mark, restore, known_node, load_test;
+    alter table node drop is_sample;
     alter table station drop clock_shift_ms;
     alter table station drop suspected_lag_ms;
+    alter table station drop without_credentials;
     alter table trip drop by_operator;
     drop table contact, sent_mail, waiting_entry, ocpi_party, ocpi_token, ocpi_pass, ocpi_session, ocpi_location;
     alter table company drop party;

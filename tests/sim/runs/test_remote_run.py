@@ -28,6 +28,7 @@ from sim.runs.run_folder import RunFolder
 from sim.scenario.load import load_scenario
 from sim.worlds.credentials import Credentials, token_issuer
 from sim.worlds.local import LocalWorld
+from sim.worlds.pseudonyms import Pseudonyms
 from sim.worlds.remote import RemoteError, save_export
 from tests.support import refusing
 
@@ -66,9 +67,13 @@ async def own_network(tmp_path: Path, keys: Path | None = None) -> AsyncIterator
         await world.stop()
 
 
-def remote_run(folder: Path, urls: list[str], *changes: str, credentials: Credentials | None = None) -> RemoteRun:
+def remote_run(
+    folder: Path, urls: list[str], *changes: str, credentials: Credentials | None = None, live_nodes: bool = False
+) -> RemoteRun:
     shown: list[Any] = []
-    return RemoteRun(SCENARIO, [*SHORT, *changes], urls, RunFolder(folder), "test", shown.append, credentials)
+    return RemoteRun(
+        SCENARIO, [*SHORT, *changes], urls, RunFolder(folder), "test", shown.append, credentials, live_nodes=live_nodes
+    )
 
 
 async def book(session: aiohttp.ClientSession, url: str, driver: str, minute: int) -> str:
@@ -109,7 +114,7 @@ async def test_reservations_of_others_are_no_violations_but_a_lost_one_is(networ
         async with session.post(f"{urls[0]}/v1/points/server1.p2/start", json={"driver_id": "at-it"}) as answer:
             assert answer.status == 201
         for number, folder in enumerate(folders):
-            playing = asyncio.create_task(remote_run(folder, urls).play())
+            playing = asyncio.create_task(remote_run(folder, urls, live_nodes=True).play())
             while not (folder / "history.jsonl").exists():
                 await asyncio.wait([playing], timeout=0.05)
                 assert not playing.done() or playing.result()
@@ -157,7 +162,7 @@ async def test_a_run_after_an_interrupted_one_measures_only_itself(network: Loca
             statuses |= {row[0] for row in connection.execute(earlier, (f"%-{report.run.run_id}",))}
     assert "FULFILLED" in statuses, "the first run has stopped its sessions"
     async with aiohttp.ClientSession() as session:
-        await save_export(session, urls[0], tmp_path / "after.db")
+        await save_export(session, urls[0], tmp_path / "after.db", Pseudonyms(""))
     held = "SELECT count(*) FROM reservation WHERE status IN ('RESERVED', 'ACTIVE') AND driver_id LIKE ?"
     for path, is_held in ((second / "nodes" / "server1.db", True), (tmp_path / "after.db", False)):
         with closing(sqlite3.connect(path)) as connection:
@@ -168,10 +173,10 @@ async def test_a_run_after_an_interrupted_one_measures_only_itself(network: Loca
 async def test_a_failed_export_is_named_and_the_other_node_is_released(
     network: LocalWorld, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    async def failing(session: aiohttp.ClientSession, url: str, path: Path) -> Any:
+    async def failing(session: aiohttp.ClientSession, url: str, path: Path, pseudonyms: Pseudonyms) -> Any:
         if path.stem == "server1":
             raise RemoteError("the export ended early")
-        return await save_export(session, url, path)
+        return await save_export(session, url, path, pseudonyms)
 
     def interrupt(progress: Any) -> None:
         if progress.reserved >= 10 and not playing.cancelling():
@@ -189,7 +194,7 @@ async def test_a_failed_export_is_named_and_the_other_node_is_released(
         await playing
     assert "sessions at server1 could not be released" in "".join(said)
     async with aiohttp.ClientSession() as session:
-        await save_export(session, urls[1], tmp_path / "after.db")
+        await save_export(session, urls[1], tmp_path / "after.db", Pseudonyms(""))
     with closing(sqlite3.connect(tmp_path / "after.db")) as connection:
         statuses = {status for (status,) in connection.execute("SELECT status FROM reservation")}
     assert "CANCELED" in statuses
@@ -211,11 +216,12 @@ _SAVE = """
 import asyncio, sys
 from pathlib import Path
 import aiohttp
+from sim.worlds.pseudonyms import Pseudonyms
 from sim.worlds.remote import save_export
 
 async def main():
     async with aiohttp.ClientSession() as session:
-        await save_export(session, sys.argv[1], Path(sys.argv[2]))
+        await save_export(session, sys.argv[1], Path(sys.argv[2]), Pseudonyms(""))
 
 asyncio.run(main())
 """

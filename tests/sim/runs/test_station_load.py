@@ -342,7 +342,10 @@ async def test_remote_runs_leave_what_others_have_and_use_their_own_points_again
             for name in ("first", "second"):
                 changes = short("per_node=2", "ocpp201_share=0.5")
                 folder = RunFolder(tmp_path / name)
-                await RemoteRun(SCENARIO, changes, [url], folder, "test", lambda _: None, tokens, head_start_s=1).play()
+                run = RemoteRun(
+                    SCENARIO, changes, [url], folder, "test", lambda _: None, tokens, head_start_s=1, live_nodes=True
+                )
+                await run.play()
                 report = await asyncio.to_thread(audit_and_report, tmp_path / name)
                 assert (report.verdict, report.promises["P11"].verdict) == ("PASS", "PASS"), report.explanation
                 assert report.stations is not None

@@ -11,6 +11,7 @@ from aiohttp.test_utils import TestServer
 
 from nodes.store.schema_version import SCHEMA_VERSION
 from sim.worlds.credentials import Credentials
+from sim.worlds.pseudonyms import Pseudonyms
 from sim.worlds.remote import RemoteError, RemoteWorld, read_head, save_export
 
 
@@ -23,7 +24,7 @@ async def test_an_empty_export_is_reported(tmp_path: Path) -> None:
         with pytest.raises(RemoteError, match="the export is empty"):
             await read_head(session, url)
         with pytest.raises(RemoteError, match="the export is empty"):
-            await save_export(session, url, tmp_path / "a.db")
+            await save_export(session, url, tmp_path / "a.db", Pseudonyms("1f3a9c02"))
 
 
 async def _empty(_: web.Request) -> web.Response:

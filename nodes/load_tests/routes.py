@@ -1,0 +1,69 @@
+"""``/v1/load-tests``: what a load test asks and tells a node before it sends any load."""
+
+from typing import Annotated
+
+from fastapi import APIRouter, Path, Response
+from fastapi import Request as HttpRequest
+from pydantic import BaseModel, Field
+
+from nodes.api.operations import OPERATORS, Operations
+from nodes.api.request_handler import RequestHandler, ok
+from nodes.load_tests.queries import find_real_use
+from nodes.responses.answer import Answer
+from nodes.store.models import LoadTest
+
+
+class RealUseAnswer(BaseModel):
+    """The signs that a node is in real use."""
+
+    real_use: list[str] = Field(description="the kinds of data that no load test has made, such as `cards`")
+
+
+class LoadTestAnswer(BaseModel):
+    """A registered load test."""
+
+    id: str
+
+
+def load_tests_router(handler: RequestHandler) -> APIRouter:
+    """Return the routes."""
+    api = Operations("operation", "/v1")
+    node = handler.node
+
+    @api.get(
+        "/load-tests",
+        "getRealUse",
+        "Check whether the node is in real use",
+        OPERATORS,
+        RealUseAnswer,
+        is_forwarded=False,
+    )
+    async def get_real_use(http: HttpRequest) -> Response:
+        """The list is empty at a sample node, and at a node that only registered load tests have used."""
+
+        async def answer() -> Answer:
+            await node.actor.journal.flushed()
+            return ok({"real_use": await node.store.read_long(find_real_use)})
+
+        return await handler.answer_at(http, None, answer)
+
+    @api.put(
+        "/load-tests/{id}", "registerLoadTest", "Register a load test", OPERATORS, LoadTestAnswer, is_forwarded=False
+    )
+    async def register(
+        http: HttpRequest,
+        test_id: Annotated[
+            str,
+            Path(alias="id", pattern=r"^[a-z0-9-]{8,32}$", description="the test's random id", examples=["1f3a9c02"]),
+        ],
+    ) -> Response:
+        """Drivers and stations whose names contain the test's random id don't count as real use."""
+
+        async def answer() -> Answer:
+            node.actor.journal.register(LoadTest(test_id, node.clock.now_ms()))
+            await node.actor.journal.flushed()
+            return ok({"id": test_id})
+
+        return await handler.answer_at(http, None, answer)
+
+    return api.router
