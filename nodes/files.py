@@ -4,12 +4,13 @@ import errno
 import os
 import secrets
 import stat
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager, suppress
 from pathlib import Path
 
 PRIVATE = 0o600
 """The mode of a file with cards, tokens or secrets: only its owner can read the file."""
+_RECOGNISED_BYTES = 1 << 20
 
 
 def close_to_others(paths: Iterable[Path]) -> None:
@@ -32,6 +33,24 @@ def read_secret(path: Path) -> str:
         return path.read_text("utf-8-sig").strip()
     except UnicodeDecodeError:
         raise OSError(errno.EILSEQ, "it isn't UTF-8 text; save the file as UTF-8", str(path)) from None
+
+
+def checked_output(path: Path, kind: str, is_earlier_output: Callable[[bytes], object]) -> Path:
+    """Return the file that a command may write for ``path``: the path itself, or the target of a symbolic link.
+
+    A command replaces only an empty file, or an earlier output of its own kind, which ``is_earlier_output`` recognises
+    by the first megabyte. Anything else raises ``FileExistsError``, also a folder, a device or a pipe. ``kind`` names
+    the output in the message, such as ``a trace``.
+    """
+    if path.exists():
+        is_replaceable = False
+        if path.is_file():  # reading a pipe or a terminal would wait forever
+            with path.open("rb") as file:
+                start = file.read(_RECOGNISED_BYTES)
+            is_replaceable = not start or bool(is_earlier_output(start))
+        if not is_replaceable:
+            raise FileExistsError(errno.EEXIST, f"exists and is not {kind}; move it, or choose another name", str(path))
+    return path.resolve() if path.is_symlink() else path
 
 
 @contextmanager

@@ -4,6 +4,7 @@ import os
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from datetime import timedelta
+from io import StringIO
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Any, TypeAlias
@@ -11,6 +12,7 @@ from typing import Any, TypeAlias
 import orjson
 
 from nodes.documents.own_functions import address_of
+from nodes.files import checked_output
 from recarga._errors import ScenarioError, readable_errors
 from sim.scenario.load import load_scenario, with_absolute_paths
 from sim.scenario.shipped import find_scenario, shipped_scenarios, summary_of
@@ -44,6 +46,8 @@ class Scenario(Mapping[str, Any]):
     def save(self, path: str | os.PathLike[str]) -> Path:
         """Write the scenario as a YAML file for ``recarga run``, and return the path.
 
+        Raises ``FileExistsError`` instead of replacing a file that ``save`` hasn't written.
+
         ::
 
             recarga.scenario("rush_hour", fleet={"vehicles": 500}).save("small.yaml")
@@ -51,9 +55,26 @@ class Scenario(Mapping[str, Any]):
         from sim.runs.run_folder import write_yaml
 
         target = Path(path)
-        with target.open("w", encoding="utf-8") as file:
+        with checked_output(target, "a saved scenario", _is_saved_scenario).open("w", encoding="utf-8") as file:
             write_yaml(self._data, file)
         return target
+
+
+def _is_saved_scenario(content: bytes) -> bool:
+    """Whether a file has a scenario's keys, in the very layout of ``save``. A file with a user's comments has not."""
+    from nodes.documents import DocumentError, parse_document
+    from sim.runs.run_folder import write_yaml
+    from sim.scenario.schema import Scenario as Model
+
+    try:
+        data = parse_document(content, "scenario.yaml").data
+    except DocumentError:
+        return False
+    if not isinstance(data, dict) or not data.keys() <= {"extends", *Model.model_fields}:
+        return False
+    text = StringIO()
+    write_yaml(data, text)
+    return text.getvalue().encode() == content
 
 
 ScenarioLike: TypeAlias = str | os.PathLike[str] | Mapping[str, Any]

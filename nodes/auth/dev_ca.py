@@ -11,8 +11,11 @@ from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 
-from nodes.files import PRIVATE, write_whole
+from nodes.command_line import errors
+from nodes.errors import ConfigError
+from nodes.files import PRIVATE, checked_output, write_whole
 
+_OWN_FILE = "a file of this authority"
 _AUTHORITY = "ca"
 _AUTHORITY_DAYS = 3_650
 _CERTIFICATE_DAYS = 397
@@ -43,12 +46,20 @@ def dev_ca(
     """Create a certificate authority if there is none, and a certificate for each name without one. Not for
     production.
     """
+    with errors(False):
+        try:
+            _create(folder, names, is_client=stations)
+        except OSError as error:
+            raise ConfigError(f"{error.filename or folder}: {error.strerror}") from error
+
+
+def _create(folder: Path, names: list[str], *, is_client: bool) -> None:
     authority = _authority(folder / _AUTHORITY)
     for name in names:
         place = folder / name
         if not (place / "cert.pem").exists():
-            _certify(place, name, *authority, is_client=stations)
-            holder = f"station {name}" if stations else f"{name} and localhost"
+            _certify(place, name, *authority, is_client=is_client)
+            holder = f"station {name}" if is_client else f"{name} and localhost"
             typer.echo(f"{place}/cert.pem: for {holder}, {_CERTIFICATE_DAYS} days")
 
 
@@ -59,7 +70,7 @@ def _authority(place: Path) -> tuple[x509.Certificate, ec.EllipticCurvePrivateKe
         usage = x509.KeyUsage(False, False, False, False, False, True, True, False, False)  # certificates and lists
         draft = _draft(name, name, key, _AUTHORITY_DAYS)
         draft = draft.add_extension(x509.BasicConstraints(ca=True, path_length=0), critical=True)
-        _write_key(place / "key.pem", key)
+        _write_key(checked_output(place / "key.pem", _OWN_FILE, lambda _: False), key)
         certificate = draft.add_extension(usage, critical=True).sign(key, hashes.SHA256())
         write_whole(place / "ca.pem", _pem(certificate), mode=0o644)
     certificate = x509.load_pem_x509_certificate((place / "ca.pem").read_bytes())
@@ -82,8 +93,10 @@ def _certify(
     draft = draft.add_extension(x509.BasicConstraints(ca=False, path_length=None), critical=True)
     identifier = x509.AuthorityKeyIdentifier.from_issuer_public_key(authority_key.public_key())
     draft = draft.add_extension(identifier, critical=False)
-    _write_key(place / "key.pem", key)
-    write_whole(place / "ca.pem", _pem(authority), mode=0o644)
+    authority_file = checked_output(place / "ca.pem", _OWN_FILE, lambda start: start == _pem(authority))
+    key_file = checked_output(place / "key.pem", _OWN_FILE, lambda _: authority_file.exists())  # a key has no mark
+    write_whole(authority_file, _pem(authority), mode=0o644)
+    _write_key(key_file, key)
     write_whole(place / "cert.pem", _pem(draft.sign(authority_key, hashes.SHA256())), mode=0o644)
 
 

@@ -21,6 +21,7 @@ from nodes.clients.objects import (
     Trip,
     UnavailableNode,
 )
+from nodes.domain.amounts import only_currency
 from nodes.domain.json_object import Json
 
 T = TypeVar("T", bound=ApiObject)
@@ -116,6 +117,10 @@ class Network:
                 missing |= _missing_in(page)
             for point in read_items(Point, page):
                 yield point
+
+    async def currency_at(self, node_id: str) -> str | None:
+        """Return the currency that all points of a node have, or None if they have none, or several."""
+        return only_currency([point.currency async for point in self.points(PointFilters(node=node_id))])
 
     async def point(self, point_id: str, *, fresh: bool = False) -> Point:
         """Return a point. With ``fresh``, the point is read from the owning node instead of another node's replica."""

@@ -104,14 +104,14 @@ def parse_amount(text: str, decimals: int, example: float) -> Decimal:
     return amount
 
 
-def parse_series(days: str, start: str, end: str, first_day: str, last_day: str) -> "Json":
-    """Return the arguments of ``Waiting.weekly``. The node checks weekdays and times. Raises ``BadInput``."""
+def parse_series(days: str, start: str, end: str, first_day: str, last_day: str, zone_name: str | None) -> "Json":
+    """Return the arguments of ``Waiting.weekly`` for a point's time zone. The node checks weekdays and times. Raises ``BadInput``."""
     return {
         "days": days.lower().replace(",", " ").split(),
         "start": start.strip().zfill(5),  # 8:00 -> 08:00
         "end": end.strip().zfill(5),
-        "first_day": parse_day(first_day),
-        "last_day": parse_day(last_day),
+        "first_day": parse_day(first_day, zone_name),
+        "last_day": parse_day(last_day, zone_name),
     }
 
 

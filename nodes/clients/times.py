@@ -141,11 +141,16 @@ def _invalid_time(text: str) -> BadInput:
     return BadInput("bad.time", typed=text[:60])
 
 
-def parse_day(text: str) -> date:
-    """Parse a local day: ``2027-04-30``, ``today`` or ``tomorrow``. Raises ``BadInput``."""
+def day_of(ms: int, zone_name: str | None) -> date:
+    """Return the day of a moment in a named time zone, or without a name in this machine's time zone."""
+    return local_time(ms, None if zone_name is None else find_zone(zone_name)).date()
+
+
+def parse_day(text: str, zone_name: str | None = None) -> date:
+    """Parse a day: ``2027-04-30``, or ``today`` or ``tomorrow`` in a time zone. Raises ``BadInput``."""
     typed = text.strip().lower()
     if typed in _DAYS_AHEAD:
-        return local_time(now_ms()).date() + timedelta(days=_DAYS_AHEAD[typed])
+        return day_of(now_ms(), zone_name) + timedelta(days=_DAYS_AHEAD[typed])
     try:
         return date.fromisoformat(typed)
     except ValueError:

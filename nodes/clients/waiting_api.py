@@ -4,10 +4,11 @@ from collections.abc import Sequence
 from datetime import date
 from typing import Any
 
-from nodes.clients.api import ListResult, Network, new_key, read_items
+from nodes.clients.api import ListResult, Network, PointFilters, new_key, read_items
 from nodes.clients.errors import Problem, Refused, problem_from
 from nodes.clients.objects import ApiObject, Entry, Point, Reservation
-from nodes.clients.times import local_time
+from nodes.clients.times import day_of, parse_day
+from nodes.domain.ids import owner_of
 from nodes.domain.json_object import Json
 
 
@@ -86,14 +87,35 @@ class Waiting:
         """Leave the line. Raises ``Refused`` if the entry has been booked."""
         return await self._network.read(Entry, "DELETE", f"/v1/waiting/{entry_id}")
 
-    async def between(self, driver_id: str, first_day: date, last_day: date) -> ListResult:
-        """Return the entries and unused reservations that begin on these local days, without the stops of trips."""
+    async def between(self, driver_id: str, first_day: str, last_day: str) -> ListResult:
+        """Return the entries and unused reservations that begin on these days, without the stops of trips.
+
+        The days are texts for ``parse_day``, and count in the time zone of each booking's place. Raises ``BadInput``.
+        """
+        for day in (first_day, last_day):
+            parse_day(day)  # a mistake is reported also to a driver without bookings
         entries = await self.entries(driver_id)
         held = await self._network.reservations(driver_id, active=True)
         unused = [item for item in held.items if item.status == "RESERVED" and item.trip_id is None]
         bookings = sorted(entries.items + unused, key=_start_ms)
-        chosen = [item for item in bookings if first_day <= local_time(_start_ms(item)).date() <= last_day]
+        zones: dict[str, str | None] = {}
+        chosen = []
+        for booking in bookings:
+            place = booking.point_id or f"site {booking.site_id}"
+            if place not in zones:
+                zones[place] = await self._zone_of(booking)
+            zone = zones[place]
+            if parse_day(first_day, zone) <= day_of(_start_ms(booking), zone) <= parse_day(last_day, zone):
+                chosen.append(booking)
         return ListResult(chosen, held.errors or entries.errors)
+
+    async def _zone_of(self, booking: Reservation | Entry) -> str | None:
+        """Return the time zone of a booking's point, or of the site that an entry waits for."""
+        if booking.point_id is not None:
+            return (await self._network.point(booking.point_id)).local_zone
+        points = self._network.points(PointFilters(node=owner_of(booking.id)))
+        zones = [point.site_time_zone or point.time_zone async for point in points if point.site_id == booking.site_id]
+        return next(filter(None, zones), None)
 
     async def cancel(self, booking: Reservation | Entry) -> Reservation | Entry | Problem:
         """Cancel a reservation or leave a line. A refusal is returned, so that a caller can go on with other days."""

@@ -5,6 +5,7 @@ Some texts have two meanings: ``1,234`` and ``3/2/2026``. A whole column mostly 
 """
 
 import re
+import unicodedata
 from collections.abc import Iterable
 from contextlib import suppress
 from datetime import UTC, datetime, timedelta, timezone, tzinfo
@@ -18,6 +19,9 @@ DecimalMark: TypeAlias = Literal[".", ","]
 DateOrder: TypeAlias = Literal["dmy", "mdy"]
 """The order of day and month in a date such as ``3/2/2026``."""
 
+_NOT_SIGNS = re.compile("[^\u00a8-\u00be\u02da\u2026\u2033\u2070-\u218f]+")
+_INVISIBLE = re.compile("[\u00ad\u200b\u2060\ufeff]")
+_SPACES = re.compile(r"[ \t]+")
 _NUMBER = re.compile(r"[-+]?(?=[.,]?\d)(\d*)([.,]?)(\d*)(?:[eE][-+]?\d+)?")
 _GROUPED = re.compile(
     r"[-+]?\d{1,3}(?:(?P<mark>[.,' \u00a0\u2009\u2019\u202f])\d{3})(?:(?P=mark)\d{3})*(?:(?P<decimal>[.,])\d*)?"
@@ -75,6 +79,19 @@ class DateOrderUnknownError(ValueError):
 
 class TimeZoneUnknownError(ValueError):
     """Raised for a time without a time zone if no default zone was given."""
+
+
+def cell_text(text: str) -> str:
+    """Return a cell's text in the one form in which names are compared: Unicode's NFKC, trimmed, with single spaces.
+
+    Line breaks stay, because they separate the items of a list. So do the signs that NFKC would turn into letters or
+    digits, as in ``Nº 1``, ``m²`` and ``12º30'``.
+    """
+    if not text.isascii():
+        text = _NOT_SIGNS.sub(lambda part: unicodedata.normalize("NFKC", part[0]), _INVISIBLE.sub("", text))
+    if "  " in text or "\t" in text:
+        text = _SPACES.sub(" ", text)
+    return text.strip()
 
 
 def number(text: str, decimal: DecimalMark | None = None) -> float:

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, NoReturn
 from nodes.documents.document import WORKBOOK_BEGINNINGS
 from nodes.documents.parsing import fail
 from nodes.documents.problems import Problem, found, suggestion
-from nodes.documents.table_cells import decimal_mark, is_value
+from nodes.documents.table_cells import cell_text, decimal_mark, is_value
 from nodes.documents.tables import Row, Table
 from nodes.extras import install_command
 
@@ -219,7 +219,7 @@ def _text(value: object, mark: str, *, has_times: bool) -> str:
     if isinstance(value, timedelta):
         return _clock(value)
     if not isinstance(value, date):
-        return str(value).strip()
+        return cell_text(str(value))
     moment = value if isinstance(value, datetime) else datetime.combine(value, time())  # midnight comes as a date
     if moment.year == 1900:  # more than 24 hours in a cell that shows the time of day
         return _clock(moment - _DAY_ZERO)

@@ -1,5 +1,7 @@
 """Cost and energy in whole numbers: watt-hours, watts, and the currency's minor unit (cents, centavos)."""
 
+from collections.abc import Iterable
+
 CURRENCY_PATTERN = r"^[A-Z]{3}$"
 NO_CURRENCY = "XXX"
 """ISO 4217's code for "no currency". Used for a simulated point that was given no price."""
@@ -10,6 +12,12 @@ _THREE_DIGITS = frozenset("BHD IQD JOD KWD LYD OMR TND".split())  # noqa: SIM905
 def minor_digits(currency: str) -> int:
     """Return the number of decimals of a currency by ISO 4217 (as of 2026): BRL 2, JPY 0, KWD 3."""
     return 0 if currency in _NO_MINOR_UNIT else 3 if currency in _THREE_DIGITS else 2
+
+
+def only_currency(currencies: Iterable[str]) -> str | None:
+    """Return the currency that all of some points have, or None if they have none, or several."""
+    distinct = set(currencies) - {NO_CURRENCY}
+    return distinct.pop() if len(distinct) == 1 else None
 
 
 CURRENCY_SIGNS = {"BRL": "R$", "EUR": "€", "GBP": "£", "USD": "$"}

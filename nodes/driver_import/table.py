@@ -1,7 +1,6 @@
 """Reads a table of drivers with their staff numbers, addresses, cards and groups."""
 
 import re
-import unicodedata
 from dataclasses import dataclass, field
 from pathlib import Path
 
@@ -161,7 +160,7 @@ def _checked(column: str, text: str) -> str | None:
     """Return a cell as the API takes it, or None if the cell is invalid."""
     match column:
         case "name":
-            name = " ".join(unicodedata.normalize("NFC", text).split())
+            name = " ".join(text.split())
             return name if 0 < len(name) <= NAME_CHARS_MAX and name.isprintable() else None
         case "staff_number":
             return text if len(text) <= STAFF_NUMBER_CHARS_MAX and text.isprintable() else None
@@ -178,6 +177,6 @@ def _group_name(text: str) -> str | None:
     """Return a valid group name for a text, such as ``r-d`` for "R&D". Returns None if it lists several groups."""
     if re.fullmatch(SLUG_PATTERN, text.lower()):
         return text.lower()
-    words = map(simplified, re.findall(r"[^\W_]+", unicodedata.normalize("NFC", text)))
+    words = map(simplified, re.findall(r"[^\W_]+", text))
     group = "-".join(words)
     return group if re.fullmatch(SLUG_PATTERN, group) and not re.search("[,;]", text) else None

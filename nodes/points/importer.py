@@ -6,6 +6,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import fields, replace
 
 from nodes.actors.node_actor import NodeActor
+from nodes.documents.table_cells import cell_text
 from nodes.domain.commands import ChangePoint, CreatePoint
 from nodes.domain.ids import point_id
 from nodes.domain.point import PointSpec
@@ -93,7 +94,7 @@ def _edited(slug: str, known: PointSpec, entry: PointSpec, former: PointSpec) ->
     set. The other fields stay, including changes made through the API. OCPI files had time zones before points did. A
     price that is now read as a tariff stays, because an upgrade must not change what drivers pay.
     """
-    for reading in (former, replace(former, time_zone=None)):
+    for reading in (former, replace(former, time_zone=None), _as_spelt(former, known)):
         from nodes.points.points_file import digest_of  # the readers of all formats take long to import
 
         if known.file_digest == digest_of(slug, reading):
@@ -103,4 +104,13 @@ def _edited(slug: str, known: PointSpec, entry: PointSpec, former: PointSpec) ->
                 changed.pop("currency", None)
             changed["file_digest"] = entry.file_digest
             return replace(known, **changed)
+    return entry
+
+
+def _as_spelt(entry: PointSpec, known: PointSpec) -> PointSpec:
+    """Return an entry with the stored name and address, where these differ only by the normalisation of cells."""
+    if cell_text(known.name) == entry.name:
+        entry = replace(entry, name=known.name)
+    if cell_text(known.location.address or "") == entry.location.address:
+        entry = replace(entry, location=replace(entry.location, address=known.location.address))
     return entry

@@ -3,6 +3,7 @@
 import re
 from collections.abc import Iterator
 from contextlib import suppress
+from pathlib import Path as FilePath
 
 from nodes.documents import Path, Plain, Problem
 from nodes.documents.problems import found
@@ -25,6 +26,7 @@ from nodes.points.free_text import (
     degrees_mark,
     is_no_value,
     power_in,
+    power_text_of,
     read_amount,
 )
 from nodes.points.stations import Plug, Station, drafts_of
@@ -73,6 +75,9 @@ def read_own_table(
             message += "; a nested member is named like location.lat"
         problems.append(table.problem(table.header_line, None, message))
         return
+    if problem := _nested_coordinates(table, columns):
+        problems.append(problem)
+        return
     skipped: list[Problem] = []
     reader = _Reader(document, columns, defaults, skipped if skips_invalid_rows else problems, context)
     seen: dict[str, int] = {}
@@ -97,6 +102,23 @@ def read_own_table(
             station.id = slug if seen[slug] == 1 else f"{slug}-{seen[slug]}"
             station.has_own_id = False
         yield from drafts_of(document, station, context)
+    for line, broken in (table.broken or {}).items():
+        context.notes.add(UNUSABLE, f"{table.place(line)}: {broken.message}")
+
+
+def _nested_coordinates(table: Table, columns: dict[str, Column]) -> Problem | None:
+    """Return a problem if the coordinates are a pair of numbers in JSON, which doesn't tell which is the latitude."""
+    column = columns.get("coordinates")
+    if not isinstance(table, JsonTable) or column is None or {"latitude", "longitude"} <= columns.keys():
+        return None
+    name = table.header[column.index]
+    if any(table.column(column.index)) or not any(isinstance(item.get(name), (list, dict)) for item in table.objects):
+        return None
+    message = (
+        "a list or a mapping doesn't tell which number is the latitude; name both in another points file, such as "
+        f"{{file: {FilePath(table.path).name}, columns: {{longitude: {name}.0, latitude: {name}.1}}}} for GeoJSON's order"
+    )
+    return table.problem(1, column.index, message)
 
 
 _NATIVE = {
@@ -161,17 +183,20 @@ class _Reader:
     def station(self, row: Row) -> Station:
         self._faulty = set[str]()
         name = self._text(row, "name") or self._text(row, "id")
-        power_w = self._power_w(row)
         count = self._count(row)
         lat, lon = self._coordinates(row)
         connector = self._connector(row, lat, lon)
+        powers = self._text(row, "power")
+        combo = None if lat is None or lon is None else combo_at(lat, lon)
+        own_power = power_text_of(connector, self._text(row, "connector"), powers, combo)
+        former_power_w = None if own_power == powers else power_in(powers)
         return Station(
             (row.line,),
             self._text(row, "id") or name,
             name,
             lat,
             lon,
-            [Plug(connector, power_w, count)],
+            [Plug(connector, self._power_w(row, own_power), count, former_power_w)],
             address=self._text(row, "address"),
             price=self._price(row),
             currency=self._currency(row),
@@ -252,8 +277,7 @@ class _Reader:
             raise self._table.error(self._table.header_line, column.index, message)
         return 1 if powers and min(powers) >= _LEAST_W else 1000
 
-    def _power_w(self, row: Row) -> int | None:
-        text = self._text(row, "power")
+    def _power_w(self, row: Row, text: str) -> int | None:
         if not text:
             return None
         if simplified(text).endswith(("w", "kva")) and (power_w := power_in(text)):

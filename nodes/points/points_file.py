@@ -18,7 +18,7 @@ from nodes.documents.table_json import lists_in
 from nodes.documents.validation import split_field
 from nodes.domain.amounts import NO_CURRENCY
 from nodes.domain.fields import MAX_NAME_CHARS
-from nodes.domain.point import Connector, PointSpec
+from nodes.domain.point import Connector, Location, PointSpec
 from nodes.points.columns import is_required, option_of
 from nodes.points.context import UNUSABLE, Context
 from nodes.points.draft import DEFAULTS_KEY, USUAL_POWER_W_MIN, Draft, connector_from, defaults_of
@@ -57,6 +57,8 @@ class PointEntry:
     """A digest of the entry's meaning: independent of format, order and units."""
     former: PointSpec | None = None
     """The point's description as read by earlier versions, if different."""
+    without_currency: Draft | None = field(default=None, compare=False, repr=False)
+    """The entry's draft if the file gives it no currency. ``spec`` is then in BRL, until ``with_currencies`` decides."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -323,17 +325,20 @@ def _note_currency(draft: Draft, entry: PointEntry, context: Context) -> None:
     spec = entry.spec
     if "currency" in draft.fields or not spec.price_per_kwh_minor:
         return
-    lat = spec.location.lat
-    lon = spec.location.lon
-    is_in_brazil = lat is not None and lon is not None and -34 < lat < 6 and -74 < lon < -32
     if draft.usual is not None:
         advice = DEFAULTS_ADVICE.format(file=FilePath(draft.document.path).name, key="currency")
         advice = advice if draft.is_public else f"add a column currency, or {advice}"
-    elif is_in_brazil:
+    elif is_surely_in_brazil(spec.location):
         return
     else:
         advice = "add currency to defaults"
-    context.notes.add(f"the currency of prices isn't given, and assumed to be {spec.currency}; {advice}", entry.slug)
+    note = f"the currency of prices isn't given: simulations assume {spec.currency}, and a node may ask for it"
+    context.notes.add(f"{note}; {advice}", entry.slug)
+
+
+def is_surely_in_brazil(location: Location) -> bool:
+    """Whether a place is in the part of Brazil that lies east of all other countries of South America."""
+    return location.lat is not None and location.lon is not None and -34 < location.lat < 2 and -53 < location.lon < -32
 
 
 def _lacking_problems(lacking: dict[str, list[Draft]]) -> Iterable[Problem]:
@@ -457,7 +462,8 @@ def _entry(draft: Draft, tariffs: TariffsReader, problems: list[Problem]) -> Poi
         at, message = split_field(str(error))
         problems.append(draft.document.problem(draft.origin(at), message))
         return None
-    return PointEntry(result.id, replace(spec, file_digest=digest), digest, _former(draft))
+    without_currency = None if "currency" in draft.fields else draft
+    return PointEntry(result.id, replace(spec, file_digest=digest), digest, _former(draft), without_currency)
 
 
 def _former(draft: Draft) -> PointSpec | None:

@@ -138,6 +138,8 @@ def open_points_file(path: str | os.PathLike[str]) -> Source:
             table = with_feature_columns(table)
             columns = columns if columns.get("coordinates") else PLACE_COLUMNS | columns
         table = table.with_nested(filter(None, columns.values()))
+    if skips:
+        table = table.without_broken_rows()
     source = _table(TableDocument(table, document), document, near, columns)
     for option, header in columns.items():
         if header is None and is_required(option, source.columns):

@@ -45,6 +45,8 @@ class Plug:
     connector: Connector | None
     power_w: int | None = None
     count: int = 1
+    former_power_w: int | None = None
+    """The highest of several listed powers, which earlier versions gave to any connector."""
 
 
 @dataclass(slots=True)
@@ -107,6 +109,8 @@ def _draft(document: Document, station: Station, plug: Plug, number: int, contex
         draft.give("connector", plug.connector.value, station.origins.get("connector", station.at))
     if plug.power_w is not None:
         draft.give("max_power_w", plug.power_w, station.origins.get("power_w", station.at))
+    if plug.former_power_w not in (None, plug.power_w):
+        draft.former["max_power_w"] = plug.former_power_w
     if station.time_zone:
         draft.give("time_zone", station.time_zone, station.at)
         draft.drop_unknown_time_zone()

@@ -13,8 +13,9 @@ from nodes.documents.problems import found, suggestion
 from nodes.domain.fields import MAX_PRICE_MINOR
 from nodes.domain.ids import is_slug, slug_from
 from nodes.domain.point import PointSpec
-from nodes.domain.tariffs.catalog import MAX_GROUP_DRIVERS, MAX_TARIFFS, definition_of
+from nodes.domain.tariffs.catalog import MAX_GROUP_DRIVERS, MAX_TARIFFS, Catalog, definition_of
 from nodes.domain.tariffs.pricing import Tariff, gap, price_now_minor, write_tariff
+from nodes.domain.tariffs.pricing.tariff_output import NO_PARTY, party_members
 from nodes.domain.tariffs.rules import NO_OWN_PRICE, NO_TARIFF, misfit
 from nodes.points.context import Context
 from nodes.points.draft import DEFAULTS_KEY, Draft
@@ -46,14 +47,24 @@ class CatalogEntries:
     """The name of the tariff in force, by point: the point's own tariff or its site's."""
 
     def plain(self) -> dict[str, Plain]:
-        """Return the entries as the ``tariffs`` and ``groups`` of another points file."""
+        """Return the entries as the ``tariffs`` and ``groups`` of another points file, as OCPI imports."""
         return {
             TARIFFS_KEY: {
-                name: write_tariff(_tariff(entry)) | {GROUPS_KEY: dict(entry.groups)}
+                name: write_tariff(_tariff(entry)) | party_members(NO_PARTY) | {GROUPS_KEY: dict(entry.groups)}
                 for name, entry in self.tariffs.items()
             },
             GROUPS_KEY: {name: list(drivers) for name, drivers in self.groups.items()},
         }
+
+    def refuse_new_slips(self, catalog: Catalog) -> None:
+        """Raise ``DocumentError`` if a tariff that is new to a node, or whose entry has changed, has a slip."""
+        problems: list[Problem] = []
+        for name, entry in self.tariffs.items():
+            present = catalog.current(name)
+            if present is None or present.file_digest != entry.file_digest:
+                problems += _problems(self.places[name], entry.new_slips(present))
+        if problems:
+            raise DocumentError(problems)
 
     def import_into(self, tariffs: "TariffCatalog", node_id: str, was_erased: Callable[[str], object]) -> None:
         """Make new versions of the tariffs and groups whose entry has changed.
@@ -303,7 +314,11 @@ class TariffsReader:
             self._context.notes.add(
                 f"{'.'.join(map(str, finding.path)) or 'tariff'}: {finding.message}", f"tariff {name}"
             )
-        return replace(entry, file_digest=_digest([definition_of(_tariff(entry)), list(entry.groups.items())]))
+        is_imported = is_foreign or (isinstance(data, dict) and "party_id" in data)  # as an OCPI system has written it
+        slips = () if is_imported else entry.slips
+        return replace(
+            entry, slips=slips, file_digest=_digest([definition_of(_tariff(entry)), list(entry.groups.items())])
+        )
 
     def _refuse(self, name: str, place: _Place, message: str) -> None:
         self._faulty.add(name)

@@ -7,7 +7,9 @@ from dataclasses import dataclass, field
 from nodes.documents import Finding, Plain
 from nodes.documents.problems import found, suggestion
 from nodes.domain.ids import is_slug
+from nodes.domain.tariffs.catalog import TariffVersion, definition_of
 from nodes.domain.tariffs.pricing import Tariff, gap, read_tariff, without_groups
+from nodes.domain.tariffs.pricing.fields import Slip
 from nodes.domain.tariffs.rules import NO_TARIFF
 
 _RESERVED_NAMES = (NO_TARIFF, "preview")
@@ -24,6 +26,15 @@ class TariffEntry:
     """The name of each group's tariff."""
     short_form: str | None = None
     file_digest: str | None = None
+    slips: tuple[Finding, ...] = ()
+    """What is valid, but most likely not meant: a tax written as a fraction, or a gap in the prices."""
+
+    def new_slips(self, present: TariffVersion | None) -> tuple[Finding, ...]:
+        """Return the slips for which a node refuses the entry: none if the same tariff is in force already."""
+        is_in_force = (
+            present is not None and self.tariff is not None and present.definition == definition_of(self.tariff)
+        )
+        return () if is_in_force else self.slips
 
 
 def read_entry(
@@ -49,14 +60,17 @@ def read_entry(
         return None, [Finding(*problem) for problem in problems]
     assert isinstance(data, dict)
     findings = [Finding(*warning) for warning in warnings]
+    slips = [Finding(*warning) for warning in warnings if isinstance(warning, Slip)]
     if warning := gap(tariff, now_ms):
         findings.append(Finding((), warning))
+        slips.append(Finding((), f"{warning}: a last element without restrictions applies wherever no other does"))
     if (tariff.valid_from_s or 0) * 1000 > now_ms:
         findings.append(Finding(("start_date_time",), "is ignored: a version is in force from the moment it is saved"))
     if tariff.valid_until_s is not None:
         findings.append(Finding(("end_date_time",), "is ignored: a version is in force until the next one"))
     short_form = None if "elements" in data else json.dumps(data | {"currency": tariff.currency})
-    return TariffEntry(name, tariff, {group: str(other) for group, other in groups.items()}, short_form), findings
+    of_groups = {group: str(other) for group, other in groups.items()}
+    return TariffEntry(name, tariff, of_groups, short_form, slips=tuple(slips)), findings
 
 
 def group_findings(

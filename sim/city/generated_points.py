@@ -165,4 +165,4 @@ def _entry(network: Network, kind: ChargerKind, slug: str, name: str, location: 
     }
     if kind.tariff is not None:
         entry["tariff"] = kind.tariff
-    return entry if network.currency is None else entry | {"currency": network.currency}
+    return entry | {"currency": network.currency or "BRL"}

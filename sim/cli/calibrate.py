@@ -7,6 +7,7 @@ from typing import Annotated
 import typer
 
 from nodes.command_line import seconds_parser
+from nodes.files import checked_output
 from sim.cli.terminal import (
     BadOption,
     CommandError,
@@ -20,6 +21,7 @@ from sim.cli.terminal import (
 )
 
 _MISFIT_MAX = 0.15
+_HEADING = "# A CPU profile for virtual.cpu, by recarga calibrate."
 
 
 def calibrate(
@@ -44,7 +46,7 @@ def calibrate(
     from sim.runs.run_folder import write_yaml
 
     with foreseen(json=json), stopping_in_order():
-        _check_out(out)
+        target = _checked_out(out)
         warn_of_variables(json=json)
         terminal = console()
         try:
@@ -55,11 +57,9 @@ def calibrate(
             raise CommandError(f"interrupted; {out} was not written") from None
         data = found.profile.model_dump(mode="json", exclude_none=True)
         text = StringIO()
-        text.write(
-            "# A CPU profile for virtual.cpu, by recarga calibrate. recarga show --keys virtual.cpu explains it.\n"
-        )
+        text.write(f"{_HEADING} recarga show --keys virtual.cpu explains it.\n")
         write_yaml(data, text)
-        replace_file(out, text.getvalue().encode(), CommandError)
+        replace_file(target, text.getvalue().encode(), CommandError)
     if found.misfit > _MISFIT_MAX:
         advice = "the machine's speed has varied; calibrate again when it is idle, or with more --seconds"
         warn([f"the profile misses the measured CPU time by {100 * found.misfit:.0f} %: {advice}"], json=json)
@@ -70,11 +70,13 @@ def calibrate(
         terminal.print(f"use it: recarga run SCENARIO --set virtual.cpu={out}")
 
 
-def _check_out(out: Path) -> None:
-    """Check ``--out`` before a minute is spent: refuse unwritable paths, and existing files that are no CPU profile."""
+def _checked_out(out: Path) -> Path:
+    """Return the file to write for ``--out``. Unusable paths are refused before a minute is spent."""
     if not out.parent.is_dir():
         raise BadOption(f"--out {out}: there is no folder {out.parent}")
     if out.is_dir():
         raise BadOption(f"--out {out}: is a folder; expected a file, such as {out / 'machine.yaml'}")
-    if out.exists() and (not out.is_file() or (out.stat().st_size and b"loop_us" not in out.read_bytes())):
-        raise BadOption(f"--out {out}: exists and is no CPU profile; choose another name")
+    try:
+        return checked_output(out, "a CPU profile", lambda start: start.startswith(_HEADING.encode()))
+    except FileExistsError as error:
+        raise BadOption(f"--out {out}: {error.strerror}") from None

@@ -1,5 +1,6 @@
 """The command ``recarga compare``."""
 
+import re
 from contextlib import suppress
 from hashlib import sha256
 from pathlib import Path
@@ -15,6 +16,7 @@ if TYPE_CHECKING:
     from sim.experiments.changes import Change
     from sim.experiments.comparison import Comparison
 
+_TITLE = re.compile("<title>.* compared with .* · Recarga</title>".encode())
 _PATHS_MAX = 5
 """Maximum number of printed paths at which two scenarios differ."""
 
@@ -55,7 +57,7 @@ def compare(
     from sim.experiments.comparison_results import results_folder
 
     with foreseen(json=json):
-        path = out or _default_page(before, after)
+        path = _checked_page(out or _default_page(before, after))
         remove_earlier_comparison(path)
         found = compare_folders(before, after, tolerance)
         page = _write_page(found, before, after, path, is_required=out is not None, json=json)
@@ -75,12 +77,24 @@ def _default_page(before: Path, after: Path) -> Path:
     return Path("runs") / f"{both[0].name}-{both[1].name}-comparison-{digest}.html"
 
 
+def _checked_page(page: Path) -> Path:
+    """Return the page to write. Raises ``FileExistsError`` if the page or its results would replace another file."""
+    from nodes.files import checked_output
+    from sim.experiments.comparison_results import results_folder
+    from sim.report.ci_files import check_ci_files
+
+    page = checked_output(page, "a comparison", _TITLE.search)
+    check_ci_files(results_folder(page))
+    return page
+
+
 def remove_earlier_comparison(page: Path) -> None:
     """Remove the files of an earlier comparison with the same page."""
     from sim.experiments.comparison_results import results_folder
     from sim.report.ci_files import remove_ci_files
 
     with suppress(OSError, ValueError):  # writing the page reports the problem
+        page = _checked_page(page)
         if results_folder(page).is_dir():
             remove_ci_files(results_folder(page))
             page.unlink()

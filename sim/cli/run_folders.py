@@ -73,14 +73,15 @@ def _why_nothing(promises: dict[str, Any]) -> str:
 
 
 def _export(run_dir: Path, name: str, out: Path | None, *, json: bool) -> None:
+    from nodes.files import checked_output
     from sim.audit.export import FORMATS, export, is_export
 
     if name not in FORMATS:
         raise BadOption(f"--export {name}: there is no such format; expected {' or '.join(FORMATS)}")
     if out is None and json:
         raise BadOption("--json with --export needs --out: standard output cannot be both")
-    if out is not None and out.is_file() and not is_export(out):
-        raise CommandError(f"{out}: exists and is not an export; choose another file")
+    if out is not None and out.is_file():  # a device or a pipe is written to, and not replaced
+        checked_output(out, "an export", is_export)
     lines = export(run_dir, name)
     if out is None:
         sys.stdout.writelines(_ended(lines))
@@ -106,13 +107,18 @@ def report(
 
     The exit codes are the same as for `recarga run`.
     """
+    from nodes.files import checked_output
     from sim.cli.run import report_on
+    from sim.report.ci_files import check_ci_files
     from sim.runs.run_folder import RunFolder
 
     with foreseen(json=json):
         if not run_dir.is_dir():
             raise CommandError(f"{run_dir}: there is no such folder")
-        raise typer.Exit(int(report_on(RunFolder(run_dir), json=json, details=details)))
+        folder = RunFolder(run_dir)
+        checked_output(folder.report_html, "a report", lambda start: " · Recarga ".encode() in start)
+        check_ci_files(run_dir)
+        raise typer.Exit(int(report_on(folder, json=json, details=details)))
 
 
 def replay(

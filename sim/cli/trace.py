@@ -2,6 +2,7 @@
 
 import gzip
 import zlib
+from contextlib import suppress
 from math import inf
 from pathlib import Path
 from typing import Annotated, BinaryIO, cast
@@ -11,6 +12,7 @@ import typer
 from nodes.command_line import seconds_parser
 from sim.cli.terminal import BadOption, CommandError, JsonOption, foreseen, say, warn
 
+_GZIP_BITS = 31  # zlib's code for gzip
 _REQUESTS_MANY = 500_000
 """Number of requests from which a trace is too large for a browser: about 400 MB of JSON.
 
@@ -77,26 +79,20 @@ def trace(
 
 def _write(history: Path, path: Path, from_s: float, to_s: float) -> int:
     """Write the trace file atomically, and return the number of requests. Only an existing trace is ever replaced."""
-    from nodes.files import replacing
+    from nodes.files import checked_output, replacing
     from sim.report.perfetto import write_trace
 
     opened = gzip.open if path.suffix == ".gz" else open
     if not path.parent.is_dir():
         raise CommandError(f"{path.parent}: there is no such folder")
-    if path.exists() and not _is_trace(path):
-        raise CommandError(f"{path}: exists and is not a trace; choose another file with --out")
-    with replacing(path) as written, opened(written, "wb") as file:
+    with replacing(checked_output(path, "a trace", _is_trace)) as written, opened(written, "wb") as file:
         return write_trace(history, cast("BinaryIO", file), from_s, to_s)
 
 
-def _is_trace(path: Path) -> bool:
-    """Whether a file is empty or one of our traces."""
+def _is_trace(start: bytes) -> bool:
+    """Whether a file begins as our traces do, compressed or not."""
     from sim.report.perfetto import BEGINNING
 
-    if not path.is_file():  # reading a pipe or a terminal would wait forever
-        return False
-    try:
-        with (gzip.open if path.suffix == ".gz" else open)(path, "rb") as file:
-            return file.read(len(BEGINNING)) in (BEGINNING, b"")
-    except (gzip.BadGzipFile, EOFError, zlib.error):
-        return False
+    with suppress(zlib.error):
+        start = zlib.decompressobj(_GZIP_BITS).decompress(start, len(BEGINNING))
+    return start.startswith(BEGINNING)

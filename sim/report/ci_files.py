@@ -8,13 +8,18 @@ from dataclasses import dataclass
 from pathlib import Path
 from xml.etree.ElementTree import Element, SubElement, indent, tostring
 
+from nodes.files import checked_output
 from sim.errors import ReportError
 from sim.files import replace_file
 from sim.measure.run_metadata import FAIL, INVALID, PASS
 from sim.report.text_table import Table
 from sim.report.wording import visible
 
-_FILES = ("junit.xml", "summary.md")
+_FILES = {
+    "junit.xml": re.compile(rb"<\?xml [^>]*>\n<testsuites tests=\S+ failures=\S+ errors=\S+ time=\"0\">"),
+    "summary.md": re.compile(rb"## [A-Z ]+: "),
+}
+"""The files, each with the beginning that tells it from another program's file of that name."""
 _TAGS = {PASS: "system-out", FAIL: "failure", INVALID: "error"}
 """The element for a test case's message, by the verdict. A case with any other verdict is skipped."""
 _NOT_XML = re.compile("[\ud800-\udfff\ufffe\uffff]")
@@ -41,11 +46,21 @@ def write_ci_files(folder: Path, name: str, verdict: str, cases: Sequence[Case],
         replace_file(folder / file, _NOT_XML.sub("?", visible(f"{text}\n")).encode(), ReportError)
 
 
+def check_ci_files(folder: Path) -> None:
+    """Raise ``FileExistsError`` if ``write_ci_files`` would replace another program's file in a folder."""
+    for name in _FILES:
+        _checked(folder, name)
+
+
+def _checked(folder: Path, name: str) -> Path:
+    return checked_output(folder / name, "a result of Recarga", _FILES[name].match)
+
+
 def remove_ci_files(folder: Path) -> None:
     """Remove both files of an earlier command, so that CI can't publish them as the result of a command that fails."""
     for name in _FILES:
         with suppress(OSError):  # writing the new files reports the problem
-            (folder / name).unlink()
+            _checked(folder, name).unlink()
 
 
 def remove_earlier_results(folder: Path | None) -> None:

@@ -25,6 +25,7 @@ from nodes.api.schemas.fields import (
     request_field,
     to_ms,
 )
+from nodes.domain.amounts import NO_CURRENCY
 from nodes.domain.commands import (
     ChangePoint,
     ClearFault,
@@ -116,6 +117,10 @@ class PointBody(ModelOf[_NewPoint, PointSpec, _point_field]):
     location: LocationBody = LocationBody()
     connector: Connector | None = None
     connector_label: Annotated[Text, Field(max_length=MAX_NAME_CHARS)] | None = None
+    currency: Currency | None = Field(
+        default=None,
+        description="the point's currency. Default: that of its tariff, or else the only currency of the node's points",
+    )
     terms: TermsBody = TermsBody()
     time_zone: TimeZone | None = None
 
@@ -138,6 +143,7 @@ class PointBody(ModelOf[_NewPoint, PointSpec, _point_field]):
         given = {name: value for name, value in self if name != "id"}
         location = Location(self.location.lat, self.location.lon, self.location.address)
         given.update(location=location, terms=Terms(**self.terms.given()))
+        given.update(currency=self.currency or NO_CURRENCY)  # the owner chooses
         has_price = "price_per_kwh_minor" in self.model_fields_set
         return PointSpec(**given, own_price_minor=None if has_price else NO_OWN_PRICE)
 

@@ -13,6 +13,7 @@ from nodes.clients.errors import BadInput, ClientError
 from nodes.clients.input import parse_currency, parse_position, parse_power, parse_price
 from nodes.clients.output import json_line, plain
 from nodes.clients.times import parse_duration_s
+from nodes.domain.ids import owner_of
 from nodes.domain.point import TERMS_RANGES
 
 if TYPE_CHECKING:
@@ -56,7 +57,9 @@ async def create(
     name: Annotated[str, typer.Option(help="Name that drivers see.")],
     kw: Annotated[str, typer.Option(metavar="KW", help="Maximum power.")],
     price: Annotated[str, typer.Option(metavar="AMOUNT", help="Price per kWh, such as 1.89.")],
-    currency: Annotated[str, typer.Option(metavar="CODE", help="Currency (ISO 4217).")] = "BRL",
+    currency: Annotated[
+        str | None, typer.Option(metavar="CODE", help="Currency (ISO 4217). Default: that of the node's other points.")
+    ] = None,
     connector: Annotated[str | None, typer.Option(help="Connector type, such as IEC_62196_T2 or CHADEMO.")] = None,
     address: Annotated[str | None, typer.Option(help="Postal address.")] = None,
     at: Annotated[str | None, typer.Option(metavar="LAT,LON", help="Position in degrees.")] = None,
@@ -68,9 +71,12 @@ async def create(
     from nodes.clients.operator_api import NewPoint, Operator
 
     lat, lon = (None, None) if at is None else parse_position(at)
-    code = parse_currency(currency)
+    node_id = owner_of(check_point_id(point))
+    code = await context.network.currency_at(node_id) if currency is None else parse_currency(currency)
+    if code is None:
+        raise BadInput("bad.no_currency", node=node_id)
     new = NewPoint(
-        check_point_id(point),
+        point,
         name,
         parse_power(kw),
         parse_price(price, code),

@@ -437,6 +437,9 @@ async def _export(
 ) -> None:
     """Write the bills that are owed as CSV for a spreadsheet, or as OCPI CDRs."""
     check_export_name(file)
+    node_ids = await _own_nodes(context, server)
+    if len(node_ids) > 1:
+        raise BadInput("bad.statement_nodes", nodes=", ".join(map(str, node_ids)))
     month = (await _statement(context, partner, month, server)).month
     query = {"partner": partner, "month": month, "side": side, "node": server}
     query |= {"party": party, "driver_party": driver_party}

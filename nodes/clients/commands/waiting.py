@@ -11,7 +11,6 @@ from nodes.clients.descriptions import outcome_text
 from nodes.clients.errors import ClientError, Problem
 from nodes.clients.input import parse_series
 from nodes.clients.output import plain
-from nodes.clients.times import parse_day
 
 if TYPE_CHECKING:
     from nodes.clients.waiting_api import Waiting
@@ -57,7 +56,8 @@ async def repeat(
 
     If a day is refused, the other days stay, and the exit code is that of the first refusal.
     """
-    series = parse_series(days, start, end, first_day, last_day)
+    zone_name = (await context.network.point(check_point_id(point))).local_zone
+    series = parse_series(days, start, end, first_day, last_day, zone_name)
     place = await find_place(context, point, is_any)
     results = await waiting_api(context).weekly(place, await context.driver(), wait=wait, key=key, **series)
     for result in results:
@@ -82,13 +82,13 @@ async def cancel_days(
     last_day: Annotated[str, typer.Argument(metavar="LAST", help="Last day to cancel, inclusive.")],
     yes: Yes = False,
 ) -> None:
-    """Cancel the reservations and places in line that begin on a range of local days. Trips stay.
+    """Cancel the reservations and places in line that begin on a range of days, in each point's time zone. Trips stay.
 
     If a cancellation is refused, the other bookings are still cancelled, and the exit code is 4.
     """
     api = waiting_api(context)
     localizer = context.localizer
-    found = await api.between(await context.driver(), parse_day(first_day), parse_day(last_day))
+    found = await api.between(await context.driver(), first_day, last_day)
     context.warn_unavailable(found.errors)
     if not found.items:
         context.warn(localizer("days_off.none"))

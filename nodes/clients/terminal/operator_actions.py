@@ -41,7 +41,8 @@ class OperatorActions(Actions):
             draft["node"] = nodes[0] if nodes else ""
 
         async def send(key: str) -> Point:
-            return await self._operator.create_point(new_point(draft), key=key)
+            currency = draft["currency"].strip() or await self._app.network.currency_at(draft["node"]) or ""
+            return await self._operator.create_point(new_point(draft | {"currency": currency}), key=key)
 
         def done(created: Point | None) -> None:
             if created is not None:

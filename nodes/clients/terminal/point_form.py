@@ -15,6 +15,7 @@ from nodes.clients.output import CONNECTORS, Localizer, plain
 from nodes.clients.terminal.forms import Field, FormScreen, InvalidField, Values
 from nodes.clients.texts import find_text
 from nodes.clients.times import duration_text, parse_duration_s
+from nodes.domain.amounts import NO_CURRENCY
 from nodes.domain.ids import is_point_id
 
 T = TypeVar("T")
@@ -59,8 +60,8 @@ def new_fields(nodes: Sequence[str], localizer: Localizer) -> list[Field]:
 
 def empty_values(localizer: Localizer) -> Values:
     """Return the initial texts for a new point."""
-    defaults = {"kw": "22", "connector": "IEC_62196_T2", "currency": "BRL"}
-    price = price_text(189, defaults["currency"], localizer.separator)
+    defaults = {"kw": "22", "connector": "IEC_62196_T2"}
+    price = price_text(189, NO_CURRENCY, localizer.separator)
     return dict.fromkeys(_NEW_POINT_FIELDS, "") | defaults | {"price_per_kwh": price}
 
 

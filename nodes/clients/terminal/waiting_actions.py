@@ -10,7 +10,7 @@ from nodes.clients.objects import Entry, Point
 from nodes.clients.output import plain
 from nodes.clients.terminal.driver_actions import Actions
 from nodes.clients.terminal.forms import ConfirmScreen, Field, FormScreen, Values
-from nodes.clients.times import now_ms, parse_day
+from nodes.clients.times import now_ms
 from nodes.clients.waiting_api import DayResult, Waiting, any_point_like
 
 T = TypeVar("T")
@@ -47,7 +47,7 @@ class WaitingActions(Actions):
         values = typed | {"wait": "yes", "any": "yes"}
 
         async def send(key: str) -> list[DayResult]:
-            series = parse_series(**{name: values[name] for name in typed})
+            series = parse_series(**{name: values[name] for name in typed}, zone_name=point.local_zone)
             place = any_point_like(point) if values["any"] == "yes" else {"point_id": point.id}
             return await self._api.weekly(place, self._state.driver_id, wait=values["wait"] == "yes", key=key, **series)
 
@@ -62,8 +62,7 @@ class WaitingActions(Actions):
         fields = [Field(name, localizer(f"series.{name}")) for name in values]
 
         async def find(_key: str) -> ListResult:
-            first_day = parse_day(values["first_day"])
-            return await self._api.between(self._state.driver_id, first_day, parse_day(values["last_day"]))
+            return await self._api.between(self._state.driver_id, values["first_day"], values["last_day"])
 
         found = await self._ask(localizer("days_off.title"), fields, values, find)
         if found is None:

@@ -192,11 +192,9 @@ _BEGINNINGS = (b"{:index 0, ", b'{"ClientId":')
 """Prefix of the first line in each export format."""
 
 
-def is_export(path: Path) -> bool:
-    """Whether the file is an export, which a new export may replace. An empty file counts: a run without requests."""
-    with path.open("rb") as file:
-        start = file.read(max(map(len, _BEGINNINGS)))
-    return not start or start.startswith(_BEGINNINGS)
+def is_export(start: bytes) -> bool:
+    """Whether a file begins as an export does."""
+    return start.startswith(_BEGINNINGS)
 
 
 def export(run_dir: Path, name: str) -> Iterator[str]:

@@ -79,8 +79,8 @@ def test_faults_of_all_rows_of_defaults_and_of_own_tables_are_errors(
         (TABLE.format("price,currency", "0.39,€"), "", "EUR", None),
         (AFDC.format("CA"), "", "CAD", None),
         (AFDC.format("US"), "", "USD", None),
-        (json.dumps([OPEN_CHARGE_MAP | {"UsageCost": "39 ct/kWh"}]), "", "BRL", "assumed to be BRL"),
-        (json.dumps({"points": [POINT | {"price_per_kwh_minor": 39, "location": {"lat": 48, "lon": 11}}]}), "", "BRL", "assumed to be BRL"),
+        (json.dumps([OPEN_CHARGE_MAP | {"UsageCost": "39 ct/kWh"}]), "", "BRL", "simulations assume BRL"),
+        (json.dumps({"points": [POINT | {"price_per_kwh_minor": 39, "location": {"lat": 48, "lon": 11}}]}), "", "BRL", "simulations assume BRL"),
         (json.dumps({"points": [POINT | {"price_per_kwh_minor": 39}]}), "", "BRL", None),
     ],
 )  # fmt: skip

@@ -187,7 +187,7 @@ def test_an_assumed_currency_is_named(folder: Path) -> None:
     assert summaries(file) == [("konigsplatz", 22_000, T2, 45, "BRL")]
     [warning] = file.warnings
     assert warning.startswith(
-        "the currency of prices isn't given, and assumed to be BRL; add a column currency, or give it"
+        "the currency of prices isn't given: simulations assume BRL, and a node may ask for it; add a column currency, or give it"
     )
     assert warning.endswith("{file: p.csv, defaults: {currency: …}} (konigsplatz)")
     file = read(folder, "{file: p.csv, defaults: {currency: EUR}}", "p.yaml")

@@ -29,6 +29,10 @@ class Remark(NamedTuple):
         return f"{place}: {self.message}" if place else self.message
 
 
+class Slip(Remark):
+    """A warning about a value that is valid, but most likely not meant. A node takes no new tariff with a slip."""
+
+
 class Remarks:
     """The problems and warnings about one document.
 

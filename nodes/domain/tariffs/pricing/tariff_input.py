@@ -8,7 +8,7 @@ from fractions import Fraction
 from typing import Any, NamedTuple, cast
 
 from nodes.domain.amounts import CURRENCY_PATTERN, NO_CURRENCY, minor_digits
-from nodes.domain.tariffs.pricing.fields import Field, Remark, Remarks
+from nodes.domain.tariffs.pricing.fields import Field, Remark, Remarks, Slip
 from nodes.domain.tariffs.pricing.numbers import json_number, rounded
 from nodes.domain.tariffs.pricing.tariff import (
     DAY_S,
@@ -380,8 +380,13 @@ def _named_taxes(field: Field) -> Iterator[tuple[Tax, set[str | None]]]:
 def _percent(field: Field) -> Fraction:
     value = field.value.removesuffix("%") if isinstance(field.value, str) else field.value
     percent = Field(value, field.path, field.remarks).number(0, 100) or Fraction()
-    if 0 < percent < Fraction(3, 10):
-        field.warn(f"is read as {json_number(percent)} %; for {json_number(percent * 100)} %, write that number")
+    has_percent_sign = value != field.value
+    if 0 < percent < Fraction(3, 10) and not has_percent_sign:
+        read = f"{json_number(percent)} %"
+        message = (
+            f"is read as {read}; for {json_number(percent * 100)} %, write that number, or '{read}' if that is meant"
+        )
+        field.remarks.warnings.append(Slip(field.path, message))
     return Fraction(rounded(percent * 10**6), 10**6)
 
 

@@ -51,7 +51,7 @@ const EMPTY = {
   kw: "22",
   connector: "IEC_62196_T2",
   price: null,
-  currency: "BRL",
+  currency: "",
 };
 const newDraft = { ...EMPTY };
 let isIdTyped = false;
@@ -97,7 +97,7 @@ export function pointForm({ nodes = () => [], point = null, onSaved }) {
     }),
     currency: field("currency", {
       check: () => (CURRENCY.test(currency()) ? { value: currency() } : { flaw: t("new.currency_rule") }),
-      required: true,
+      required: point !== null,
       maxlength: 3,
       spellcheck: "false",
       autocapitalize: "characters",
@@ -135,14 +135,18 @@ export function pointForm({ nodes = () => [], point = null, onSaved }) {
     return formField({
       id: `new-${name}`,
       label: t(`new.${name}`),
-      value: draft[name] ?? writePrice(189, EMPTY.currency),
+      value: draft[name] ?? writeDecimal(1.89),
       oninput: ({ target }) => changed(name, target.value),
       ...props,
     });
   }
 
+  /** Return the typed currency. For a new point, an empty field stands for the only currency of the node's points. */
   function currency() {
-    return draft.currency.trim().toUpperCase();
+    const typed = draft.currency.trim().toUpperCase();
+    if (typed !== "" || point !== null) return typed;
+    const ofNode = points.all().filter((other) => other.node === draft.node);
+    return ofNode.every((other) => other.currency === ofNode[0].currency) ? (ofNode[0]?.currency ?? "") : "";
   }
 
   function fill(name, text) {
@@ -196,7 +200,7 @@ export function pointForm({ nodes = () => [], point = null, onSaved }) {
       time_zone: ifChanged("zone"),
       max_power_w: values.kw,
       connector: ifChanged("connector"),
-      currency: ifChanged("currency"),
+      currency: draft.currency.trim() === "" ? undefined : ifChanged("currency"), // the node knows all of its points
       terms: Object.fromEntries(Object.keys(terms).map((name) => [name, values[name]])),
       ...(exact === undefined
         ? { price_per_kwh_minor: values.price }

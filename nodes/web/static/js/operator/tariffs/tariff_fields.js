@@ -80,6 +80,13 @@ function rowList(kind, items, fieldsOf, onChange) {
   return { rows, element: h("div", {}, list, more) };
 }
 
+/** Read a tax rate. A typed percent sign is kept, because it tells the node that a rate such as 0.19 % is meant. */
+function readPercent(text) {
+  const number = text.trim().replace(/%$/, "");
+  const result = readDecimal(number);
+  return result.flaw !== undefined || number === text.trim() ? result : { value: `${result.value} %` };
+}
+
 const timeFields = ({ from, until, days = "", energy }) => ({
   from: field("from", from, { type: "time" }),
   until: field("until", until, { type: "time" }),
@@ -123,7 +130,7 @@ export function tariffFields(tariff, onChange) {
       check: (text) => (isRepeated(text) ? { flaw: t("form.tax_twice") } : needed(text)),
       maxlength: 40,
     }),
-    percent: amountField("percent", percent, readDecimal),
+    percent: amountField("percent", percent, readPercent),
   });
   const taxes = rowList(
     "tax",

@@ -173,7 +173,7 @@ export async function editTariff({ node, tariffs, groups }, tariff, from = tarif
       ),
     smallText(t("form.in_force")),
   );
-  const first = from === null ? { currency: own[0]?.currency ?? "BRL" } : (from.short_form ?? from.tariff);
+  const first = from === null ? { currency: own[0]?.currency ?? "" } : (from.short_form ?? from.tariff);
   use(first, !fitsFields(first));
   const saved = await askWithForm(
     tariff?.name ?? t("tariffs.new"),
