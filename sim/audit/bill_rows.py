@@ -141,7 +141,7 @@ def read_operator_log(path: Path) -> dict[str, list[Json]] | None:
 
     A truncated last line is left out. Raises ``AuditError``.
     """
-    found: dict[str, list[Json]] = {"bill": [], "correction": [], "tariff": []}
+    found: dict[str, list[Json]] = {"bill": [], "correction": [], "tariff": [], "group": []}
     try:
         for line in map(orjson.loads, path.read_bytes().split(b"\n")[:-1]):
             found[line["type"]].append(line)

@@ -49,9 +49,9 @@ class Companies:
     """The ``sequence``, ``bill_id`` and ``credits`` in a restored owner's database, by the id of the home's copy."""
     alerts: dict[str, list[list[str]]] = field(default_factory=dict)
     """Kind and subject of the alerts of each node that was serving at ``drained_ms``."""
-    stops: list[list[str]] = field(default_factory=list)
-    """Stopped nodes, each with ``fenced``, ``forked`` or ``not serving at the end``. Replaced processes are
-    left out.
+    stops: list[list[Any]] = field(default_factory=list)
+    """Stopped nodes, each with ``fenced``, ``forked`` or ``not serving at the end``, and with the second of the run
+    if that is recorded. Replaced processes are left out.
     """
     ends: list[tuple[str, str, int]] = field(default_factory=list)
     """Ended agreements: the node that ended the agreement, the partner, and the node's clock at the time."""

@@ -17,6 +17,7 @@ nodes send no mail, so drivers poll their entries.
 
 from collections import Counter, defaultdict, deque
 from collections.abc import Iterator
+from math import inf
 
 from sim.audit.audit_input import AuditInput
 from sim.audit.databases import Database
@@ -137,15 +138,19 @@ class _Replay:
         self._metadata = metadata
         self._clocks = audit_input.clocks
         self._downtimes = audit_input.whole_history.downtimes
+        self._reached_ns = -inf
+        """The time of the history by which everything that has been replayed had happened."""
 
     def run(self) -> None:
         """Replay all events and entries."""
         events = list(self._database.own_events())
         changes = deque(sorted(self._changes()))
         for event, following in zip(events, [*events[1:], None], strict=False):
+            self._reached_ns = self._clocks.written_ns(event)
             while changes and changes[0][0] < event.ver:
                 self._change_entry(*changes.popleft()[-2:])
             self._apply(event, following)
+        self._reached_ns = inf
         if events:
             for *_, has_ended, entry in changes:
                 self._change_entry(has_ended, entry)
@@ -247,7 +252,7 @@ class _Replay:
         if metadata.mode != "virtual" or self._ended_ms is None:
             return False
         # A wrong clock hides when the period was, by as much as the clock's error.
-        unsure_ms = self._clocks.date_error_ms(node_id, since_ms, until_ms)
+        unsure_ms = self._clocks.date_error_ms(node_id, since_ms, until_ms, written_by_ns=self._reached_ns)
         from_ns = metadata.end_ns - (self._ended_ms - since_ms + unsure_ms + _RECOVERY_MS) * 1_000_000
         until_ns = metadata.end_ns - (self._ended_ms - until_ms - unsure_ms) * 1_000_000
         if metadata.heal_ns is not None and from_ns >= metadata.heal_ns:

@@ -33,7 +33,7 @@ def check_consent(audit_input: AuditInput, connection: Connection, findings: Fin
         if row is None:
             message = f"the pass of session {session.id} isn't stored, so {connection} can't tell who has charged"
             findings.violated("pass-lost", session.point_id, message, rows=[session])
-        elif not _is_allowed(audit_input, connection, row):
+        elif not _is_allowed(audit_input, connection, row, session):
             message = f"{connection} hasn't allowed session {session.id} of {row.uid} ({row.auth_method})"
             findings.violated("no-consent", session.point_id, message, rows=[session])
         elif row.auth_method != "COMMAND" and _began_while_refused(audit_input, connection, session, row.uid):
@@ -41,25 +41,28 @@ def check_consent(audit_input: AuditInput, connection: Connection, findings: Fin
             findings.violated("billed-against-refusal", session.point_id, message, rows=[session])
 
 
-def _is_allowed(audit_input: AuditInput, connection: Connection, row: PassRow) -> bool:
+def _is_allowed(audit_input: AuditInput, connection: Connection, row: PassRow, session: SessionRow) -> bool:
     """Whether the party has consented to this charge, or has pushed a token that allows it."""
     if row.auth_method != "WHITELIST":
         return any((line["uid"], line["reference"]) == (row.uid, row.reference) for line in connection.of("consent"))
     is_listed = any(line["uid"] == row.uid and line["whitelist"] != "NEVER" for line in connection.of("driver"))
-    was_blocked = _was_blocked(audit_input, connection, row)
+    used_ns = max(map(audit_input.clocks.written_ns, audit_input.events_of(session)), default=inf)
+    was_blocked = _was_blocked(audit_input, connection, row, used_ns)
     refused_ms = [line["node_ms"] for line in connection.of("refusal") if line["uid"] == row.uid]
     was_just_refused = any(0 <= row.created_ms - at_ms <= _AT_ONCE_MS for at_ms in refused_ms)
     return is_listed and not was_blocked and not was_just_refused
 
 
-def _was_blocked(audit_input: AuditInput, connection: Connection, row: PassRow) -> bool:
+def _was_blocked(audit_input: AuditInput, connection: Connection, row: PassRow, used_ns: float) -> bool:
     """Whether a pass was made well within a block that the node had confirmed, by dates that are beyond doubt."""
-    has_jumped = connection.node in audit_input.metadata.nodes_with("clock_jump")
+    has_jumped = audit_input.metadata.begun_ns("clock_jump", connection.node) <= used_ns
     unblocked_s = [line["at_s"] for line in connection.of("unblocked") if line["uid"] == row.uid]
     for block in (line for line in connection.of("blocked") if line["uid"] == row.uid):
         lasted_s = min((at_s for at_s in unblocked_s if at_s >= block["at_s"]), default=inf) - block["at_s"]
         is_within = _DECISION_S < (row.created_ms - block["node_ms"]) / 1000 < lasted_s - _DECISION_S
-        error_ms = audit_input.clocks.date_error_ms(connection.node, block["node_ms"], row.created_ms)
+        error_ms = audit_input.clocks.date_error_ms(
+            connection.node, block["node_ms"], row.created_ms, written_by_ns=used_ns
+        )
         if is_within and not (has_jumped and error_ms):
             return True
     return False
@@ -70,7 +73,7 @@ def _began_while_refused(audit_input: AuditInput, connection: Connection, sessio
     metadata = audit_input.metadata
     began = audit_input.events_of(session)[0]
     began_ns = audit_input.clocks.written_ns(began)
-    was_restored = connection.node in metadata.nodes_with("restore")
+    was_restored = metadata.begun_ns("restore", connection.node) <= began_ns
     if audit_input.stations is None or was_restored or metadata.had_wrong_clock(connection.node, 0, began_ns):
         return False
     for charge in audit_input.stations.transactions:

@@ -43,7 +43,7 @@ def check_searches(run: WholeRun, parts: Sequence[_Part], findings: Findings) ->
     searches = [search for part in parts for search in part.searches]
     states = {point_id: events for part in parts for point_id, events in part.states.items() if searches}
     by_lat = sorted((lat, point_id) for point_id, events in states.items() if (lat := _last_lat(events)) is not None)
-    is_forged = "gossip_forge" in run.metadata.kinds()
+    forged_ns = run.metadata.begun_ns("gossip_forge")
     has_liars = run.companies is not None and bool(run.companies.search_liars)
     for search in searches:
         findings.checked += 1
@@ -61,7 +61,7 @@ def check_searches(run: WholeRun, parts: Sequence[_Part], findings: Findings) ->
             if is_last and not has_liars:
                 message = f"a search at {search.node} still lacks points, long after the last fault"
                 findings.violated("area-missing", None, message, operations=[search])
-        elif _has_room(run, search, listed) and (is_last or not is_forged):
+        elif _has_room(run, search, listed) and (is_last or (search.end_ns or 0) < forged_ns):
             lat, _, radius_m = search.asked["circle"]
             height = math.degrees(radius_m / _METRES_PER_RADIAN)
             for _, point_id in by_lat[bisect_left(by_lat, (lat - height,)) : bisect_left(by_lat, (lat + height,))]:

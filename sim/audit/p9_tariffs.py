@@ -1,9 +1,11 @@
 """P9, continued: each booking has the tariff version that was in force for the point, or for the driver's group."""
 
 from collections.abc import Iterator
+from math import inf
 
 from sim.audit.audit_input import AuditInput
 from sim.audit.bill_rows import Books, parsed
+from sim.audit.databases import Database
 from sim.audit.leaps import Clocks
 from sim.audit.point_model import PointLog
 from sim.audit.point_prices import began_ms_of, new_starts
@@ -14,22 +16,34 @@ from sim.history import Json
 _BOOKED = ("reservation.reserved", "reservation.prepared", "session.recorded")
 
 
-def check_tariffs(audit_input: AuditInput, published: list[Json], findings: Findings) -> None:
-    """Check the tariff of every booking, and that the versions in ``published`` were in force once acknowledged."""
+def check_tariffs(audit_input: AuditInput, acts: dict[str, list[Json]], findings: Findings) -> None:
+    """Check the tariff of every booking, and that the operator's versions in ``acts`` were in force once acknowledged."""
     for database in audit_input.databases.values():
         books = database.books
         logs = audit_input.logs_of(database)
         clocks = audit_input.clocks
-        groups_error_ms = max(
-            (clocks.date_error_ms(database.node.id, row.created_ms) for row in books.groups), default=0
-        )
+        groups_error_ms = _groups_error_ms(clocks, database, acts.get("group", []))
         for log in logs if books.tariffs else ():
             for event, message in _wrong_bookings(books, log, findings, clocks, groups_error_ms):
                 asked = audit_input.askers(event.data["reservation_id"]) if "reservation_id" in event.data else ()
                 findings.violated("tariff-differs", log.point_id, message, operations=asked, events=[event])
-        for line in published:
+        for line in acts.get("tariff", []):
             if database.owns(line["id"]):
                 _check_published(books, logs, line, findings)
+
+
+def _groups_error_ms(clocks: Clocks, database: Database, changes: list[Json]) -> int:
+    """Return how wrong the dates of a node's groups may be. ``changes`` has the versions that were acknowledged."""
+    node_id = database.node.id
+    acknowledged_s = {
+        (line["name"], line["version"]): line["at_s"] for line in changes[::-1] if line["node"] == node_id
+    }
+    errors_ms = [0]
+    for row in database.books.groups:
+        is_of_set_up = row.version == 1
+        written_by_s = 0 if is_of_set_up else acknowledged_s.get((row.name, row.version), inf)
+        errors_ms.append(clocks.date_error_ms(node_id, row.created_ms, written_by_ns=written_by_s * 1e9))
+    return max(errors_ms)
 
 
 def _wrong_bookings(

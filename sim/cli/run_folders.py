@@ -40,12 +40,14 @@ def audit(
 def _audit(run_dir: Path, *, json: bool) -> None:
     from sim.audit import Verdict
     from sim.audit import audit as check
+    from sim.report.audited import challenged
     from sim.report.own_checks import checks_of
     from sim.report.terminal import print_promises
     from sim.runs.run_folder import RunFolder
 
     result = check(run_dir)
     promises = result.to_json()
+    judged = challenged(run_dir, promises)
     checks = checks_of(RunFolder(run_dir))
     verdict = result.verdict
     if any(check.violation_count for check in checks):
@@ -54,9 +56,10 @@ def _audit(run_dir: Path, *, json: bool) -> None:
         verdict = Verdict.NO_DATA
     if json:
         own = {"checks": [check.model_dump() for check in checks]} if checks else {}
-        say(event="result", verdict=verdict.value, promises=promises, **own)
+        shown = {name: promises[name] | judged[name].model_dump(include={"challenge"}) for name in promises}
+        say(event="result", verdict=verdict.value, promises=shown, **own)
     else:
-        print_promises(promises, console())
+        print_promises(judged, console())
         for own_check in checks:
             console().print(own_check.words)
     if verdict is result.verdict is Verdict.NO_DATA:

@@ -107,7 +107,9 @@ class BillingOperator:
         for group in await self._items(node_id, "/v1/groups"):
             self._drivers.update(dict.fromkeys(group["drivers"]))
             drivers = [driver_id for driver_id in self._drivers_at(node_id) if self._rng.random() < _GROUPS_SHARE]
-            await self._ask(node_id, "PUT", f"/v1/groups/{group['name']}", {"drivers": drivers})
+            if made := await self._ask(node_id, "PUT", f"/v1/groups/{group['name']}", {"drivers": drivers}):
+                at_s = asyncio.get_running_loop().time()
+                self._write("group", node=node_id, name=made["name"], version=made["version"], at_s=at_s)
 
     async def _correct(self, node_id: str) -> None:
         """Correct or refund a bill, which may have been replaced meanwhile."""

@@ -47,7 +47,7 @@ class PartnerOperators:
         """The contracts of every process so far, because a replaced or erased database lacks some contracts."""
         self._drained_ms: dict[str, int] = {}
         self._alerts: dict[str, list[tuple[str, str]]] = {}
-        self._stops: list[tuple[str, str]] = []
+        self._stops: list[tuple[str, str, float]] = []
 
     def watch(self, node: Node) -> None:
         """Keep a new process's present and future contracts, and record if the process stops serving."""
@@ -84,7 +84,7 @@ class PartnerOperators:
         for node_id, host in self._hosts.items():
             node = host.node
             if node is None or node.forked is not None or node.fencing.refusal is not None:
-                self._stops.append((node_id, "not serving at the end"))
+                self._stops.append((node_id, "not serving at the end", asyncio.get_running_loop().time()))
             else:
                 conditions = node.alerts.conditions.present({}, host.clock.now_ms())
                 self._alerts[node_id] = [(condition.kind, condition.subject) for condition in conditions]
@@ -128,7 +128,7 @@ class PartnerOperators:
         """Record that a node has stopped serving, unless a move or a takeover has replaced the process."""
         host = self._hosts[node.id]
         if host.node is node and not host.is_superseded:
-            self._stops.append((node.id, how))
+            self._stops.append((node.id, how, asyncio.get_running_loop().time()))
 
     def _has_told_all(self, node_id: str) -> bool:
         if (node := self._hosts[node_id].node) is None or not node.partners.exchange.is_idle:

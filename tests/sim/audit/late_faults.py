@@ -7,6 +7,11 @@ LATE_FAULTS = {
     "jump back": {"kind": "clock_jump", "by_s": -1_800},
     "jump ahead": {"kind": "clock_jump", "by_s": 200_000},
     "small jump": {"kind": "clock_jump", "by_s": 290},
+    "jump to the start": {"kind": "clock_jump", "by_s": None},
+    "takeover": {"kind": "takeover"},
+    "restore": {"kind": "restore"},
+    "partition": {"kind": "partition", "groups": [["server1"], ["server2"]], "node": None},
+    "forged gossip": {"kind": "gossip_forge", "share": 1, "node": None},
     "drift": {"kind": "clock_drift", "ppm": 10**8},
     "crash": {"kind": "crash"},
     "pause": {"kind": "pause"},
@@ -27,6 +32,8 @@ def late_fault(folder, fault):
     end = json.loads(last)
     at_ns = end["time_ns"] + 10**9
     value = {"at_s": at_ns / 1e9, "for_s": 2} | fault
+    if value.get("by_s", 0) is None:
+        value["by_s"] = -value["at_s"] - 1
     end_ns = at_ns + value["for_s"] * 10**9
     nodes = [None] if "node" in fault else sorted(path.stem for path in (folder / "nodes").glob("*.db"))
     added = [
@@ -35,6 +42,9 @@ def late_fault(folder, fault):
         for state, time_ns in (("broken", at_ns), ("mending", end_ns), ("mended", end_ns))
         for node in nodes
     ]
+    if fault["kind"] in ("takeover", "restore"):  # each node has one more process, which ends with a line of gauges
+        gauges = {line["node"]: line for line in map(json.loads, earlier) if line["f"] == "gauges"}
+        added += [line | {"time_ns": end_ns} for line in gauges.values()]
     passed_ms = (end_ns - end["time_ns"]) // 10**6
     end["value"]["clocks_ms"] = {node: at_ms + passed_ms for node, at_ms in end["value"]["clocks_ms"].items()}
     end["time_ns"] = end_ns

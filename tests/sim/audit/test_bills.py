@@ -65,6 +65,7 @@ def test_the_run_passes(played: Path):
 @pytest.mark.parametrize(
     ("check", "statement"),
     [
+        ("bill-differs", "UPDATE bill SET point_id = (SELECT min(id) FROM charging_point)"),
         ("bill-differs", f"UPDATE bill SET excl_minor = excl_minor + 1 WHERE {_LAST}"),
         ("bill-differs", "UPDATE bill SET incl_minor = incl_minor - 1 WHERE cause = 'no-show'"),
         ("bill-differs", f"UPDATE bill SET driver_id = 'another' WHERE {_LAST}"),

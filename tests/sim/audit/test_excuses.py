@@ -12,6 +12,7 @@ from nodes.drivers.directory.ring import Ring, mark_of
 from sim.audit import audit, verdicts
 from sim.audit.verdicts import Excuse
 from sim.report.terminal import print_promises
+from sim.report.verdict import promises_from
 from tests.sim.audit.laboratory import Laboratory
 from tests.sim.audit.refusals import last_witness
 from tests.sim.audit.run_folder import Row, RunFolder
@@ -279,5 +280,5 @@ def test_the_terminal_mentions_excuses_only_for_the_promises_that_have_some(tmp_
     result = late_after_a_pause_until(122).audit_in(tmp_path).to_json()
     assert result["P8"]["excused"] == {"timer-disturbed": 1}
     console = Console(record=True)
-    print_promises(result, console)
+    print_promises(promises_from(result), console)
     assert re.findall(r"(P\d+) .*; (.*) deviation explained by a fault", console.export_text()) == [("P8", "1")]

@@ -101,8 +101,8 @@ def test_a_node_that_believes_its_rivals_is_found(tmp_path: Path, monkeypatch: p
     monkeypatch.setattr("nodes.cluster.rivals.Rivals.includes", lambda *_: False)
     short = ["time.duration_s=320", "fleet.vehicles=4", "network.stations.per_node=0"]
     VirtualRun(load_scenario(SCENARIO, [*_LIARS, *short]), RunFolder(tmp_path), "test", lambda _: None).play()
-    assert ["a", "forked"] in companies_of(tmp_path).stops
-    assert ["a", "not serving at the end"] in companies_of(tmp_path).stops
+    assert ["a", "forked"] in [stop[:2] for stop in companies_of(tmp_path).stops]
+    assert ["a", "not serving at the end"] in [stop[:2] for stop in companies_of(tmp_path).stops]
     assert "stopped-by-rival" in violations(tmp_path)
 
 

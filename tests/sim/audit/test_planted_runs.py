@@ -29,6 +29,10 @@ _MOVING = TINY | {
     "network": TINY["network"] | {"points_per_node": 10},
     "fleet": {"vehicles": 40, "classes": [{"lead_s": 400, "stay_s": 60, "walk_up_share": 0, "move_share": 1}]},
 }
+_WATCHED = TINY | {
+    "faults": [{"kind": "crash", "node": "server2", "at_s": 60, "for_s": 120}],
+    "virtual": TINY["virtual"] | {"view_reads_per_hour": 3_600},
+}
 
 
 def _shortened(name, *changes):
@@ -39,6 +43,7 @@ RUNS = {
     "cost-off-by-one": lambda: TINY,
     "group-ignored": lambda: _STAFF,
     "retry-forgotten": lambda: _REPEATING,
+    "dead-owner-not-stale": lambda: _WATCHED,
     "no-show-kept": lambda: _ABSENT,
     "first-change-of-a-row-wins": lambda: _shortened("core_exploration"),
     "move-without-end-grows": lambda: _MOVING,

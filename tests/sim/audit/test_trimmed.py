@@ -12,6 +12,7 @@ from rich.console import Console
 from sim.audit import Verdict, audit
 from sim.measure.databases import read_databases
 from sim.report.terminal import print_promises
+from sim.report.verdict import promises_from
 from sim.runs.run_folder import RunFolder
 from sim.runs.virtual_run import VirtualRun
 from sim.scenario.load import load_scenario
@@ -59,7 +60,7 @@ def test_without_it_the_audit_says_what_it_could_not_check(run: Path) -> None:
     assert (found.verdict, found.promises["P5"].verdict) == (Verdict.PASS, Verdict.NO_DATA)
     assert "not checked against the journal of server1, server2" in found.promises["P2"].note
     console = Console(file=io.StringIO(), width=400)
-    print_promises(found.to_json(), console)
+    print_promises(promises_from(found.to_json()), console)
     assert "P9 and P15 were not checked against the journal" in console.file.getvalue()
 
 

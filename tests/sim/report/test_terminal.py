@@ -12,6 +12,7 @@ from sim.report.answers import start_refusal_words
 from sim.report.build import build_report
 from sim.report.model import Report
 from sim.report.terminal import print_promises, print_report
+from sim.report.verdict import promises_from
 from tests.sim.measure.made_run import MadeRun
 from tests.sim.report.conftest import Reported
 from tests.sim.report.sample_runs import BROKEN, KEPT, RUNS, hostile_names, ordinary
@@ -99,7 +100,7 @@ def test_names_cannot_steer_the_terminal(tmp_path: Path) -> None:
 def test_an_audit_alone_can_be_printed(terminal: bool) -> None:
     """`recarga audit` has no report, only promises."""
     file = io.StringIO()
-    print_promises(BROKEN, Console(file=file, force_terminal=terminal, width=120))
+    print_promises(promises_from(BROKEN), Console(file=file, force_terminal=terminal, width=120))
     text = file.getvalue()
     assert "No double booking" in text
     assert "a reservation is lost" in text
