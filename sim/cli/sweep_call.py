@@ -10,7 +10,7 @@ from rich.text import Text
 from sim.cli.progress import SweepDisplay
 from sim.cli.terminal import CommandError, ExitCode, console, say, stopping_in_order, warn
 from sim.experiments.figures import format_estimate, format_range
-from sim.experiments.measuring import OF_BOOKINGS, OF_CONTENTION, OF_LOAD, REVENUE, TOO_DEAR, Measure
+from sim.experiments.measuring import OF_BOOKINGS, OF_CONTENTION, OF_GOSSIP, OF_LOAD, REVENUE, TOO_DEAR, Measure
 from sim.experiments.model import SweepReport
 from sim.experiments.page import CSV_FILE, HTML_FILE, JSON_FILE
 from sim.experiments.payback import Ranking, ranking
@@ -123,7 +123,7 @@ def _measures_by_table(report: SweepReport) -> list[Sequence[str]]:
     if report.is_about_contention:
         return [OF_CONTENTION]
     if report.leading_measures:
-        return [OF_LOAD, OF_BOOKINGS, [name for name in _OF_DRIVERS if name != REVENUE], _OF_SITES]
+        return [OF_LOAD, OF_GOSSIP, OF_BOOKINGS, [name for name in _OF_DRIVERS if name != REVENUE], _OF_SITES]
     is_nonzero = {name for cell in report.cells for name, estimate in cell.estimates.items() if estimate.value}
     of_balance = [name for name in _OF_BALANCE if name in is_nonzero]
     return [_OF_DRIVERS, _OF_SITES, of_balance, OF_BOOKINGS]

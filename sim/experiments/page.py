@@ -35,6 +35,7 @@ from sim.experiments.measuring import (
     MILLISECONDS,
     OF_A_YEAR,
     OF_BOOKINGS,
+    OF_GOSSIP,
     OF_LOAD,
     OF_NODES,
     REVENUE,
@@ -137,6 +138,7 @@ def _context(report: SweepReport) -> Mapping[str, object]:
     without = {*(() if report.has_nodes else OF_NODES), *(() if report.measured(OF_POWER) else OF_POWER)}
     without |= set() if report.measured(OF_A_YEAR) else set(OF_A_YEAR)
     without |= set() if report.measured(OF_LOAD) else set(OF_LOAD)
+    without |= set() if report.measured(OF_GOSSIP) else set(OF_GOSSIP)
     without |= set() if report.measured([TOO_DEAR]) else {TOO_DEAR}
     return {
         "report": report,
@@ -194,7 +196,7 @@ def _by_interest(report: SweepReport) -> list[str]:
         [MARGIN, YEARLY_REVENUE, *names, *OF_POWER, *_OF_POINTS], key=lambda name: name not in {MARGIN, *asked}
     )
     leading = [measure.name for measure in report.leading_measures]
-    return list(dict.fromkeys([*leading, *(_OF_SERVERS if leading else ()), *ordered]))
+    return list(dict.fromkeys([*leading, *((*OF_GOSSIP, *_OF_SERVERS) if leading else ()), *ordered]))
 
 
 def _key_figure(report: SweepReport, measure: Measure) -> str:

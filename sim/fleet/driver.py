@@ -2,7 +2,7 @@
 
 from collections.abc import Callable, Generator, Hashable, Iterable
 from functools import cached_property
-from math import degrees, inf
+from math import degrees
 from operator import itemgetter
 from random import Random
 from typing import Any
@@ -12,7 +12,6 @@ from simpy.events import Event
 from nodes.domain.ids import owner_of
 from nodes.point_search.places import EARTH_RADIUS_M
 from nodes.requests.request import Request
-from nodes.util.backoff import backoff
 from sim.city.city import City
 from sim.client.fleet_client import FleetClient
 from sim.client.request_client import Identity, ObservedVersion
@@ -24,8 +23,6 @@ from sim.history import Json
 from sim.scenario.vehicle_class import VehicleClass
 from sim.scenario.visits import TERMS_BY_ERROR
 
-_RETRY_S = 0.2
-"""First pause before a retry, in wall-clock seconds; exponential backoff with jitter."""
 _SEARCH_LIMIT = 50
 _SITE_SEARCH_LIMIT = 1_000
 """Result limit of a search at a site: the nodes' maximum, because a driver at a site sees all of its chargers."""
@@ -140,9 +137,16 @@ class Driver:
                 return outcome
             if attempt == client.scenario.client.retries_max:
                 return outcome
-            pause_s = max(outcome.retry_after_s, backoff(_RETRY_S, inf, attempt) * (0.5 + self.rng.random()))
-            yield client.environment.timeout(pause_s * client.scale)
+            yield client.environment.timeout(max(outcome.retry_after_s, self._backoff_s(attempt)) * client.scale)
             attempt += 1
+            if request.key is None:  # the history shows other retries by their key
+                value = value | {"retry": True}
+
+    def _backoff_s(self, earlier_pauses: int) -> float:
+        """Draw the pause before a retry, in seconds of the wall clock."""
+        settings = self.client.scenario.client
+        spread = 1 - settings.backoff_jitter + 2 * settings.backoff_jitter * self.rng.random()
+        return settings.backoff_ms / 1000 * settings.backoff_factor**earlier_pauses * spread
 
     def any_point(self) -> list[str]:
         """Draw a point by popularity that fits the vehicle, at the driver's site if there is one. Empty: none fits."""

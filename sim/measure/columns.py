@@ -1,4 +1,4 @@
-"""Columnar storage of a run's requests and trip stops, at about 60 bytes per request, so that millions fit into
+"""Columnar storage of a run's requests and trip stops, at about 70 bytes per request, so that millions fit into
 memory.
 """
 
@@ -181,9 +181,9 @@ class Names(dict[str, int]):
 class Operations:
     """A run's requests in columns: one row per request, in the order of sending.
 
-    ``function``, ``node``, ``point``, ``error`` and ``vehicle_class`` hold numbers of names; in the last three, 0 is
-    the empty name. Requests with which the simulator observes the nodes are left out (``Recorder``). ``queue_us`` to
-    ``forward_us`` come from ``Server-Timing``, and are -1 if the header is missing.
+    ``function``, ``node``, ``owner``, ``point``, ``error`` and ``vehicle_class`` hold numbers of names; in the last
+    three, 0 is the empty name. ``sim.measure.request_table`` selects rows by these columns. Requests with which the
+    simulator observes the nodes are left out (``Recorder``). ``queue_us`` to ``forward_us`` come from ``Server-Timing``, and are -1 if the header is missing.
     """
 
     functions: Names = field(default_factory=Names)
@@ -193,6 +193,9 @@ class Operations:
     classes: Names = field(default_factory=Names)
     function: "array[int]" = column("B")
     node: "array[int]" = column("I")
+    owner: "array[int]" = column("I")
+    """Holds numbers from ``nodes``."""
+    is_forwarded: "array[int]" = column("B")
     point: "array[int]" = column("I")
     error: "array[int]" = column("I")
     outcome: "array[int]" = column("B")
@@ -200,6 +203,8 @@ class Operations:
     sent_ns: "array[int]" = column("q")
     done_ns: "array[int]" = column("q")
     """Time of the completion, or -1 if the request was never completed."""
+    completed: "array[int]" = column("I")
+    """The rows that have a completion, in the order of the completions."""
     vehicle_class: "array[int]" = column("H")
     retried: "array[int]" = column("B")
     """1 if the request is a retry under the same idempotency key, else 0."""
@@ -236,11 +241,15 @@ class Operations:
         class_name: str = "",
         *,
         retried: bool = False,
+        owner: str = "",
+        is_forwarded: bool = False,
     ) -> int:
-        """Add a request without an outcome; return its row."""
+        """Add a request without an outcome; return its row. Without ``owner``, the node itself decides."""
         row = len(self.function)
         self.function.append(self.functions[function])
         self.node.append(self.nodes[node])
+        self.owner.append(self.nodes[owner or node])
+        self.is_forwarded.append(is_forwarded)
         self.point.append(self.points[point])
         self.error.append(self.errors[NO_COMPLETION])
         self.outcome.append(Outcome.UNKNOWN)
@@ -260,9 +269,16 @@ class Operations:
         self.outcome[row] = outcome
         self.error[row] = self.errors[error]
         self.done_ns[row] = done_ns
+        self.completed.append(row)
         if way is not None:
             for column, us in zip(self._timings, way, strict=True):
                 column[row] = us
+
+    def first_due_ns(self, row: int) -> int:
+        """Return when the first attempt of a request was due."""
+        while row in self.retry_of:
+            row = self.retry_of[row]
+        return self.intended_ns[row]
 
     def stop_at(self, wishes: Wishes) -> int:
         """Add the stops of a trip; return the row of the first."""

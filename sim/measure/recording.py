@@ -13,6 +13,7 @@ from sim.measure.faults import Faults, Moment
 from sim.measure.outages import OutageLog
 from sim.measure.point_waits import PointWaits
 from sim.measure.race_count import Claims
+from sim.measure.request_table import owner_and_route
 from sim.measure.run_metadata import Agreed, Gauges, ProcessUse, RunBegin, RunEnd, facts_from
 from sim.measure.staleness import Seen, Views
 from sim.measure.vehicle_outcomes import VehicleOutcomes
@@ -46,6 +47,11 @@ def is_load(invoke: Json) -> bool:
     """Whether a request counts in figures, charts and limits. Observing the nodes and tidying up at the end are no load."""
     is_observer = invoke.get("vehicle", 0) < 0 and invoke.get("class") in OBSERVERS
     return not (is_observer or "tidying" in invoke or invoke["process"] in _AFTERMATH)
+
+
+def _read_of(invoke: Json) -> tuple[object, ...]:
+    """Return what the attempts of one read have in common."""
+    return invoke.get("vehicle"), invoke.get("point"), invoke.get("value", {}).get("what")
 
 
 @dataclass(slots=True)
@@ -193,6 +199,8 @@ class Recorder:
 
         The next request with such a key is a retry.
         """
+        self._failed_reads: dict[tuple[object, ...], int] = {}
+        """Row of a driver's last failed read of each subject. A read has no key, so its retry says that it is one."""
         self._pending: dict[str, int] = {}
         """Trips whose drivers haven't read the decision yet, by id, with the row that was answered as pending."""
         self._has_takeovers = False
@@ -271,8 +279,7 @@ class Recorder:
             return
         way = line.get("way_us")
         operations.complete(sent, outcome, line.get("error", ""), line["time_ns"], None if way is None else tuple(way))
-        if key is not None and outcome in _UNDECIDED:
-            self._undecided[key] = sent
+        self._await_retry(sent, invoked, outcome)
         if self.recording.begin.has_nodes:
             self.recording.faults.symptoms.take(invoked["time_ns"] / 1e9, line, is_decided=outcome not in _UNDECIDED)
         if f in ("reserve", "start") and outcome not in _UNDECIDED:
@@ -286,6 +293,14 @@ class Recorder:
         else:
             self._take_view(line, invoked, outcome)
 
+    def _await_retry(self, row: int, invoked: Json, outcome: Outcome) -> None:
+        """Remember a request that a retry may follow."""
+        key = invoked.get("key")
+        if key is not None and outcome in _UNDECIDED:
+            self._undecided[key] = row
+        elif key is None and outcome is not Outcome.ACCEPTED:
+            self._failed_reads[_read_of(invoked)] = row
+
     def _take_invoke(self, line: Json, f: str, key: str | None) -> tuple[int | None, int]:
         """Add a request that was sent. Return its row and the row of its first stop, as ``_open`` keeps them."""
         operations = self.recording.operations
@@ -296,6 +311,7 @@ class Recorder:
         if line.get("vehicle", -1) >= 0:
             self.recording.arrived.add(line["vehicle"])
             self.recording.vehicle_requests += 1
+        owner, route = owner_and_route(line)
         row = operations.send(
             f,
             line.get("node", ""),
@@ -304,9 +320,13 @@ class Recorder:
             line["time_ns"],
             line.get("class", ""),
             retried=key in self._undecided,
+            owner=owner,
+            is_forwarded=route == "forwarded",
         )
         if key in self._undecided:
             operations.retry_of[row] = self._undecided[key]
+        elif "retry" in line.get("value", ()) and _read_of(line) in self._failed_reads:
+            operations.retry_of[row] = self._failed_reads.pop(_read_of(line))
         if line.get("class") == "crowd" and "crowd" in line.get("value", ()):
             entry, number = line["value"]["crowd"]
             self.recording.crowd_rows[entry].setdefault(number, []).append(row)

@@ -1,19 +1,35 @@
-"""The figures of a load report: counts, rates and latencies of all requests, by kind, by node and by class."""
+"""The figures of a load report: counts, rates and latencies of all requests, and by each tag."""
 
-from array import array
-from collections import Counter, defaultdict
-from collections.abc import Sequence
-from dataclasses import dataclass, field
+from collections import Counter
+from collections.abc import Iterable, Sequence
+from dataclasses import asdict, dataclass, field
 
 from sim.measure.columns import Operations, Outcome, Tally
 from sim.measure.latency import ALL
 from sim.measure.recording import Recording
-from sim.measure.throughput import RequestTimes, chart_step_s
+from sim.measure.request_table import grouped, last_attempts
+from sim.measure.throughput import RequestTimes, chart_step_s, counted_rows
 from sim.measure.timeline import LatencyOverTime, latency_by_period
 from sim.statistics.samples import percentile
 
 _LATENCY_STEPS = 60
 """Usual maximum of the steps in the chart of latencies. With more, a step would have too few requests for a p99."""
+
+
+@dataclass(frozen=True, slots=True)
+class Percentiles:
+    """The usual percentiles of some latencies; None if there is no latency."""
+
+    p50_ms: float | None = None
+    p95_ms: float | None = None
+    p99_ms: float | None = None
+    max_ms: float | None = None
+
+    @classmethod
+    def of(cls, durations_ns: Iterable[int]) -> "Percentiles":
+        """Return the percentiles of durations."""
+        ordered = sorted(durations_ns)
+        return cls(*(percentile(ordered, share) / 1e6 for share in (0.5, 0.95, 0.99, 1) if ordered))
 
 
 @dataclass(frozen=True, slots=True)
@@ -27,6 +43,25 @@ class RequestFigures:
     p95_ms: float | None = None
     p99_ms: float | None = None
     max_ms: float | None = None
+    """The four latencies include errors, as limits do."""
+    without_errors: Percentiles | None = None
+    """The latencies of the decided requests; None if the group has no error."""
+
+    @property
+    def decided(self) -> Percentiles:
+        """The latencies of the decided requests, which people are shown first."""
+        return self.without_errors or Percentiles(self.p50_ms, self.p95_ms, self.p99_ms, self.max_ms)
+
+
+@dataclass(frozen=True, slots=True)
+class WholeWait:
+    """How long drivers waited for a kind of request, from its first attempt to the response to its last."""
+
+    requests: int
+    """Number of requests, each with all its attempts."""
+    retried: int
+    """Number of requests with more than one attempt."""
+    latency: Percentiles
 
 
 @dataclass(frozen=True, slots=True)
@@ -45,6 +80,12 @@ class Requests:
     """Mean number of requests that a vehicle sent, or None if no vehicle came."""
     by_class: dict[str, RequestFigures] = field(default_factory=dict)
     """The figures by the class of the senders. The drivers of crowds are the class ``crowd``."""
+    by_owner: dict[str, RequestFigures] = field(default_factory=dict)
+    by_route: dict[str, RequestFigures] = field(default_factory=dict)
+    reserve_by_route: dict[str, RequestFigures] = field(default_factory=dict)
+    """The figures of one kind of request by route, whose difference is the cost of forwarding."""
+    whole_waits: dict[str, WholeWait] = field(default_factory=dict)
+    """The ``total_latency_ms`` of each kind of request that was retried."""
 
 
 def request_figures(recording: Recording, load_s: float, shortest_fault_s: float) -> Requests:
@@ -53,31 +94,53 @@ def request_figures(recording: Recording, load_s: float, shortest_fault_s: float
     sent_until_s = RequestTimes(operations, "offered").end_s(load_s)
     span_s = RequestTimes(operations, "goodput").end_s(load_s)
 
-    def grouped(column: Sequence[int], numbers: dict[str, int]) -> dict[str, RequestFigures]:
-        rows: defaultdict[int, array[int]] = defaultdict(lambda: array("I"))
-        for row, number in enumerate(column):
-            rows[number].append(row)
-        return {name: _figures(operations, rows[number], sent_until_s) for name, number in numbers.items()}
+    all_rows = range(len(operations))
+    total = _figures(operations, all_rows, sent_until_s)
+    kinds = grouped(operations, "kind", all_rows)
+
+    def by_tag(tag: str, rows: Sequence[int] = all_rows) -> dict[str, RequestFigures]:
+        return {
+            name: total if len(group) == len(all_rows) else _figures(operations, group, sent_until_s)
+            for name, group in grouped(operations, tag, rows).items()
+        }
 
     during_load = (row for row, due_ns in enumerate(operations.intended_ns) if due_ns < load_s * 1e9)
     step_s = chart_step_s(max(1, int(span_s)), _LATENCY_STEPS, shortest_fault_s)
     return Requests(
-        total=_figures(operations, range(len(operations)), sent_until_s),
-        by_kind=grouped(operations.function, operations.kinds),
-        by_node=grouped(operations.node, operations.nodes),
+        total=total,
+        by_kind=by_tag("kind"),
+        by_node=by_tag("node"),
         span_s=span_s,
         latency_over_time=latency_by_period(operations, ALL, during_load, step_s),
         per_vehicle=recording.vehicle_requests / len(recording.arrived) if recording.arrived else None,
-        by_class=grouped(
-            operations.vehicle_class, {name: number for name, number in operations.classes.items() if name}
-        ),
+        by_class=by_tag("class"),
+        by_owner=by_tag("owner"),
+        by_route=by_tag("route"),
+        reserve_by_route=by_tag("route", kinds.get("reserve", ())),
+        whole_waits={
+            kind: _whole_wait(operations, rows)
+            for kind, rows in kinds.items()
+            if not operations.retry_of.keys().isdisjoint(rows)
+        },
     )
 
 
 def _figures(operations: Operations, rows: Sequence[int], until_s: float) -> RequestFigures:
-    counts = Counter(operations.outcome[row] for row in rows)
-    done_ns = operations.done_ns
-    took_ns = sorted(done_ns[row] - operations.intended_ns[row] for row in rows if done_ns[row] >= 0)
-    percentiles_ms = [percentile(took_ns, share) / 1e6 for share in (0.5, 0.95, 0.99, 1)] if took_ns else []
+    counts = Counter(map(operations.outcome.__getitem__, rows))
+    outcomes = Tally.of([counts[outcome] for outcome in Outcome])
     per_s = RequestTimes(operations, "offered", rows).rate(0, until_s)
-    return RequestFigures(Tally.of([counts[outcome] for outcome in Outcome]), per_s, *percentiles_ms)
+    decided = _latencies(operations, counted_rows(operations, "goodput", rows)) if outcomes.errors else None
+    return RequestFigures(outcomes, per_s, **asdict(_latencies(operations, rows)), without_errors=decided)
+
+
+def _latencies(operations: Operations, rows: Iterable[int]) -> Percentiles:
+    done_ns = operations.done_ns
+    intended_ns = operations.intended_ns
+    return Percentiles.of([done_ns[row] - intended_ns[row] for row in rows if done_ns[row] >= 0])
+
+
+def _whole_wait(operations: Operations, rows: Sequence[int]) -> WholeWait:
+    last = last_attempts(operations, rows)
+    done_ns = operations.done_ns
+    latency = Percentiles.of(done_ns[row] - operations.first_due_ns(row) for row in last if done_ns[row] >= 0)
+    return WholeWait(len(last), sum(row in operations.retry_of for row in last), latency)

@@ -37,6 +37,7 @@ def write_ci_results(report: Report, run_dir: Path) -> None:
         load_summary.kind_table(report),
         load_summary.class_table(report),
         load_summary.error_table(report),
+        load_summary.whole_wait_table(report),
         load_summary.node_table(report),
         load_summary.fault_table(report),
         case_table("Promise", shown),

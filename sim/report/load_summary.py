@@ -1,6 +1,8 @@
 """The parts of a load report as text, which the page, the terminal and ``summary.md`` share."""
 
 from collections import Counter, defaultdict
+from collections.abc import Mapping
+from dataclasses import astuple
 
 from sim.measure.columns import Outcome
 from sim.measure.faults import Fault
@@ -63,11 +65,13 @@ def key_figures(report: Report) -> list[Figure]:
         return []
     total = report.requests.total
     outcomes = total.outcomes
-    of_all = "all requests, simulated" if report.run.is_virtual else "all requests"
+    of_which = f"decided requests; {_ms(total.p99_ms)} with errors" if outcomes.errors else "all requests"
     double_bookings = report.promises["P1"].double_bookings
     return [
         Figure(figure(total.per_s), "requests a second", f"mean; peak {report.throughput.sent.peak.count:,}/s"),
-        Figure(_ms(total.p99_ms), "p99 latency", of_all),
+        Figure(
+            _ms(total.decided.p99_ms), "p99 latency", f"{of_which}, simulated" if report.run.is_virtual else of_which
+        ),
         Figure(
             share(outcomes.errors, outcomes.offered),
             "errors",
@@ -93,10 +97,11 @@ def measured_value(limit: LimitVerdict) -> str:
 
 
 def limit_note(limit: LimitVerdict) -> str:
-    """Return when a limit ended the run, or why the limit has no result; empty if there is nothing to explain."""
+    """Return when a limit ended the run, which limit implies it, or why it has no result; empty if there is nothing to explain."""
     if limit.ended_run_s is not None:
         return f"it ended the run at {duration(limit.ended_run_s)}"
-    return limit.note or ""
+    implied = f"implied by {limit.implied_by}" if limit.implied_by else ""
+    return "; ".join(filter(None, (implied, limit.note)))
 
 
 def limit_table(report: Report) -> Table:
@@ -122,23 +127,39 @@ def limit_table(report: Report) -> Table:
 def kind_table(report: Report) -> Table:
     """Return count, rate, outcomes and latency for each kind of request, and for all together."""
     kinds = {} if report.requests is None else {**report.requests.by_kind, "all": report.requests.total}
-    rows = [_request_row(request_name(name), figures) for name, figures in kinds.items()]
-    return Table("Requests by kind", ["Request", *_OF_REQUESTS], rows)
+    return request_table("Requests by kind", "Request", {request_name(name): kinds[name] for name in kinds})
 
 
 def class_table(report: Report) -> Table:
     """Return the figures of ``kind_table`` for each class of senders; no rows if all requests came from one class."""
     classes = {} if report.requests is None else report.requests.by_class
-    rows = [_request_row(name, figures) for name, figures in classes.items()] if len(classes) > 1 else []
-    return Table("Requests by class", ["Class", *_OF_REQUESTS], rows)
+    return request_table("Requests by class", "Class", classes if len(classes) > 1 else {})
+
+
+def request_table(title: str, subject: str, groups: Mapping[str, RequestFigures]) -> Table:
+    """Return a row for each group of requests. Latencies are those of decided requests, but for a last column."""
+    rows = [_request_row(name, figures) for name, figures in groups.items()]
+    if not any(figures.outcomes.errors for figures in groups.values()):
+        return Table(title, [subject, *_OF_REQUESTS], rows)
+    rows = [[*row, _ms(figures.p99_ms)] for row, figures in zip(rows, groups.values(), strict=True)]
+    return Table(title, [subject, *_OF_REQUESTS, "p99 with errors"], rows)
 
 
 def _request_row(name: str, figures: RequestFigures) -> list[str]:
     outcomes = figures.outcomes
     counts = map(whole, (outcomes.accepted, outcomes.refused, outcomes.errors))
-    latencies = map(_ms, (figures.p50_ms, figures.p95_ms, figures.p99_ms, figures.max_ms))
     rate = f"{figure(figures.per_s)}/s" if figures.per_s else NOTHING  # such requests all came after the arrivals
-    return [name, whole(outcomes.offered), rate, *counts, *latencies]
+    return [name, whole(outcomes.offered), rate, *counts, *map(_ms, astuple(figures.decided))]
+
+
+def whole_wait_table(report: Report) -> Table:
+    """Return how long drivers waited across their retries; no rows if nothing was retried."""
+    waits = {} if report.requests is None else report.requests.whole_waits
+    rows = [
+        [request_name(kind), whole(wait.requests), whole(wait.retried), *map(_ms, astuple(wait.latency))]
+        for kind, wait in waits.items()
+    ]
+    return Table("Whole wait across retries", ["Wait across retries", "Count", "Retried", *_OF_REQUESTS[-4:]], rows)
 
 
 def error_table(report: Report) -> Table:
@@ -171,7 +192,7 @@ def node_table(report: Report) -> Table:
         f"Node{of_all}": nodes,
         "Requests": [whole(by_node[node].outcomes.offered) for node in nodes],
         "CPU": [cpu.get(node, NOTHING) for node in nodes],
-        "p99": [_ms(by_node[node].p99_ms) for node in nodes],
+        "p99": [_ms(by_node[node].decided.p99_ms) for node in nodes],
     }
     if usage:
         columns["Peak CPU"] = [

@@ -2,18 +2,13 @@
 
 from collections.abc import Iterator
 
-from sim.measure.columns import Outcome
 from sim.measure.intervals import length
 from sim.measure.run_metadata import connection_wait_words
 from sim.report.model import Note
 from sim.report.run_files import RunFiles
 from sim.scenario.modes import ignored_keys, ignored_without_nodes, ignored_words, is_of_clocks
-from sim.wording import count, duration, numeral, sentence, share
+from sim.wording import count, duration, numeral, sentence
 
-_LATENCIES = ("latency_ms", "sent_latency_ms")
-_UNDECIDED_COUNTS = ("goodput", "unavailable", "unknown")
-_UNDECIDED_MAX = 0.01
-"""Share of undecided requests up to which these requests can't determine a p99."""
 _FAULTS_NAMED = 3
 _RESTART_SHARE_MAX = 0.5
 """Longest restart that needs no warning, as a share of the fault's ``for_s``."""
@@ -37,7 +32,6 @@ def mode_notes(files: RunFiles) -> Iterator[Note]:
     yield from _about_slow_restarts(files)
     yield from _about_connections(files)
     yield from _about_other_clients(files)
-    yield from _about_undecided_requests(files)
 
 
 def _about_ignored_keys(files: RunFiles) -> Iterator[Note]:
@@ -124,22 +118,3 @@ def _about_other_clients(files: RunFiles) -> Iterator[Note]:
             "They are in no figure, but may have caused refusals and waiting."
         )
         yield Note(key="--target", text=text)
-
-
-def _about_undecided_requests(files: RunFiles) -> Iterator[Note]:
-    """Yield a note if latency limits count undecided requests, and no limit restricts the number of undecided
-    requests.
-    """
-    figures = [figure for limit in files.scenario.slo for figure in limit.comparison.figures]
-    if not files.recording.begin.has_nodes or any(figure.name in _UNDECIDED_COUNTS for figure in figures):
-        return
-    operations = files.recording.operations
-    for kind in dict.fromkeys(figure.kind for figure in figures if figure.name in _LATENCIES):
-        rows = range(len(operations)) if kind is None else list(operations.rows_of(kind))
-        undecided = sum(operations.outcome[row] in (Outcome.UNAVAILABLE, Outcome.UNKNOWN) for row in rows)
-        if undecided > _UNDECIDED_MAX * len(rows):
-            text = (
-                f"{share(undecided, len(rows))} of the {f'{kind} ' if kind else ''}requests got no decision. A latency limit "
-                "doesn't fail by that, as a node turns requests away quickly; add a limit such as goodput >= 99 % * offered."
-            )
-            yield Note(key="slo", text=text)

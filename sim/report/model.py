@@ -14,6 +14,7 @@ from sim.measure.crowds import CrowdFigures
 from sim.measure.drivers import Activity, Drivers
 from sim.measure.economics import SiteEconomics
 from sim.measure.faults import Fault
+from sim.measure.gossip_counts import GossipRates
 from sim.measure.latency import LatencyPair
 from sim.measure.latency_breakdown import Queues, SlowRequest, WaySpread
 from sim.measure.limits import LimitVerdict
@@ -285,6 +286,8 @@ class Report(BaseModel):
     """Counts, rates and latencies of the requests, or None if no node was asked or the file is of an older version."""
     usage: Usage | None = None
     """CPU and memory of each node over time; None without nodes, without a CPU profile, and in files of older versions."""
+    gossip: GossipRates | None = None
+    """MQTT messages per second over time; None without gossip between nodes, and in files of older versions."""
     active_drivers: ActiveDrivers | None = None
     """Drivers and users over time; None without requests to nodes, and in files of older versions."""
 

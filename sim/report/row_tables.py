@@ -25,6 +25,7 @@ from sim.measure.columns import NO_COMPLETION, outcome_of
 from sim.measure.databases import _has_bills
 from sim.measure.power import has_sites, site_logs
 from sim.measure.recording import is_load
+from sim.measure.request_table import owner_and_route
 from sim.measure.site_log import QUARTER_S
 from sim.measure.vehicle_outcomes import SERVED
 from sim.power_log import read_power_log
@@ -104,6 +105,8 @@ REQUESTS: Columns = {
     "http_status": "integer",
     "latency_ms": "number",
     **dict.fromkeys(("intended_s", "late_ms", "queue_ms", "decide_ms", "write_ms", "forward_ms"), "number"),
+    "owner": "text",
+    "route": "text",
 }
 ROW_TABLES: Mapping[str, Columns] = {
     "vehicles": VEHICLES,
@@ -373,4 +376,5 @@ def _request(invoked: Json, ended: Json) -> Row:
         round(invoked["intended_ns"] / 1e9, 6),
         round(max(0, invoked["time_ns"] - invoked["intended_ns"]) / 1e6, 3),
         *parts_ms,
+        *owner_and_route(invoked),
     )

@@ -10,6 +10,12 @@ from sim.scenario.site_limits import OF_POWER
 KINDS = ("reserve", "cancel", "start", "meter", "stop", "trip", "cancel_trip", "operate", "read", "move", "leave")
 """Kinds of request, named as in histories."""
 OUTCOMES = ("accepted", "refused", "unavailable", "unknown")
+ROUTES = ("local", "forwarded")
+NAMED_TAGS = ("class", "node", "owner")
+"""The tags of requests whose values a scenario names, as in ``node.server2``."""
+Tags = tuple[tuple[str, str], ...]
+"""Pairs of a tag and its value (``sim.measure.request_table``)."""
+TOTAL_LATENCY = "total_latency_ms"
 
 COUNTS: dict[str, str] = {
     "offered": "requests that vehicles sent",
@@ -27,7 +33,8 @@ COUNTS: dict[str, str] = {
 DISTRIBUTIONS: dict[str, str] = {
     "latency_ms": "from when a request should have been sent to its response",
     "sent_latency_ms": "from when a request was sent to its response",
-    "queue_ms": "of that, in the mailbox of the point; of a trip, until its coordinator begins it",
+    TOTAL_LATENCY: "from when a request's first attempt should have been sent to the response to its last attempt",
+    "queue_ms": "of a request's latency, in the mailbox of the point; of a trip, until its coordinator begins it",
     "service_ms": "of that, until the point's owner has decided and written to disk; of a trip, its coordinator",
     "staleness_ms": "age of a node's view of another node's point, when the view was read",
     "waited_s": "of served vehicles, from the wished start to plugging in",
@@ -36,10 +43,10 @@ DISTRIBUTIONS: dict[str, str] = {
 
 A limit applies to a percentile, the mean or an extreme of the values.
 """
-OF_REQUESTS = frozenset({"latency_ms", "sent_latency_ms", "queue_ms", "service_ms"})
+OF_REQUESTS = frozenset({"latency_ms", "sent_latency_ms", TOTAL_LATENCY, "queue_ms", "service_ms"})
 """Distributions with a value per request.
 
-Each can be restricted to a kind and an outcome: ``reserve.accepted.latency_ms``.
+Each can be restricted by tags, to a kind and to an outcome: ``node.server2.reserve.accepted.latency_ms``.
 """
 OF_STATIONS: dict[str, str] = {
     "ocpp.latency_ms": "from when a station sent a call to its response or timeout",
@@ -174,17 +181,28 @@ class Figure:
     function: str | None = None
     site: str | None = None
     """Name of a site as written in the limit, or None for all sites."""
-    vehicle_class: str | None = None
-    """Name of a vehicle class as written in the limit, or None for all classes."""
+    tags: Tags = ()
+    """The class, node, owner and route as written in the limit, as far as the limit names these."""
     window_s: tuple[float, float] | None = None
     """Start and end of the window in which the requests were due, in seconds of civil time, or None for the whole
     run.
     """
 
     @property
+    def vehicle_class(self) -> str | None:
+        """Name of a vehicle class as written in the limit, or None for all classes."""
+        return dict(self.tags).get("class")
+
+    @property
+    def selection(self) -> Tags:
+        """All tags that a request must have to count, with its kind and outcome."""
+        others = ("kind", self.kind), ("outcome", self.outcome)
+        return *self.tags, *((tag, value) for tag, value in others if value is not None)
+
+    @property
     def needs_nodes(self) -> bool:
         """Whether the figure concerns latencies or faults, and so has no data in a run without nodes."""
-        return self.name in _OF_NODES
+        return self.name in _OF_NODES or any(tag != "class" for tag, _ in self.tags)
 
     @property
     def needs_real_nodes(self) -> bool:

@@ -128,9 +128,8 @@ def _as_share(value: Value, *, beside: Value) -> Value:
     (whole,) = wholes - {None}
     kinds = {figure.kind for figure in counts}
     kind = kinds.pop() if len(kinds) == 1 else None
-    classes = {figure.vehicle_class for figure in counts}
-    vehicle_class = classes.pop() if len(classes) == 1 else None
-    return Term("/", value, Figure(str(whole), kind, vehicle_class=vehicle_class, window_s=counts[0].window_s))
+    tags = tuple(tag for tag in counts[0].tags if all(tag in figure.tags for figure in counts))
+    return Term("/", value, Figure(str(whole), kind, tags=tags, window_s=counts[0].window_s))
 
 
 def _dimension(value: Value) -> str | None:

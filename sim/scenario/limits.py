@@ -6,11 +6,12 @@ Examples: ``p99(reserve) < 50ms``, ``goodput >= 90 %``. The grammar::
     sum      = product {("+" | "-") product}
     product  = factor {("*" | "/") factor}
     factor   = number [unit] | figure | function "(" figure ")" | "(" sum ")"
-    figure   = ["site." site "."] ["class." class "."] [kind "."] [outcome "."] name
+    figure   = {tag "."} [kind "."] [outcome "."] name
+    tag      = ("site." | "class." | "node." | "owner.") name | "local" | "forwarded"
     function = "p0" | … | "p99_5" | … | "p100" | "mean" | "min" | "max" | "rate"
 
 ``NAME_FUNCTION`` is short for ``FUNCTION(NAME)``: ``staleness_ms_p99``. ``p99.9`` may be written for ``p99_9``.
-A function without a distribution is about ``latency_ms``: ``p95``, ``p99(reserve)``, ``p99(class.taxi)``.
+A function without a distribution is about ``latency_ms``: ``p95``, ``p99(reserve)``, ``p99(node.server2)``.
 ``errors`` is short for ``unavailable + unknown``, and ``error_rate`` for their share of ``offered``. ``sim.measure.limits`` evaluates limits.
 """
 
@@ -32,16 +33,19 @@ from sim.scenario.limit_terms import (
     COUNTS,
     DISTRIBUTIONS,
     KINDS,
+    NAMED_TAGS,
     OF_REQUESTS,
     OF_STATIONS,
     OUTCOMES,
     RATE,
+    ROUTES,
     SCALARS,
     Comparison,
     Figure,
     Number,
     Operator,
     Relation,
+    Tags,
     Term,
     Value,
     figure_names,
@@ -61,16 +65,21 @@ _MEANT = dict.fromkeys(("availability", "available", "uptime"), "goodput")
 """Figures for common names whose nearest spelling would mislead, as ``unavailable`` does."""
 _MEANT |= dict.fromkeys(("rate", "http_req_failed", "fail_ratio"), "error_rate")
 _ERROR_FIGURES = ("errors", "error_rate")
-_BY_GROUP = {"site": (*OF_GROUPS, *OF_POWER, *OF_ECONOMICS), "class": (*OF_GROUPS, *COUNTS, *sorted(OF_REQUESTS))}
-"""The figures that a limit can restrict to a site, and to a class."""
+_OF_TAGGED = (*COUNTS, *sorted(OF_REQUESTS))
+_BY_TAG = {
+    "site": (*OF_GROUPS, *OF_POWER, *OF_ECONOMICS),
+    "class": (*OF_GROUPS, *_OF_TAGGED),
+    **dict.fromkeys(("node", "owner", "route"), _OF_TAGGED),
+}
+"""The figures that a limit can restrict by each tag."""
 _EXAMPLES = "limits look like p95 < 200ms, error_rate < 1 % or served_share >= 90 %"
-_GROUP = r"(?:(?:site|class)\.[\w -]+\.)*"
+_NAMED_TAGS = ("site", *NAMED_TAGS)
+_TAG = rf"(?:(?:{'|'.join(_NAMED_TAGS)})\.[\w -]+|{'|'.join(ROUTES)})"
+_NAME = rf"(?:{_TAG}\.)*(?:{_TAG}(?=\))|[a-z][a-z0-9_]*(?:\.[A-Za-z0-9_]+)*)"
 _UNIT = "|".join(UNITS).replace("/", "/ *")
 _NUMBER = re.compile(rf"(\d+(?:\.\d+)?(?:[eE][+-]?\d+)?)(?:\s*(%|(?:{_UNIT})(?![\w.(])))?")
 _WHOLE_DURATION = rf"{DURATION}(?![\w.(]| +\d)"
-_TOKEN = re.compile(
-    rf"\s*(?:{_WHOLE_DURATION}|{_NUMBER.pattern}|{_GROUP}[a-z][a-z0-9_]*(?:\.[A-Za-z0-9_]+)*|<=|>=|==|[<>()+*/-])"
-)
+_TOKEN = re.compile(rf"\s*(?:{_WHOLE_DURATION}|{_NUMBER.pattern}|{_NAME}|<=|>=|==|[<>()+*/-])")
 _DEPTH_MAX = 20
 """Maximum nesting depth of brackets, which bounds the parser's recursion."""
 
@@ -83,6 +92,12 @@ def parse_limit(text: str) -> Comparison:
     if found.payback is None and any(figure.name == PAYBACK for figure in found.figures):
         raise ValueError(f"expected the form {PAYBACK} <= 8, with years above 0: a site may never pay back")
     return with_units_resolved(found, text)
+
+
+def window_text(text: str) -> str:
+    """Return the window at the end of a limit as it is written; empty if the limit has none."""
+    window = _WINDOW.search(text.rstrip())
+    return "" if window is None else window[0].strip()
 
 
 class _Parser:
@@ -202,43 +217,44 @@ class _Parser:
             return Figure("latency_ms", function=function, window_s=self._window_s)
         return self._in_brackets(lambda: self._parse_name(function))
 
-    def _parse_errors(self, kind: str | None, name: str, function: str | None, vehicle_class: str | None) -> Term:
+    def _parse_errors(self, kind: str | None, name: str, function: str | None, tags: Tags) -> Term:
         """Parse ``errors`` or ``error_rate`` into the counts that they stand for."""
         if function is not None and (function, name) != (RATE, "errors"):
             raise self._wrong(f"{name} is a single value: it has no {function}")
         self._take()
-        offered = Figure("offered", kind, None, function, vehicle_class=vehicle_class, window_s=self._window_s)
+        offered = Figure("offered", kind, None, function, tags=tags, window_s=self._window_s)
         errors = Term("+", replace(offered, name="unavailable"), replace(offered, name="unknown"))
         return errors if name == "errors" else Term("/", errors, offered, is_error_rate=True)
 
     def _parse_name(self, function: str | None) -> Figure | Term:
         words = self._next.split(".")
-        if function not in (None, RATE) and len(words) == 2 and words[0] == "class":
-            words.append("latency_ms")
-        elif function not in (None, RATE) and words[-1] in (*KINDS, *OUTCOMES, "latency"):
-            is_count = words in ([outcome] for outcome in OUTCOMES)
-            words = words if is_count else [*(word for word in words if word != "latency"), "latency_ms"]
         if words[0] == "ocpp":
             return self._parse_ocpp(words, function)
-        groups: dict[str, str] = {}
-        while len(words) > 2 and words[0] in ("site", "class") and words[0] not in groups:
-            groups[words[0]] = words[1]
-            del words[:2]
+        tags = _pop_tags(words)
+        is_of_latency = not words or words[-1] in (*KINDS, *OUTCOMES, "latency")
+        is_count = not tags and words in ([outcome] for outcome in OUTCOMES)
+        if function not in (None, RATE) and is_of_latency and not is_count:
+            words = [*(word for word in words if word != "latency"), "latency_ms"]
+        if not words:
+            raise self._wrong(
+                f"expected a figure of these requests, as in p99({self._next}) or {self._next}.error_rate"
+            )
         kind = words.pop(0) if len(words) > 1 and words[0] in KINDS else None
         outcome = words.pop(0) if len(words) > 1 and words[0] in OUTCOMES else None
         name = ".".join(words)
         if function is None and re.fullmatch(_OF_DISTRIBUTION, name):
             raise self._wrong(f"write {name}({self._next.rpartition('.')[0]})")
-        if name in _ERROR_FIGURES and "site" not in groups and outcome is None:
-            return self._parse_errors(kind, name, function, groups.get("class"))
+        of_requests = tuple(sorted(tag for tag in tags.items() if tag[0] != "site"))
+        if name in _ERROR_FIGURES and "site" not in tags and outcome is None:
+            return self._parse_errors(kind, name, function, of_requests)
         if function is None:
             name, function = _short_form(name)
         self._check(name, kind, outcome, function)
-        for group, known in _BY_GROUP.items():
-            if group in groups and name not in known:
-                raise self._wrong(f"{name} doesn't exist by {group}; there are {', '.join(known)}")
+        for tag, known in _BY_TAG.items():
+            if tag in tags and name not in known:
+                raise self._wrong(f"{name} doesn't exist by {tag}; there are {', '.join(known)}")
         self._take()
-        return Figure(name, kind, outcome, function, groups.get("site"), groups.get("class"), self._window_s)
+        return Figure(name, kind, outcome, function, tags.get("site"), of_requests, self._window_s)
 
     def _parse_ocpp(self, words: list[str], function: str | None) -> Figure:
         action = words.pop(1) if len(words) > 2 else None
@@ -265,7 +281,7 @@ class _Parser:
             known = [*_ERROR_FIGURES, *figure_names()]
             hint = suggestion(name, known) or "; docs/reference/report.md lists the figures"
             if function is not None or "." in name:
-                hint += " (a class of vehicles is written class.NAME)"
+                hint += " (a class of vehicles is written class.NAME, and a node node.NAME)"
             raise self._wrong(f"there is no figure {name!r}{hint}")
         self._check_measurement(name, function)
         if name in SCALARS and kind is not None:
@@ -282,10 +298,24 @@ class _Parser:
                 raise self._wrong(f"{name} is a distribution; expected a function of it, such as p99({self._next})")
         elif function is not None and not (function == RATE and name in COUNTS):
             raise self._wrong(f"{name} is a single value: it has no {function}")
-        if self._window_s is not None and name not in (*COUNTS, *OF_REQUESTS):
+        if self._window_s is not None and name not in (*COUNTS, *OF_REQUESTS, "staleness_ms"):
             raise self._wrong(
-                f"{name} exists for the whole run only; from and until need figures of vehicles' requests"
+                f"{name} exists for the whole run only; from and until need figures of requests, or staleness_ms"
             )
+
+
+def _pop_tags(words: list[str]) -> dict[str, str]:
+    """Remove the tags from the beginning of a figure's words, and return their values. A tag counts once."""
+    tags: dict[str, str] = {}
+    while words:
+        if words[0] in ROUTES and "route" not in tags:
+            tags["route"] = words.pop(0)
+        elif len(words) > 1 and words[0] in _NAMED_TAGS and words[0] not in tags:
+            tags[words[0]] = words[1].strip()
+            del words[:2]
+        else:
+            break
+    return tags
 
 
 def _short_form(name: str) -> tuple[str, str | None]:

@@ -26,7 +26,7 @@ def percentile(ordered: Sequence[float], share: float) -> float:
 
     The result is always one of the values. ``ordered`` is sorted, and not empty.
     """
-    return ordered[_rank(len(ordered), share) - 1]
+    return ordered[nearest_rank(len(ordered), share) - 1]
 
 
 def curve(ordered: Sequence[float]) -> list[tuple[float, float]]:
@@ -39,7 +39,7 @@ def curve(ordered: Sequence[float]) -> list[tuple[float, float]]:
     last_rank = 0
     for step in range(ceil(log10(count) * _STEPS_PER_NINE) + 1):
         share = 1 - 10 ** (-step / _STEPS_PER_NINE)
-        rank = _rank(count, share)
+        rank = nearest_rank(count, share)
         if rank > last_rank and rank < count:
             points.append((share, ordered[rank - 1]))
             last_rank = rank
@@ -47,7 +47,7 @@ def curve(ordered: Sequence[float]) -> list[tuple[float, float]]:
     return points
 
 
-def _rank(count: int, share: float) -> int:
+def nearest_rank(count: int, share: float) -> int:
     """Return the nearest rank, from 1 to ``count``."""
     return min(count, max(1, ceil(share * count - _ROUNDING)))
 
@@ -95,7 +95,7 @@ class Histogram:
         count = len(self)
         if not count:
             return None
-        rank = _rank(count, share)
+        rank = nearest_rank(count, share)
         below = self.zeros
         if rank <= below:
             return 0.0

@@ -8,9 +8,9 @@ import orjson
 
 from sim.history import Json
 from sim.measure.databases import PointLog
+from sim.measure.gossip_counts import GossipCounts
 from sim.measure.point_waits import PointPeriod
 from sim.measure.recording import Recorder
-from sim.runs.gossip_counts import GossipCounts
 from sim.watch.frames import Frame
 from sim.watch.layout import Layout
 from sim.watch.occupancy import Occupancy, Use

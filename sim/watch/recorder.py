@@ -10,10 +10,10 @@ from nodes.domain.ids import owner_of
 from sim.measure.columns import BOOKINGS, Outcome
 from sim.measure.databases import PointLog
 from sim.measure.faults import Fault
+from sim.measure.gossip_counts import GossipCounts
 from sim.measure.race_count import Claim, count_races, find_races
 from sim.measure.recording import Recording
 from sim.measure.staleness import view_age_ms
-from sim.runs.gossip_counts import GossipCounts
 from sim.scenario.quantities import BROKER
 from sim.statistics.samples import percentile
 from sim.watch.frames import Frame, NodeFrame, Notice, Totals

@@ -7,9 +7,9 @@ from typing import Any
 
 from sim.history import Json, read_history
 from sim.measure.databases import NodeDatabase
+from sim.measure.gossip_counts import GossipCounts
 from sim.measure.point_waits import PointPeriod
 from sim.measure.recording import Recording
-from sim.runs.gossip_counts import GossipCounts
 from sim.runs.run_folder import RunFolder
 from sim.watch.frames import Notice
 from sim.watch.layout import Layout

@@ -1,8 +1,6 @@
 """The process that serves a run's live view. ``sim.watch.live_view`` starts the process, and describes its messages."""
 
 import asyncio
-import os
-import re
 import socket
 import sys
 from collections.abc import AsyncIterator, Callable
@@ -20,6 +18,7 @@ from fastapi.sse import EventSourceResponse, ServerSentEvent
 
 from sim.history import Json
 from sim.http_sessions import direct_session
+from sim.measure.gossip_counts import counters_in
 from sim.measure.timeline import has_times_of_day
 from sim.runs.run_folder import RunFolder
 from sim.runs.spectator import Order
@@ -34,8 +33,6 @@ _METRICS_S = 0.5
 _FETCH_S = 10
 """Time that open pages have for fetching the report."""
 _NICENESS = 5
-_PUBLISHED = re.compile(r"^recarga_gossip_published_total (\S+)", re.MULTILINE)
-_RECEIVED = re.compile(r"^recarga_gossip_heard_total\S* (\S+)", re.MULTILINE)
 
 
 class WatchedRun:
@@ -103,12 +100,10 @@ class WatchedRun:
         async def read(node_id: str) -> None:
             with suppress(aiohttp.ClientError, TimeoutError):
                 async with session.get(f"{self._urls[node_id]}/metrics", raise_for_status=True) as response:
-                    metrics = await response.text()
-                counters[node_id] = _total(_PUBLISHED, metrics), _total(_RECEIVED, metrics)
+                    counters[node_id] = counters_in(await response.text())
 
         await asyncio.gather(*(read(row) for row in self._layout.rows if row in self._urls))
         self._record.gossip.add(elapsed_s, counters)
-        self._record.gossip.write(self.folder.gossip)
 
 
 def create_app(run: WatchedRun, secret: str, on_order: Callable[[Order], None]) -> FastAPI:
@@ -189,13 +184,3 @@ def _write_order(order: Order) -> None:
 
 def _as_json(data: Any) -> str:
     return orjson.dumps(data).decode()
-
-
-def _total(metric: re.Pattern[str], metrics: str) -> int:
-    return round(sum(map(float, metric.findall(metrics))))
-
-
-if __name__ == "__main__":
-    if first_line := sys.stdin.buffer.readline():
-        os.nice(_NICENESS)
-        asyncio.run(serve(socket.socket(fileno=int(sys.argv[1])), orjson.loads(first_line)))

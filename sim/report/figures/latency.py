@@ -48,7 +48,7 @@ def limit_marks(limits: Iterable[LimitVerdict], kind: str) -> list[LimitMark]:
         bound = comparison.right
         if not isinstance(figure, Figure) or not isinstance(bound, Number) or comparison.relation not in ("<", "<="):
             continue
-        if figure.name not in _LATENCIES or figure.window_s or figure.vehicle_class:  # the curve is of the whole run
+        if figure.name not in _LATENCIES or figure.window_s or figure.tags:  # the curve is of the whole run
             continue
         share = quantile_of(figure.function or "mean")
         if figure.kind in (kind, None) and share is not None and bound.value > 0:

@@ -1,4 +1,4 @@
-"""Charts of the active drivers, and of each node's CPU and memory, on the time axis of a load report."""
+"""Charts of the active drivers, of each node's CPU and memory, and of gossip, on the time axis of a load report."""
 
 from collections.abc import Mapping, Sequence
 from math import ceil
@@ -8,6 +8,7 @@ from markupsafe import Markup
 from sim.report.figures.canvas import NARROW, WIDE, Scale, joined, step_curve
 from sim.report.figures.over_time import strip_figure
 from sim.report.model import Report
+from sim.wording import numeral
 
 _INKS = ("p50", "p99", "p95", "unknown", "unavailable")
 """The colours of a chart's lines, named by their other uses. Of more nodes, only the busiest are drawn."""
@@ -32,6 +33,13 @@ def usage_strips(report: Report, span_s: float) -> list[Strip]:
         memory = {node_id: node.memory_mb for node_id, node in nodes.items()}
         strips.append(_strip(report, f"CPU of {whose}", "% of a core", cpu, usage.step_s, span_s))
         strips.append(_strip(report, f"Memory of {whose}", "MB", memory, usage.step_s, span_s))
+    stalest = {"stalest view": [None if age_ms < 0 else age_ms for age_ms in report.staleness.worst_ms]}
+    title = "Staleness of the views of other nodes' points"
+    strips.append(_strip(report, title, "ms", stalest, report.timeline.bucket_s, span_s))
+    if (gossip := report.gossip) is not None:
+        messages = {"published": gossip.published, "received": gossip.received}
+        title = f"MQTT messages of all nodes, {numeral(gossip.mean_per_s, 3)} a second on average"
+        strips.append(_strip(report, title, "per second", messages, gossip.step_s, span_s))
     return [strip for strip in strips if strip is not None]
 
 

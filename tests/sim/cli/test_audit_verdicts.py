@@ -5,6 +5,7 @@ import re
 
 import pytest
 import yaml
+
 from tests.sim.cli.commands import recarga
 
 _LONE = {

@@ -9,6 +9,7 @@ import pytest
 from sim.measure.limits import FAIL, INVALID, NO_DATA, PASS, LimitVerdict, Measured, judge_limit
 from sim.measure.recording import read_recording
 from sim.measure.simulated_latency import has_fixed_latency
+from sim.measure.staleness import Staleness
 from sim.scenario.limits import Limit
 from sim.scenario.load import scenario_from_data
 from tests.sim.measure.made_run import MadeRun
@@ -41,7 +42,8 @@ def _run() -> MadeRun:
 @pytest.fixture(scope="module")
 def measured(tmp_path_factory: pytest.TempPathFactory) -> Measured:
     path = _run().write(tmp_path_factory.mktemp("limits") / "run")
-    return Measured(read_recording(path / "history.jsonl"), staleness_ms=[0.0, 0.0, 0.0, 40.0])
+    views = Staleness(at_ms=[0] * 4, behind_ms=[0.0, 0.0, 0.0, 40.0])
+    return Measured(read_recording(path / "history.jsonl"), staleness=views)
 
 
 def _judge(measured: Measured, text: str, **more: Any) -> LimitVerdict:

@@ -7,8 +7,8 @@ from types import SimpleNamespace
 import pytest
 
 from sim.measure.faults import Faults
+from sim.measure.gossip_counts import GossipCounts
 from sim.measure.point_waits import PointPeriod, PointWaits
-from sim.runs.gossip_counts import GossipCounts
 from sim.runs.spectator import Order
 from sim.watch.hosts import is_active, state_of
 from sim.watch.layout import PLACES_MAX, Layout

@@ -1,0 +1,74 @@
+"""Selects and groups a run's requests by their tags. Limits, reports, exports and comparisons all do so here.
+
+A request has one value of each tag, so the groups of a tag add up to the whole.
+
+``kind``, ``outcome``   as in ``sim.measure.columns``
+``class``               the sender's class; the drivers of crowds are the class ``crowd``
+``node``                the node that was asked
+``owner``               the point's owner, a trip's coordinator, or else the node that was asked
+``route``               ``forwarded`` if the node that was asked had to ask the owner, else ``local``
+"""
+
+from array import array
+from collections import defaultdict
+from collections.abc import Sequence
+
+from nodes.domain.ids import owner_of
+from sim.history import Json
+from sim.measure.columns import Operations, Outcome
+from sim.scenario.limit_terms import ROUTES, Tags
+from sim.scenario.site_limits import is_named
+
+CROWD = "crowd"
+"""The class of the drivers of crowds."""
+
+
+def owner_and_route(invoke: Json) -> tuple[str, str]:
+    """Return the tags ``owner`` and ``route`` of the request that a history's line begins."""
+    node_id = invoke.get("node", "")
+    asked = invoke.get("value") or {}
+    subject = invoke.get("point") or invoke.get("trip")
+    owner = owner_of(subject) if subject else asked.get("coordinator") or node_id
+    is_local = owner == node_id or asked.get("what") == "view"
+    return owner, "local" if is_local else "forwarded"
+
+
+def selected(operations: Operations, tags: Tags, rows: Sequence[int]) -> Sequence[int]:
+    """Return the rows that have all the given tags, whose values may be spelled as in a limit."""
+    for tag, written in tags:
+        column, numbers = _column(operations, tag)
+        wanted = {number for name, number in numbers.items() if is_named(name, written, list(numbers))}
+        rows = array("I", (row for row in rows if column[row] in wanted))
+    return rows
+
+
+def grouped(operations: Operations, tag: str, rows: Sequence[int]) -> dict[str, Sequence[int]]:
+    """Return the rows by their value of a tag, in the given order. Rows without a value are left out."""
+    column, numbers = _column(operations, tag)
+    groups: defaultdict[int, array[int]] = defaultdict(lambda: array("I"))
+    for row in rows:
+        groups[column[row]].append(row)
+    return {name: groups[number] for name, number in numbers.items() if name and number in groups}
+
+
+def last_attempts(operations: Operations, rows: Sequence[int]) -> Sequence[int]:
+    """Return the rows that no retry has followed: one row for each thing that a driver waited for."""
+    followed = set(operations.retry_of.values())
+    return array("I", (row for row in rows if row not in followed)) if followed else rows
+
+
+def _column(operations: Operations, tag: str) -> tuple[Sequence[int], dict[str, int]]:
+    """Return a tag's column, and the number of each value in that column."""
+    match tag:
+        case "kind":
+            return operations.function, operations.kinds
+        case "outcome":
+            return operations.outcome, {outcome.word: outcome for outcome in Outcome}
+        case "class":
+            return operations.vehicle_class, operations.classes
+        case "node":
+            return operations.node, operations.nodes
+        case "owner":
+            return operations.owner, operations.nodes
+        case _:
+            return operations.is_forwarded, {route: number for number, route in enumerate(ROUTES)}
