@@ -7,7 +7,7 @@ from nodes.documents import DocumentError
 from nodes.domain.amounts import NO_CURRENCY, minor_digits, only_currency
 from nodes.domain.point import Point, PointSpec
 from nodes.domain.point_rules import currencies_of
-from nodes.points.points_file import PointEntry, digest_of, is_surely_in_brazil
+from nodes.points.points_file import PointEntry, digest_of
 
 
 def with_currencies(entries: Sequence[PointEntry], stored: Mapping[str, Point]) -> list[tuple[str, PointSpec]]:
@@ -30,7 +30,7 @@ def _with_currency(entry: PointEntry, point: Point | None, others: set[str]) -> 
     if point is not None and point.spec.file_digest in (entry.digest, digest):
         return point.spec
     currency = only_currency(others) if point is None else point.spec.currency
-    if currency == spec.currency or (currency is None and not others and is_surely_in_brazil(spec.location)):
+    if currency == spec.currency or (currency is None and not others and spec.location.is_surely_in_brazil):
         return spec
     # The price was read with two decimals, and a price with more has become a tariff in BRL.
     if currency is None or minor_digits(currency) != minor_digits(spec.currency) or draft.tariff is not None:

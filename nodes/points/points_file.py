@@ -18,7 +18,7 @@ from nodes.documents.table_json import lists_in
 from nodes.documents.validation import split_field
 from nodes.domain.amounts import NO_CURRENCY
 from nodes.domain.fields import MAX_NAME_CHARS
-from nodes.domain.point import Connector, Location, PointSpec
+from nodes.domain.point import Connector, PointSpec
 from nodes.points.columns import is_required, option_of
 from nodes.points.context import UNUSABLE, Context
 from nodes.points.draft import DEFAULTS_KEY, USUAL_POWER_W_MIN, Draft, connector_from, defaults_of
@@ -328,17 +328,12 @@ def _note_currency(draft: Draft, entry: PointEntry, context: Context) -> None:
     if draft.usual is not None:
         advice = DEFAULTS_ADVICE.format(file=FilePath(draft.document.path).name, key="currency")
         advice = advice if draft.is_public else f"add a column currency, or {advice}"
-    elif is_surely_in_brazil(spec.location):
+    elif spec.location.is_surely_in_brazil:
         return
     else:
         advice = "add currency to defaults"
     note = f"the currency of prices isn't given: simulations assume {spec.currency}, and a node may ask for it"
     context.notes.add(f"{note}; {advice}", entry.slug)
-
-
-def is_surely_in_brazil(location: Location) -> bool:
-    """Whether a place is in the part of Brazil that lies east of all other countries of South America."""
-    return location.lat is not None and location.lon is not None and -34 < location.lat < 2 and -53 < location.lon < -32
 
 
 def _lacking_problems(lacking: dict[str, list[Draft]]) -> Iterable[Problem]:

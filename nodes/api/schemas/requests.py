@@ -119,7 +119,8 @@ class PointBody(ModelOf[_NewPoint, PointSpec, _point_field]):
     connector_label: Annotated[Text, Field(max_length=MAX_NAME_CHARS)] | None = None
     currency: Currency | None = Field(
         default=None,
-        description="the point's currency. Default: that of its tariff, or else the only currency of the node's points",
+        description="the point's currency. Default: that of its tariff, or else the only currency of the node's points; "
+        "BRL for a node's first point if that is in Brazil or has no location",
     )
     terms: TermsBody = TermsBody()
     time_zone: TimeZone | None = None

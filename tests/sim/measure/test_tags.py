@@ -4,7 +4,6 @@ import json
 import math
 import random
 import warnings
-from collections import defaultdict
 from dataclasses import replace
 from statistics import fmean
 
