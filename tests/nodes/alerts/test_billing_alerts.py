@@ -7,7 +7,9 @@ import pytest
 
 from nodes.domain.billing import rules
 from nodes.domain.commands import Reserve
+from nodes.domain.tariffs.pricing import read_tariff
 from nodes.ocpp.schemas import Version
+from nodes.tariffs.entries import TariffEntry
 from tests.nodes.alerts.alerting import alerts
 from tests.nodes.billing.charges import bills, correct, with_tariff
 from tests.nodes.domain.tariffs.pricing.tariffs import element
@@ -62,11 +64,10 @@ def test_an_error_in_billing_has_an_alert_until_a_later_start_issues_the_bill(
 
 async def test_a_gap_is_named_where_it_is_saved_and_where_a_point_can_reach_it(tmp_path: Path) -> None:
     async with site(tmp_path) as place:
-        saved = await place.ask(
-            "PUT", "/v1/tariffs/slow", currency="BRL", elements=[element("ENERGY", 1, max_power=50)]
-        )
-        assert "from 50 kW" in saved["warnings"][0]
-        assert (saved["tariff"]["country_code"], saved["tariff"]["party_id"]) == ("ZZ", "REC")
+        with_gap = {"currency": "BRL", "elements": [element("ENERGY", 1, max_power=50)]}
+        assert "from 50 kW" in (await place.ask("PUT", "/v1/tariffs/slow", 422, **with_gap))["detail"]
+        # A tariff from an OCPI system is taken as it is.
+        place.node.tariffs.put([TariffEntry("slow", read_tariff(with_gap, "BRL").tariff, {})])
         path = f"/v1/points/{POINTS[0]}"
         assert "warnings" not in await place.ask("PATCH", path, tariff="slow")
         assert "tariff slow: energy has no price" in (await place.ask("PATCH", path, max_power_w=50_000))["warnings"][0]

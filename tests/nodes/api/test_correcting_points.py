@@ -21,7 +21,9 @@ async def listed(client: Client, query: str = "") -> list[str]:
 
 
 async def test_what_is_not_given_stays_and_a_point_is_found_at_its_new_place(client: Client) -> None:
-    await client.create(location={"lat": -34.9, "lon": -8.1, "address": "Rua 1"}, connector_label="Tipo 2")
+    await client.create(
+        location={"lat": -34.9, "lon": -8.1, "address": "Rua 1"}, connector_label="Tipo 2", currency="BRL"
+    )
     await ok(client, "PATCH", CENTRO, {"location": {"lat": -8.1, "lon": -34.9}, "connector": "IEC_62196_T2"})
     point = await ok(client, "PATCH", CENTRO, {"location": {"address": "Rua 7"}})
     assert (point["location"], point["connector_label"]) == ({"lat": -8.1, "lon": -34.9, "address": "Rua 7"}, "Tipo 2")

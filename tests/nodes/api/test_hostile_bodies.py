@@ -129,7 +129,7 @@ FIELDS: list[tuple[str, str, list[Any], dict[str, Any]]] = [
     ("create", "id", [*WRONG_POINT[5:], 1, True, "", "a.b.c", "..", "A"], {"name": "n", "max_power_w": 1, "price_per_kwh_minor": 1}),
     ("create", "location", [1, "x", [], {"lat": float("nan"), "lon": 1}, {"lat": 1e999, "lon": 1}], {"id": "h", **POINT}),
     ("create", "terms", [1, [], {"no_show_s": True}, {"no_show_s": 1.5}, {"no_show_s": 10**30}], {"id": "h", **POINT}),
-    ("create", "currency", [None, 1, "", "brl", "BRLL", "B\nL", "R$€"], {"id": "h", **POINT}),
+    ("create", "currency", [1, "", "brl", "BRLL", "B\nL", "R$€"], {"id": "h", **POINT}),
     ("create", "connector", [1, "", "x" * 10_000, "iec_62196_t2"], {"id": "h", **POINT}),
     ("change", "price_per_kwh_minor", WRONG_COUNT, {}),
     ("change", "fault", [1, True, "a\x00b", "x" * 501], {}),

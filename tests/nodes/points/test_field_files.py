@@ -24,7 +24,7 @@ def write(path, text):
     [
         ("CHAdeMO / CCS2", "100 kW / 50 kW", 50_000),
         ("CCS2, Type 2", "7,4 kW, 22 kW", 7_400),
-        ("Type 2 e CCS2", "43 e 25", 25_000),
+        ("Type 2 e CCS2", "43 kW e 25 kW", 25_000),
         ("Schuko + Type 2", "22 kW + 11 kW", 11_000),
         ("CCS2 / CCS2 / CHAdeMO", "50 kW / 60 kW / 100 kW", 60_000),
         ("CHAdeMO / CCS2", "50 kW", 50_000),

@@ -64,8 +64,8 @@ def test_a_stored_point_keeps_its_currency_and_its_operators_changes(read):
 
 
 def test_a_files_new_tariff_with_a_gap_is_refused_unless_it_is_an_import(read):
-    own = read(tariffs={"slow": GAP}).catalog
+    own = read({"id": "a"}, tariffs={"slow": GAP}).catalog
     with pytest.raises(DocumentError, match=r"tariffs.slow: energy has no price, and is free, from 22 kW"):
         own.refuse_new_slips(Catalog())
-    read(tariffs={"slow": GAP | {"party_id": "ABC"}}).catalog.refuse_new_slips(Catalog())
-    read(**own.plain()).catalog.refuse_new_slips(Catalog())
+    read({"id": "a"}, tariffs={"slow": GAP | {"party_id": "ABC"}}).catalog.refuse_new_slips(Catalog())
+    read({"id": "a"}, **own.plain()).catalog.refuse_new_slips(Catalog())

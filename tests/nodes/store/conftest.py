@@ -13,7 +13,8 @@ async def compete():
     tasks: list[asyncio.Task[LockSession]] = []
 
     def start(url: str, limits: Limits | None = None) -> asyncio.Task[LockSession]:
-        tasks.append(asyncio.create_task(Election(make_url(url), "server1", limits or Limits()).win()))
+        election = Election(make_url(url), "server1", limits or Limits(), accepts_async_replica=True)
+        tasks.append(asyncio.create_task(election.win()))
         return tasks[-1]
 
     yield start

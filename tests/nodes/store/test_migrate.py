@@ -83,7 +83,7 @@ async def test_nothing_of_an_older_database_is_lost(old: Path) -> None:
     await store.close()
 
     (node,) = before["node"]
-    node |= {"schema_version": SCHEMA_VERSION, "epoch": 2, "started_ms": LATER}
+    node |= {"schema_version": SCHEMA_VERSION, "epoch": 2, "started_ms": LATER, "is_sample": False}
     for name, after in rows(old).items():
         assert after == [dict.fromkeys(row) | kept for row, kept in zip(after, before[name], strict=True)], name
     first, second = recovered.points.values()
@@ -113,7 +113,7 @@ async def test_nothing_of_an_older_database_with_trips_is_lost(tmp_path: Path, s
     store = store_in(folder)
     recovered = store.open(opened_ms, LOADERS)
     await store.close()
-    node |= {"schema_version": SCHEMA_VERSION, "epoch": 2, "started_ms": opened_ms}
+    node |= {"schema_version": SCHEMA_VERSION, "epoch": 2, "started_ms": opened_ms, "is_sample": False}
     for name in tables:
         with closing(read(folder)) as connection:
             after = [dict(row) for row in connection.execute(f"SELECT * FROM {name} ORDER BY 1")]

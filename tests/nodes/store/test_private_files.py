@@ -42,7 +42,7 @@ async def test_a_start_closes_a_database_that_everybody_can_read(tmp_path, befor
     async with running_node(tmp_path):
         pass
     (tmp_path / "server1.before-20270101.db").write_bytes(b"")
-    for path in tmp_path.glob("*.db"):
+    for path in tmp_path.glob("*.db*"):
         path.chmod(before)
     async with running_node(tmp_path):
         assert set(modes(tmp_path, "*.db*").values()) == {after}

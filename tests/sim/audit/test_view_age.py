@@ -52,6 +52,9 @@ def test_the_allowed_age_follows_from_the_limits_of_the_run(tmp_path, age_s, is_
     assert [violation.check for violation in violations] == expected
 
 
+GAUGES = {"gauges": [{"name": "points", "value": 1, "bound": 1}]}
+
+
 def after_fault(kind, node, calm_s):
     """Return a run in which a change was acknowledged, then a fault lasted 100 s, and then some time has passed."""
     run = scripted_run().copy().run
@@ -137,9 +140,13 @@ def test_a_read_fails_only_for_a_reason(tmp_path, status, calm_s, expected):
 def test_a_process_that_ends_unplanned_is_a_second_fault(tmp_path, process_ends, is_judged):
     """One process ends by the planned crash, and one with the run."""
     run = after_fault("crash", "server1", 161)
+    crashed_ns = next(line["time_ns"] for line in run.lines if line["f"] == "crash")
+    for later_s in (0, 150)[: process_ends - 1]:
+        run.add_line("run", "gauges", node="server1", value=GAUGES)
+        run.lines[-2]["time_ns"] = crashed_ns + later_s * 1_000_000_000
+    run.lines.sort(key=lambda line: line["time_ns"])
     run.add_view("server2", A, [1, 1], stale=True)
-    for _ in range(process_ends):
-        run.add_line("run", "gauges", node="server1", value={"gauges": [{"name": "points", "value": 1, "bound": 1}]})
+    run.add_line("run", "gauges", node="server1", value=GAUGES)
     assert ("view-frozen" in checks_of(run, tmp_path)) == is_judged
 
 

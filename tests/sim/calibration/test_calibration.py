@@ -39,7 +39,7 @@ def test_work_that_stays_in_the_caches_keeps_its_cost_in_a_mix() -> None:
 
 @pytest.mark.parametrize(
     ("name", "message"),
-    [("missing/machine.yaml", "there is no folder"), (".", "is a folder"), ("mine.yaml", "is no CPU profile")],
+    [("missing/machine.yaml", "there is no folder"), (".", "is a folder"), ("mine.yaml", "is not a CPU profile")],
 )
 def test_a_bad_file_name_is_refused_before_any_load(tmp_path: Path, name: str, message: str) -> None:
     (tmp_path / "mine.yaml").write_text("name: my scenario\n")

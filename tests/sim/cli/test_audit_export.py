@@ -31,7 +31,10 @@ def test_an_export_replaces_no_other_file(run_dir: Path):
     history = run_dir / "history.jsonl"
     before = history.read_bytes()
     said = recarga("audit", run_dir, "--export", "elle", "--out", history)
-    assert (said.code, said.err) == (1, f"recarga: {history}: exists and is not an export; choose another file\n")
+    assert (said.code, said.err) == (
+        1,
+        f"recarga: {history}: exists and is not an export; move it, or choose another name\n",
+    )
     assert history.read_bytes() == before
 
 

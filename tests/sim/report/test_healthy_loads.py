@@ -133,7 +133,7 @@ def test_the_use_of_points_refers_to_the_load_however_short(tmp_path):
     plugs = [line for line in history(tmp_path / "run") if line["type"] == "ok" and line["f"] in ("start", "stop")]
     plugged_s = sum(line["time_ns"] * (1 if line["f"] == "stop" else -1) for line in plugs) / 1e9
     assert report["slo"][0]["figure"] == pytest.approx(plugged_s / (2 * 8), rel=0.03)
-    assert re.search(r"p99 / 1000 < 2s PASS 0\.0\d+ This run", head_and_drivers(tmp_path / "run"))
+    assert re.search(r"p99 / 1000 < 2s PASS 0\.0\d+ error_rate", head_and_drivers(tmp_path / "run"))
 
 
 @pytest.mark.parametrize(

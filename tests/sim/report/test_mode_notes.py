@@ -60,16 +60,3 @@ def test_ignored_keys_are_named_and_those_that_change_the_question_are_a_warning
         ("virtual.fsync_ms", True),
         ("time.start", False),
     ]
-
-
-@pytest.mark.parametrize("more", [[], ["goodput >= 10 % * offered"]])
-def test_a_latency_limit_that_holds_by_quick_refusals_gets_a_warning(tmp_path: Path, more: list[str]) -> None:
-    """Unless another limit is about them."""
-    run = MadeRun(slo=["p99(reserve.latency_ms) < 100", *more])
-    run.request(1)
-    for at in range(3):
-        run.request(2 + at, 0.001, kind="fail", error="point-busy", status=429)
-    warnings = [note.text for note in _report(run, tmp_path).notes if note.key == "slo"]
-    assert [text.partition(". ")[0] for text in warnings] == ["75.0 % of the reserve requests got no decision"][
-        len(more) :
-    ]

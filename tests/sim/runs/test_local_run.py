@@ -27,6 +27,7 @@ class FailingWorld:
     def __init__(self) -> None:
         self.urls: dict[str, str] = {}
         self.credentials = Credentials()
+        self.run_id = "1f3a9c02"
         self.active_at_stop: list[str] = []
         self._active: list[str] = []
         self._has_begun = asyncio.Event()

@@ -65,7 +65,7 @@ def test_figures_of_requests_can_be_restricted_to_a_kind_and_an_outcome() -> Non
         ("rate(latency_ms) < 5", "latency_ms is a distribution"),
         ("rate(gini) < 5", "gini is a single value: it has no rate"),
         ("p99(offered) < 5", "offered is a single value: it has no p99"),
-        ("gini < 1 from 5 s", "gini exists for the whole run only; from and until need figures of vehicles' requests"),
+        ("gini < 1 from 5 s", "gini exists for the whole run only; from and until need figures of requests"),
         ("ocpp.errors < 1 until 5 s", "ocpp.errors exists for the whole run only"),
         ("offered > 1 from 5 s until 5 s", "expected a window that ends after it begins"),
         ("offered > 1 from 5", "at character 13: expected a window with units"),

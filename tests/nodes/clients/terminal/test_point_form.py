@@ -18,7 +18,7 @@ from nodes.domain.point import TERMS_RANGES, Terms
 from tests.nodes.clients.terminal.examples import point
 
 PT = Localizer("pt")
-NAMED = {"name": " Porto 1 ", "node": "server2", "id": "porto-1"}
+NAMED = {"name": " Porto 1 ", "node": "server2", "id": "porto-1", "currency": "BRL"}
 TERMS = {name: getattr(Terms(), name) for name in TERMS_RANGES}
 
 

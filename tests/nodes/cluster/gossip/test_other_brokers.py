@@ -153,7 +153,9 @@ async def test_a_node_moves_to_the_next_member_with_its_fixed_client_id(gate, tm
         urls = f"mqtt://127.0.0.1:{free_port()} {gate.url} {second.url}"
         async with running_node(tmp_path, limits=ONLY_GOSSIP, broker=urls, broker_client_id="thing-7") as client:
             await until(lambda: client.node.point_index.connected)
-            assert (set(logins["first"]), logins["second"]) == ({b"thing-7"}, [])
+            # The id with a c looks for another process of this node, at every member.
+            assert (set(logins["first"]), logins["second"]) == ({b"thing-7", b"thing-7c"}, [b"thing-7c"])
+            logins["second"].clear()
             gate.hang_up()
             await until(lambda: logins["second"] and client.node.point_index.connected)
             assert len(logins["second"]) == 2, "the second member is checked as well"

@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 from tests.nodes.cluster.peers.tcp_server import tcp_server
 
 Behaviour = Callable[[asyncio.StreamWriter], Awaitable[None]]
+_ASKED_AT_START = ("GET /v1/attested", "GET /v1/driver-notices", "GET /v1/nodes ")
 
 
 @dataclass
@@ -26,7 +27,7 @@ class StrangeOwner:
         try:
             while not writer.is_closing():
                 head = (await reader.readuntil(b"\r\n\r\n")).decode()
-                if head.startswith(("GET /v1/attested", "GET /v1/driver-notices")):  # what a node asks at its start
+                if head.startswith(_ASKED_AT_START):
                     await _NOTHING_KNOWN(writer)
                     continue
                 self.seen.append(head)
