@@ -48,6 +48,7 @@ BENCHMARKS = {
     "takeover": "time until a standby serves after kill -9, a freeze and a planned stop (6 min)",
     "gossip": "gossip traffic by size of the network and rate of requests (5 min)",
     "growth": "time and memory for ten times the vehicles, points, reservations and lines (10 min)",
+    "operations": "CPU time of every operation of the API on a node with ten times the data (3 min)",
     "scale": "CPU time and memory per vehicle, by number of vehicles (7 min)",
     "simulators": "the same vehicles in Recarga, ELVIS, ACN-Sim and Ciw, also under a limit (15 min)",
 }

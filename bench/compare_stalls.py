@@ -8,14 +8,16 @@ import sys
 import tempfile
 import time
 import uuid
-from collections.abc import Callable
+from abc import ABC, abstractmethod
+from collections.abc import Callable, Generator
+from contextlib import contextmanager
 from functools import cache
 from operator import itemgetter
 from pathlib import Path
 from typing import Any
 
 from bench.result import Options, Result
-from bench.servers import running
+from bench.servers import Server, running
 from bench.stalls import full_node, largest_inputs
 from bench.stalls.watched_node import shared_number
 from sim.worlds.process import free_port
@@ -31,15 +33,15 @@ _EVENTS_BYTES = 50_000
 """What is read of an event stream, which has no end."""
 
 
-class _Client:
-    """See ``largest_inputs.Client``."""
+class HttpClient(ABC):
+    """Sends the requests of a ``largest_inputs.Client``. A subclass says what is measured."""
 
-    def __init__(self, port: int, broker_port: int, share: float, longest_s: memoryview[float]) -> None:
+    def __init__(self, port: int, broker_port: int, share: float) -> None:
         self.port = port
         self.broker_port = broker_port
         self.share = share
-        self.stalls_ms: dict[str, float] = {}
-        self._longest_s = longest_s
+        self.response_bytes = 0
+        """Size of the last response's body."""
 
     def send(self, method: str, path: str, body: Any = None, status: int | None = None) -> Any:
         connection = http.client.HTTPConnection("127.0.0.1", self.port, timeout=1_800)
@@ -57,11 +59,25 @@ class _Client:
             data = response.read(_EVENTS_BYTES if path.startswith("/v1/events") else None)
         finally:
             connection.close()
+        self.response_bytes = len(data)
         assert response.status < 300 or response.status == status, (method, path, response.status, data[:500])
         return json.loads(data) if response.getheader("Content-Type") == "application/json" else data
 
     def ask(self, label: str, method: str, path: str, body: Any = None, *, status: int | None = None) -> Any:
         return self.measure(label, lambda: self.send(method, path, body, status))
+
+    @abstractmethod
+    def measure(self, label: str, work: Callable[[], Any]) -> Any:
+        """Do the work, note its cost under the label, and return its result."""
+
+
+class _Client(HttpClient):
+    """Notes how long each input holds the event loop."""
+
+    def __init__(self, port: int, broker_port: int, share: float, longest_s: memoryview[float]) -> None:
+        super().__init__(port, broker_port, share)
+        self.stalls_ms: dict[str, float] = {}
+        self._longest_s = longest_s
 
     def measure(self, label: str, work: Callable[[], Any]) -> Any:
         self._longest_s[0] = 0
@@ -79,19 +95,26 @@ class _Client:
                 return
 
 
+@contextmanager
+def running_full_node(program: list[str], folder: Path, share: float) -> Generator[tuple[Server, int], None, None]:
+    """Run a broker, and a node with that share of the most that it may hold. Yields the node and the broker's port."""
+    port = free_port()
+    broker_port = free_port()
+    argv = [sys.executable, "-m", *program, "node", "--id", "server1"]
+    argv += ["--port", str(port), "--data", str(folder), "--points", str(full_node.write(folder, share))]
+    argv += ["--broker", f"mqtt://127.0.0.1:{broker_port}"]
+    broker = [sys.executable, "-m", "nodes", "broker", "--port", str(broker_port)]
+    with running(broker, broker_port), running(argv, port, ready_s=300) as node:
+        yield node, broker_port
+
+
 def stalls_ms(share: float = 1.0) -> dict[str, float]:
     """Return the longest stall of each input, on a node with that share of the most that it may hold."""
     with tempfile.TemporaryDirectory(prefix="recarga-stalls-") as name:
         folder = Path(name)
-        port = free_port()
-        broker_port = free_port()
         (shared := folder / "longest").write_bytes(bytes(8))
-        argv = [sys.executable, "-m", "bench.stalls.watched_node", str(shared), "node", "--id", "server1"]
-        argv += ["--port", str(port), "--data", name, "--points", str(full_node.write(folder, share))]
-        argv += ["--broker", f"mqtt://127.0.0.1:{broker_port}"]
-        broker = [sys.executable, "-m", "nodes", "broker", "--port", str(broker_port)]
-        with running(broker, broker_port), running(argv, port, ready_s=300):
-            client = _Client(port, broker_port, share, shared_number(shared))
+        with running_full_node(["bench.stalls.watched_node", str(shared)], folder, share) as (node, broker_port):
+            client = _Client(node.port, broker_port, share, shared_number(shared))
             client.wait_until_idle()
             largest_inputs.play(client)
             return client.stalls_ms

@@ -395,6 +395,7 @@ def _node(client: Client) -> None:
         "getAttested": "/v1/attested?of=server2",
         "getJournal": f"/v1/journal?{_PAGE}",
         "exportTable": "/v1/export/all",
+        "getRealUse": "/v1/load-tests",
         "watchEvents": "/v1/events?after_ver=0",
         "OpenAPI document": "/openapi.json",
     }
@@ -415,4 +416,5 @@ def _node(client: Client) -> None:
     client.ask("confirmClock", "POST", "/v1/clock/confirm", BODIES["confirmClock"])
     client.ask("testWebhooks", "POST", "/v1/webhooks/test")
     client.ask("ping", "POST", "/v1/ping", BODIES["ping"])
+    client.ask("registerLoadTest", "PUT", "/v1/load-tests/1f3a9c02")
     client.ask("removeNode", "DELETE", "/v1/nodes/server9", status=404)

@@ -21,7 +21,7 @@ from nodes.driver_import.table import parse_drivers
 from nodes.drivers import queries
 from nodes.drivers.blocks import Blocks
 from nodes.drivers.invitations import Invitations
-from nodes.drivers.routes.accounts import all_drivers, drivers_in_memory
+from nodes.drivers.routes.accounts import all_drivers
 from nodes.responses.answer import Answer
 from nodes.util.long_work import in_thread, paced
 
@@ -36,14 +36,18 @@ def import_router(handler: RequestHandler, blocks: Blocks, contacts: Iterable[Co
 
     async def read_known(http: HttpRequest) -> tuple[KnownDrivers, set[str]]:
         """Return the known drivers to compare the table with, and the nodes that did not respond."""
-        in_memory = await drivers_in_memory(node, blocks, invitations)
+        names = {
+            *node.actor.tariffs.memberships,
+            *(notice.driver_id for notice in blocks.notices.values() if notice.driver_id),
+        }
+        names.update([invitation.holder async for invitation in invitations.of_drivers()])
         with node.actor.count_request():
-            known = KnownDrivers(await node.store.read_long(queries.known_names, in_memory.names))
+            known = KnownDrivers(await node.store.read_long(queries.known_names, names))
         missing_nodes = set()
         cursor = None
         while True:
             query = DriverQuery(node.config.limits.page_size_max, after=cursor)
-            page = await all_drivers(node, blocks, invitations, query, caller_of(http), skips_own=True)
+            page = await all_drivers(node, None, query, caller_of(http))
             known.names.update(driver["id"] for driver in page["items"])
             missing_nodes |= {missing["node"] for missing in page["missing"]}
             cursor = page["next_cursor"]
@@ -52,6 +56,7 @@ def import_router(handler: RequestHandler, blocks: Blocks, contacts: Iterable[Co
         async for contact in paced(contacts):
             known.add_contact(contact.id, contact.email, contact.staff_number)
         async for card in paced(blocks.cards(), 5_000):
+            known.names.add(card.driver_id)
             known.card_holders[card.id_tag].add(card.driver_id)
         return known, missing_nodes
 

@@ -42,11 +42,14 @@ class Invitations:
 
     async def of_drivers(self) -> AsyncIterator[Invitation]:
         """Yield the open invitations and the devices of drivers, oldest first."""
-        now_ms = self._clock.now_ms()
         async for invitation in paced(self._all.values()):
-            is_over = invitation.is_over(now_ms) or self._blocks.is_signed_out(invitation.id)
-            if invitation.role == Role.DRIVER and not is_over:
+            if self.is_in_force(invitation):
                 yield invitation
+
+    def is_in_force(self, invitation: Invitation) -> bool:
+        """Whether an invitation is a driver's, and has neither expired nor been withdrawn or signed out."""
+        is_over = invitation.is_over(self._clock.now_ms()) or self._blocks.is_signed_out(invitation.id)
+        return invitation.role == Role.DRIVER and not is_over
 
     def find(self, invitation_id: str) -> Invitation | None:
         """Return an invitation that hasn't expired."""

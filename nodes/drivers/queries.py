@@ -4,17 +4,16 @@ import json
 from base64 import urlsafe_b64decode
 from collections.abc import Collection, Iterator
 from dataclasses import replace
-from heapq import nsmallest
 from typing import NamedTuple
 
-from sqlalchemy import Connection, Table
+from sqlalchemy import ColumnElement, Connection, Table, bindparam, exists, or_, text
 from sqlmodel import col, func, select
 
-from nodes.domain.drivers import DEVICE_S, CardState, DriverNotice, DriverQuery, Invitation
+from nodes.domain.drivers import DEVICE_S, CardState, DriverNotice, Invitation
 from nodes.domain.history.erasure import UNKNOWN_DRIVER
 from nodes.domain.stations.station import CardStatus
 from nodes.ports import Start
-from nodes.store.models import BillRow, ContactRow, DriverNoticeRow, InvitationRow, ReservationRow, SessionRow
+from nodes.store.models import BillRow, CardRow, ContactRow, DriverNoticeRow, InvitationRow, ReservationRow, SessionRow
 from nodes.store.queries import records
 from nodes.util.names import folded
 
@@ -67,15 +66,47 @@ def known_names(connection: Connection, others: Collection[str]) -> set[str]:
     return names
 
 
-def list_drivers(connection: Connection, query: DriverQuery, others: Collection[str]) -> list[str]:
-    """Return a page of the ``known_names``."""
+def sorted_names(connection: Connection, others: Collection[str]) -> list[tuple[str, str]]:
+    """Return ``others`` and every name that ``look_up`` can find, as sorted pairs of the folded name and the name."""
     names = known_names(connection, others)
-    part = folded(query.part or "")
-    like = None if query.like is None else folded(query.like)
-    after = ("", "") if query.after is None else (folded(query.after), query.after)
-    places = ((folded(name), name) for name in names)
-    wanted = (place for place in places if place > after and part in place[0] and like in (None, place[0]))
-    return [name for _, name in nsmallest(query.limit, wanted)]
+    for column in (CardRow.driver_id, DriverNoticeRow.driver_id, InvitationRow.holder):
+        names.update(filter(None, connection.scalars(select(column))))
+    return sorted((folded(name), name) for name in names)
+
+
+class Stored(NamedTuple):
+    """What the database has about some names."""
+
+    names: set[str]
+    """The names that have a booking, a bill, a contact, a notice or a card."""
+    cards: dict[str, int]
+    """The number of cards by name."""
+    invitations: list[Invitation]
+    """The invitations, oldest first, including those that are over."""
+
+
+def look_up(connection: Connection, names: list[str]) -> Stored:
+    """Return what the database has about the names, by one index lookup per name and table."""
+    holder = col(CardRow.driver_id)
+    of_holders = select(holder, func.count()).where(holder.in_(names), col(CardRow.is_deleted).is_not(True))
+    cards = dict(connection.execute(of_holders.group_by(holder)).all())
+    found = set(cards)
+    for column in (col(ContactRow.id), col(DriverNoticeRow.driver_id)):
+        found.update(connection.scalars(select(column).where(column.in_(names))))
+    if others := [name for name in names if name not in found and not name.startswith(UNKNOWN_DRIVER)]:
+        name = _as_column(others)
+        has_booked = (exists().where(col(model.driver_id) == name) for model in (ReservationRow, SessionRow, BillRow))
+        found.update(connection.scalars(select(name).where(or_(*has_booked))))
+    invited = select(InvitationRow).where(col(InvitationRow.holder).in_(names)).order_by(col(InvitationRow.created_ms))
+    return Stored(found, cards, records(connection, Invitation, invited))
+
+
+def _as_column(names: list[str]) -> ColumnElement[str]:
+    """Return the column of a ``VALUES`` list with a row for each name. Both databases call it ``column1``."""
+    text_type = CardRow.__table__.c.driver_id.type
+    parameters = [bindparam(f"name{number}", name, text_type) for number, name in enumerate(names)]
+    rows = ", ".join(f"(:{parameter.key})" for parameter in parameters)
+    return text(f"values {rows}").bindparams(*parameters).columns(column1=text_type).cte().c.column1
 
 
 def driver_names(connection: Connection, table: Table) -> Iterator[str]:

@@ -13,6 +13,7 @@ from nodes.domain.json_object import Json
 from nodes.drivers.queries import driver_names
 from nodes.store.codec import json_text
 from nodes.store.models import Row
+from nodes.store.models.driver_in_text import DriverInJson, DriverInKey
 from nodes.store.models.history_writes import REWRITTEN
 from nodes.util.names import folded
 
@@ -28,7 +29,9 @@ _BEGINS = {
 }
 """The tables of bookings, each with the column that holds the booking's beginning."""
 _INDEXED = ("reservation", "session", "trip", "bill", "waiting_entry")
-"""The tables that have an index by driver."""
+"""The tables of bookings that have an index by driver."""
+_NOT_INDEXED = ("driver_group", "station", "station_event")
+"""The tables that an export has to scan."""
 _SCANNED_ROWS = 10_000
 """Maximum number of rows scanned in one step. The database compares them in about 10 ms."""
 _LARGE_ROWS = 5
@@ -295,17 +298,9 @@ def export_driver(
     in_use = select(card.id, card.created_ms).where(card.driver_id == driver_id, card.is_deleted.is_not(True))
     # Since when each is theirs: what is older may be of the card's former holder.
     cards = {row.id: row.created_ms for row in connection.execute(in_use)} if table.startswith("station") else {}
-    if table in (*_INDEXED, "card", "contract", "driver_notice", "sent_mail"):
-        wanted = source.c.driver_id == driver_id
-    elif table == "contact":
-        wanted = source.c.id == driver_id
-    elif table == "partner_bill":
-        contract = _TABLES["contract"].c
-        wanted = source.c.contract_id.in_(select(contract.id).where(contract.driver_id == driver_id))
-    else:
-        wanted = true() if table == "station" else _may_have(source, driver_id, frozenset(cards))
+    wanted = _exported_rows(source, driver_id, frozenset(cards))
     limit = _LARGE_ROWS if table in ("session", "driver_group") else limit
-    rows, following = _page(connection, source, wanted, after, limit, scans=table not in _INDEXED)
+    rows, following = _page(connection, source, wanted, after, limit, scans=table in _NOT_INDEXED)
     shown: list[Json] = []
     for row in (_decoded(source, row) for row in rows):
         if table == "station":
@@ -318,6 +313,29 @@ def export_driver(
             names = [str(column.name) for column in part.c]
             session[f"{part.name}s"] = [dict(zip(names[1:], row[1:], strict=True)) for row in connection.execute(query)]
     return shown, following
+
+
+def _exported_rows(table: Table, driver_id: str, cards: frozenset[str]) -> ColumnElement[bool]:
+    """Return a condition that holds for all rows of a driver's export, and for few others."""
+    c = table.c
+    in_json = json_text(driver_id).split('"')[1]
+    match table.name:
+        case "journal":
+            return (DriverInJson(c.data) == in_json) & (c.type != "session.metered")
+        case "idempotency_key":
+            return (DriverInJson(c.fingerprint) == in_json) | (DriverInKey(c.key) == driver_id)
+        case "contact":
+            return c.id == driver_id
+        case "partner_bill":
+            contract = _TABLES["contract"].c
+            return c.contract_id.in_(select(contract.id).where(contract.driver_id == driver_id))
+        case "station":
+            return true()
+        case "station_event":
+            return c.id_tag.in_(sorted(cards))
+        case "driver_group" | "invitation":
+            return _may_have(table, driver_id, cards)
+    return c.driver_id == driver_id
 
 
 def _is_exported(table: str, row: Json, driver_id: str, cards: dict[str, int]) -> bool:

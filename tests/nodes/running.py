@@ -15,7 +15,13 @@ from nodes.runtime.process import running
 from sim.worlds.process import free_port
 
 MINUTE = 60_000
-POINT = {"name": "Centro 1", "max_power_w": 22_000, "price_per_kwh_minor": 189, "connector": "IEC_62196_T2"}
+POINT = {
+    "name": "Centro 1",
+    "max_power_w": 22_000,
+    "price_per_kwh_minor": 189,
+    "currency": "BRL",
+    "connector": "IEC_62196_T2",
+}
 CENTRO = "/v1/points/server1.centro-01"
 
 

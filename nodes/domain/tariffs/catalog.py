@@ -5,6 +5,7 @@ Each change of a tariff or a group makes a new version, and a version never chan
 
 import json
 from bisect import bisect_left
+from collections import Counter
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 from functools import lru_cache
@@ -128,6 +129,7 @@ class Catalog:
         "groups",
         "kept_for",
         "last",
+        "memberships",
         "site_of",
         "tax_number",
         "versions",
@@ -142,6 +144,8 @@ class Catalog:
         """The last version of each group by name, deletions included."""
         self.kept_for: dict[str, set[str]] = {}
         """The names of the groups that list a point, by point id. Points that no group lists are absent."""
+        self.memberships: Counter[str] = Counter()
+        """The number of groups that list a driver, by name. Drivers that no group lists are absent."""
         self.company: str | None = None
         """The name of the node's company."""
         self.company_address: str | None = None
@@ -160,6 +164,13 @@ class Catalog:
             self.kept_for[point_id].remove(group.name)
             if not self.kept_for[point_id]:
                 del self.kept_for[point_id]
+        before = set(() if former is None else former.drivers or ())
+        after = set(group.drivers or ())
+        self.memberships.update(after - before)
+        for name in before - after:
+            self.memberships[name] -= 1
+            if not self.memberships[name]:
+                del self.memberships[name]
         self.groups[group.name] = group
         for point_id in group.points:
             self.kept_for.setdefault(point_id, set()).add(group.name)

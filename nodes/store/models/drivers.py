@@ -12,7 +12,7 @@ class InvitationRow(Row, table=True):
 
     record = Invitation
     __tablename__ = "invitation"
-    __table_args__ = (Index("invitation_expires", "expires_ms"),)
+    __table_args__ = (Index("invitation_expires", "expires_ms"), Index("invitation_holder", "holder"))
 
     id: str = Field(primary_key=True)
     role: str
@@ -32,6 +32,7 @@ class DriverNoticeRow(Row, table=True):
 
     record = DriverNotice
     __tablename__ = "driver_notice"
+    __table_args__ = (Index("driver_notice_driver", "driver_id"),)
 
     id: str = Field(primary_key=True)
     subject: str

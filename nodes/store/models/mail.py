@@ -1,5 +1,6 @@
 """The tables of drivers' mail addresses and of sent mails."""
 
+from sqlalchemy import Index
 from sqlmodel import Field
 
 from nodes.domain.mail import Contact, SentMail
@@ -28,6 +29,7 @@ class SentMailRow(Row, table=True):
     record = SentMail
     deletes_rows = True
     __tablename__ = "sent_mail"
+    __table_args__ = (Index("sent_mail_driver", "driver_id"),)
 
     id: str = Field(primary_key=True)
     driver_id: str

@@ -33,6 +33,7 @@ class ContractRow(Row, table=True):
 
     record = Contract
     __tablename__ = "contract"
+    __table_args__ = (Index("contract_driver", "driver_id"),)
 
     id: str = Field(primary_key=True)
     partner: str

@@ -100,7 +100,7 @@ class CardRow(Row, table=True):
 
     record = Card
     __tablename__ = "card"
-    __table_args__ = IN_ORDER_OF_IDS
+    __table_args__ = (Index("card_driver", "driver_id"), IN_ORDER_OF_IDS)
 
     id: str = Field(primary_key=True)
     driver_id: str

@@ -6,9 +6,10 @@ from pathlib import Path
 import pytest
 
 from nodes.domain.commands import CreatePoint, Reserve
-from nodes.domain.drivers import DEVICE_S, DriverNotice, DriverQuery, Invitation
-from nodes.drivers.queries import list_drivers
+from nodes.domain.drivers import DEVICE_S, DriverNotice, Invitation
 from nodes.drivers.queries import load as load_drivers
+from nodes.drivers.queries import look_up, sorted_names
+from nodes.history.personal_data import export_driver
 from nodes.node import LOADERS
 from nodes.ports import Batch
 from tests.nodes.contracts.author import NOW, SPEC, Author
@@ -32,9 +33,12 @@ async def test_names_are_listed_once_and_what_has_expired_is_not_loaded(world: S
     await author.write(CreatePoint(SPEC), NOW)
     for hour, name in enumerate(("rui", "Álvaro", "rui", "card:04A1"), 1):
         await author.write(Reserve(name, NOW + hour * HOUR, NOW + (hour + 1) * HOUR), NOW)
-    assert await store.read_long(list_drivers, DriverQuery(9), {"bia", "rui"}) == ["Álvaro", "bia", "rui"]
-    assert await store.read_long(list_drivers, DriverQuery(1, after="Álvaro"), {"bia"}) == ["bia"]
-    assert await store.read_long(list_drivers, DriverQuery(9, like="ALVARO"), {"alvaro jr"}) == ["Álvaro"]
+    names = await store.read_long(sorted_names, {"bia", "rui"})
+    assert names == [("alvaro", "Álvaro"), ("bia", "bia"), ("rui", "rui")]
+    assert (await store.read_long(look_up, ["Álvaro", "bia", "card:04A1", "rui"])).names == {"Álvaro", "rui"}
+    events, _ = await store.read_long(export_driver, "rui", "journal", None, 9)
+    assert [event["data"]["driver_id"] for event in events] == ["rui", "rui"]
+    assert await store.read_long(export_driver, "rui", "idempotency_key", None, 9) == ([], None)
 
     unused = Invitation(
         id="a", role="driver", holder="rui", grants=None, created_ms=NOW, created_by=None,

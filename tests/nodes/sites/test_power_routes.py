@@ -1,5 +1,9 @@
 """A site's power and a session's limit, over HTTP."""
 
+from unittest.mock import Mock
+
+import pytest
+
 from nodes.api.schemas.responses import FollowAnswer
 from nodes.sites.schemas import SitePowerAnswer
 from tests.nodes.running import Client
@@ -38,3 +42,23 @@ async def test_a_cached_session_does_not_hide_a_new_limit(client: Client) -> Non
     assert (await client.send("GET", session, headers=etag)).status == 304
     await client.send("PUT", "/v1/sites/depot", {"limit_a": 16, "points": ["a"]})
     assert (await client.send("GET", session, headers=etag)).body["power"]["reason"] == "starting"
+
+
+async def test_the_room_of_a_site_is_computed_once_per_change_and_not_per_question(client: Client, monkeypatch) -> None:
+    session = await _start(client, "a")
+    await client.send("PUT", "/v1/sites/depot", {"limit_a": 16, "points": ["a"]})
+    controller = client.node.power.controllers["server1.depot"]
+    power = None
+    for _ in range(4):
+        power = (await client.post(f"{session}/power", {"applied": power and power["version"]})).body["power"]
+    counts = Mock(wraps=controller.counts)
+    monkeypatch.setattr(controller, "counts", counts)
+    for _ in range(10):
+        assert (await client.post(f"{session}/power", {"applied": power["version"]})).body["power"] == power
+    assert counts.call_count <= 1  # a periodic decision may fall in between
+
+    await client.send("PUT", "/v1/sites/depot", {"limit_a": 8, "points": ["a"]})
+    await controller.settled()
+    circuits = (await client.get("/v1/sites/depot/power")).body["circuits"]
+    left_w = controller.left_w(client.node.clock.now_ms())
+    assert left_w == pytest.approx([row["limit_w"] - row["counted_w"] for row in circuits], abs=1)

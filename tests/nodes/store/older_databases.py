@@ -2,6 +2,7 @@
 
 import re
 import sqlite3
+import warnings
 from collections.abc import Iterator
 from contextlib import closing, contextmanager
 from pathlib import Path
@@ -120,7 +121,8 @@ def missing_migration(migrated: Place, wanted: dict[str, list[Any]]) -> str:
     ]
     if not differences:
         return ""
-    with connected(migrated) as connection:
+    with connected(migrated) as connection, warnings.catch_warnings():
+        warnings.filterwarnings("ignore", ".*expression-based index")  # the differences above include such indexes
         context = MigrationContext.configure(connection)
         operations = produce_migrations(context, Row.metadata).upgrade_ops
         code = render_python_code(operations, sqlalchemy_module_prefix="", render_item=_render_text_type)

@@ -235,6 +235,7 @@ def test_a_migration_imports_no_model(module: str) -> None:
 def test_a_field_names_the_version_that_added_its_column(version: int) -> None:
     """Without ``Layout.since``, clients would require it of older nodes, and stored fingerprints would no longer match."""
     op = MagicMock()
+    op.get_bind().dialect.name = "sqlite"
     import_module(MIGRATIONS[version]).upgrade(op)
     records = {model.__tablename__: model.record for model in Row.__subclasses__()}
     for table, column in (call.args for call in op.add_column.call_args_list):
