@@ -50,12 +50,15 @@ def _check_journal(audit_input: AuditInput, findings: Findings) -> None:
                 first_overlaps.setdefault(frozenset(anomaly.subjects), anomaly.event.ver)
             about = [event for subject in anomaly.subjects for event in log.about.get(subject, ())]
             makers = [event for event in about if event.type in {"reservation.reserved", "session.started"}]
+            asked = audit_input.askers(*anomaly.subjects)
+            is_double_booking = anomaly.kind == "overlap" and len(asked) > 1
             findings.violated(
                 f"{anomaly.kind}-in-journal",
                 log.point_id,
                 anomaly.text,
-                operations=audit_input.askers(*anomaly.subjects),
+                operations=asked,
                 events=[event for event in makers if event.ver < anomaly.event.ver] + [anomaly.event],
+                history_index=max(operation.index for operation in asked) if is_double_booking else inf,
             )
         findings.double_bookings += len(set(first_overlaps.values()))
 

@@ -33,8 +33,6 @@ LOWEST_RATE = 1.0
 """Lowest arrival rate, in vehicles a second. At lower rates a step has too few requests to judge."""
 _HIGHEST_RATE = 1e6
 """Highest arrival rate that an option may name, in vehicles a second."""
-_CONNECTIONS = 256
-"""Connections to each node, unless the scenario says otherwise: enough for 5,000 requests a second at 50 ms each."""
 _DEFAULT_LATENCY = Limit(limit="p99(latency_ms) < 250")
 _DEFAULT_ERRORS = Limit(limit="goodput >= 99 % * offered")
 _OF_ERRORS = frozenset({"goodput", "unavailable", "unknown", "timed_out"})
@@ -111,7 +109,6 @@ class CapacityPlan:
 
         ``scale`` is the speed of the nodes' clocks.
         """
-        has_connections = self.mode == "virtual" or "connections_max" in scenario.client.model_fields_set
         has_cpu = self.mode != "virtual" or "cpu" in scenario.virtual.model_fields_set
         given = [key for key in ("users", "rate_per_s") if getattr(scenario.fleet, key)]
         return [
@@ -127,7 +124,6 @@ class CapacityPlan:
             "faults=[]",
             "random_faults={}",
             "slo=[]",  # they are judged over the measured time only
-            *([] if has_connections else [f"client.connections_max={_CONNECTIONS}"]),
         ]
 
 

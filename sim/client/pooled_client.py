@@ -30,7 +30,7 @@ class PooledClient(FleetClient):
     """
 
     connections_max: int | None = field(default=None, kw_only=True)
-    """Replaces ``client.connections_max``, whose default doesn't allow for crowds."""
+    """Replaces ``client.connections_max``, which allows neither for crowds nor for the limit of open files."""
     connection_waits: int = field(init=False, default=0)
     """Number of scheduled requests that found no free connection."""
     _connections: dict[str, asyncio.Semaphore] = field(init=False, default_factory=dict)

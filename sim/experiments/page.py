@@ -251,7 +251,7 @@ def _panels(report: SweepReport, series: Sequence[Series], names: Sequence[str])
     for name in names:
         if MEASURES[name].is_money and len(currencies) != 1:  # an axis has one unit
             continue
-        measure = MEASURES[name].in_currency(next(iter(currencies), None)).for_load(report.cells[0].load_s)
+        measure = report.cells[0].shown(MEASURES[name]).in_currency(next(iter(currencies), None))
         if any(name in cell.estimates for one in series for cell in one.cells) and not _is_nothing(series, name):
             axis = report.axes[0]
             label = f"{measure.title} over {axis.title or axis.path}, with 95 % confidence intervals; the section All settings has the figures"

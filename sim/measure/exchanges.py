@@ -236,12 +236,14 @@ def align(exchanges: Sequence[Exchange], strategy: str) -> list[Exchange]:
 def _keep_order(versioned: Sequence[Exchange], *, is_fifo: bool) -> None:
     """Put each decision strictly after the decision before it, and with ``is_fifo`` each arrival too.
 
-    Versions are facts, whereas times are rounded and inferred.
+    Versions are facts, whereas times are rounded and inferred. But no response leaves after the client has got it: the
+    order of requests that saw the same version is only a guess, and a crowd would add up the errors of such guesses.
     """
     for before, after in pairwise(versioned):
         after.arrived_ns += max(0, before.decided_ns + 1 - after.decided_ns)
         if is_fifo:
             after.arrived_ns = max(after.arrived_ns, before.arrived_ns + 1)
+        after.arrived_ns = min(after.arrived_ns, after.latest_arrival_ns)
 
 
 def lock_holder(refused: Exchange, exchanges: Sequence[Exchange]) -> Exchange | None:

@@ -1,7 +1,7 @@
 """Reads a history once and collects everything that the figures need."""
 
 from collections import Counter, defaultdict
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
@@ -115,8 +115,8 @@ class Recording:
         return self.duration_s * self.begin.scale if self.end is None else self.end.civil_s
 
 
-def read_recording(path: Path, on_lines: OnLines = lambda _: None) -> Recording:
-    """Read a history.
+def read_recording(path: Path, on_lines: OnLines = lambda _: None, left_out: Collection[int] = ()) -> Recording:
+    """Read a history, without the lines whose indexes are ``left_out``, and without requests that were cut off.
 
     Raises ``MeasureError`` naming file and line if the history is missing, truncated or malformed.
     """
@@ -126,7 +126,7 @@ def read_recording(path: Path, on_lines: OnLines = lambda _: None) -> Recording:
         for number, line in enumerate(read_history(path), 1):
             if reader is None:
                 reader = Recorder(line)
-            else:
+            elif not left_out or line["index"] not in left_out:
                 reader.take(line)
             if number % _LINES_PER_CALL == 0:
                 on_lines(number)
@@ -139,7 +139,8 @@ def read_recording(path: Path, on_lines: OnLines = lambda _: None) -> Recording:
     if reader is None:
         raise MeasureError(f"{path}: is empty")
     on_lines(number)
-    return reader.recording
+    cut_off = reader.cut_off()
+    return read_recording(path, left_out=cut_off) if cut_off and not left_out else reader.recording
 
 
 class SharedReading:
@@ -155,10 +156,12 @@ class SharedReading:
     def recording(self) -> Recording | None:
         """The recording built from the lines.
 
-        None if no line came or a line was malformed, which ``read_recording`` then reports.
+        None if no line came or a line was malformed, which ``read_recording`` then reports, or if requests were cut off.
         """
         self._process()
-        return self._recorder.recording if self._recorder is not None and self._is_valid else None
+        if self._recorder is None or not self._is_valid or self._recorder.cut_off():
+            return None
+        return self._recorder.recording
 
     def take(self, line: Json) -> None:
         """Take the next line, which must not change afterwards."""
@@ -239,6 +242,15 @@ class Recorder:
             recording.end = facts_from(RunEnd, line["value"])
             if recording.begin.users:
                 recording.begin = replace(recording.begin, vehicles=recording.end.departed + recording.end.unfinished)
+
+    def cut_off(self) -> set[int]:
+        """Return the indexes of the load's requests that were under way when the run was interrupted.
+
+        Such a request is no error. A limit that ends a run doesn't count the request either.
+        """
+        if self.recording.end is not None:
+            return set()
+        return {invoked["index"] for row, _, invoked in self._open.values() if row is not None}
 
     def _take_absence(self, fate: Json) -> None:
         booked_ms = self._booked_ms.pop(fate.get("vehicle", -1), None)

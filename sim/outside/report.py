@@ -28,7 +28,7 @@ from sim.outside.trial import Bench
 from sim.report.ci_files import Case, case_table, write_ci_files
 from sim.report.diagram import Diagram
 from sim.report.figures.sequence import sequence_figures
-from sim.report.wording import visible
+from sim.report.wording import listed, visible
 from sim.runs.run_folder import RunFolder
 from sim.scenario.race import BUDGET_S_MAX
 from sim.wording import count
@@ -131,6 +131,8 @@ def build_report(name: str, command: str, bench: Bench, races: Sequence[Race], g
     overlapping = sum(len(race.overlapping()) for race in contests)
     decided = [race for race in crowds if is_decided(race) and (race.winners or race.was_free)]
     overlap = f" {overlapping:,} of {count(bookings, 'booking')} overlapped with another for the same point."
+    untested = [*_shortened(bench.untested), *_untested(bench)]
+    left_out = _left_out(servers, len(crowds) - len(decided), len(untested))
     if violations:
         verdict = FAIL
         is_about_one_point = not violations[0].race.pair and violations[0].summary != SAME_ID
@@ -138,9 +140,10 @@ def build_report(name: str, command: str, bench: Bench, races: Sequence[Race], g
     elif decided and gaps:
         verdict = INVALID
         sentence = f"No violation in {count(len(decided), 'race')}, but the test is incomplete. {' '.join(gaps)}"
+        sentence += left_out
     elif decided:
         verdict = PASS
-        sentence = f"No violation in {count(len(decided), 'race')}.{overlap}{confidence_words(counts)}"
+        sentence = f"No violation in {count(len(decided), 'race')}.{overlap}{confidence_words(counts)}{left_out}"
         sentence += _advice(bench, decided)
     else:
         verdict = INVALID
@@ -165,10 +168,23 @@ def build_report(name: str, command: str, bench: Bench, races: Sequence[Race], g
             *(() if violations else _refused_cancellations(bench)),
         ],
         gaps=[] if violations else gaps,
-        untested=[*_shortened(bench.untested), *_untested(bench)],
+        untested=untested,
         left_behind=left_behind(bench),
         command=redacted(command),
     )
+
+
+def _left_out(servers: Servers, undecided: int, untested: int) -> str:
+    """Return a sentence, after a space, that counts what the verdict doesn't cover; empty if the verdict covers all."""
+    grants = (call for call in servers.history if call.is_accepted and call.function in ("reserve", "move"))
+    unshown = sum(not servers.has_carried_window(call) for call in grants)
+    parts = {
+        count(undecided, "undecided race"): undecided,
+        f"{count(unshown, 'granted booking')} whose times the adapter's requests don't show": unshown,
+        f"{count(untested, 'case')} listed as not tested": untested,
+    }
+    words = listed(part for part, number in parts.items() if number)
+    return f" The verdict leaves out {words}." if words else ""
 
 
 def _advice(bench: Bench, decided: list[Race]) -> str:

@@ -266,8 +266,9 @@ def server_figures(report: Report) -> list[Figure]:
     if pair is not None:
         name = "slowest request" if pair.count < 100 else "p99 latency"
         kind = request_name(report.main_booking) if report.main_booking in report.latency_ms else "all kinds"
+        errors = ", with errors" if total.errors else ""
         simulated = ", simulated" if report.run.is_virtual else ""
-        found.append(Figure(f"{milliseconds(pair.from_intended.p99)} ms", name, f"{kind}{simulated}"))
+        found.append(Figure(f"{milliseconds(pair.from_intended.p99)} ms", name, f"{kind}{errors}{simulated}"))
     if recovery := longest_recovery(report):
         found.append(recovery)
     return found

@@ -67,8 +67,9 @@ def key_figures(report: Report) -> list[Figure]:
     outcomes = total.outcomes
     of_which = f"decided requests; {_ms(total.p99_ms)} with errors" if outcomes.errors else "all requests"
     double_bookings = report.promises["P1"].double_bookings
+    clock = "" if report.run.scale == 1 else " in real time"
     return [
-        Figure(figure(total.per_s), "requests a second", f"mean; peak {report.throughput.sent.peak.count:,}/s"),
+        Figure(figure(total.per_s), "requests a second", f"mean{clock}; peak {report.throughput.sent.peak.count:,}/s"),
         Figure(
             _ms(total.decided.p99_ms), "p99 latency", f"{of_which}, simulated" if report.run.is_virtual else of_which
         ),

@@ -19,7 +19,6 @@ from simpy import Environment
 from yarl import URL
 
 from nodes.util.infrequent_gc import GC_THRESHOLDS
-from nodes.util.process import allow_open_files
 from nodes.version import VERSION
 from sim.client.pooled_client import PooledClient
 from sim.engine.pacing import Pacer
@@ -32,6 +31,7 @@ from sim.processes.child import serve
 from sim.scenario.schema import Scenario
 from sim.worlds.credentials import Credentials
 from sim.worlds.http_target import HttpTarget
+from sim.worlds.http_volleys import allow_connections_to
 from sim.worlds.process import resource_usage
 
 _SILENCE_S = 30.0
@@ -42,7 +42,6 @@ _IDLE_S = 3_600.0
 The main process may be auditing a large run meanwhile.
 """
 _CONNECT_S = 5.0
-_OTHER_FILES = 64
 
 
 @dataclass(frozen=True, slots=True)
@@ -87,7 +86,8 @@ class _Run:
         self._cpu_before_s = time.process_time()
         self._fleet = assignment.fleet
         self._file = BytesIO()
-        self._target = HttpTarget(assignment.urls, scenario.client.connections_max, assignment.credentials)
+        connections_max = allow_connections_to(len(assignment.urls), scenario.client.connections_max)
+        self._target = HttpTarget(assignment.urls, connections_max, assignment.credentials)
         self._pacer = Pacer(environment, scenario.time.scale, start_ns, records_lateness=False)
         self._client = PooledClient(
             scenario=scenario,
@@ -102,6 +102,7 @@ class _Run:
             scale=scenario.time.scale,
             fleet_size=self._fleet.numbers,
             driver_suffix=assignment.driver_suffix,
+            connections_max=connections_max,
         )
         self._charges: list[Json] = []
         self._client.power_log = PowerLog(self._charges.append)  # the main process has logged the sites
@@ -162,7 +163,6 @@ class _Worker:
                 socket.create_connection((url.raw_host, url.port or 0), _CONNECT_S).close()
             except OSError as error:
                 raise OSError(f"{url} cannot be reached from there: {error}") from error
-        allow_open_files(len(assignment.urls) * assignment.scenario.client.connections_max + _OTHER_FILES)
         assignment.fleet.prepare(index, count)
         self._assignment = assignment
 

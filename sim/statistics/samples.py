@@ -53,7 +53,7 @@ def nearest_rank(count: int, share: float) -> int:
 
 
 ACCURACY = 0.01
-"""Relative error of percentiles: smaller than the confidence interval of any sweep."""
+"""Relative error of a histogram's percentiles."""
 _GAMMA = (1 + ACCURACY) / (1 - ACCURACY)
 _LOG_GAMMA = log(_GAMMA)
 

@@ -90,7 +90,7 @@ def test_only_a_failure_of_none_is_called_expected(tmp_path: Path) -> None:
 
 def test_the_page_leads_with_double_bookings_goodput_and_p99(tmp_path: Path) -> None:
     page = render(swept(tmp_path, USUAL))
-    titles = ("Double bookings", "Goodput", "Reserve latency p99", "Share that charged")
+    titles = ("Double bookings", "Goodput", "Reserve p99 with errors", "Share that charged")
     for markup in ('class="number">{}</th>', "<h3>{}</h3>"):
         places = [page.index(markup.format(title)) for title in titles]
         assert places == sorted(places)

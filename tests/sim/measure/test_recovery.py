@@ -13,6 +13,12 @@ PARTIAL = {"status": 200, "value": {"count": 3, "missing": 1}}
 BOOKED = {"status": 201}
 BUSY = {"status": 429}
 FAILED = {"status": 503}
+AT_111_S = {"time_ns": 111 * 10**9}
+
+
+def take(symptoms, sent_s, response):
+    """Add a response, which comes at once unless it has a time."""
+    symptoms.take(sent_s, {"time_ns": sent_s * 1e9} | response, is_decided=response["status"] < 429)
 
 
 @pytest.mark.parametrize(
@@ -31,6 +37,11 @@ FAILED = {"status": 503}
         ("partition", {101: FRESH}, (90, 120), 1),
         ("partition", {90: STALE, 101: FRESH | {"node": "other"}, 108: FRESH}, None, 8),
         ("partition", {90: STALE, 101: FRESH | {"node": "other"}, 117: FRESH}, None, None),
+        ("partition", {101: FRESH, 108: FAILED | AT_111_S, 121: FRESH}, (110, 120), 1),
+        ("partition", {101: FRESH, 108: STALE | AT_111_S, 121: FRESH}, (110, 120), 1),
+        ("partition", {101: FRESH, 109.9: FAILED, 121: FRESH}, (110, 120), 1),
+        ("partition", {108: STALE, 117: FRESH}, (110, 115), 10),
+        ("crash", {103: FAILED, 108: FAILED | AT_111_S}, (110, 120), 3),
         ("crash", {}, None, 0),
         ("crash", {107: FAILED}, None, 7),
         ("crash", {107: FAILED}, (90, 120), 0),
@@ -42,7 +53,7 @@ def test_a_recovery_is_measured_or_has_no_value(kind, responses, crash_s, recove
         for state, end in (("broken", 0), ("mending", 1), ("mended", 1)) if span_s else ():
             faults.add(name, node, span_s[end] * 10**9, 0, {"state": state})
     for sent_s, response in responses.items():
-        faults.symptoms.take(sent_s, response, is_decided=response["status"] < 429)
+        take(faults.symptoms, sent_s, response)
     assert faults.longest_recovery_s() == recovery_s
 
 
@@ -55,7 +66,7 @@ def recovery_with_noise(rng, symptom, usual_share, lingering_share, lingers_s):
                 faults.add("crash", "server1", at_s * 10**9, 0, {"state": state})
         share = lingering_share if 50 <= sent_s < 100 + lingers_s else usual_share
         response = symptom if rng.random() < share else FRESH
-        faults.symptoms.take(sent_s, response, is_decided=response is not FAILED)
+        take(faults.symptoms, sent_s, response)
     return faults.longest_recovery_s()
 
 
@@ -72,5 +83,5 @@ def test_a_stray_stale_list_of_a_busy_network_prolongs_no_recovery():
     symptoms = Symptoms()
     symptoms.note_fault()
     for number in range(600):
-        symptoms.take(100 + number / 20, STALE if number in (0, 1, 2, 400) else FRESH, is_decided=True)
+        take(symptoms, 100 + number / 20, STALE if number in (0, 1, 2, 400) else FRESH)
     assert symptoms.last_s(100, 200) == 100.1

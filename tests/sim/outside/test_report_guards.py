@@ -1,7 +1,10 @@
 """What a report says beside its verdict."""
 
+from datetime import datetime
+
 from sim.outside.record import Kind
 from sim.outside.report import build_report
+from sim.outside.windows import DAY, Window
 from tests.sim.outside.records import OTHER, bench_of, bench_with, booking, point, race, reading, returning
 
 
@@ -21,6 +24,19 @@ async def test_a_pass_says_how_to_get_more_races():
     assert "A rarer fault needs more races" in report_of(ample, *planned).sentence
     assert "the others were undecided" in report_of(ample, crowd()).sentence
     assert "each free point has only one race" in report_of(scarce, crowd()).sentence
+
+
+def test_the_verdict_counts_what_it_leaves_out():
+    bench = bench_of(create=returning())
+    start = datetime(2030, 3, 4, 10).astimezone()
+    for status in (200, 200, 409):
+        unshown = booking(status, point())
+        unshown.window = Window(start, start + DAY)
+        bench.servers.history.append(unshown)
+    report = report_of(bench, crowd(), race(Kind.CROWD, booking(503, point())))
+    assert report.verdict == "PASS"
+    for words in ("1 undecided race", "2 granted bookings", f"{len(report.untested)} cases"):
+        assert words in report.sentence
 
 
 def test_only_a_list_that_shows_a_grant_gives_a_time_of_listing():

@@ -125,7 +125,7 @@ def test_a_sweep_over_a_load_test_leads_with_rate_p99_and_cpu(tmp_path):
     path.write_text("name: load\nextends: short_visits\ntime: {duration_s: 1s}\nnetwork: {points_per_node: 5}\n")
     said = recarga("sweep", path, "--set", "network.nodes=1,2", "--replications", "2", "--out", tmp_path / "out")
     first_table = (tmp_path / "out" / "sweep.html").read_text().partition("<table")[2].partition("</thead>")[0]
-    assert plain(first_table).endswith("All decided requests Overall latency p99 Errors Busiest node's CPU")
+    assert plain(first_table).endswith("All decided requests P99 latency Errors Busiest node's CPU")
     assert said.out.index("CPU") < said.out.rindex("charged")
     assert "revenue" not in said.out.lower()
 
