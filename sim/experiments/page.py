@@ -87,6 +87,12 @@ _TABLE = (
     "energy_kwh_per_h",
     REVENUE,
 )
+_TABLES = {
+    "Load": (*OF_LOAD, *OF_GOSSIP),
+    "Drivers": _TABLE,
+    "Power of sites": tuple(OF_POWER),
+    "Requests to reserve": OF_BOOKINGS,
+}
 _STYLE_OF_RUNS = files("sim.report") / "assets"
 _OURS = files("sim.experiments") / "assets"
 
@@ -162,8 +168,8 @@ def _context(report: SweepReport) -> Mapping[str, object]:
         "series_left_out": max(0, _series_count(report) - SERIES_MAX),
         "tables": [
             (subject, measures)
-            for subject, names in (("drivers", _TABLE), ("power", tuple(OF_POWER)), ("requests", OF_BOOKINGS))
-            if (measures := report.measured(names)) or subject == "drivers"
+            for subject, names in _TABLES.items()
+            if (measures := report.measured(names)) or subject == "Drivers"
         ],
         "all_measures": [measure for measure in MEASURES.values() if measure.name not in without],
         "value_words": value_words,

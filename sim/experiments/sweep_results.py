@@ -3,7 +3,7 @@
 from pathlib import Path
 
 from sim.experiments.figures import format_estimate
-from sim.experiments.measuring import DEFAULT_MEASURES
+from sim.experiments.measuring import DEFAULT_MEASURES, OF_GOSSIP
 from sim.experiments.model import CellRow, SweepReport
 from sim.measure.run_metadata import FAIL, INVALID, PASS
 from sim.report.ci_files import Case, write_ci_files
@@ -16,6 +16,7 @@ def write_sweep_results(report: SweepReport, folder: Path) -> None:
     verdict = report.verdict if report.verdict in (PASS, FAIL) else INVALID
     cases = [_case(cell, report) for cell in report.cells]
     measures = report.leading_measures or report.measured(DEFAULT_MEASURES)
+    measures += report.measured(OF_GOSSIP)
     rows = [
         [cell.label, case.verdict, *(format_estimate(measure, cell) for measure in measures)]
         for cell, case in zip(report.cells, cases, strict=True)

@@ -370,14 +370,15 @@ class Recorder:
             self.recording.views.refused(refused_point(wishes, response), None, 0)
 
     def _take_view(self, line: Json, invoked: Json, outcome: Outcome) -> None:
-        """Add a point's state that a vehicle has seen, in a read or a search."""
+        """Add a point's state that was seen in a read or a search. The audit's last reads come after all is settled."""
         views = self.recording.views
         point = line.get("point")
         witness = line.get("witness")
         if point is None:
             return
         if line["f"] == "read":
-            if witness is not None and invoked.get("value", {}).get("what") == "view":
+            asked = invoked.get("value", {})
+            if witness is not None and asked.get("what") == "view" and not asked.get("last"):
                 views.shown(point, line["node"], (witness[1], self.recording.civil_ms(line["time_ns"])))
             return
         if line["f"] != "reserve":

@@ -219,7 +219,7 @@ def _fault_cells(report: Report, fault: Fault) -> list[str]:
     if fault.is_observed:
         recovery = "not caused by the run"
     elif fault.recovery_s is None:
-        recovery = "not measured" if fault.mended else "never"
+        recovery = fault.why_no_recovery
     else:
         recovery = duration(fault.recovery_s)
     stalest = "not measured" if len(report.nodes) > 1 else NOTHING

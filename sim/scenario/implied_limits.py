@@ -17,13 +17,15 @@ class ImpliedLimit(Limit):
 
 
 def implied_error_limits(limits: Sequence[Limit]) -> list[Limit]:
-    """Return a limit on errors for each window that has a limit on latency; none if any limit is about errors."""
-    if any(_is_about_errors(limit.comparison) for limit in limits):
-        return []
+    """Return a limit on errors for each window that has a limit on latency.
+
+    The scenario's own limit on errors counts instead, unless that limit is about another class, node or route.
+    """
+    own = [set(limit.comparison.figures[0].tags) for limit in limits if _is_about_errors(limit.comparison)]
     by_window: dict[object, Limit] = {}
     for limit in sorted(limits, key=lambda limit: not limit.strict):
         for figure in limit.comparison.figures:
-            if figure.name in OF_REQUESTS:
+            if figure.name in OF_REQUESTS and not any(tags.issubset(figure.tags) for tags in own):
                 text = f"{_FEW_ERRORS} {window_text(limit.limit)}".strip()
                 implied = ImpliedLimit(limit=text, strict=limit.strict, implied_by=limit.limit)
                 by_window.setdefault(figure.window_s, implied)

@@ -275,6 +275,8 @@ class _Parser:
         if before and last in (*OF_GROUPS, *OF_POWER, *OF_ECONOMICS):
             forms = f"site.NAME.{last}" + (f", class.NAME.{last} or site.NAME.class.NAME.{last}" * (last in OF_GROUPS))
             raise self._wrong(f"there is no figure {name!r}; expected {forms}")
+        if name.partition(".")[0] in (*ROUTES, *NAMED_TAGS):
+            raise self._wrong("each tag comes once, and before the kind and the outcome, as in p99(forwarded.reserve)")
         if meant := _MEANT.get(name):
             raise self._wrong(f"there is no figure {name!r}; did you mean {meant!r}?")
         if name not in COUNTS and name not in DISTRIBUTIONS and name not in SCALARS:

@@ -204,3 +204,17 @@ def test_the_report_shows_stale_views_and_mqtt_messages_while_the_broker_is_down
 def test_a_limit_on_a_node_that_does_not_exist_is_an_error_before_the_run():
     with pytest.raises(recarga.ScenarioError, match=r"slo.*server9"):
         recarga.run({"name": "s", "extends": "short_visits", "slo": ["p95(owner.server9) < 1s"]})
+
+
+def test_staleness_counts_neither_the_audits_last_reads_nor_a_later_fault(tmp_path):
+    faults = [
+        {"kind": "pause", "node": "server2", "at_s": 1, "for_s": 0.2},
+        {"kind": "broker_crash", "at_s": 4, "for_s": 8},
+    ]
+    network = {"nodes": 2, "points_per_node": 15}
+    fleet = {"look_radius_m": 20_000, "rate_per_h": 20_000}
+    folder = play(tmp_path / "run", network=network, fleet=fleet, faults=faults)
+    report = read_report(folder)
+    pause, outage = report.faults
+    assert pause.views.worst_ms < 1_000 < outage.views.worst_ms
+    assert 0 < report.staleness.looked <= sum("seen" in line for line in history(folder))

@@ -25,6 +25,8 @@ def implied(*limits):
         (["p95 < 250ms from 10s until 20s"], [("error_rate < 1 % from 10s until 20s", True)]),
         (["p95 < 250ms", "error_rate < 50 %"], []),
         (["p95 < 250ms", "goodput >= 90 %"], []),
+        (["p95(node.server2.local) < 250ms", "node.server2.error_rate < 50 %"], []),
+        (["p95(node.server2) < 250ms", "node.server1.error_rate < 1 %"], [("error_rate < 1 %", True)]),
         (["served_share > 50 %", "max(staleness_ms) < 1s"], []),
     ],
 )
