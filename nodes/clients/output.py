@@ -241,7 +241,8 @@ class Localizer:
         if -1 <= days <= 1:
             return self(("yesterday", "today", "tomorrow")[days + 1])
         when = local_time(ms, self.zone)
-        return f"{self('weekdays').split()[when.weekday()]} {when.day} {self('months').split()[when.month - 1]}"
+        day = f"{self('weekdays').split()[when.weekday()]} {when.day} {self('months').split()[when.month - 1]}"
+        return day if abs(days) < 365 else f"{day} {when.year}"
 
     def moment(self, ms: int, now_ms: int) -> str:
         """Format a time, with the day unless the day is today: 14:30, or tomorrow 14:30."""

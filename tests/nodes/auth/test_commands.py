@@ -214,6 +214,15 @@ def test_a_rotation_keeps_the_limits_of_each_key(tmp_path):
     assert limits_in(path) == before + before + before
 
 
+def test_a_key_for_another_role_keeps_the_files_nodes(tmp_path):
+    path = tmp_path / "keys.json"
+    run_command("keys", "new", path, "--role", "operator", "--node", "hill")
+    run_command("keys", "add", path, "--role", "charger")
+    other = tmp_path / "other.json"
+    run_command("keys", "new", other, "--role", "charger", "--node", "hill")
+    assert limits_in(path)[0] == limits_in(other)[0]
+
+
 def test_a_file_of_public_keys_has_nothing_to_rotate(tmp_path):
     run_command("keys", "new", tmp_path / "keys.json")
     public = tmp_path / "public.json"

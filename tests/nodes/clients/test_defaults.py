@@ -35,15 +35,15 @@ def test_a_new_point_has_the_currency_of_its_tariff_or_its_node(nodes):
     url = nodes[0].url
     for slug in "abc":
         client.run("point", "change", f"server2.{slug}", "--currency", "JPY", "--price", "50")
-    assert ask(f"{url}/v1/points", "POST", POINT | {"id": "server2.d"}).json()["currency"] == "JPY"
+    assert ask(f"{url}/v1/points", "POST", POINT | {"id": "server2.d"}).json["currency"] == "JPY"
     create = ("point", "create", "--name", "Gate", "--kw", "22", "--price", "49")
     at_owner = CommandRunner(nodes[1:])
     created = at_owner.one(*create, "server2.e")
     assert (created["currency"], created["price_per_kwh_minor"]) == ("JPY", 49)
     assert ask(f"{url}/v1/tariffs/server2.euros", "PUT", {"currency": "EUR", "energy": 0.5}).status == 200
-    assert ask(f"{url}/v1/points", "POST", POINT | {"id": "server2.f", "tariff": "euros"}).json()["currency"] == "EUR"
+    assert ask(f"{url}/v1/points", "POST", POINT | {"id": "server2.f", "tariff": "euros"}).json["currency"] == "EUR"
     refused = ask(f"{url}/v1/points", "POST", POINT | {"id": "server2.g"})
-    assert refused.status == 422 and "currency: is required" in refused.json()["detail"]
+    assert refused.status == 422 and "currency: is required" in refused.json["detail"]
     assert "--currency" in at_owner.run(*create, "server2.g", code=2).stderr
     assert at_owner.one(*create, "server2.g", "--currency", "EUR")["currency"] == "EUR"
 
@@ -59,6 +59,9 @@ def test_a_tariff_with_a_slip_is_refused_and_can_be_meant(nodes, tmp_path):
     assert "'0.19 %' if that is meant" in save(TAX | {"vat": 0.19}, 2)
     assert save(TAX | {"vat": "0.19 %"}, 0) == ""
     save(TAX | {"vat": 0.19}, 0)  # the tariff in force
+    in_ocpi = {"type": "ENERGY", "price": 2, "vat": 0.19}
+    assert "'0.19 %' if that is meant" in save({"elements": [{"price_components": [in_ocpi]}]}, 2)
+    save({"elements": [{"price_components": [in_ocpi | {"vat": "0.19 %"}]}]}, 0)
     slow = {"price_components": [{"type": "ENERGY", "price": 1}], "restrictions": {"max_power": 22}}
     assert "or 0 if that is meant" in save({"elements": [slow]}, 2)
     save({"elements": [slow, {"price_components": [{"type": "ENERGY", "price": 0}]}]}, 0)
@@ -73,7 +76,7 @@ def test_a_node_restarts_with_a_slip_that_it_has_stored(tmp_path):
         try:
             node.start()
             wait_for_points(node, 3)
-            assert ask(f"{node.url}/v1/tariffs/hill.standard").json()["version"] == 1
+            assert ask(f"{node.url}/v1/tariffs/hill.standard").json["version"] == 1
         finally:
             node.kill()
 
@@ -93,9 +96,12 @@ def test_an_export_has_all_nodes_bills_or_fails_and_replaces_only_an_export(node
     staff.write_text("id;name\n1;Ines\n")
     assert "is not an export of bills" in bills.run("export", str(staff), code=2).stderr
     assert staff.read_text() == "id;name\n1;Ines\n"
+    file.write_text(file.read_text().replace("reason", "reason,paid", 1))
+    assert "is not an export of bills" in bills.run("export", str(file), code=2).stderr
+    file.unlink()
     nodes[1].kill()
     for target in (str(tmp_path / "short.csv"), "-"):
-        failed = bills.run("export", target, code=5)
+        failed = bills.run("export", target, code=6)
         assert "the bills of server2" in failed.stderr and "--server" in failed.stderr and not failed.stdout
     assert not (tmp_path / "short.csv").exists()
     bills.run("export", str(file), "--server", "server1")

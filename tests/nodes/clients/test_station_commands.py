@@ -159,6 +159,19 @@ def test_setting_a_card_changes_only_what_is_given(card: CommandRunner) -> None:
         assert card.one("set", "KEPT", *options) == expected
 
 
+def test_a_lost_card_is_blocked_although_a_node_has_its_former_driver(nodes: Nodes) -> None:
+    card = CommandRunner(nodes[:1], "card")
+    card.driver = ""
+    for node, body in zip(nodes, ({"driver_id": "bob", "status": "BLOCKED"}, {"driver_id": "carla"}), strict=True):
+        assert ask(f"{node.url}/v1/cards/MOVED", "PUT", body).status == 200
+    blocked = card.one("set", "MOVED", "--status", "blocked")
+    assert (blocked["driver_id"], blocked["status"]) == ("carla", "BLOCKED")
+
+
+def test_a_station_that_no_node_knows_needs_its_points(station: CommandRunner) -> None:
+    assert "--connector" in station.run("accept", "UNSEEN", code=5).stderr
+
+
 def test_a_card_that_one_node_knows_is_not_new(card: CommandRunner, nodes: Nodes) -> None:
     assert ask(f"{nodes[1].url}/v1/cards/OLGA", "PUT", {"driver_id": "olga"}).status == 200
     assert "registered already" in card.run("set", "olga", "--if-new", code=4).stderr

@@ -244,7 +244,7 @@ def _element(field: Field) -> Element:
 
 
 def _component_taxes(field: Field) -> tuple[Tax, ...]:
-    vat = field["vat"].number(-100, 1000)
+    vat = _stated_percent(field["vat"], -100, 1000)
     if vat is not None and vat < 0:
         field["vat"].object_to("a tax rate can't be negative", "it is ignored")
         return ()
@@ -378,16 +378,21 @@ def _named_taxes(field: Field) -> Iterator[tuple[Tax, set[str | None]]]:
 
 
 def _percent(field: Field) -> Fraction:
+    return Fraction(rounded((_stated_percent(field, 0, 100) or 0) * 10**6), 10**6)
+
+
+def _stated_percent(field: Field, lowest: int, highest: int) -> Fraction | None:
+    """Read a tax rate. A tiny rate without a per cent sign is most likely a share, and so a slip."""
     value = field.value.removesuffix("%") if isinstance(field.value, str) else field.value
-    percent = Field(value, field.path, field.remarks).number(0, 100) or Fraction()
+    percent = Field(value, field.path, field.remarks).number(lowest, highest)
     has_percent_sign = value != field.value
-    if 0 < percent < Fraction(3, 10) and not has_percent_sign:
+    if percent and 0 < percent < Fraction(3, 10) and not has_percent_sign and not field.remarks.is_foreign:
         read = f"{json_number(percent)} %"
         message = (
             f"is read as {read}; for {json_number(percent * 100)} %, write that number, or '{read}' if that is meant"
         )
         field.remarks.warnings.append(Slip(field.path, message))
-    return Fraction(rounded(percent * 10**6), 10**6)
+    return percent
 
 
 def _taxed_like(idle: Element, others: list[Element], field: Field) -> Element:
