@@ -15,7 +15,7 @@ from nodes.points.draft import connector_from, exact
 Combo: TypeAlias = Literal[Connector.IEC_62196_T1_COMBO, Connector.IEC_62196_T2_COMBO]
 """The connectors that ``CCS`` alone can mean: CCS1 in North America, CCS2 in Europe."""
 
-_SEPARATORS = re.compile(r"[;|/+&\n]|,| and | e | et | und | y ")
+_SEPARATORS = re.compile(r"[;|+&\n]|(?<![Gg][Bb])/|,| and | e | et | und | y ")  # GB/T is one name
 _POWER_SEPARATORS = re.compile(_SEPARATORS.pattern.replace("|,|", r"|,(?!\d)|(?<!\d),|"))  # but not a decimal comma
 _PATTERNS = (
     (re.compile(r"(combo|ccs).*\b(type|typ|tipo)? ?1\b|j1772 ?combo|\bsae combo|\b(type|typ|tipo) ?1.*(combo|ccs)"), Connector.IEC_62196_T1_COMBO),
@@ -64,8 +64,10 @@ def connectors_in(text: str, combo: Combo | None = None) -> tuple[Connector, ...
 def power_text_of(connector: Connector | None, connectors: str, powers: str, combo: Combo | None) -> str:
     """Return a connector's part of a list of powers, if there is a list of as many connectors; else all of ``powers``."""
     parts = _SEPARATORS.split(connectors)
-    listed = [_connector(part, combo) for part in parts if _connector(part, combo) or OTHER_SOCKET.search(part)]
     amounts = _POWER_SEPARATORS.split(powers)
+    if len(parts) != len(amounts):  # some parts are remarks, such as "with cable"
+        parts = [part for part in parts if _connector(part, combo) or OTHER_SOCKET.search(part)]
+    listed = [_connector(part, combo) for part in parts]
     if len(listed) != len(amounts) or connector not in listed:
         return powers
     return ";".join(amount.strip() for amount, other in zip(amounts, listed, strict=True) if other is connector)

@@ -1,6 +1,7 @@
 """The process that serves a run's live view. ``sim.watch.live_view`` starts the process, and describes its messages."""
 
 import asyncio
+import os
 import socket
 import sys
 from collections.abc import AsyncIterator, Callable
@@ -184,3 +185,9 @@ def _write_order(order: Order) -> None:
 
 def _as_json(data: Any) -> str:
     return orjson.dumps(data).decode()
+
+
+if __name__ == "__main__":
+    if first_line := sys.stdin.buffer.readline():
+        os.nice(_NICENESS)
+        asyncio.run(serve(socket.socket(fileno=int(sys.argv[1])), orjson.loads(first_line)))

@@ -11,7 +11,7 @@ from sim.wording import listed
 async def read_real_use(session: aiohttp.ClientSession, url: str) -> list[str]:
     """Return the kinds of a node's data that no load test has made. Raises ``TargetError`` if the server doesn't say."""
     try:
-        async with session.get(f"{url}/v1/load-tests", raise_for_status=True) as response:
+        async with session.get(f"{url}/v1/load-tests", raise_for_status=True, allow_redirects=False) as response:
             return [str(kind) for kind in (await response.json())["real_use"]]
     except (aiohttp.ClientError, TimeoutError, ValueError, KeyError, TypeError) as error:
         raise TargetError(f"{url}: doesn't say whether it is in real use: {error}") from error

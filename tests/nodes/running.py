@@ -93,3 +93,12 @@ async def ok(client: Client, method: str, path: str, body: Any = None) -> Any:
     reply = await client.send(method, path, body)
     assert reply.status in (200, 201), reply.body
     return reply.body
+
+
+def overlook_serving_process(monkeypatch: Any) -> None:
+    """Let a node start beside its namesake, as happens if that process is cut off at the moment of the start."""
+
+    async def find_nothing(*_: Any) -> None:
+        return None
+
+    monkeypatch.setattr("nodes.runtime.process.find_serving_process", find_nothing)

@@ -6,7 +6,7 @@ import pytest
 
 from nodes.config import Limits
 from nodes.store.backup import back_up
-from tests.nodes.running import running_node
+from tests.nodes.running import overlook_serving_process, running_node
 from tests.support.waiting import until
 
 pytestmark = pytest.mark.slow
@@ -19,7 +19,8 @@ def conditions(client):
 
 
 @pytest.mark.parametrize("restarted", ["vale", "hill"])
-async def test_a_tried_backup_opens_an_alert_that_a_restart_ends(tmp_path, caplog, restarted):
+async def test_a_tried_backup_opens_an_alert_that_a_restart_ends(tmp_path, caplog, restarted, monkeypatch):
+    overlook_serving_process(monkeypatch)
     async with AsyncExitStack() as hills, AsyncExitStack() as vales:
         hill = await hills.enter_async_context(running_node(tmp_path, "hill", limits=QUICK))
         settings = {"limits": QUICK, "peers": {"hill": hill.node.url}}

@@ -109,7 +109,9 @@ async def test_another_node_forwards_changes_and_learns_of_retirement_and_compan
 
 
 def points_file(folder: Path, company: str, price_minor: int) -> Path:
-    entry = "id: centro-01, name: Centro, location: {lat: 1, lon: 2}, max_power_w: 22000, connector: CHADEMO"
+    entry = (
+        "id: centro-01, name: Centro, location: {lat: 1, lon: 2}, max_power_w: 22000, connector: CHADEMO, currency: BRL"
+    )
     path = folder / "points.yaml"
     path.write_text(f"company: {company}\npoints:\n  - {{{entry}, price_per_kwh_minor: {price_minor}}}\n")
     return path

@@ -13,7 +13,7 @@ from nodes.cluster.membership.members import Now
 from nodes.config import Limits
 from nodes.domain.cluster import NodeState
 from nodes.requests.request import PING_PAYLOAD, Claim, PingPayload
-from tests.nodes.running import Client
+from tests.nodes.running import Client, overlook_serving_process
 from tests.support import refusing
 from tests.support.running_nodes import RunningNodes
 from tests.support.waiting import until
@@ -116,9 +116,10 @@ async def _never(*_: object, **__: object) -> Any:
 
 @pytest.mark.slow
 async def test_the_old_process_of_a_moved_node_stops_serving_when_two_peers_say_so(
-    network: RunningNodes, caplog: pytest.LogCaptureFixture
+    network: RunningNodes, caplog: pytest.LogCaptureFixture, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Two processes with one id would sell its points twice."""
+    overlook_serving_process(monkeypatch)
     one = await network.node("server1")
     old = await network.node("server2", one)
     three = await network.node("server3", one)

@@ -27,6 +27,7 @@ def write(path, text):
         ("Type 2 e CCS2", "43 kW e 25 kW", 25_000),
         ("Schuko + Type 2", "22 kW + 11 kW", 11_000),
         ("CCS2 / CCS2 / CHAdeMO", "50 kW / 60 kW / 100 kW", 60_000),
+        ("GB/T e Tipo 2", "40 kW e 7 kW", 7_000),
         ("CHAdeMO / CCS2", "50 kW", 50_000),
     ],
 )

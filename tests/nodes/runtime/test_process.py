@@ -22,7 +22,7 @@ from tests.nodes.node_process import started
 from tests.nodes.small_file_system import small_file_system
 
 Started = AbstractAsyncContextManager[tuple[asyncio.subprocess.Process, str]]
-POINTS = "points:\n  - {id: a, name: A, location: {lat: 1, lon: 2}, max_power_w: 22000, connector: CHADEMO, price_per_kwh_minor: 1}\n"
+POINTS = "points:\n  - {id: a, name: A, location: {lat: 1, lon: 2}, max_power_w: 22000, connector: CHADEMO, currency: EUR, price_per_kwh_minor: 1}\n"
 
 
 def command(folder: Path, *more: str) -> list[str]:

@@ -17,6 +17,7 @@ from ocpp.v16 import call_result as result16
 from ocpp.v201 import ChargePoint as ChargePoint201
 from ocpp.v201 import call as call201
 from ocpp.v201 import call_result as result201
+from websockets.exceptions import InvalidStatus
 
 from nodes.domain.point import Location, PointSpec
 from nodes.ocpp.v16 import Dialect16
@@ -232,3 +233,16 @@ async def strict(place: Site, kind: Any = Station16, **options: Any) -> AsyncIte
         heartbeat = call16.Heartbeat() if kind is Station16 else call201.Heartbeat()
         assert (await station.call(heartbeat)).current_time
         assert station.calls == []
+
+
+def basic(user: str, password: str) -> dict[str, dict[str, str]]:
+    return {"additional_headers": {"Authorization": websockets.headers.build_authorization_basic(user, password)}}
+
+
+async def status_of(place: Site, name: str, password: str | None) -> int:
+    """Return the HTTP status of a handshake."""
+    try:
+        async with connected(place.url, name, **({} if password is None else basic(name, password))):
+            return 101
+    except InvalidStatus as refusal:
+        return refusal.response.status_code

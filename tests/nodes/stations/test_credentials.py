@@ -13,8 +13,7 @@ from nodes.domain.alerts import AlertKind
 from nodes.stations import endpoint
 from tests.nodes.auth.ring import Ring
 from tests.nodes.running import running_node
-from tests.nodes.stations.stations import PASSWORD, Site, connected
-from tests.nodes.stations.test_endpoint import status_of
+from tests.nodes.stations.stations import PASSWORD, Site, connected, status_of
 
 CP1 = "/v1/stations/CP1"
 

@@ -13,7 +13,7 @@ from websockets.exceptions import ConnectionClosed, InvalidStatus
 
 from nodes.http_server.websocket_protocol import LimitedWebSocket
 from nodes.stations import registry
-from tests.nodes.stations.stations import PASSWORD, Site, connected, site, strict
+from tests.nodes.stations.stations import PASSWORD, Site, basic, connected, site, status_of, strict
 from tests.support.waiting import until
 
 
@@ -21,10 +21,6 @@ from tests.support.waiting import until
 async def place(tmp_path: Path) -> AsyncIterator[Site]:
     async with site(tmp_path) as running:
         yield running
-
-
-def basic(user: str, password: str) -> dict[str, dict[str, str]]:
-    return {"additional_headers": {"Authorization": websockets.headers.build_authorization_basic(user, password)}}
 
 
 @pytest.mark.slow
@@ -59,15 +55,6 @@ async def test_strangers_are_refused_before_the_handshake(place: Site, path: str
 async def test_a_station_may_send_an_origin(place: Site, origin: str, agent: str | None) -> None:
     async with connected(place.url, origin=origin, user_agent_header=agent) as station:
         assert (await station.boot()).status == "Pending"
-
-
-async def status_of(place: Site, name: str, password: str | None) -> int:
-    """Return the HTTP status of a handshake."""
-    try:
-        async with connected(place.url, name, **({} if password is None else basic(name, password))):
-            return 101
-    except InvalidStatus as refusal:
-        return refusal.response.status_code
 
 
 @pytest.mark.slow

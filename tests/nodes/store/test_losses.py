@@ -123,7 +123,7 @@ async def test_only_a_step_back_needs_the_option(tmp_path: Path) -> None:
         await ok(client, "DELETE", CARD)
         newer = backup(tmp_path, "newer")
     for _ in range(2):
-        with pytest.raises(StoreFurther, match=r"\(cards: 1\)"):
+        with pytest.raises(StoreFurther, match=r"\(cards: 1, blocks and sign-outs: 1\)"):
             put_back(older, tmp_path)
         await idle(tmp_path)
         put_back(newer, tmp_path)
@@ -133,7 +133,7 @@ async def test_only_a_step_back_needs_the_option(tmp_path: Path) -> None:
     put_back(older, tmp_path, discards_newer=True)
     async with running_node(tmp_path) as client:
         await ok(client, "PUT", CARD, {"driver_id": "rui"})
-    with pytest.raises(StoreFurther, match=r"\(cards: 1\)"):
+    with pytest.raises(StoreFurther, match=r"\(cards: 1, blocks and sign-outs: 1\)"):
         put_back(newer, tmp_path)
 
 

@@ -101,7 +101,8 @@ def test_an_operator_writes_assigns_and_changes_tariffs(server: Process, user: B
     url = server.url
     done(f"{url}/v1/sites/yard", "PUT", {"name": "Yard", "limit_a": 32, "points": [{"point_id": "largo"}]})
     tier = {"price_components": [{"type": "ENERGY", "price": 0.3, "step_size": 500}], "restrictions": {"max_kwh": 10}}
-    tiers = done(f"{url}/v1/tariffs/tiers", "PUT", {"currency": "BRL", "elements": [tier]})
+    rest = {"price_components": [{"type": "ENERGY", "price": 0, "step_size": 1}]}
+    tiers = done(f"{url}/v1/tariffs/tiers", "PUT", {"currency": "BRL", "elements": [tier, rest]})
     page = user.open(url, "/ui/#/operator/tariffs", zone="America/Recife", expects=lambda text: "422" in text)
     dialog = page.get_by_role("dialog")
 

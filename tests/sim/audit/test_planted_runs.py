@@ -72,10 +72,12 @@ def _violations(folder, promise):
 
 def test_a_fault_after_the_last_request_excuses_nothing(planted):
     promise, folder = planted
-    expected = _violations(folder, promise)
+    number, messages = _violations(folder, promise)
     for name, fault in LATE_FAULTS.items():
         with late_fault(folder, fault):
-            assert _violations(folder, promise) == expected, name
+            later_number, later_messages = _violations(folder, promise)
+        assert later_messages == messages, name
+        assert later_number >= number, name  # an invented takeover has raised no epoch, which is a further violation
 
 
 def test_three_parts_show_what_one_part_shows(planted):

@@ -23,6 +23,7 @@ POINT = {
     "name": "A",
     "max_power_w": 11_000,
     "price_per_kwh_minor": 50,
+    "currency": "EUR",
     "connector": "IEC_62196_T2",
     "location": {"lat": 48.1, "lon": 11.5},
 }
@@ -105,6 +106,8 @@ def test_a_node_that_only_tests_have_used_is_tested_again(tmp_path: Path) -> Non
         "network.stations.storms=[]",
         "--set",
         "network.stations.ramp_s=1",
+        "--set",
+        "slo=[]",
     )
     with node(tmp_path) as url:
         add_points(url)

@@ -4,6 +4,7 @@ from contextlib import nullcontext
 from pathlib import Path
 from types import SimpleNamespace
 
+import aiohttp
 import pytest
 
 from sim.outside import trial
@@ -16,6 +17,10 @@ def _folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
 
 
+def _no_such_route(url, **_):
+    raise aiohttp.ClientError(f"{url}: not found")
+
+
 @pytest.fixture
 def run(monkeypatch):
     """Have a function that plays a run against servers in this process."""
@@ -23,6 +28,7 @@ def run(monkeypatch):
     async def play(*servers, seed=1, **settings):
         by_host = {f"halls{number}.invalid": halls for number, halls in enumerate(servers)}
         session = SimpleNamespace(request=lambda method, url, **more: by_host[url.host].request(method, url, **more))
+        session.get = _no_such_route
         monkeypatch.setattr(trial, "open_session", lambda: nullcontext(session))
         servers[0].shape.write_adapter()
         race = {"adapter": "halls.py", "points": 2, "crowd": 3, "sync_s": 0, "churn_s": 0} | settings

@@ -108,7 +108,7 @@ def test_a_busy_answer_is_no_violation(status: int) -> None:
 )
 def test_a_wrong_target_is_only_read(server: Constant, words: str) -> None:
     said = race(server)
-    assert (said.code, set(server.seen) - {"GET /openapi.json"}) == (2, {"GET /"})
+    assert (said.code, set(server.seen) - {"GET /openapi.json", "GET /v1/load-tests"}) == (2, {"GET /"})
     assert words in said.err and "\x1b" not in said.err
 
 

@@ -42,7 +42,8 @@ print(len(modules) > 10, sorted(modules & sys.modules.keys()))
 def test_modules_that_import_a_function_by_name_get_the_bug_too(imported: str) -> None:
     """Imported before or after the planting. Other processes don't have the bug."""
     show = (
-        "from nodes.domain import charging, tariff\nprint(charging.cost_minor(1000, 100), tariff.cost_minor(1000, 100))"
+        "from nodes.domain import amounts, charging_rules\n"
+        "print(amounts.cost_minor(1000, 100), charging_rules.cost_minor(1000, 100))"
     )
     assert printed(imported + plant("cost-off-by-one") + show) == "101 101"
     assert printed(show) == "100 100"

@@ -96,10 +96,10 @@ def test_a_limit_that_was_not_tested_is_not_counted_as_held(reported: Reported) 
     limits = [replace(report.slo[0], tested=False, note=NOT_TESTED), *report.slo[1:]]
     changed = report.model_copy(update={"slo": limits})
     words = [reason.words for reason in reasons(changed)]
-    assert "1 limit held." in words
+    assert "2 limits held." in words
     assert "A latency limit was not tested: in virtual time, load doesn't slow requests." in words
     text = " ".join(read_page(render(changed)).text.split())
-    assert "Limits held: 1 of 3." in text
+    assert "Limits held: 2 of 4." in text
     assert "Not tested: in virtual time a request takes as long as the simulated network and disk" in text
 
 

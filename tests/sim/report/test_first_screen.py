@@ -37,7 +37,7 @@ def test_every_chart_is_shown_once_and_every_section_has_a_key_figure(reported: 
     page = read_page(render(report))
     titles = [figure.all("h3")[0].text for figure in page.all("figure")]
     assert len(titles) == len(set(titles))
-    assert sum(title in visible_text(page) for title in titles) == (2 if kind == "load" else len(first_charts(report)))
+    assert sum(title in visible_text(page) for title in titles) == (3 if kind == "load" else len(first_charts(report)))
     text = " ".join(visible_text(page).split())
     assert f"Drivers {report.drivers.outcomes['served']:,} of {report.drivers.vehicles:,} charged" in text
     assert f"Reservations {report.bookings.offered:,} requests" in text

@@ -40,7 +40,7 @@ def test_every_number_about_requests_follows_from_the_history(tmp_path, seed):
         network={"nodes": rng.randint(1, 3), "points_per_node": 20},
         fleet={"ramp": ramp} if seed % 2 else {"rate_per_h": "12/s"},
         faults=[fault] if seed % 3 else [],
-        slo=["p99 < 60000ms", "p50 < 1ms"],
+        slo=["p99 < 60000ms", "p50 < 1ms", "error_rate <= 100 %"],
     )
     requests = recount(folder, duration_s)
     errors = [request for request in requests if request["result"] == "error"]
@@ -54,14 +54,17 @@ def test_every_number_about_requests_follows_from_the_history(tmp_path, seed):
     for kind in {"all", *(request["f"] for request in requests)}:
         rows = [request for request in requests if kind in ("all", request["f"])]
         results = Counter(row["result"] for row in rows)
-        times = " ".join(f"{milliseconds(percentile(rows, percent))} ms" for percent in (50, 95, 99, 100))
+        decided = [row for row in rows if row["result"] != "error"]
+        times = " ".join(f"{milliseconds(percentile(decided, percent))} ms" for percent in (50, 95, 99, 100))
+        times += f" {milliseconds(percentile(rows, 99))} ms" if errors else ""
         counts = f"{results['ok']} {results['fail']} {results['error']}"
         expected.append(f"{kind} {len(rows):,} {figure(len(rows) / duration_s)}/s {counts} {times}")
     for text in map(plain, (terminal, (folder / "report.html").read_text(), (folder / "summary.md").read_text())):
         assert [words for words in expected if words not in text] == []
         for node in {request["node"] for request in requests}:
             rows = [request for request in requests if request["node"] == node]
-            assert re.search(f"{node} {len(rows)} [^%]+% {milliseconds(percentile(rows, 99))} ms", text)
+            decided = [row for row in rows if row["result"] != "error"]
+            assert re.search(f"{node} {len(rows)} [^%]+% {milliseconds(percentile(decided, 99))} ms", text)
 
     assert report["throughput"]["sent"]["peaks"][:duration_s] == [per_second[second] for second in range(duration_s)]
     failed = Counter(request["done_ns"] // 10**9 for request in errors)

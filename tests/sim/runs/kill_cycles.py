@@ -134,7 +134,10 @@ class KillCycles:
     def _arguments(self, port: int) -> list[str]:
         points = self.folder / "points.json"
         spec = {"location": {"lat": 1, "lon": 2}, "max_power_w": 22_000, "connector": "CHADEMO"}
-        entries = [{"id": point.partition(".")[2], "name": point, "price_per_kwh_minor": 1} | spec for point in POINTS]
+        entries = [
+            {"id": point.partition(".")[2], "name": point, "price_per_kwh_minor": 1, "currency": "EUR"} | spec
+            for point in POINTS
+        ]
         points.write_bytes(orjson.dumps({"points": entries}))
         nodes = str(self.folder / "nodes")
         place = ["--data", nodes] if self.database_url is None else ["--database-url", self.database_url]

@@ -44,7 +44,7 @@ def test_the_drivers_limits_hold_while_the_greedy_caller_is_served(tmp_path, opt
     responses = greedy_responses(tmp_path)
     assert responses.keys() == {200}
     assert responses[200] >= 100
-    assert [limit["verdict"] for limit in report["slo"]] == ["PASS", "PASS"]
+    assert [limit["verdict"] for limit in report["slo"]] == ["PASS", "PASS", "PASS"]
 
 
 @pytest.mark.slow

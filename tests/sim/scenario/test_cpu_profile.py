@@ -35,7 +35,7 @@ def test_a_run_names_its_profile_tests_latency_and_replays_without_the_file(scen
     report = json.loads((out / "report.json").read_text())
     assert report["run"]["cpu"] == "my machine"
     assert "CPU profile “my machine”" in (out / "report.html").read_text()
-    assert [limit["tested"] for limit in report["slo"]] == [True]
+    assert report["slo"][0]["tested"]
     assert [used["name"] for used in report["resources"]] == ["server1", "server1 writer", "broker"]
     for used in report["resources"]:
         assert used["busy_share"] == pytest.approx(used["cpu_s"] / 60, abs=1e-6)
@@ -83,5 +83,5 @@ def test_a_run_of_a_version_without_profiles_is_reported_and_replayed_without_on
     assert loaded.scenario.virtual.cpu_profile() == default_profile()
     as_then = replace(loaded, scenario=load_scenario(scenario, ["virtual.cpu=none"]).scenario)
     VirtualRun(as_then, out, "test", lambda _: None).play()
-    assert [limit.tested for limit in audit_and_report(out.path).slo] == [False]
+    assert not audit_and_report(out.path).slo[0].tested
     assert replay(read_recorded(out.path)).same
