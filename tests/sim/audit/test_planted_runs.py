@@ -76,8 +76,8 @@ def test_a_fault_after_the_last_request_excuses_nothing(planted):
     for name, fault in LATE_FAULTS.items():
         with late_fault(folder, fault):
             later_number, later_messages = _violations(folder, promise)
-        assert later_messages == messages, name
-        assert later_number >= number, name  # an invented takeover has raised no epoch, which is a further violation
+        # An invented takeover has raised no epoch, which is a further violation.
+        assert later_number >= number and later_messages[: len(messages)] == messages, name
 
 
 def test_three_parts_show_what_one_part_shows(planted):
