@@ -1,7 +1,8 @@
 """Draws the histories of load tests with known harms, and makes them the sides of a comparison."""
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import cache
+from itertools import zip_longest
 from random import Random
 from types import SimpleNamespace
 
@@ -9,6 +10,7 @@ from sim.experiments.comparison import compare_sides
 from sim.experiments.comparison_sides import LoadRun, Side
 from sim.experiments.model import RunRow
 from sim.measure.columns import Operations, Outcome
+from sim.measure.faults import Faults
 from sim.measure.load_samples import load_hash, series_of, totals_of
 from sim.scenario.load import scenario_from_data
 
@@ -54,6 +56,10 @@ class History:
     requests: list
     visits: int = 0
     double_bookings: int = 0
+    tags: tuple = ()
+    """The tags of each request, if the requests have any."""
+    totals: dict = field(default_factory=dict)
+    """Figures that come from the report."""
 
 
 def draw(load, seed):
@@ -118,11 +124,17 @@ def side_of(*histories):
     runs = []
     for history in histories:
         operations = Operations()
-        for kind, due_s, ms, outcome in history.requests:
-            row = operations.send(kind, "server1", "", round(due_s * 1e9), round(due_s * 1e9))
+        for (kind, due_s, ms, outcome), tags in zip_longest(history.requests, history.tags, fillvalue={}):
+            due_ns = round(due_s * 1e9)
+            node, owner = (tags.get(name, "server1") for name in ("node", "owner"))
+            point = tags.get("point", "")
+            row = operations.send(
+                kind, node, point, due_ns, due_ns, tags.get("class", ""), owner=owner, is_forwarded=node != owner
+            )
             operations.complete(row, outcome, "", round(due_s * 1e9 + ms * 1e6))
         recording = SimpleNamespace(
             operations=operations,
+            faults=Faults(),
             arrived=range(history.visits),
             begin=SimpleNamespace(scale=1),
             end=SimpleNamespace(aborted_by="p95 < 1s" if load.ended_s < LOAD_S else None),
@@ -130,8 +142,10 @@ def side_of(*histories):
         series = series_of(operations)
         totals = totals_of(series, scenario, recording, 0, load.ended_s)
         totals["double_bookings"] = history.double_bookings, history.double_bookings
-        runs.append(RunRow(history.seed, "PASS", "", None, 0, True, None, "", {}, load_totals=totals))
-    report = SimpleNamespace(run=SimpleNamespace(scale=1), generator=SimpleNamespace(late_ms_p99=load.lateness_ms))
+        runs.append(RunRow(history.seed, "PASS", "", None, 0, True, None, "", {}, load_totals=totals | history.totals))
+    report = SimpleNamespace(
+        faults=[], run=SimpleNamespace(scale=1), generator=SimpleNamespace(late_ms_p99=load.lateness_ms)
+    )
     side = Side(
         "drawn",
         runs,
@@ -139,7 +153,7 @@ def side_of(*histories):
         load_s=LOAD_S,
         is_load_test=True,
         load_run=LoadRun(report, operations, series) if len(histories) == 1 else None,
-        load_hash=load_hash(scenario),
+        load_hashes=frozenset({load_hash(scenario)}),
     )
     return {"": side}
 

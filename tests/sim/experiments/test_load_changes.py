@@ -206,9 +206,9 @@ def test_rates_are_judged_only_for_the_same_load(replications):
         assert (outcome != "WORSE", "loads differ" in changes["decided_per_h"].note) == (True, True)
 
 
-def test_a_limit_that_ends_both_runs_at_about_the_same_time_changes_nothing():
+def test_a_limit_that_ends_both_runs_at_about_the_same_time_leaves_the_rate_unclear():
     outcome, changes = verdicts(Load(ended_s=15), Load(ended_s=14))
-    assert (outcome, bool(changes["decided_per_h"].note)) == ("SAME", True)
+    assert (outcome, bool(changes["decided_per_h"].note)) == ("UNCLEAR", True)
     assert "played_s" not in verdicts(OPEN, OPEN)[1]
 
 
@@ -236,7 +236,7 @@ def test_a_slow_stretch_has_a_row_only_if_the_whole_run_is_not_worse():
 
 def test_a_short_stretch_on_a_real_machine_may_be_a_few_milliseconds_slower():
     harm = {"spike": (12, 14, 8)}
-    assert "stretch_read_p50_ms" in worse(OPEN, replace(OPEN, **harm))
+    assert "stretch_read:local_p50_ms" in worse(OPEN, replace(OPEN, **harm))
     assert not worse(REAL, replace(REAL, **harm))
 
 
@@ -250,7 +250,7 @@ def test_an_unclear_but_large_change_of_a_main_figure_is_named():
 
 
 @pytest.mark.parametrize("replications", [1, 4])
-def test_more_work_may_cost_latency_in_proportion(replications):
+def test_more_work_may_cost_some_latency(replications):
     """The baseline was down, so its nodes had less to do, or missed the load's peak."""
     options = {"replications": replications, "is_repeat": True}
     assert not worse(replace(OPEN, outage=(4, 10)), replace(OPEN, factor=1.3), **options)
@@ -275,7 +275,11 @@ def test_a_busier_machine_widens_the_tolerance_of_the_tails_within_a_bound():
 def test_errors_have_a_narrow_tolerance_and_a_given_tolerance_holds_on_real_machines_too():
     found = gate([draw(REAL, 1)], [draw(REAL, 2)])
     tolerances = {change.measure.name: found.tolerances.of_measure(change.measure) for change in found.changes}
-    assert (tolerances["error_share"], tolerances["double_bookings"], tolerances["read_p50_ms"]) == (0.05, 0.05, 0.25)
+    assert (tolerances["error_share"], tolerances["double_bookings"], tolerances["read:local_p50_ms"]) == (
+        0.05,
+        0.05,
+        0.25,
+    )
     assert gate([draw(REAL, 1)], [draw(REAL, 2)], 0.1).tolerances.tails == 0.1
 
 
@@ -299,7 +303,8 @@ def test_the_rate_of_a_run_that_a_limit_ended_is_not_judged():
 
 def test_sweeps_that_do_not_record_their_load_have_no_judged_rate():
     before, after = (
-        {"": replace(side_of(draw(CLOSED, seed), draw(CLOSED, seed + 1))[""], load_hash="")} for seed in (1, 3)
+        {"": replace(side_of(draw(CLOSED, seed), draw(CLOSED, seed + 1))[""], load_hashes=frozenset())}
+        for seed in (1, 3)
     )
     assert any(
         change.note for change in compare_sides(before, after, None).changes if change.measure.name == "decided_per_h"
@@ -314,7 +319,7 @@ def test_latencies_are_compared_by_their_ratios():
 
 def test_a_stretch_needs_enough_requests_of_the_baseline():
     harmed = Load(rate_per_s=2.2, spike=(0, 5, 6))
-    assert "stretch_read_p50_ms" not in worse(replace(harmed, spike=(0, 0, 0)), harmed, is_repeat=True)
+    assert "stretch_read:local_p50_ms" not in worse(replace(harmed, spike=(0, 0, 0)), harmed, is_repeat=True)
 
 
 def test_whether_a_stall_of_both_sides_hits_a_rare_kind_is_luck():
@@ -329,6 +334,8 @@ def test_a_stall_among_few_requests_counts_only_in_virtual_time():
     assert "request_p99_ms" not in worse(real, replace(real, stalls=((5, 9),)), is_repeat=True)
 
 
-def test_what_a_mended_stall_excuses_is_not_called_unchanged():
-    outcome, changes = verdicts(Load(stalls=((5, 5.6),)), Load(factor_of_reads=1.6), is_repeat=True)
-    assert (outcome, "less work" in changes["read_p50_ms"].note) == ("BETTER", True)
+def test_only_a_large_gain_widens_the_tolerance_of_other_latencies():
+    slower = Load(factor_of_reads=1.35)
+    assert not worse(Load(stalls=((5, 5.6),)), slower, is_repeat=True)
+    assert "read:local_p50_ms" in worse(Load(error_share=0.05), slower, is_repeat=True)
+    assert "read:local_p50_ms" in worse(Load(stalls=((5, 5.6),)), Load(factor_of_reads=2.2), is_repeat=True)
