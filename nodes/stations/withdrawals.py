@@ -91,13 +91,16 @@ class CardWithdrawals:
             if card.is_deleted and not card.is_app and card.id_tag not in self._registry.cards:
                 self.on_card(card, True)
 
-    def review(self) -> None:
-        """Review all cards after a driver was blocked or unblocked.
+    def review(self, drivers: Collection[str | None] = (None,)) -> None:
+        """Review the cards of drivers who were blocked or unblocked; all cards if a name is unknown.
 
         The node's start does so too, so a crash loses nothing.
         """
         is_reviewing = bool(self._unreviewed)
-        self._unreviewed = list(self._registry.cards)[::-1]
+        if None in drivers:
+            self._unreviewed = list(self._registry.cards)[::-1]
+        elif drivers:
+            self._unreviewed += (tag for tag, card in self._registry.cards.items() if card.driver_id in drivers)
         if not is_reviewing:
             self._review_some()
 
