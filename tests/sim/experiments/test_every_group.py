@@ -6,6 +6,7 @@ import warnings
 from dataclasses import replace
 from functools import cache
 from random import Random
+from types import SimpleNamespace
 
 import pytest
 
@@ -75,6 +76,25 @@ def test_unchanged_runs_give_a_quiet_table():
 def test_one_slow_point_is_worse():
     found = compare_sides(sound(1), side_of(history(2, {"point": "server2.p7", "kind": "reserve"}, "stall")), None)
     assert "slowest_point_ms" in [change.measure.name for change in found.regressions]
+
+
+def p95_verdict(share_before, share_after):
+    before, after = (
+        draw(Load(rate_per_s=60, late_share=share, late_ms=3_000), 1) for share in (share_before, share_after)
+    )
+    return next(change.verdict for change in gate([before], [after]).changes if change.measure.name == "request_p95_ms")
+
+
+def test_a_tail_at_the_edge_of_a_stall_is_far_worse_only_if_the_stall_has_doubled():
+    assert (p95_verdict(0.04, 0.06), p95_verdict(0.01, 0.06)) == ("unclear", "worse")
+
+
+def test_a_slow_stretch_during_a_fault_of_the_baseline_is_luck():
+    before, after = side_of(draw(Load(), 1)), side_of(draw(Load(spike=(12, 13.6, 20)), 2))
+    assert compare_sides(before, after, None).has_regressed
+    fault = SimpleNamespace(broken=SimpleNamespace(at_s=11), mended=SimpleNamespace(at_s=14))
+    before[""].load_run.report.faults.append(fault)
+    assert not compare_sides(before, after, None).has_regressed
 
 
 def with_totals(seed, totals):

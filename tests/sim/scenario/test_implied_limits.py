@@ -23,6 +23,8 @@ def implied(*limits):
         ([{"limit": "p95 < 250ms", "strict": False}], [("error_rate < 1 %", False)]),
         ([{"limit": "p95 < 250ms", "strict": False}, "p99 < 1s"], [("error_rate < 1 %", True)]),
         (["p95 < 250ms from 10s until 20s"], [("error_rate < 1 % from 10s until 20s", True)]),
+        (["p95 < 250ms", "offered > 100"], [("error_rate < 1 %", True)]),
+        (["p95 < 250ms", "goodput > 100"], [("error_rate < 1 %", True)]),
         (["p95 < 250ms", "error_rate < 50 %"], []),
         (["p95 < 250ms", "goodput >= 90 %"], []),
         (["p95(node.server2.local) < 250ms", "node.server2.error_rate < 50 %"], []),
