@@ -44,9 +44,11 @@ def history(seed, target=None, way=None):
                 target and target.items() <= tags.items() and (kind != "crowd" or {"class", "point"} & target.keys())
             )
             if is_hit and way == "refuse":
-                outcome, ms = Outcome.REFUSED, 0.5
+                outcome = Outcome.REFUSED
+                ms = 0.5
             elif is_hit and way == "fail" and is_unlucky:
-                outcome, ms = Outcome.UNAVAILABLE, 0.5
+                outcome = Outcome.UNAVAILABLE
+                ms = 0.5
             elif is_hit and way in ("slow", "stall"):
                 ms += 60 if way == "slow" else 3_000
             drawn.append(((tags["kind"], rng.uniform(0, LOAD_S), ms, outcome), tags))
@@ -90,7 +92,8 @@ def test_a_tail_at_the_edge_of_a_stall_is_far_worse_only_if_the_stall_has_double
 
 
 def test_a_slow_stretch_during_a_fault_of_the_baseline_is_luck():
-    before, after = side_of(draw(Load(), 1)), side_of(draw(Load(spike=(12, 13.6, 20)), 2))
+    before = side_of(draw(Load(), 1))
+    after = side_of(draw(Load(spike=(12, 13.6, 20)), 2))
     assert compare_sides(before, after, None).has_regressed
     fault = SimpleNamespace(broken=SimpleNamespace(at_s=11), mended=SimpleNamespace(at_s=14))
     before[""].load_run.report.faults.append(fault)
