@@ -98,6 +98,9 @@ class Problem(ClientError):
 class Refused(Problem):
     """409, 410, 412: the resource's state does not allow the request."""
 
+    is_own_booking = False
+    """Whether the driver's own reservation is known to be in the way. The response itself names no driver."""
+
 
 class NotFound(Problem):
     """404: the resource does not exist, or belongs to another driver."""

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any
 
 import orjson
 
-from nodes.clients.errors import BadInput, ClientError, InvalidResponse, Problem, Undecided, Unreachable
+from nodes.clients.errors import BadInput, ClientError, InvalidResponse, Problem, Refused, Undecided, Unreachable
 from nodes.clients.texts import find_text
 from nodes.clients.times import find_zone, local_time, midnight_ms, moments_of, next_minute_ms
 from nodes.domain.amounts import CURRENCY_SIGNS, minor_digits
@@ -165,7 +165,8 @@ class Localizer:
             if isinstance(no_show_ms, int)
             else ""
         )
-        return text[0].lower() + text[1:].removesuffix(".") + unused
+        is_own = isinstance(error, Refused) and error.is_own_booking
+        return text[0].lower() + text[1:].removesuffix(".") + (self("own_booking") if is_own else unused)
 
     def _typed(self, value: object) -> str:
         return str(value).replace(".", self.separator) if isinstance(value, float) else plain(value)

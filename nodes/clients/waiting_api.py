@@ -1,11 +1,12 @@
 """Typed client for any point of a site, waiting lists, and weekly reservations."""
 
 from collections.abc import Sequence
+from contextlib import suppress
 from datetime import date
 from typing import Any
 
 from nodes.clients.api import ListResult, Network, PointFilters, new_key, read_items
-from nodes.clients.errors import Problem, Refused, problem_from
+from nodes.clients.errors import ClientError, Problem, Refused, problem_from
 from nodes.clients.objects import ApiObject, Entry, Point, Reservation
 from nodes.clients.times import day_of, parse_day
 from nodes.domain.ids import owner_of
@@ -57,8 +58,20 @@ class Waiting:
         ``members`` are the window and the needs as in ``Network.reserve``, and ``wait_until_ms``.
         """
         body = {**place, "driver_id": driver_id, "wait": wait, **members}
-        reply = await self._client.ask("POST", "/v1/reservations", body=body, key=key or new_key())
+        try:
+            reply = await self._client.ask("POST", "/v1/reservations", body=body, key=key or new_key())
+        except Refused as refusal:
+            if refusal.kind == "window-taken" and "point_id" in place:
+                with suppress(ClientError):  # the refusal matters more than a failure to explain it
+                    refusal.is_own_booking = await self._holds(driver_id, place["point_id"], refusal)
+            raise
         return _read_booking(reply.status, reply.data)
+
+    async def _holds(self, driver_id: str, point_id: str, refusal: Refused) -> bool:
+        """Return whether the window that a refusal names as taken is the driver's own reservation."""
+        filters = {"driver_id": driver_id, "point_id": point_id, "active": True}
+        held = await self._network.collect(Reservation, "/v1/reservations", filters)
+        return any(reservation.end_ms == refusal.body.get("taken_end_ms") for reservation in held.items)
 
     async def weekly(
         self,

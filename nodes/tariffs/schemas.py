@@ -119,6 +119,9 @@ class QuoteAnswer(ExampleCharge, _Described):
     )
     duration_s: int
     staying_cost_minor: int = Field(description="the cost if the car stays plugged in for all of `duration_s`")
+    has_station: bool | None = Field(
+        description="whether a charging station measures the point's energy; null: the point's node did not respond"
+    )
 
 
 class GroupAnswer(AnswerModel):

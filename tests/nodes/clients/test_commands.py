@@ -103,7 +103,10 @@ def test_a_taken_window_gives_exit_code_4_and_the_next_free_window(client: Comma
     assert refused["next_free_start_ms"] == first["end_ms"]
     stderr = client.run("reserve", "server1.b", "--from", "+3d", "--for", "30m", code=4).stderr
     assert "that time is taken" in stderr
+    assert "that reservation is yours" in stderr
     assert "available " in stderr
+    of_other = client.run("reserve", "server1.b", "--from", "+3d", "--driver", "somebody-else", code=4).stderr
+    assert "yours" not in of_other
     taken = client.one("reserve", "server1.b", "--from", "+3d", "--for", "30m", "--or-next")
     assert taken["start_ms"] == first["end_ms"]
 

@@ -12,6 +12,10 @@ def slot(page: Any, hour: str) -> Any:
     return page.locator(f".slots button[aria-label^='{hour} ']")
 
 
+def press(page: Any, name: str) -> None:
+    page.get_by_role("button", name=name, exact=True).last.click()
+
+
 def to_tomorrow(page: Any) -> None:
     page.locator(".days button").nth(1).click()
 

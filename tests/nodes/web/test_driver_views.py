@@ -147,7 +147,7 @@ def test_a_refusal_offers_the_next_free_window(network: WebNetwork, user: Browse
     page.wait_for_selector(".note.good >> text=Tomorrow 15:00")
     assert reserved_windows(network.server1.url, "server1.porto") == [
         [start_ms, start_ms + HOUR_MS],
-        [start_ms + HOUR_MS, start_ms + HOUR_MS * 3 // 2],
+        [start_ms + HOUR_MS, start_ms + 2 * HOUR_MS],
     ]
 
 

@@ -97,19 +97,19 @@ def test_the_result_of_an_earlier_request_is_shown_in_any_view(tmp_path: Path, u
         start_ms = int(time.time() * 1000) + 24 * HOUR_MS
         store_request(page, start_ms)
         page.reload()
-        page.wait_for_selector(".toast.good >> text=The request from your last visit is done.")
+        page.wait_for_selector(".toast.good >> text=Done.")
         store_request(page, start_ms)
         page.evaluate(
             "() => { localStorage['recarga.outbox'] = localStorage['recarga.outbox'].replace('from-before', 'again'); }"
         )
         page.reload()
-        page.wait_for_selector(".toast.bad >> text=The request from your last visit was refused.")
+        page.wait_for_selector(".requests >> text=That time is taken")
         assert reserved_windows(alone.url, "server1.farol") == [[start_ms, start_ms + HOUR_MS]]
     finally:
         alone.stop()
 
 
-def test_after_the_user_stops_the_retries_the_page_says_that_the_outcome_is_unknown(
+def test_after_the_user_stops_the_retries_the_page_says_that_the_outcome_is_not_known_yet(
     tmp_path: Path, user: BrowserUser
 ) -> None:
     alone = node(tmp_path, "server1", {"farol": "Farol"})
@@ -121,7 +121,8 @@ def test_after_the_user_stops_the_retries_the_page_says_that_the_outcome_is_unkn
     alone.kill()
     press_and_confirm(cancel)
     page.get_by_role("button", name="Stop trying").click()
-    page.wait_for_selector(".booking .error >> text=the request may have taken effect or not")
+    page.wait_for_selector(".booking .error >> text=The request is withdrawn.")
+    page.wait_for_selector(".requests >> text=Waiting for the server")
 
 
 def test_nodes_that_are_missing_from_the_bookings_are_named(tmp_path: Path, user: BrowserUser) -> None:

@@ -10,7 +10,7 @@ from aiosmtpd.controller import Controller
 
 from sim.worlds.process import free_port
 from tests.nodes.web.browser_user import BrowserUser, assert_accessible, is_conflict, press_and_confirm
-from tests.nodes.web.driver_page import slot
+from tests.nodes.web.driver_page import press, slot
 from tests.nodes.web.network import HOUR_MS, ask, done, node
 from tests.support.waiting import wait_until
 
@@ -71,10 +71,6 @@ def choose_morning(page: Any, days: int) -> None:
     slot(page, "09:00").click()
 
 
-def press(page: Any, name: str) -> None:
-    page.get_by_role("button", name=name, exact=True).last.click()
-
-
 def test_a_driver_gets_another_bay_waits_when_all_are_taken_and_is_booked(url: str, user: BrowserUser) -> None:
     book(url, "Rui", 2)
     holder = book(url, "Rui", 3)
@@ -121,9 +117,10 @@ def test_a_week_is_repeated_with_a_result_for_each_day_and_some_days_are_cancell
     page = open_bay(user, url, "Caio")
     choose_morning(page, 6)
     press(page, "Repeat every week")
-    for weekday in ("Sat", "Sun"):
-        page.get_by_role("dialog").get_by_role("button", name=weekday).click()
     page.get_by_label("Last day").fill(date_in(9))
+    unchosen = page.locator("dialog .chip[aria-pressed=false]")
+    while unchosen.count() > 0:
+        unchosen.first.click()
     assert_accessible(page)
     press(page, "Reserve")
     page.get_by_text("Reserved: 2. Waiting: 1. Refused: 1.").wait_for()

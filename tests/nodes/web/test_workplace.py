@@ -8,7 +8,7 @@ from uuid import uuid4
 import pytest
 
 from tests.nodes.web.browser_user import BrowserUser, assert_accessible, is_conflict
-from tests.nodes.web.driver_page import slot
+from tests.nodes.web.driver_page import press, slot
 from tests.nodes.web.network import HOUR_MS, ask, done, node, point
 from tests.support.waiting import wait_until
 
@@ -71,10 +71,6 @@ def time_ms(days: int, hour: int) -> int:
     return int((TODAY + timedelta(days)).timestamp() * 1000) + hour * HOUR_MS
 
 
-def press(page: Any, name: str) -> None:
-    page.get_by_role("button", name=name, exact=True).last.click()
-
-
 def wait_for_slot(page: Any, start: str, kind: str) -> None:
     slot(page, start).and_(page.locator(f".{kind}")).wait_for()
 
@@ -96,7 +92,7 @@ def test_a_driver_takes_the_next_free_point_although_the_opened_bay_is_broken(pa
     park.break_bay(0)
     page = park.open_first_bay(user, "Bia")
     page.locator("#length").select_option(label="2 h")
-    press(page, "Next free point for 2 h")
+    press(page, "Next free point from now, for 2 h")
     page.get_by_text("Reserved: Bay 2, ").wait_for()
     (reservation,) = park.reservations("Bia")
     assert reservation["end_ms"] - reservation["start_ms"] == 2 * HOUR_MS
@@ -174,11 +170,16 @@ def test_a_manager_moves_an_entry_and_keeps_the_form_after_a_refusal(park: CarPa
     page.get_by_label("Start", exact=True).fill(f"{date_in(10)}T08:00")
     page.get_by_label("End", exact=True).fill(f"{date_in(10)}T20:00")
     press(page, "Save")
-    page.get_by_text("Edu is no longer in line.").wait_for()
+    page.locator("dialog .error:not(:empty):not(:has(.progress))").wait_for()
+    page.get_by_label("Start", exact=True).fill(f"{date_in(9)}T09:00")
+    press(page, "Save")
+    page.get_by_text("No point here allows that duration.").wait_for()
+    assert len(done(f"{park.url}/v1/waiting?driver_id=Edu")["items"]) == 1
     page.get_by_label("Start", exact=True).fill(f"{date_in(10)}T18:00")
     press(page, "Save")
     page.get_by_text("Reserved for Edu: Bay 1").wait_for()
     assert time_ms(10, 20) in [reservation["end_ms"] for reservation in park.reservations("Edu")]
+    assert done(f"{park.url}/v1/waiting?driver_id=Edu")["items"] == []
 
 
 def test_a_new_site_proposes_one_reservation_at_a_time_and_its_limits_can_be_changed(

@@ -1,6 +1,5 @@
 // Entry point: routes the URL's fragment to a view, and starts the stores and the event stream.
 
-import { pause } from "./core/backoff.js";
 import { followBroker } from "./core/broker.js";
 import { onConnection } from "./core/connection.js";
 import { setChildren } from "./core/dom.js";
@@ -8,16 +7,13 @@ import { followEvents, retryNow } from "./core/event_stream.js";
 import { loadTexts, t } from "./core/i18n.js";
 import { authenticate, identity, isOperator, onIdentity } from "./core/identity.js";
 import { lazyView } from "./core/lazy_view.js";
-import { markReported, resumeRequests } from "./core/outbox.js";
+import { resumeRequests } from "./core/outbox.js";
 import { followPoints, refreshPoints, searchFor } from "./core/point_store.js";
-import { explainFailure } from "./core/problems.js";
-import { toast } from "./core/toast.js";
 import { followBookings } from "./driver/bookings.js";
 import { bookingsView } from "./driver/bookings_view.js";
 import { mapPage } from "./driver/points/map_page.js";
 import { pageLayout } from "./page_layout.js";
-
-const VIEW_REPORTS_MS = 3_000; // time for the request's own view to show the result
+import { followRequests } from "./request_strip.js";
 
 /** Views that a first visit doesn't load: the link that is marked for each, and its module. */
 const LAZY_VIEWS = {
@@ -119,30 +115,19 @@ build();
 followPoints();
 followBroker();
 followBookings();
+followRequests();
 onIdentity(() => {
   if (location.hash.startsWith("#/operator") && !isOperator()) location.hash = "#/";
   if (identity.sub === null) return;
   refreshPoints();
   retryNow();
 });
-/** Report the result of a request that an earlier page load has left, unless a view does so first. */
-async function reportResult(entry) {
-  await entry.finished;
-  await pause(VIEW_REPORTS_MS).done;
-  if (!markReported(entry)) return;
-  if (entry.state === "done") toast(t("outbox.left_done"));
-  else
-    toast(
-      entry.state === "refused" ? t("outbox.left_refused", { why: explainFailure(entry) }) : t("outbox.abandoned"),
-      "bad",
-    );
-}
 
 let isAuthenticated = false;
 async function begin() {
   try {
     await authenticate();
-    if (!isAuthenticated) resumeRequests().forEach(reportResult);
+    if (!isAuthenticated) resumeRequests();
     isAuthenticated = true;
   } catch {
     // no node responds: `onConnection` tries again

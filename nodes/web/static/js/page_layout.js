@@ -12,6 +12,7 @@ import { points } from "./core/point_store.js";
 import { isDark, switchTheme } from "./core/settings.js";
 import { toast, toasts } from "./core/toast.js";
 import { affectedNotice, idleNotice, noticeBar } from "./driver/notices.js";
+import { requestStrip } from "./request_strip.js";
 
 const VIEWS = [
   ["", "map"],
@@ -67,8 +68,16 @@ export function pageLayout(app, { onLanguage }) {
   const banner = noticeBar("lost", "warn", bannerText, actionButton(t("link.try_now"), retryNow));
   const affected = affectedNotice();
   const idle = idleNotice();
+  const requests = requestStrip();
   const main = h("main", { id: "main", tabindex: -1 });
-  setChildren(app, skip, bar, h("div", { class: "notices" }, banner, affected.element, idle.element), main, toasts());
+  setChildren(
+    app,
+    skip,
+    bar,
+    h("div", { class: "notices" }, banner, affected.element, idle.element, requests.element),
+    main,
+    toasts(),
+  );
 
   function drawTheme() {
     setProps(themeButton, {
@@ -129,6 +138,7 @@ export function pageLayout(app, { onLanguage }) {
       clearInterval(timer);
       affected.end();
       idle.end();
+      requests.end();
       for (const end of unsubscribes) end();
     },
   };

@@ -58,18 +58,22 @@ export function install(hooks) {
 
 /**
  * Send a request and return `{status, data, headers}` of the 2xx response. Throws `Problem` or `Unreachable`. After a
- * 401 it waits for the user to sign in and repeats the request, unless `signsIn` is false. A `body` is sent as JSON,
- * unless it is a file.
+ * 401 it waits for the user to sign in and repeats the request, unless `signsIn` or then `mayRepeat()` is false. A `body`
+ * is sent as JSON, unless it is a file.
  * @param {string} method
  * @param {string} path
- * @param {{body?: object, key?: string, headers?: object, timeoutMs?: number, signsIn?: boolean}} [options]
+ * @param {{body?: object, key?: string, headers?: object, timeoutMs?: number, signsIn?: boolean, mayRepeat?: () => boolean}} [options]
  */
-export async function call(method, path, { body, key, headers = {}, timeoutMs = TIMEOUT_MS, signsIn = true } = {}) {
+export async function call(
+  method,
+  path,
+  { body, key, headers = {}, timeoutMs = TIMEOUT_MS, signsIn = true, mayRepeat = () => true } = {},
+) {
   for (;;) {
     const response = await send(method, path, { body, key, headers, timeoutMs });
     if (response.status === 401 && signsIn && onUnauthenticated !== null) {
       await onUnauthenticated();
-      continue;
+      if (mayRepeat()) continue;
     }
     if (response.status === 403) onForbidden();
     const data = await read(response);

@@ -39,6 +39,12 @@ export async function showWhenKnown(element, subject, meanwhile, promise) {
 
 const offer = (point) => remembered(`${point.tariff_id} ${driver()}`, quotePath(point));
 
+/** Resolve to whether a point is known to have no station that measures its energy. */
+export async function lacksMeter(point) {
+  const quote = await remembered(`meter ${point.id}`, quotePath(point));
+  return quote?.has_station === false;
+}
+
 /** Show this driver's present price per kWh at a point: the public one, or their group's. */
 export function showPrice(element, point) {
   const publicPrice = money(point.price_per_kwh_minor, point.currency);

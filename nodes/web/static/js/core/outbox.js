@@ -1,20 +1,40 @@
 // Requests that change something, until their final response. Each has an idempotency key and is stored in the
 // browser, so that it can be repeated after a failure or a reload and still takes effect only once.
+//
+// A request is open while its state is `sending`, `waiting` or `deciding`, and ends as `done` or `refused`. A request that
+// is `withdrawn` is never sent again, and stays stored until `undo.js` has found its last state.
 
 import { call, Problem, retryAfterMs, Unreachable } from "./api.js";
 import { backoff, pause } from "./backoff.js";
 import { onConnection } from "./connection.js";
 import { emitter } from "./emitter.js";
+import { kindOf, ownerOf } from "./request_kinds.js";
+import { now } from "./server_time.js";
+import { undoRequest } from "./undo.js";
 import { isCurrent, keepOwn, recallOwn } from "./user_data.js";
 
 const ENTRIES_MAX = 20;
 const KEY_VALID_MS = 23 * 3_600_000; // nodes store keys for 24 hours
+const START_VALID_MS = 30_000; // later the driver may have left the point
 
 const STORED = "outbox";
+const STORED_MEMBERS = [
+  "key",
+  "kind",
+  "method",
+  "path",
+  "body",
+  "before",
+  "startsNow",
+  "madeMs",
+  "state",
+  "hasExpired",
+];
 
 const entries = new Map();
-const unreportedEntries = new Set(); // of an earlier page load; no view has shown their results
+const unreportedEntries = new Set(); // no view has shown their results
 const changed = emitter();
+const otherTabs = new BroadcastChannel("withdrawn requests"); // a tab continues the requests that it finds stored
 let checkUser = async () => {};
 
 /** Set the check that precedes each repetition of a request: the browser may have signed in as somebody else meanwhile. */
@@ -31,108 +51,137 @@ export const hasOpenRequests = () => entries.size > 0 || recallOwn(STORED, []).l
  */
 export const onOutbox = changed.subscribe;
 
-/**
- * Return the entries of a kind whose result a view has to show: open ones, and those of an earlier page load that
- * have finished before the view was there.
- */
+/** Whether a request is still being sent. */
+export const isOpen = (entry) => ["sending", "waiting", "deciding"].includes(entry.state);
+
+/** Return the entries that are open or withdrawn. */
+export const unsettledRequests = () => [...entries.values()];
+
+/** Return the open entries, of one kind or of all. */
+export const openRequests = (kind) =>
+  unsettledRequests().filter((entry) => isOpen(entry) && (kind === undefined || entry.kind === kind));
+
+/** Return the entries of a kind whose result a view has to show: open ones, and those that were answered without a view. */
 export const unreported = (kind) =>
-  [...new Set([...unreportedEntries, ...entries.values()])].filter((entry) => entry.kind === kind);
+  [...new Set([...unreportedEntries, ...openRequests()])].filter((entry) => entry.kind === kind);
 
 /** Mark an entry's result as shown. Returns whether it was not shown before. */
 export const markReported = (entry) => unreportedEntries.delete(entry);
 
-/** Return the open entries, of one kind or of all. */
-export const openRequests = (kind) =>
-  [...entries.values()].filter((entry) => kind === undefined || entry.kind === kind);
+/** Note that an entry's view was gone when the response came. */
+export const markUnreported = (entry) => unreportedEntries.add(entry);
 
 /**
- * Send a request until its response is final. Returns the entry; `entry.finished` resolves to it once its `state` is
- * `done`, `refused`, or `abandoned`, in which case the outcome is unknown.
+ * Send a request until its response is final, or until it is withdrawn. Returns the entry: `entry.finished` resolves when
+ * it is no longer open, and `entry.settled` when its state is final. `before`: the reservation that a move changes.
+ * `startsNow`: the request is for the present moment, and expires.
  */
-export function submit({ kind, method, path, body }) {
-  const entry = { key: crypto.randomUUID?.() ?? fallbackKey(), kind, method, path, body, madeMs: Date.now() };
-  return enqueue(entry);
+export function submit({ kind, method, path, body = undefined, before = undefined, startsNow = false }) {
+  const key = crypto.randomUUID?.() ?? fallbackKey();
+  return enqueue({ key, kind, method, path, body, before, startsNow, madeMs: now(), mayHaveArrived: false });
 }
 
-/** Continue the requests of an earlier page load. Returns their entries. */
+/** Continue the requests of an earlier page load. */
 export function resumeRequests() {
-  for (const entry of recallOwn(STORED, [])) {
-    if (Date.now() - entry.madeMs < KEY_VALID_MS) unreportedEntries.add(enqueue(entry));
+  for (const stored of recallOwn(STORED, [])) {
+    if (entries.has(stored.key) || now() - stored.madeMs > KEY_VALID_MS) continue;
+    const entry = enqueue({ ...stored, mayHaveArrived: true });
+    if (isOpen(entry)) markUnreported(entry);
   }
   store();
   onConnection(({ state }) => {
     if (state === "live") for (const entry of openRequests()) entry.waiting?.wake();
   });
-  return [...unreportedEntries];
+  otherTabs.onmessage = ({ data: key }) => entries.has(key) && withdraw(entries.get(key));
 }
 
-/** Stop retrying a request. */
-export function abandon(entry) {
-  finish(entry, "abandoned");
+/** Stop sending an open request, and undo it if it has taken effect. */
+export function withdraw(entry) {
+  if (!isOpen(entry)) return;
+  markReported(entry);
+  update(entry, "withdrawn");
+  otherTabs.postMessage(entry.key);
+  entry.waiting?.wake();
 }
 
 function enqueue(entry) {
-  Object.assign(entry, { state: "sending", tries: 0, answer: null, problem: null, waiting: null });
+  const state = entry.state === "withdrawn" ? "withdrawn" : "sending";
+  Object.assign(entry, { tries: 0, answer: null, problem: null, waiting: null });
   entry.finished = new Promise((resolve) => (entry.resolve = resolve));
+  const earlier = unsettledRequests().filter((other) => !isOpen(other) && ownerOf(other) === ownerOf(entry));
   entries.set(entry.key, entry);
-  while (entries.size > ENTRIES_MAX) abandon(entries.values().next().value);
-  store();
-  run(entry);
+  update(entry, state);
+  entry.settled = run(entry, earlier);
+  openRequests().slice(0, -ENTRIES_MAX).forEach(withdraw);
+  if (entry.startsNow) setTimeout(() => expire(entry), entry.madeMs + START_VALID_MS - now());
   return entry;
 }
 
-async function run(entry) {
+function expire(entry) {
+  entry.hasExpired ||= isOpen(entry);
+  withdraw(entry);
+}
+
+/** Take a request to its last state. `earlier`: withdrawn requests, whose undoing could mistake its effect for theirs. */
+async function run(entry, earlier) {
+  await Promise.race([Promise.all(earlier.map(({ settled }) => settled)), entry.finished]);
   const waits = backoff(600, 20_000);
-  while (entry.state === "sending" || entry.state === "waiting" || entry.state === "deciding") {
-    let pauseMs = 0;
-    try {
-      update(entry, entry.state === "deciding" ? "deciding" : "sending", { tries: entry.tries + 1 });
-      if (entry.tries > 1) await checkUser();
-      if (!isCurrent() || entry.state === "abandoned") return;
-      const answer = await call(entry.method, entry.path, { body: entry.body, key: entry.key });
-      if (entry.state === "abandoned") return;
-      const isUndecided = answer.status === 202 && answer.data?.status !== "WAITING"; // a place in line is final
-      if (!isUndecided) return finish(entry, "done", { answer: answer.data });
-      pauseMs = retryAfterMs(answer.headers) ?? 1000;
-      update(entry, "deciding", { answer: answer.data });
-    } catch (error) {
-      if (entry.state === "abandoned") return;
-      if (error instanceof Problem && !error.isPassing) return finish(entry, "refused", { problem: error });
-      if (!(error instanceof Problem || error instanceof Unreachable)) throw error;
-      pauseMs = Math.max(waits.next(), error.retryAfterMs ?? 0);
-      update(entry, "waiting", { problem: error, retryAtMs: Date.now() + pauseMs });
-    }
+  while (isOpen(entry) && isCurrent()) {
+    const pauseMs = await attempt(entry, waits);
+    if (!isOpen(entry)) break;
     entry.waiting = pause(pauseMs);
     await entry.waiting.done;
+  }
+  if (entry.state !== "withdrawn") return;
+  async function mayGoOn() {
+    if (now() - entry.madeMs > KEY_VALID_MS) return false;
+    await checkUser();
+    return isCurrent();
+  }
+  update(entry, entry.mayHaveArrived ? await undoRequest(entry, mayGoOn) : "dropped");
+}
+
+/** Send a request once. Resolves to the pause before the next attempt. */
+async function attempt(entry, waits) {
+  const updateIfOpen = (state, more) => isOpen(entry) && update(entry, state, more);
+  const { mayHaveArrived } = entry;
+  try {
+    update(entry, entry.state === "deciding" ? "deciding" : "sending", { tries: entry.tries + 1 });
+    if (entry.tries > 1) await checkUser();
+    if (entry.startsNow && now() >= entry.madeMs + START_VALID_MS) expire(entry); // timers stop while a phone sleeps
+    if (!isCurrent() || !isOpen(entry)) return 0;
+    entry.mayHaveArrived = true;
+    const options = { body: entry.body, key: entry.key, mayRepeat: () => isOpen(entry) };
+    const { status, data, headers } = await call(entry.method, entry.path, options);
+    const refusal = kindOf(entry).refusal?.(data);
+    if (refusal) throw refusal;
+    entry.answer = data;
+    const isUndecided = status === 202 && data?.status !== "WAITING"; // a place in line is final
+    updateIfOpen(isUndecided ? "deciding" : "done");
+    return retryAfterMs(headers) ?? 1000;
+  } catch (error) {
+    if (!(error instanceof Problem || error instanceof Unreachable)) throw error;
+    const hadNoEffect = error instanceof Problem && error.body.outcome === "none" && !kindOf(entry).isStepwise;
+    if (hadNoEffect) entry.mayHaveArrived = mayHaveArrived;
+    const isFinal = error instanceof Problem && !error.isPassing;
+    const pauseMs = Math.max(waits.next(), error.retryAfterMs ?? 0);
+    updateIfOpen(isFinal ? "refused" : "waiting", { problem: error, retryAtMs: Date.now() + pauseMs });
+    return pauseMs;
   }
 }
 
 function update(entry, state, more = {}) {
+  const wasOpen = isOpen(entry);
   Object.assign(entry, { state }, more);
+  if (!isOpen(entry) && state !== "withdrawn") entries.delete(entry.key);
+  if (!wasOpen || !isOpen(entry)) store();
+  if (!isOpen(entry)) entry.resolve(entry);
   changed.emit(entry);
 }
 
-function finish(entry, state, more = {}) {
-  entries.delete(entry.key);
-  store();
-  update(entry, state, more);
-  entry.waiting?.wake();
-  entry.resolve(entry);
-}
-
 function store() {
-  keepOwn(
-    STORED,
-    openRequests().map(({ key, kind, method, path, body, madeMs }) => ({
-      key,
-      kind,
-      method,
-      path,
-      body,
-
-      madeMs,
-    })),
-  );
+  const storedPart = (entry) => Object.fromEntries(STORED_MEMBERS.map((name) => [name, entry[name]]));
+  keepOwn(STORED, unsettledRequests().map(storedPart));
 }
 
 /** `crypto.randomUUID` exists only in secure contexts: HTTPS and localhost. */

@@ -2,9 +2,10 @@
 
 import { Problem } from "./api.js";
 import { setText } from "./dom.js";
-import { duration, moment, windowText } from "./format.js";
+import { duration, joinWords, moment, windowText } from "./format.js";
 import { t, tOrNull } from "./i18n.js";
 import { zoneAt } from "./point_store.js";
+import { placeOf } from "./request_kinds.js";
 import { toast } from "./toast.js";
 
 /**
@@ -60,12 +61,11 @@ export function showRefusal(error, byPath, rest) {
   return null;
 }
 
-/** Return why a request of the outbox has failed: it was refused, or it was abandoned and its outcome is unknown. */
-export const explainFailure = (entry) =>
-  entry.state === "refused" ? explain(entry.problem, zoneAt(pointOf(entry))) : t("outbox.abandoned");
-
-/** Return the id of the point that a request concerns. Ids of reservations and sessions begin with it. */
-const pointOf = ({ path, body }) => body?.point_id ?? path.match(/[a-z0-9-]+\.[a-z0-9-]+/)?.[0];
+/** Return why a request of the outbox isn't done: it was refused, or it was withdrawn, and what came of that. */
+export function explainFailure(entry) {
+  if (entry.state === "refused") return explain(entry.problem, zoneAt(placeOf(entry)));
+  return joinWords([entry.hasExpired && t("outbox.expired"), t(`outbox.${entry.state}`)]);
+}
 
 /**
  * Return the next free window in a refusal as `[startMs, endMs]`, or null.

@@ -3,19 +3,19 @@
 import { h, linkButton, setChildren } from "./dom.js";
 import { brief } from "./format.js";
 import { t } from "./i18n.js";
-import { abandon, onOutbox } from "./outbox.js";
+import { isOpen, markReported, markUnreported, onOutbox, withdraw } from "./outbox.js";
 import { explain } from "./problems.js";
 
 /** Return an element that shows an entry's progress until it has finished; then the element is empty. */
 function progress(entry) {
   const text = h("span", {});
-  const stop = linkButton(t("outbox.stop"), () => abandon(entry));
+  const stop = linkButton(t("outbox.stop"), () => withdraw(entry));
   const element = h("div", { class: "progress", role: "status" });
   let timer = null;
 
   function update() {
     clearTimeout(timer);
-    if (!["sending", "waiting", "deciding"].includes(entry.state)) {
+    if (!isOpen(entry)) {
       unlisten();
       setChildren(element);
       return;
@@ -37,8 +37,21 @@ function progress(entry) {
   return element;
 }
 
-/** Show an entry's progress in `place`, and resolve when it has finished. */
+/**
+ * Show an entry's progress in `place`, and resolve when it is no longer open. Closing the dialog around `place` withdraws
+ * the request. If the user can't see the response in this view, the strip of requests announces it.
+ */
 export async function showProgress(place, entry) {
+  const dialog = place.closest("dialog");
+  dialog?.addEventListener("close", () => withdraw(entry));
+  if (dialog?.open === false) withdraw(entry);
+  let hasLeft = false;
+  const leave = () => (hasLeft = true);
+  addEventListener("hashchange", leave);
   setChildren(place, progress(entry));
   await entry.finished;
+  removeEventListener("hashchange", leave);
+  const isUnseen = !place.isConnected && (entry.state === "refused" || (entry.state === "done" && hasLeft));
+  if (isUnseen) markUnreported(entry);
+  else markReported(entry);
 }

@@ -23,63 +23,69 @@ import { capital, duration, moment, windowText, zoneName } from "../core/format.
 import { t } from "../core/i18n.js";
 import { icon, warningNote } from "../core/icons.js";
 import { driver, driverInput, identity, onIdentity, setDriver } from "../core/identity.js";
-import { markReported, submit, unreported } from "../core/outbox.js";
+import { submit, unreported } from "../core/outbox.js";
+import { isUnusable } from "../core/point_facts.js";
 import { onPoints, points } from "../core/point_store.js";
-import { alternative, explain } from "../core/problems.js";
+import { alternative, explainFailure } from "../core/problems.js";
 import { showProgress } from "../core/progress.js";
 import { now } from "../core/server_time.js";
 import { isOutOfService } from "../core/status.js";
-import { isElsewhere, localText, midnight, zoneOf } from "../core/zones.js";
+import { isElsewhere, midnight, zoneOf } from "../core/zones.js";
 import { bookings, onBookings, storeBooking } from "./bookings.js";
-import { dayCalendar } from "./calendar.js";
-import { allowedLength, lengthSelect } from "./length_select.js";
+import { acceptsAnyPoint } from "./dearer_points.js";
+import { allowedLength } from "./length_select.js";
 import { needsFields } from "./needs_fields.js";
+import { explainRefusal, ownObstacle } from "./own_booking.js";
 import { moveButton } from "./request_buttons.js";
 import { repeatDialog } from "./series_dialogs.js";
 import { fullWindowsReader, pointsLike } from "./site_calendar.js";
-import { timeInput } from "./time_input.js";
 import { isAtHome, placeChoice, placeName, positionText, WAITABLE } from "./waiting.js";
+import { windowFields } from "./window_fields.js";
 
-const MINUTE_MS = 60_000;
-const LENGTH_MS = 60 * MINUTE_MS; // until the user chooses another
+const LENGTH_MS = 3_600_000; // until the user chooses another
 const OWN_LISTED_MAX = 3; // a weekly series would push the buttons far down
-const drafts = new Map(); // chosen windows by point id, for as long as the page is open
+const drafts = new Map(); // the forms' states by point id, for as long as the page is open
+
+/** The refusals of the opened point after which another point of its site may serve. */
+const POINT_REFUSALS = [...WAITABLE, "point-unavailable", "point-restricted"];
 
 /** Return `{element, end}`. `onTrip(startMs, endMs)` is called to add the window to a trip instead. */
 export function bookingForm(point, { onTrip }) {
-  const draft = drafts.get(point.id) ?? { startMs: null, endMs: null };
+  const zone = zoneOf(point);
+  const todayMs = midnight(now(), 0, zone);
+  const isDraftValid = drafts.get(point.id)?.dayMs >= todayMs;
+  /** The one state from which all controls, the summary and the request derive. */
+  const draft = isDraftValid
+    ? drafts.get(point.id)
+    : { dayMs: todayMs, startMs: null, lengthMs: allowedLength(LENGTH_MS, point.terms), isAny: true };
   drafts.set(point.id, draft);
+  const chosenWindow = () => ({ start_ms: draft.startMs, end_ms: draft.startMs + draft.lengthMs });
+  let isSending = false;
   let isOver = false; // the view has ended
   let calendarData = null; // as last read, for the time until `untilMs`
   let untilMs = 0;
   let fullWindows = null; // of the site, on the shown day; null until they are read
   let siteReads = 0;
   const readFullWindows = fullWindowsReader();
-  const zone = zoneOf(point);
-  const calendar = dayCalendar({
-    onPick: pick,
-    onDay: () => {
+  const fields = windowFields(draft, {
+    zone,
+    terms: point.terms,
+    onChange() {
+      if (!isSending) setChildren(outcome);
+      showOffer();
+    },
+    onDay() {
       fullWindows = null;
       showZone();
       drawCalendar();
       readCalendar();
     },
-    zone,
   });
-  const place = placeChoice(point, showPlace);
+  const { calendar } = fields;
+  const place = placeChoice(point, draft, showPlace);
   const zoneNote = h("p", { class: "small" });
   const mine = h("div", { class: "stack", hidden: true });
   const asOf = statusText();
-  const start = timeInput({
-    type: "time",
-    id: "start",
-    day: () => localText(calendar.dayMs(), zone).slice(0, 10),
-    onPick: typed,
-  });
-  const length = lengthSelect({
-    id: "length",
-    onchange: () => (draft.startMs === null ? showOffer() : pick(draft.startMs, draft.startMs + length.ms())),
-  });
   const name = driverInput("driver");
   const needs = needsFields("booking");
   needs.show({}, zone);
@@ -90,23 +96,20 @@ export function bookingForm(point, { onTrip }) {
   const reserve = h("button", { class: "primary wide", type: "submit" }, t("booking.reserve"));
   const toTrip = actionButton(
     [icon("trip"), t("booking.to_trip")],
-    () => start.input.reportValidity() && onTrip(draft.startMs, draft.endMs),
+    () => fields.reportValidity() && onTrip(draft.startMs, chosenWindow().end_ms),
     { class: "wide" },
   );
   const repeat = actionButton([icon("clock"), t("repeat.title")], askToRepeat, { class: "wide" });
   const nextFree = actionButton("", askForNextFree, { class: "wide" });
+  const waitButton = () => actionButton(t("waiting.join"), () => form.reportValidity() && send({ wait: true }));
+  const waitOffer = h("div", { class: "note" }, h("div", {}, h("p", {}, t("booking.taken")), waitButton()));
   const choice = h(
     "fieldset",
     { class: "stack" },
-    h(
-      "div",
-      { class: "fields" },
-      labelled(t("booking.start"), start.input),
-      labelled(t("booking.length"), length.select),
-    ),
-    start.note,
+    fields.inputs,
     !identity.authentication && labelled(t("booking.driver"), name),
     needs.element,
+    waitOffer,
     outcome,
     reserve,
     nextFree,
@@ -125,24 +128,17 @@ export function bookingForm(point, { onTrip }) {
     choice,
   );
 
-  function pick(startMs, endMs) {
-    Object.assign(draft, { startMs, endMs });
-    setChildren(outcome);
-    show();
-  }
-
   function showPlace() {
     place.show();
     repeat.hidden = !isAtHome(point);
-    nextFree.hidden = !place.isAny();
-    setChildren(outcome);
+    if (!isSending) setChildren(outcome);
     showOffer();
     drawCalendar();
     readSiteCalendar();
   }
 
   function showZone() {
-    const dayMs = calendar.dayMs();
+    const { dayMs } = draft;
     showText(
       zoneNote,
       isElsewhere(dayMs, zone) &&
@@ -153,24 +149,19 @@ export function bookingForm(point, { onTrip }) {
     );
   }
 
-  function show() {
-    const { startMs, endMs } = draft;
-    calendar.pick(startMs, endMs);
-    length.show(startMs === null ? allowedLength(LENGTH_MS, point.terms) : endMs - startMs, point.terms);
-    start.show(startMs, zone);
-    reserve.disabled = startMs === null;
-    repeat.disabled = startMs === null;
-    showOffer();
-  }
-
   /** Show what the chosen window will probably cost, or that the point is out of service. */
   function showOffer() {
-    const { startMs, endMs } = draft;
+    const { start_ms: startMs, end_ms: endMs } = chosenWindow();
     const candidates = place.isAny() ? [point, ...pointsLike(point)] : [point];
     choice.disabled = candidates.every(({ status }) => isOutOfService(status));
     toTrip.disabled = startMs === null || isOutOfService(point.status); // a trip names its points
-    setText(nextFree, t("booking.next_free", { span: duration(length.ms()) }));
-    calendar.show({ isOut: choice.disabled });
+    reserve.disabled = startMs === null || isSending;
+    repeat.disabled = reserve.disabled;
+    nextFree.disabled = isSending;
+    nextFree.hidden = !place.isAny() || startMs !== null || draft.dayMs > now();
+    setText(nextFree, t("booking.next_free", { span: duration(draft.lengthMs) }));
+    showWaitOffer();
+    calendar.show({ isOut: choice.disabled, mayWait: isAtHome(point) });
     if (choice.disabled) return setText(summary, t("problem.point-unavailable"));
     if (startMs === null) return setText(summary, t("booking.pick"));
     showWhenKnown(
@@ -182,17 +173,17 @@ export function bookingForm(point, { onTrip }) {
     return setChildren(summary, h("strong", {}, capital(windowText(startMs, endMs, zone))), cost);
   }
 
-  /** Use a typed start. If the minute is free only in part, because something ends in it, begin with the next. */
-  function typed(startMs) {
-    const fromMs = calendar.freeFrom(startMs);
-    const beginMs = fromMs <= startMs + MINUTE_MS ? fromMs : startMs;
-    pick(beginMs, beginMs + length.ms());
+  /** Offer the waiting list if the calendar shows that others have taken some of the chosen window. */
+  function showWaitOffer() {
+    const { start_ms: startMs, end_ms: endMs } = chosenWindow();
+    const isTaken = startMs !== null && calendar.isTakenByOthers(startMs, endMs);
+    waitOffer.hidden = !isTaken || !isAtHome(point) || outcome.firstChild !== null;
   }
 
   async function readSiteCalendar() {
     if (!place.isAny()) return;
     const read = ++siteReads;
-    const span = { from_ms: calendar.dayMs(), until_ms: midnight(calendar.dayMs(), 1, zone) };
+    const span = { from_ms: draft.dayMs, until_ms: midnight(draft.dayMs, 1, zone) };
     const windows = await readFullWindows(point, span).catch(() => null);
     if (read !== siteReads) return; // a later read has begun
     fullWindows = windows;
@@ -201,8 +192,8 @@ export function bookingForm(point, { onTrip }) {
 
   async function readCalendar() {
     readSiteCalendar();
-    const from = Math.max(midnight(now(), 0, zone), midnight(calendar.dayMs(), -1, zone));
-    const window = { from_ms: from, until_ms: midnight(calendar.dayMs(), 2, zone) };
+    const from = Math.max(midnight(now(), 0, zone), midnight(draft.dayMs, -1, zone));
+    const window = { from_ms: from, until_ms: midnight(draft.dayMs, 2, zone) };
     const path = `/v1/points/${point.id}/calendar`;
     try {
       calendarData = await get(path, { ...window, fresh: true });
@@ -254,64 +245,75 @@ export function bookingForm(point, { onTrip }) {
     });
     if (place.isAny())
       calendar.show({ busy: own, full: fullWindows ?? [], knownUntilMs: fullWindows === null ? 0 : null });
+    showWaitOffer();
   }
 
   async function askToRepeat() {
     if (!form.reportValidity()) return;
     if (!identity.authentication && !setDriver(name.value)) return;
-    await repeatDialog(place.members(), draft, zone);
+    if (place.isAny() && !(await acceptsOthers())) return;
+    await repeatDialog(place.members(), { startMs: draft.startMs, endMs: chosenWindow().end_ms }, zone);
   }
+
+  const acceptsOthers = () => acceptsAnyPoint(point, draft.startMs, draft.lengthMs, needs.wantedWh());
 
   /** Request the chosen length from now on, or from when a point becomes free. */
   async function askForNextFree() {
-    if (identity.authentication || name.reportValidity()) await request({ duration_s: length.ms() / 1000, wait: true });
+    if (!identity.authentication && !name.reportValidity()) return;
+    const startMs = Math.round(now());
+    const fromNow = { start_ms: startMs, end_ms: startMs + draft.lengthMs };
+    await request(fromNow, { duration_s: draft.lengthMs / 1000, wait: true });
   }
 
   /** Request the chosen window. `more`: further members of the request. */
   async function send(more = {}) {
-    if (draft.startMs !== null) await request({ start_ms: draft.startMs, end_ms: draft.endMs, ...more });
+    if (draft.startMs !== null) await request(chosenWindow(), { ...chosenWindow(), ...more });
   }
 
-  /** Request a reservation at the chosen place. `wish` has the members that say when. */
-  async function request(wish) {
+  /** Request a reservation with the members `wish`. For any point, first ask the opened point for `window`. */
+  async function request(window, wish) {
     const stated = needs.read();
-    if (stated === null) return;
+    if (stated === null || isSending) return;
     if (!identity.authentication && !setDriver(name.value)) return;
-    const entry = submit({
-      kind: "reserve",
-      method: "POST",
-      path: "/v1/reservations",
-      body: { ...place.members(), driver_id: driver(), ...stated, ...wish },
-    });
-    await watch(entry);
+    const members = { ...place.members(), ...wish };
+    const startsNow = window.start_ms <= now();
+    function post(more) {
+      const body = { driver_id: driver(), ...stated, ...more };
+      return watch(submit({ kind: "reserve", method: "POST", path: "/v1/reservations", body, startsNow }));
+    }
+    if (members.site_id && !isUnusable(point)) {
+      const { state, problem } = await post({ point_id: point.id, ...window });
+      const mayTryOthers = state === "refused" && POINT_REFUSALS.includes(problem.kind);
+      if (!mayTryOthers || isOver || ownObstacle(problem, point.id)) return;
+    }
+    if (!members.site_id || (await acceptsOthers())) await post(members);
   }
 
+  /** Show a request's progress and result. Resolves to its entry. */
   async function watch(entry) {
-    reserve.disabled = true;
-    nextFree.disabled = true;
-    await showProgress(outcome, entry);
-    reserve.disabled = draft.startMs === null;
-    nextFree.disabled = false;
-    if (!isOver) markReported(entry);
+    isSending = true;
+    const progress = showProgress(outcome, entry);
+    showOffer();
+    await progress;
+    isSending = false;
     if (entry.state === "done") {
       storeBooking(entry.answer.status === "WAITING" ? "waiting" : "reservations", entry.answer);
-      draft.startMs = draft.endMs = null;
-      if (isOver) return;
-      needs.show({}, zone);
-      show();
-      setChildren(
-        outcome,
-        h(
-          "div",
-          { class: "note good" },
-          icon("check"),
-          h("p", {}, confirmation(entry), " ", linkTo("#/mine", t("booking.see"))),
-        ),
-      );
-    } else if (entry.state === "refused" && !isOver) refused(entry);
-    else if (entry.state === "abandoned" && !isOver)
-      setChildren(outcome, warningNote(h("p", {}, t("outbox.abandoned"))));
+      draft.startMs = null;
+    }
+    if (isOver) return entry;
+    if (entry.state === "done") confirmed(entry);
+    else if (entry.state === "refused") refused(entry);
+    else setChildren(outcome, warningNote(h("p", {}, explainFailure(entry))));
+    fields.show();
+    showOffer();
     readCalendar();
+    return entry;
+  }
+
+  function confirmed(entry) {
+    needs.show({}, zone);
+    const text = h("p", {}, confirmation(entry), " ", linkTo("#/mine", t("booking.see")));
+    setChildren(outcome, h("div", { class: "note good" }, icon("check"), text));
   }
 
   function confirmation({ body, answer }) {
@@ -325,13 +327,16 @@ export function bookingForm(point, { onTrip }) {
     const take =
       free !== null &&
       primaryButton(t("booking.take", { when: windowText(...free, zone) }), () => {
-        pick(...free);
+        fields.pick(...free);
         send();
       });
     const isChosen = body.start_ms === draft.startMs;
     const mayWait = isChosen && isAtHome(point) && WAITABLE.includes(problem.kind);
-    const wait = mayWait && actionButton(t("waiting.join"), () => send({ wait: true }));
-    setChildren(outcome, warningNote(h("div", {}, h("p", {}, explain(problem, zone)), take, wait), { role: "alert" }));
+    const wait = mayWait && !ownObstacle(problem, point.id) && waitButton();
+    setChildren(
+      outcome,
+      warningNote(h("div", {}, h("p", {}, explainRefusal(problem, point.id)), take, wait), { role: "alert" }),
+    );
     if (isChosen) outcome.querySelector("button")?.focus();
   }
 
@@ -347,7 +352,6 @@ export function bookingForm(point, { onTrip }) {
     onIdentity(showPlace),
     onConnection(({ state }) => state === "live" && readCalendar()),
   ];
-  show();
   showPlace();
   showZone();
   readCalendar();

@@ -262,7 +262,13 @@ function controls(held) {
   const nameOf = () => nameOfPoint(pointId);
   const start = requestButton(
     t("mine.start"),
-    () => ({ kind: "start", method: "POST", path: `/v1/reservations/${id}/start`, body: { driver_id: driver() } }),
+    () => ({
+      kind: "start",
+      method: "POST",
+      path: `/v1/reservations/${id}/start`,
+      body: { driver_id: driver() },
+      startsNow: true,
+    }),
     (answer) => {
       storeBooking("sessions", answer);
       toast(t("mine.started", { name: nameOf() }));

@@ -1,4 +1,4 @@
-// Calendar of one day in half hours. A free window is chosen by pointer or keyboard.
+// Calendar of one day in half hours. A start is chosen by pointer or keyboard.
 
 import { actionButton, h, keyed, labelled, setChildren, setProp, setProps, setText } from "../core/dom.js";
 import { capital, clock, day, dayOfMonth, time, weekday } from "../core/format.js";
@@ -12,12 +12,14 @@ const DAYS = 14; // that have a button; the date input reaches the later days
 let calendars = 0; // a dialog may show a second one
 
 /**
- * Return `{element, show, pick, dayMs, freeFrom}`. `onPick(startMs, endMs)` is called for a chosen window,
- * `onDay(startMs)` for another day. Days and hours are those of the time zone `zone`. `show({busy, own, terms, knownUntilMs})` sets the reserved windows `[startMs, endMs]`, the driver's
- * own ones among them, and the point's terms; `isOut`: the point is out of service, so that nothing can be chosen.
- * `full`: the windows in which a site has no free point. They look taken, but can be chosen, because the driver can wait.
+ * Return `{element, date, show, freeFrom, isTakenByOthers}`. The calendar only reports what the user asks for: `onDay(dayMs)`,
+ * `onStart(startMs)` and `onEnd(endMs)`. Days and hours are those of the time zone `zone`. `show` sets any of these:
+ * - `dayMs` and `picked`: the day, and the chosen window `[startMs, endMs]` or null;
+ * - `busy`: the reserved windows; `own`: the driver's among them; `full`: those in which a site has no free point;
+ * - `terms` and `knownUntilMs` of the point; `isOut`: the point is out of service, so that nothing can be chosen;
+ * - `mayWait`: a time that others have taken can be chosen, because the driver can wait in line.
  */
-export function dayCalendar({ onPick, onDay, zone }) {
+export function dayCalendar({ onDay, onStart, onEnd, zone }) {
   const state = {
     dayMs: midnight(now(), 0, zone),
     busy: [],
@@ -27,7 +29,7 @@ export function dayCalendar({ onPick, onDay, zone }) {
     knownUntilMs: null,
     isOut: false,
     picked: null,
-    anchor: null,
+    mayWait: false,
   };
   const keysId = `calendar-keys-${++calendars}`;
   const days = h("div", { class: "days", role: "group", "aria-label": t("calendar.days") });
@@ -45,7 +47,7 @@ export function dayCalendar({ onPick, onDay, zone }) {
     h("span", { class: "for-keys" }, t("calendar.keys")),
   );
   const dateText = (ms) => localText(ms, zone).slice(0, 10);
-  const date = h("input", { type: "date", min: dateText(now()), onchange: goToDate, onblur: draw });
+  const date = h("input", { type: "date", required: true, onchange: goToDate });
   const element = h("div", { class: "calendar" }, days, labelled(t("calendar.date"), date), grid, legend(), keys);
 
   setChildren(
@@ -59,10 +61,14 @@ export function dayCalendar({ onPick, onDay, zone }) {
   );
 
   function goTo(ms) {
-    state.dayMs = ms;
-    state.anchor = null;
-    draw();
     onDay(ms);
+    showDate();
+  }
+
+  /** Show the day in the date input. Until this is called, a wrong date stays there and keeps the form from being sent. */
+  function showDate() {
+    date.min = dateText(Math.min(now(), state.dayMs));
+    if (date.value !== dateText(state.dayMs)) date.value = dateText(state.dayMs);
   }
 
   function goToDate() {
@@ -73,7 +79,6 @@ export function dayCalendar({ onPick, onDay, zone }) {
 
   function draw() {
     if (state.terms !== null) date.max = dateText(now() + state.terms.horizon_s * 1000);
-    if (document.activeElement !== date) date.value = dateText(state.dayMs); // what the user is typing stays
     for (const button of days.children)
       setProp(button, "aria-pressed", String(Number(button.dataset.ms) === state.dayMs));
     const slots = [];
@@ -99,6 +104,8 @@ export function dayCalendar({ onPick, onDay, zone }) {
     const isUnknown = state.knownUntilMs !== null && ms >= state.knownUntilMs;
     const picked = !state.isOut && state.picked !== null && state.picked[0] < end && state.picked[1] > ms;
     const from = freeFrom(ms);
+    const isFree = !state.isOut && from < end;
+    const mayWait = state.mayWait && !state.isOut && !isPast && own.length === 0;
     return {
       ms,
       end,
@@ -107,8 +114,9 @@ export function dayCalendar({ onPick, onDay, zone }) {
       isOwn: own.length > 0,
       isTaken: taken.length > 0,
       isFull: state.full.some(([fullFrom, fullUntil]) => fullFrom <= from && fullUntil >= end),
-      isFree: !state.isOut && from < end,
-      freeFrom: from,
+      isFree,
+      isOffered: isFree || mayWait,
+      startMs: isFree ? from : nextMinute(Math.max(ms, now())),
       picked,
     };
   }
@@ -140,7 +148,7 @@ export function dayCalendar({ onPick, onDay, zone }) {
     const kind = kindOf(slot);
     setProps(button, {
       class: `slot ${kind}${slot.picked ? " picked" : ""}`,
-      "aria-disabled": slot.isFree ? null : "true",
+      "aria-disabled": slot.isOffered ? null : "true",
       "aria-pressed": String(slot.picked),
     });
     setProp(
@@ -151,26 +159,11 @@ export function dayCalendar({ onPick, onDay, zone }) {
     setText(button.firstChild, time(slot.ms, zone).endsWith(":00") ? time(slot.ms, zone).slice(0, 2) : "");
   }
 
-  function select(slot, extends_) {
-    if (!slot.isFree) return;
-    const anchor =
-      extends_ || (state.anchor !== null && state.picked !== null && slot.ms > state.anchor && isOneSlot())
-        ? state.anchor
-        : null;
-    if (anchor !== null && slot.ms >= anchor) choose(state.picked[0], slot.end);
-    else {
-      state.anchor = slot.ms;
-      choose(slot.freeFrom, Math.max(slot.end, slot.freeFrom + leastMs()));
-    }
-  }
-
-  const isOneSlot = () => state.picked[1] - state.picked[0] <= SLOT_MS;
-  const leastMs = () => (state.terms?.min_window_s ?? 0) * 1000;
-
-  function choose(startMs, endMs) {
-    const next = state.busy.map(([from]) => from).filter((from) => from > startMs);
-    const mostMs = Math.min(endMs, startMs + (state.terms?.max_window_s ?? Infinity) * 1000, ...next);
-    onPick(startMs, Math.max(Math.floor(mostMs / MINUTE_MS) * MINUTE_MS, startMs + MINUTE_MS));
+  function select(slot, isEnd) {
+    if (!slot.isOffered) return;
+    if (isEnd && state.picked !== null && slot.end > state.picked[0]) onEnd(slot.end);
+    else onStart(slot.startMs);
+    showDate();
   }
 
   grid.addEventListener("keydown", (event) => {
@@ -184,7 +177,7 @@ export function dayCalendar({ onPick, onDay, zone }) {
     if (at + by >= all.length && by === 1) return changeDay(1, 0);
     const next = all[Math.min(all.length - 1, Math.max(0, at + by))];
     focusSlot(next);
-    if (event.shiftKey && state.anchor !== null) select(next.half, true);
+    if (event.shiftKey && state.picked !== null) select(next.half, true);
     return undefined;
   });
 
@@ -201,22 +194,21 @@ export function dayCalendar({ onPick, onDay, zone }) {
     button.focus();
   }
 
+  showDate();
   draw();
   return {
     element,
-    dayMs: () => state.dayMs,
+    date,
     freeFrom,
-    show(what) {
-      Object.assign(state, what);
-      draw();
+    /** Whether a window overlaps taken time, and none of the driver's own. */
+    isTakenByOthers(startMs, endMs) {
+      const overlaps = ([from, until]) => from < endMs && until > startMs;
+      return [...state.busy, ...state.full].some(overlaps) && !state.own.some(overlaps);
     },
-    /** Mark a window as chosen, and show its day. */
-    pick(startMs, endMs) {
-      state.picked = startMs === null ? null : [startMs, endMs];
-      if (startMs !== null && midnight(startMs, 0, zone) !== state.dayMs) {
-        state.dayMs = midnight(startMs, 0, zone);
-        onDay(state.dayMs);
-      }
+    show(what) {
+      const formerDayMs = state.dayMs;
+      Object.assign(state, what);
+      if (state.dayMs !== formerDayMs) showDate();
       draw();
     },
   };

@@ -42,7 +42,7 @@ export async function repeatDialog(place, { startMs, endMs }, zone) {
   const checkLastDay = (value) =>
     dayAfter(0) <= value && value < dayAfter(DAYS_MAX) ? { value } : { flaw: t("repeat.range", { most: DAYS_MAX }) };
   const fields = {
-    days: weekdayField(),
+    days: weekdayField(dayAfter(0)),
     last_day: dateField("last-day", t("series.last"), checkLastDay, dayAfter(FURTHER_DAYS)),
     wait: formField({
       id: "if-full",
@@ -59,7 +59,7 @@ export async function repeatDialog(place, { startMs, endMs }, zone) {
     const body = { ...place, ...times, ...values, driver_id: driver(), first_day: dayAfter(0) };
     const request = await send(error, "weekly", "POST", "/v1/reservations/weekly", body);
     if (request.state === "done") return request.answer.items;
-    const lacksZone = request.problem?.message.includes("time_zone");
+    const lacksZone = request.state === "refused" && request.problem.message.includes("time_zone");
     setText(error, lacksZone ? t("repeat.no_zone") : explainFailure(request));
     return null;
   });
@@ -72,9 +72,11 @@ export async function repeatDialog(place, { startMs, endMs }, zone) {
   await inform(totals, dayList(items.map((item) => resultLine(item, zone))));
 }
 
-/** Return a form field whose value is the chosen weekdays; Monday to Friday at first. */
-function weekdayField() {
-  const chosen = new Set(WEEKDAYS.slice(0, WORKDAY_COUNT));
+/** Return a form field whose value is the chosen weekdays: at first Monday to Friday, or only a `firstDay` at the weekend. */
+function weekdayField(firstDay) {
+  const first = WEEKDAYS.at(new Date(firstDay).getUTCDay() - 1);
+  const workdays = WEEKDAYS.slice(0, WORKDAY_COUNT);
+  const chosen = new Set(workdays.includes(first) ? workdays : [first]);
   const field = formField({
     id: "weekdays",
     label: t("repeat.days"),
@@ -138,7 +140,7 @@ async function cancelAll(chosen, progressArea) {
     const request = await send(progressArea, "cancel", "DELETE", `/v1/${collection}/${item.id}`);
     if (request.state === "done") lines.push(dayLine(wantedTime(item), t("reservation.CANCELED")));
     else lines.push(dayLine(wantedTime(item), explainFailure(request), "refused"));
-    if (request.state === "abandoned") break;
+    if (!["done", "refused"].includes(request.state)) break;
   }
   return lines;
 }

@@ -7,23 +7,25 @@ import { localText, timesOf } from "../core/zones.js";
 
 /**
  * Return `{input, note, show}`. `onPick(ms)` is called when the user has typed a time; of two, with the first, and
- * `note` offers both. If there is no such time, `note` says so, and the form cannot be submitted. `show(ms, zone)` shows
- * a time, or null; `day()` returns the day (2026-02-14) of an input of type `time`.
+ * `note` offers both. If there is no such time, `note` says so, and the form cannot be submitted. `onClear()` is called
+ * then, and for an empty input. `show(ms, zone)` shows a time,
+ * or null; `day()` returns the day (2026-02-14) of an input of type `time`.
  */
-export function timeInput({ type, day = null, onPick, ...props }) {
+export function timeInput({ type, day = null, onPick, onClear = null, ...props }) {
   const input = h("input", { type, required: true, step: 60, onchange: read, ...props });
   const note = h("div", { class: "time-note", "aria-live": "polite" });
   let shownMs = null;
   let shownZone;
 
   function read() {
-    if (input.value === "") {
-      refuse("");
-      return;
-    }
-    const times = timesOf(day === null ? input.value : `${day()}T${input.value}`, shownZone);
-    refuse(times.length === 0 ? t("time.missing", { time: input.value.slice(-5) }) : "");
+    const isEmpty = input.value === "";
+    const times = isEmpty ? [] : timesOf(day === null ? input.value : `${day()}T${input.value}`, shownZone);
+    refuse(times.length === 0 && !isEmpty ? t("time.missing", { time: input.value.slice(-5) }) : "");
     if (times.length > 0) pick(times[0], times);
+    else if (onClear !== null) {
+      shownMs = null;
+      onClear();
+    }
   }
 
   function pick(ms, times) {

@@ -18,10 +18,14 @@ export const WAITABLE = ["site-full", "window-taken", "others-waiting"];
 export const isAtHome = (point) => mayManage(point.node);
 
 /**
- * Return `{element, isAny, includes, members, show}`: the choice between any point of a site and this one. `members()` returns the place
- * as a request names it. Any point has this one's connector, so that the car fits.
+ * Return `{element, isAny, includes, members, show}`: the choice between any point of a site and this one, which is kept in
+ * `choice.isAny`. `members()` returns the place as a request names it. Any point has this one's connector, so that the car fits.
  */
-export function placeChoice(point, onchange) {
+export function placeChoice(point, choice, onChange) {
+  function onchange() {
+    choice.isAny = select.value === "site";
+    onChange();
+  }
   const select = setOptions(h("select", { id: "place", onchange }), [
     ["site", t("place.any", { site: point.site_name })],
     ["point", t("place.only", { name: point.name })],
@@ -29,13 +33,14 @@ export function placeChoice(point, onchange) {
   const hint = smallText(t("place.hint", { connector: connectorName(point) }));
   const element = stack(labelled(t("place.label"), select), hint);
   const isOffered = () => Boolean(point.site_id) && isAtHome(point);
-  const isAny = () => isOffered() && select.value === "site";
+  const isAny = () => isOffered() && choice.isAny;
   return {
     element,
     isAny,
     includes: (id) => (isAny() ? points.get(id)?.site_id === point.site_id : id === point.id),
     members: () => (isAny() ? { site_id: point.site_id, connector: point.connector } : { point_id: point.id }),
     show() {
+      select.value = choice.isAny ? "site" : "point";
       element.hidden = !isOffered();
       hint.hidden = !isAny();
     },

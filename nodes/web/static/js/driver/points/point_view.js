@@ -15,7 +15,7 @@ import {
   smallText,
   softText,
 } from "../../core/dom.js";
-import { estimate, estimateText, offerLine, readTariff, showWhenKnown } from "../../core/estimate.js";
+import { estimate, estimateText, lacksMeter, offerLine, readTariff, showWhenKnown } from "../../core/estimate.js";
 import { ago, duration, joinFacts, moment, power, rate } from "../../core/format.js";
 import { language, t } from "../../core/i18n.js";
 import { backLink, icon, warningNote } from "../../core/icons.js";
@@ -33,6 +33,7 @@ import { bookingForm } from "../booking_form.js";
 import { storeBooking } from "../bookings.js";
 import { allowedLength, lengthSelect } from "../length_select.js";
 import { needsFields } from "../needs_fields.js";
+import { explainRefusal } from "../own_booking.js";
 import { addStop } from "../trips/trip_draft.js";
 import { outOfServiceNote } from "./out_of_service.js";
 import { availability } from "./point_list.js";
@@ -46,12 +47,25 @@ export function pointView(place, id, { onReady }) {
   const facts = h("dl", { class: "facts" });
   const tariff = h("p", { class: "tariff-line" });
   const description = h("p", { class: "soft small tariff-text" });
+  const noMeter = h("p", { class: "note", hidden: true }, t("point.no_meter"));
   const charge = plugIn();
   const outOfService = outOfServiceNote();
   const running = h("div", { hidden: true });
   const rest = h("div", {}, h("p", { class: "skeleton" }));
   const back = backLink("#/", t("point.all"));
-  setChildren(place, back, head, outOfService.element, tariff, description, facts, running, charge.element, rest);
+  setChildren(
+    place,
+    back,
+    head,
+    outOfService.element,
+    tariff,
+    description,
+    facts,
+    noMeter,
+    running,
+    charge.element,
+    rest,
+  );
 
   function draw() {
     const point = points.get(id);
@@ -68,6 +82,7 @@ export function pointView(place, id, { onReady }) {
     rest.hidden = Boolean(point.retired_ms) || !mayUse(point);
     drawRunning(running, point);
     if (form === null) {
+      if (mayUse(point)) lacksMeter(point).then((isLacking) => (noMeter.hidden = !isLacking));
       form = bookingForm(point, {
         onTrip(startMs, endMs) {
           addStop({ point_id: point.id, startMs, endMs });
@@ -213,13 +228,17 @@ function plugIn() {
       method: "POST",
       path: `/v1/points/${point.id}/start`,
       body: { driver_id: driver(), duration_s: length.ms() / 1000, ...stated },
+      startsNow: true,
     });
     await showProgress(outcome, entry);
     button.disabled = false;
     if (entry.state === "done") {
       storeBooking("sessions", entry.answer);
-      location.hash = "#/mine";
-    } else setChildren(outcome, warningNote(h("p", {}, explainFailure(entry)), { role: "alert" }));
+      if (element.isConnected) location.hash = "#/mine";
+      return;
+    }
+    const why = entry.state === "refused" ? explainRefusal(entry.problem, point.id) : explainFailure(entry);
+    setChildren(outcome, warningNote(h("p", {}, why), { role: "alert" }));
   }
 
   return {

@@ -23,17 +23,18 @@ import { duration, power, windowText, zoneName } from "../../core/format.js";
 import { t } from "../../core/i18n.js";
 import { emptyState, icon, iconButton, warningNote } from "../../core/icons.js";
 import { driver, driverInput, identity, onIdentity, setDriver } from "../../core/identity.js";
-import { markReported, openRequests, submit, unreported } from "../../core/outbox.js";
+import { openRequests, submit, unreported, withdraw } from "../../core/outbox.js";
 import { whyNotTheirs, whyOut } from "../../core/point_facts.js";
 import { companyOf, nameOfPoint, onPoints, points, zoneAt } from "../../core/point_store.js";
 import { connectorName } from "../../core/point_text.js";
-import { alternative, explain } from "../../core/problems.js";
+import { alternative, explain, explainFailure } from "../../core/problems.js";
 import { showProgress } from "../../core/progress.js";
 import { now } from "../../core/server_time.js";
 import { isOutOfService } from "../../core/status.js";
 import { isElsewhere, zoneOf } from "../../core/zones.js";
 import { storeBooking } from "../bookings.js";
 import { lengthSelect } from "../length_select.js";
+import { explainRefusal } from "../own_booking.js";
 import { timeInput } from "../time_input.js";
 import { pickPoint } from "./point_picker.js";
 import {
@@ -194,7 +195,7 @@ export function tripView(place) {
         h(
           "div",
           {},
-          h("p", {}, explain(refusal.problem, zone)),
+          h("p", {}, explainRefusal(refusal.problem, stop.point_id)),
           free !== null &&
             primaryButton(t("trip.take", { when: windowText(...free, zone) }), () => acceptAlternative(at, free)),
         ),
@@ -219,6 +220,8 @@ export function tripView(place) {
 
   async function discard() {
     if (!(await confirm(t("trip.clear_ask"), t("trip.clear"), t("trip.clear_no")))) return;
+    if (draftStops().length === 0) return; // the trip was reserved during the question, and its confirmation stays
+    openRequests("trip").forEach(withdraw);
     refusal = null;
     setStops([]);
     setChildren(outcome);
@@ -234,7 +237,6 @@ export function tripView(place) {
 
   async function watch(entry) {
     await showProgress(outcome, entry);
-    if (outcome.isConnected) markReported(entry);
     if (entry.state === "done") {
       storeBooking("trips", entry.answer);
       setStops([]);
@@ -273,7 +275,7 @@ export function tripView(place) {
           role: "alert",
         }),
       );
-    } else setChildren(outcome, warningNote(h("p", {}, t("outbox.abandoned"))));
+    } else setChildren(outcome, warningNote(h("p", {}, explainFailure(entry))));
     draw();
     if (refusal !== null) list.children[refusal.at]?.querySelector(".flaw button")?.focus();
   }

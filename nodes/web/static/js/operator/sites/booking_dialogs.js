@@ -1,22 +1,24 @@
 // Dialogs in which an operator cancels, moves or makes drivers' bookings at a site. Their argument `day` is the day that
 // the page shows: `{zone, fromMs, untilMs, sitePoints}`.
 
-import { call } from "../../core/api.js";
+import { call, get } from "../../core/api.js";
 import { askForFields, closingButton, confirm, showDialog } from "../../core/dialog.js";
 import { buttonRow, h, setText, softText } from "../../core/dom.js";
 import { formField, needed } from "../../core/form_field.js";
 import { capital, joinFacts, windowText } from "../../core/format.js";
 import { t } from "../../core/i18n.js";
 import { submit } from "../../core/outbox.js";
-import { nameOfPoint } from "../../core/point_store.js";
+import { nameOfPoint, points } from "../../core/point_store.js";
 import { explainFailure, toastError } from "../../core/problems.js";
 import { showProgress } from "../../core/progress.js";
 import { now } from "../../core/server_time.js";
 import { toast } from "../../core/toast.js";
 import { localText, timesOf } from "../../core/zones.js";
+import { allowedLength } from "../../driver/length_select.js";
 import { settledName } from "../drivers/driver_name.js";
 import { pointTrouble } from "./day_chart.js";
 
+const MINUTE_MS = 60_000;
 const HOUR_MS = 3_600_000;
 const VISIT_START_MS = 9 * HOUR_MS; // after midnight; proposed for days other than today
 const VISIT_MS = 2 * HOUR_MS;
@@ -38,15 +40,19 @@ export async function manageReservation(reservation, day) {
 
 async function cancelReservation(reservation, day) {
   const question = t("site_day.cancel_ask", { name: reservation.driver_id });
-  if (await confirm(question, t("mine.cancel_yes"), t("mine.cancel_no"), softText(describe(reservation, day))))
-    await call("DELETE", `/v1/reservations/${reservation.id}?by=operator`).catch(toastError);
+  if (!(await confirm(question, t("mine.cancel_yes"), t("mine.cancel_no"), softText(describe(reservation, day)))))
+    return;
+  const request = submit({ kind: "cancel", method: "DELETE", path: `/v1/reservations/${reservation.id}?by=operator` });
+  await request.finished;
+  if (request.state === "refused") toast(explainFailure(request), "bad");
 }
 
 function moveReservation(reservation, day) {
   const fields = windowFields(reservation.start_ms, reservation.end_ms, day.zone);
   return askForFields(t("move.title"), describe(reservation, day), fields, t("save"), async (window, error) => {
     if (window.start_ms === reservation.start_ms) window.start_ms = undefined; // a start that has passed can't be asked for
-    return announce(await send("PATCH", `/v1/reservations/${reservation.id}?by=operator`, window, error), day);
+    const path = `/v1/reservations/${reservation.id}?by=operator`;
+    return announce(await send({ kind: "move", method: "PATCH", path, body: window, before: reservation }, error), day);
   });
 }
 
@@ -54,7 +60,7 @@ function relocateReservation(reservation, day) {
   const others = day.sitePoints.filter((point) => point.id !== reservation.point_id);
   const fields = { point_id: pointField(others, []) };
   const path = `/v1/reservations/${reservation.id}/relocate`;
-  const relocate = (body, error) => send("POST", path, body, error);
+  const relocate = (body, error) => send({ kind: "relocate", method: "POST", path, body }, error);
   return askForFields(t("site_day.relocate"), describe(reservation, day), fields, t("site_day.relocate_yes"), relocate);
 }
 
@@ -72,20 +78,47 @@ export function moveEntry(entry, day) {
   const place = entry.point_id ? { point_id: entry.point_id } : { site_id: entry.site_id, connector: entry.connector };
   let isInLine = true;
 
+  async function leaveLine() {
+    await call("DELETE", `/v1/waiting/${entry.id}?by=operator`);
+    isInLine = false;
+  }
+
   async function replace(window, error) {
     const isUnchanged = window.start_ms === entry.start_ms && window.end_ms === entry.end_ms;
     if (isUnchanged && isInLine) return entry;
-    // The entry has to end first, because a driver can't wait twice for the same time.
-    if (isInLine) await call("DELETE", `/v1/waiting/${entry.id}?by=operator`);
-    isInLine = false;
+    // A driver can't wait twice for the same time, so an entry that overlaps the new time has to end first.
+    if (isInLine && (entry.start_ms === null || overlap(entry, window))) {
+      setText(error, await obstacle(entry, window, day));
+      if (error.textContent !== "") return null;
+      await leaveLine();
+    }
     const body = { ...place, ...restOf(window), driver_id: name, wanted_wh: entry.wanted_wh, wait: true };
-    const booking = await send("POST", "/v1/reservations?by=operator", body, error);
-    if (booking === null) error.append(" ", t("site_day.requeue_failed", { name }));
+    const booking = await book(body, error);
+    if (booking !== null && isInLine) await leaveLine().catch(toastError);
+    if (booking === null && !isInLine) {
+      error.append(" ", t("site_day.requeue_failed", { name }));
+      if (!error.closest("dialog").open) toast(error.textContent, "bad");
+    }
     return announce(booking, day);
   }
 
   const fields = windowFields(startMs, endMs, day.zone);
   return askForFields(t("move.title"), t("site_day.requeue", { name }), fields, t("save"), replace);
+}
+
+const overlap = (one, other) => one.start_ms < other.end_ms && other.start_ms < one.end_ms;
+
+/** Resolve to why the node would refuse a waiting driver's new window; empty if no reason is known. */
+async function obstacle(entry, window, { sitePoints }) {
+  const ids = sitePoints.map(({ id }) => id);
+  const lengthMs = window.end_ms - restOf(window).start_ms;
+  const allows = (id) => points.get(id) === undefined || allowedLength(lengthMs, points.get(id).terms) === lengthMs;
+  if (!(entry.point_id ? [entry.point_id] : ids).some(allows)) return t("site_day.bad_length");
+  const values = { driver_id: entry.driver_id, limit: 500 };
+  const pages = await Promise.all([get("/v1/reservations", { ...values, active: true }), get("/v1/waiting", values)]);
+  const isHere = (item) => ids.includes(item.point_id) || (Boolean(item.site_id) && item.site_id === entry.site_id);
+  const others = pages.flatMap(({ items }) => items).filter((item) => item.id !== entry.id && isHere(item));
+  return others.some((item) => overlap(item, window)) ? t("site_day.has_other", { name: entry.driver_id }) : "";
 }
 
 /** Ask for a name, a time and a point, and reserve. */
@@ -103,7 +136,7 @@ export function bookForVisitor(day) {
     if (name === null) return null;
     const place = pointId ? { point_id: pointId } : { site_id: day.sitePoints[0].site_id };
     const body = { ...place, ...restOf(window), driver_id: name };
-    return announce(await send("POST", "/v1/reservations?by=operator", body, error), day);
+    return announce(await book(body, error), day);
   }
 
   return askForFields(t("site_day.visitor"), t("site_day.visitor_hint"), fields, t("booking.reserve"), reserve);
@@ -119,13 +152,19 @@ function windowFields(startMs, endMs, zone) {
     const [value] = Number.isNaN(Date.parse(`${text}Z`)) ? [] : timesOf(text, zone);
     return value === undefined ? { flaw: t("site_day.no_time") } : { value };
   }
+  const hadBegun = startMs <= now();
+  function checkStart(text) {
+    const result = readTime(text, startMs);
+    const isKept = hadBegun && result.value === startMs;
+    return result.value < now() - MINUTE_MS && !isKept ? { flaw: t("site_day.past") } : result;
+  }
   function checkEnd(text) {
     const result = readTime(text, endMs);
     return result.value <= Math.max(start.read().value ?? 0, now()) ? { flaw: t("site_day.backwards") } : result;
   }
   const timeField = (id, label, ms, check) =>
     formField({ id, label, check, type: "datetime-local", value: localText(ms, zone) });
-  const start = timeField("window-start", t("booking.start"), startMs, (text) => readTime(text, startMs));
+  const start = timeField("window-start", t("booking.start"), startMs, checkStart);
   return { start_ms: start, end_ms: timeField("window-end", t("site_day.end"), endMs, checkEnd) };
 }
 
@@ -145,13 +184,16 @@ function describe(reservation, { zone }) {
 }
 
 /** Send a request through the outbox. Resolves to the response, or to null after showing the failure in `error`. */
-async function send(method, path, body, error) {
-  const request = submit({ kind: "manage", method, path, body });
+async function send(prepared, error) {
+  const request = submit(prepared);
   await showProgress(error, request);
   if (request.state === "done") return request.answer;
   setText(error, explainFailure(request));
   return null;
 }
+
+const book = (body, error) =>
+  send({ kind: "book_for", method: "POST", path: "/v1/reservations?by=operator", body }, error);
 
 /** Say what a driver has got, which may be on another day than the page shows. Returns `booking`, which may be null. */
 function announce(booking, { zone }) {

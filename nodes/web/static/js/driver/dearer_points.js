@@ -1,0 +1,22 @@
+// The question before a request that may book a dearer point than the point whose price the form shows.
+
+import { confirm } from "../core/dialog.js";
+import { estimate, estimateText } from "../core/estimate.js";
+import { t } from "../core/i18n.js";
+import { isUnusable } from "../core/point_facts.js";
+import { pointsLike } from "./site_calendar.js";
+
+/** Resolve to whether any point like `point` may be booked: none is dearer, or the driver agrees. */
+export async function acceptsAnyPoint(point, startMs, lengthMs, wantedWh) {
+  const priceKey = (each) => `${each.tariff_id} ${each.price_per_kwh_minor} ${each.max_power_w}`;
+  const others = pointsLike(point).filter((other) => !isUnusable(other) && priceKey(other) !== priceKey(point));
+  const onePerPrice = new Map(others.map((other) => [priceKey(other), other])).values();
+  const [shown, ...quotes] = await Promise.all(
+    [point, ...onePerPrice].map((each) => estimate(each, startMs, lengthMs, wantedWh)),
+  );
+  const costOf = (quote) => quote?.cost_minor ?? Number.MAX_SAFE_INTEGER; // an unknown price may be the highest
+  const [dearest] = quotes.sort((a, b) => costOf(b) - costOf(a));
+  if (dearest === undefined || costOf(dearest) <= (shown?.cost_minor ?? 0)) return true;
+  const question = t("place.dearer", { site: point.site_name, name: point.name, cost: await estimateText(dearest) });
+  return confirm(question, t("place.dearer_yes"));
+}
