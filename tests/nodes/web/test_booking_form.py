@@ -91,6 +91,13 @@ def test_a_taken_half_hour_offers_the_line_unless_it_is_the_drivers_own(park: Ca
     owner.get_by_text("You have reserved this point yourself").wait_for()
     assert owner.get_by_role("button", name="Wait in line").count() == 0
 
+    owner.evaluate(f"location.hash = '#/point/{park.bays[1]}'")
+    owner.get_by_role("heading", name="Bay 2").wait_for()
+    choose(owner, 2, "07:30")
+    press(owner, "Reserve")
+    owner.wait_for_selector(".note.bad")
+    assert len(park.reservations("Eva")) == 1
+
     other = open_bay(park, user, 0, "Gil")
     other.get_by_label("Where").select_option(label="Only Bay 1")
     other.get_by_label("Date", exact=True).fill(date_in(2))

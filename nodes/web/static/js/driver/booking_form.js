@@ -281,12 +281,21 @@ export function bookingForm(point, { onTrip }) {
       const body = { driver_id: driver(), ...stated, ...more };
       return watch(submit({ kind: "reserve", method: "POST", path: "/v1/reservations", body, startsNow }));
     }
-    if (members.site_id && !isUnusable(point)) {
+    if (members.site_id && !isUnusable(point) && !holdsOtherPoint(window)) {
       const { state, problem } = await post({ point_id: point.id, ...window });
       const mayTryOthers = state === "refused" && POINT_REFUSALS.includes(problem.kind);
       if (!mayTryOthers || isOver || ownObstacle(problem, point.id)) return;
     }
     if (!members.site_id || (await acceptsOthers())) await post(members);
+  }
+
+  /** Whether the driver has another point of the site in a window. Nodes refuse that only if the site is asked. */
+  function holdsOtherPoint(window) {
+    const isAtOtherPoint = (item) => item.point_id !== point.id && place.includes(item.point_id);
+    const overlaps = (item) => item.start_ms < window.end_ms && window.start_ms < item.end_ms;
+    return bookings("reservations").some(
+      (item) => ["RESERVED", "ACTIVE"].includes(item.status) && isAtOtherPoint(item) && overlaps(item),
+    );
   }
 
   /** Show a request's progress and result. Resolves to its entry. */

@@ -14,7 +14,6 @@ import { showProgress } from "../../core/progress.js";
 import { now } from "../../core/server_time.js";
 import { toast } from "../../core/toast.js";
 import { localText, timesOf } from "../../core/zones.js";
-import { allowedLength } from "../../driver/length_select.js";
 import { settledName } from "../drivers/driver_name.js";
 import { pointTrouble } from "./day_chart.js";
 
@@ -111,8 +110,11 @@ const overlap = (one, other) => one.start_ms < other.end_ms && other.start_ms < 
 /** Resolve to why the node would refuse a waiting driver's new window; empty if no reason is known. */
 async function obstacle(entry, window, { sitePoints }) {
   const ids = sitePoints.map(({ id }) => id);
-  const lengthMs = window.end_ms - restOf(window).start_ms;
-  const allows = (id) => points.get(id) === undefined || allowedLength(lengthMs, points.get(id).terms) === lengthMs;
+  const lengthS = (window.end_ms - restOf(window).start_ms) / 1000;
+  function allows(id) {
+    const { min_window_s: leastS = 0, max_window_s: mostS = Infinity } = points.get(id)?.terms ?? {};
+    return leastS <= lengthS && lengthS <= mostS;
+  }
   if (!(entry.point_id ? [entry.point_id] : ids).some(allows)) return t("site_day.bad_length");
   const values = { driver_id: entry.driver_id, limit: 500 };
   const pages = await Promise.all([get("/v1/reservations", { ...values, active: true }), get("/v1/waiting", values)]);
