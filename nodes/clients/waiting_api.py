@@ -69,7 +69,7 @@ class Waiting:
 
     async def _holds(self, driver_id: str, point_id: str, refusal: Refused) -> bool:
         """Return whether the window that a refusal names as taken is the driver's own reservation."""
-        filters = {"driver_id": driver_id, "point_id": point_id, "active": True}
+        filters: dict[str, str | bool] = {"driver_id": driver_id, "point_id": point_id, "active": True}
         held = await self._network.collect(Reservation, "/v1/reservations", filters)
         return any(reservation.end_ms == refusal.body.get("taken_end_ms") for reservation in held.items)
 

@@ -6,9 +6,9 @@ from typing import Any
 import pytest
 
 from tests.nodes.web.browser_user import BrowserUser, is_conflict
+from tests.nodes.web.car_park import TODAY, CarPark, date_in, time_ms
 from tests.nodes.web.driver_page import press, slot, wait_for_class
 from tests.nodes.web.network import done, node
-from tests.nodes.web.test_workplace import TODAY, CarPark, date_in, time_ms
 
 pytestmark = [pytest.mark.system, pytest.mark.long, pytest.mark.timeout(900)]
 

@@ -127,3 +127,26 @@ def test_a_request_to_charge_now_expires(network: WebNetwork, user: BrowserUser)
         wait_for_row(page, "Withdrawn.")
     wait_for_row(page, "No response came in time.")
     assert done(f"{network.server2.url}/v1/sessions?driver_id=Eva&active=true")["items"] == []
+
+
+def lose_responses(page: Any, pattern: str) -> None:
+    """Let the node carry out the matching requests, and drop their responses."""
+    page.route(pattern, lambda route: (route.fetch(), route.abort()))
+
+
+def test_an_effect_is_undone_if_possible_and_otherwise_reported(network: WebNetwork, user: BrowserUser) -> None:
+    url = network.server1.url
+    page = open_page(network, user, "point/server1.lagoa", "Gil")
+    lose_responses(page, "**/start")
+    press(page, "Charge now")
+    press(page, "Withdraw")
+    page.locator(".toast").get_by_text("is now undone").wait_for()
+    assert done(f"{url}/v1/sessions?driver_id=Gil&active=true")["items"] == []
+
+    body = {"point_id": "server1.campus", "driver_id": "Gil", "duration_s": 600}
+    assert ask(f"{url}/v1/reservations", "POST", body, Idempotency_Key="gil").status == 201
+    page.evaluate("location.hash = '#/mine'")
+    page.locator(".booking button.primary").click()  # stopping this charge would end the reservation
+    press(page, "Withdraw")
+    wait_for_row(page, "The withdrawn request has taken effect.")
+    page.locator(".card.charge").wait_for()

@@ -51,7 +51,8 @@ export async function showProgress(place, entry) {
   setChildren(place, progress(entry));
   await entry.finished;
   removeEventListener("hashchange", leave);
-  const isUnseen = !place.isConnected && (entry.state === "refused" || (entry.state === "done" && hasLeft));
+  const isGone = !place.isConnected || place.closest("[hidden]") !== null;
+  const isUnseen = isGone && (entry.state === "refused" || (entry.state === "done" && hasLeft));
   if (isUnseen) markUnreported(entry);
   else markReported(entry);
 }
