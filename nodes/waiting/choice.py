@@ -124,10 +124,10 @@ class Chooser:
             return None
         catalog = self._node_actor.tariffs
 
-        def preference(point: Point) -> tuple[bool, bool, bool]:
+        def preference(point: Point) -> tuple[bool, bool, bool, bool]:
             is_for_others = not catalog.admits(point.id, wish.driver_id)
             is_shared = point.id not in catalog.kept_for
-            return is_for_others, not point.is_working, is_shared
+            return is_for_others, not point.is_working, point.id != wish.preferred_point_id, is_shared
 
         return sorted(filter(None, (self._node_actor.point(wired.point_id) for wired in site.points)), key=preference)
 

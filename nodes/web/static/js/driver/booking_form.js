@@ -32,7 +32,7 @@ import { now } from "../core/server_time.js";
 import { isOutOfService } from "../core/status.js";
 import { isElsewhere, midnight, zoneOf } from "../core/zones.js";
 import { bookings, onBookings, storeBooking } from "./bookings.js";
-import { acceptsAnyPoint } from "./dearer_points.js";
+import { acceptsAnyPoint, otherPrices } from "./dearer_points.js";
 import { allowedLength } from "./length_select.js";
 import { needsFields } from "./needs_fields.js";
 import { explainRefusal, ownObstacle } from "./own_booking.js";
@@ -270,7 +270,7 @@ export function bookingForm(point, { onTrip }) {
     if (draft.startMs !== null) await request(chosenWindow(), { ...chosenWindow(), ...more });
   }
 
-  /** Request a reservation with the members `wish`. For any point, first ask the opened point for `window`. */
+  /** Request a reservation with the members `wish`. If a dearer point might be chosen, first ask the opened point for `window`. */
   async function request(window, wish) {
     const stated = needs.read();
     if (stated === null || isSending) return;
@@ -279,9 +279,10 @@ export function bookingForm(point, { onTrip }) {
     const startsNow = window.start_ms <= now();
     function post(more) {
       const body = { driver_id: driver(), ...stated, ...more };
-      return watch(submit({ kind: "reserve", method: "POST", path: "/v1/reservations", body, startsNow }));
+      const path = `/v1/reservations${more.site_id ? `?prefer=${point.id}` : ""}`;
+      return watch(submit({ kind: "reserve", method: "POST", path, body, startsNow }));
     }
-    if (members.site_id && !isUnusable(point) && !holdsOtherPoint(window)) {
+    if (members.site_id && otherPrices(point).length > 0 && !isUnusable(point) && !holdsOtherPoint(window)) {
       const { state, problem } = await post({ point_id: point.id, ...window });
       const mayTryOthers = state === "refused" && POINT_REFUSALS.includes(problem.kind);
       if (!mayTryOthers || isOver || ownObstacle(problem, point.id)) return;

@@ -6,13 +6,17 @@ import { t } from "../core/i18n.js";
 import { isUnusable } from "../core/point_facts.js";
 import { pointsLike } from "./site_calendar.js";
 
-/** Resolve to whether any point like `point` may be booked: none is dearer, or the driver agrees. */
-export async function acceptsAnyPoint(point, startMs, lengthMs, wantedWh) {
+/** Return one point for each other price among the points like `point`. */
+export function otherPrices(point) {
   const priceKey = (each) => `${each.tariff_id} ${each.price_per_kwh_minor} ${each.max_power_w}`;
   const others = pointsLike(point).filter((other) => !isUnusable(other) && priceKey(other) !== priceKey(point));
-  const onePerPrice = new Map(others.map((other) => [priceKey(other), other])).values();
+  return [...new Map(others.map((other) => [priceKey(other), other])).values()];
+}
+
+/** Resolve to whether any point like `point` may be booked: none is dearer, or the driver agrees. */
+export async function acceptsAnyPoint(point, startMs, lengthMs, wantedWh) {
   const [shown, ...quotes] = await Promise.all(
-    [point, ...onePerPrice].map((each) => estimate(each, startMs, lengthMs, wantedWh)),
+    [point, ...otherPrices(point)].map((each) => estimate(each, startMs, lengthMs, wantedWh)),
   );
   const costOf = (quote) => quote?.cost_minor ?? Number.MAX_SAFE_INTEGER; // an unknown price may be the highest
   const [dearest] = quotes.sort((a, b) => costOf(b) - costOf(a));
