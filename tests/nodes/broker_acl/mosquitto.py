@@ -26,6 +26,7 @@ class Mosquitto:
     port: int
     strangers_port: int
     """Where everybody else finds it."""
+    web_port: int
     log: Path
     process: asyncio.subprocess.Process = field(repr=False)
 
@@ -57,10 +58,11 @@ async def mosquitto(folder: Path, *, tls: str = "", strangers_max: int = 1000) -
     private = folder / "private"
     port = free_port()
     strangers_port = free_port()
+    web_port = free_port()
     config = (ROOT / "docker/mosquitto/mosquitto.conf").read_text()
     config = config.replace("/tmp/access", str(private)).replace("listener 1883", f"listener {port} 127.0.0.1\n{tls}")
     config = config.replace("listener 1884\n", f"listener {strangers_port} 127.0.0.1\n")  # the first port may be 1884x
-    config = config.replace("listener 9001", f"listener {free_port()} 127.0.0.1")
+    config = config.replace("listener 9001", f"listener {web_port} 127.0.0.1\nsocket_domain ipv4")
     config = config.replace("max_connections 1000", f"max_connections {strangers_max}")
     (folder / "mosquitto.conf").write_text(f"{config}\nuser root\n")
     log = folder / "mosquitto.log"
@@ -74,10 +76,10 @@ async def mosquitto(folder: Path, *, tls: str = "", strangers_max: int = 1000) -
             stderr=output,
             start_new_session=True,
         )
-    broker = Mosquitto(access, port, strangers_port, log, process)
+    broker = Mosquitto(access, port, strangers_port, web_port, log, process)
     try:
         async with asyncio.timeout(60):
-            for each in (port, strangers_port):
+            for each in (port, strangers_port, web_port):
                 while not await listens(each):
                     assert process.returncode is None, log.read_text()
                     await asyncio.sleep(0.05)

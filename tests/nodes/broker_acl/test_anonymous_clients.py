@@ -61,6 +61,14 @@ async def test_strangers_cannot_use_up_the_connections_of_nodes(tmp_path: Path) 
         await stack.enter_async_context(broker.client("server1"))
 
 
+async def test_a_browser_with_the_cookies_of_several_servers_gets_a_websocket(tmp_path: Path) -> None:
+    cookies = "; ".join(f"server{number}={'x' * 1_500}" for number in range(10))
+    async with mosquitto(tmp_path) as broker:
+        options = {"transport": "websockets", "websocket_headers": {"Cookie": cookies}, "timeout": 20}
+        async with aiomqtt.Client("127.0.0.1", broker.web_port, **options) as client:
+            await client.subscribe("pontos/#")
+
+
 async def _connect_as(broker: Mosquitto, name: str) -> None:
     async with aiomqtt.Client("127.0.0.1", broker.port, identifier=name):
         pass
