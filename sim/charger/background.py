@@ -87,6 +87,11 @@ def plan_stations(urls: Mapping[str, str], points: Mapping[str, Sequence[tuple[s
     return plans
 
 
+def plan_quiet_station(url: str, point_id: str, power_w: int, token: str = "") -> StationPlan:
+    """Plan a station for one point, without drivers: a vehicle plugs in when somebody starts a charge by app."""
+    return StationPlan(f"DEMO-{point_id}", url, (point_id,), power_w, (), token=token)
+
+
 async def charge_in_background(
     plans: Sequence[StationPlan], tell: Callable[[str], None], on_online: Callable[[str], None] = lambda _: None
 ) -> None:

@@ -12,7 +12,7 @@ from nodes.clients.api import Network, PointFilters
 from nodes.clients.http_client import HttpClient
 from nodes.files import read_secret
 from nodes.util.process import stop_signals
-from sim.charger.background import StationPlan, charge_in_background
+from sim.charger.background import StationPlan, charge_in_background, plan_quiet_station
 
 
 async def run_stations(urls: dict[str, str], token: str, ready_file: Path) -> None:
@@ -36,7 +36,7 @@ async def run_stations(urls: dict[str, str], token: str, ready_file: Path) -> No
 async def _plans_of(node_id: str, url: str, token: str) -> list[StationPlan]:
     async with HttpClient([url], token=token) as client:
         points = [point async for point in Network(client).points(PointFilters(node=node_id))]
-    return [StationPlan(f"DEMO-{point.id}", url, (point.id,), point.max_power_w, (), token=token) for point in points]
+    return [plan_quiet_station(url, point.id, point.max_power_w, token) for point in points]
 
 
 def _tell(text: str) -> None:

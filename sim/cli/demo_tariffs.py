@@ -25,12 +25,13 @@ _IN_TURN = (None, "city", "express")
 
 
 def add_tariffs(city: City) -> None:
-    """Give two of every three points a tariff, and the first companies a name."""
+    """Give every point a time zone, two of every three points a tariff, and the first companies a name."""
     for file, company in zip(city.files.values(), _COMPANIES, strict=False):
         file["company"] = company
     for file in city.files.values():
         file["tariffs"] = _TARIFFS
         file["groups"] = _GROUPS
         for number, point in enumerate(file["points"]):
+            point["time_zone"] = _TIME_ZONE
             if tariff := _IN_TURN[number % len(_IN_TURN)]:
-                point.update(tariff=tariff, time_zone=_TIME_ZONE)
+                point["tariff"] = tariff

@@ -107,16 +107,19 @@ def test_drivers_charge_in_the_background_until_ctrl_c(tmp_path: Path) -> None:
         assert rows.fetchall() == [("COMPLETED", "EVDisconnected", 1)] * 2
 
 
-def test_a_charge_that_is_begun_by_app_gets_a_vehicle(tmp_path: Path) -> None:
+def test_every_point_has_a_zone_and_a_station_and_a_charge_by_app_gets_a_vehicle(tmp_path: Path) -> None:
     """Else a newcomer would wait in vain. It leaves when the charge is stopped, so that the point is free again."""
     port = free_ports(1)
     url = f"http://127.0.0.1:{port}/v1"
     options = ["--nodes", "1", "--points-per-node", "12", "--port", str(port), "--data", "data", "--no-history"]
     with command(tmp_path, "up", *options) as started:
         started.wait_for_line("Ctrl-C stops everything")
-        wait_until(lambda: '"status":"Charging"' in get(f"{url}/stations")[1])
-        wait_until(lambda: (connectors := free_connectors(f"{url}/stations")) and len(connectors) == 1)
-        (point_id,) = free_connectors(f"{url}/stations")
+        points = json.loads(get(f"{url}/points")[1])["items"]
+        assert [point["time_zone"] for point in points] == ["America/Recife"] * 12
+        wait_until(lambda: get(f"{url}/stations")[1].count('"status":"Charging"') == 2)
+        wait_until(lambda: len(free_connectors(f"{url}/stations")) == 10)
+        assert json.loads(get(f"{url}/alerts")[1])["items"] == []
+        point_id = free_connectors(f"{url}/stations")[-1]
         session = post(f"{url}/points/{point_id}/start", {"driver_id": "maria"})
         wait_until(lambda: json.loads(get(f"{url}/sessions/{session['id']}")[1])["energy_wh"] > 0)
         post(f"{url}/sessions/{session['id']}/stop", {"driver_id": "maria"})
