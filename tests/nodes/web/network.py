@@ -1,6 +1,10 @@
 """A test network of real processes: a broker, two nodes, and a web server in front of each."""
 
 import json
+import os
+import signal
+from collections.abc import Iterator
+from contextlib import contextmanager
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
@@ -31,6 +35,15 @@ class Process:
     def kill(self) -> None:
         """Kill the process."""
         self._process.kill()
+
+    @contextmanager
+    def frozen(self) -> Iterator[None]:
+        """Suspend the process, so that its connections stay open without responses."""
+        os.kill(self._process.pid, signal.SIGSTOP)
+        try:
+            yield
+        finally:
+            os.kill(self._process.pid, signal.SIGCONT)
 
     def stop(self) -> int | None:
         """Stop the process gracefully; return its exit code."""

@@ -129,7 +129,7 @@ def test_nodes_that_are_missing_from_the_bookings_are_named(tmp_path: Path, user
     try:
         body = {"point_id": "server1.farol", "driver_id": "Ana", "duration_s": 600}
         assert ask(f"{alone.url}/v1/reservations", "POST", body, Idempotency_Key="named").status == 201
-        page = user.open(alone.url, "/ui/#/mine")
+        page = user.open(alone.url, "/ui/#/mine", expects=is_connection_error)
         page.wait_for_selector("text=Not responding: server2.")
         page.wait_for_selector(".booking >> text=The point is held for you until today at")
         page.wait_for_selector(".booking >> text=Farol")

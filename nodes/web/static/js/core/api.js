@@ -5,6 +5,7 @@ import { syncClock } from "./server_time.js";
 import { toast } from "./toast.js";
 
 const TIMEOUT_MS = 8_000; // nodes themselves give up after 5 s
+const NO_RESPONSE = /:owner-(unreachable|timeout)$/;
 const ROOT = new URL(pageSetting("api") ?? "/", document.baseURI);
 
 /** Path below which the API is: `/`, or a longer one behind a proxy. */
@@ -47,13 +48,20 @@ export class Unreachable extends Error {
 let onUnreachable = () => {};
 let onUnauthenticated = null;
 let onForbidden = () => {};
+let onMissing = (_node) => {};
 
 /**
  * Set the hooks: `onUnreachable` after a request without a response; `onUnauthenticated` after a 401, whose promise
- * resolves when the user has signed in; `onForbidden` after a 403.
+ * resolves when the user has signed in; `onForbidden` after a 403; `onMissing` with each node that, according to a
+ * response, doesn't respond.
  */
 export function install(hooks) {
-  ({ onUnreachable = onUnreachable, onUnauthenticated = onUnauthenticated, onForbidden = onForbidden } = hooks);
+  ({
+    onUnreachable = onUnreachable,
+    onUnauthenticated = onUnauthenticated,
+    onForbidden = onForbidden,
+    onMissing = onMissing,
+  } = hooks);
 }
 
 /**
@@ -73,11 +81,18 @@ export async function call(method, path, { body, key, headers = {}, timeoutMs = 
     }
     if (response.status === 403) onForbidden();
     const data = await read(response);
+    reportMissing(data);
     const warnings = path.includes("/preview") ? [] : (data?.warnings ?? []); // what was saved has a flaw
     for (const text of warnings) toast(text, "bad");
     if (response.ok) return { status: response.status, data, headers: response.headers };
     throw new Problem(response.status, data ?? {}, retryAfterMs(response.headers));
   }
+}
+
+/** Report the nodes that don't respond: those in a list's `missing`, or the node of a problem. */
+function reportMissing(data) {
+  const problems = Array.isArray(data?.missing) ? data.missing : [data];
+  for (const problem of problems) if (problem?.node && NO_RESPONSE.test(problem.type)) onMissing(problem.node);
 }
 
 /** Return the data of a GET request; `values` are those of its query. */
@@ -94,6 +109,23 @@ export async function allItems(path, values) {
   } while (cursor);
   return items;
 }
+
+/** Return `{items, missing, hasMore}` of the first `count` pages of a list of all nodes. */
+export async function firstPages(path, values, count) {
+  const pages = [];
+  let cursor = null;
+  do {
+    pages.push(await get(path, { ...values, cursor }));
+    cursor = pages.at(-1).next_cursor;
+  } while (cursor && pages.length < count);
+  return { ...joinPages(pages), hasMore: Boolean(cursor) };
+}
+
+/** Return `{items, missing}` of pages of lists of all nodes. */
+export const joinPages = (pages) => ({
+  items: pages.flatMap(({ items }) => items),
+  missing: [...new Set(pages.flatMap(missingNodes))],
+});
 
 async function send(method, path, { body, key, headers, timeoutMs }) {
   const all = { Accept: "application/json", ...headers };

@@ -5,6 +5,7 @@ import { language, t } from "./i18n.js";
 import { now } from "./server_time.js";
 import { isElsewhere, localText, midnight, timesOf } from "./zones.js";
 
+const DAY_MS = 86_400_000;
 const made = new Map();
 
 function formatter(kind, options) {
@@ -77,6 +78,9 @@ export const zoneName = (ms, zone, style) =>
     .formatToParts(ms)
     .find(({ type }) => type === "timeZoneName").value;
 
+/** Return the offset of a zone whose clocks now differ from the browser's, such as GMT-4; else an empty text. */
+export const zoneNote = (zone) => (isElsewhere(now(), zone) ? zoneName(now(), zone, "shortOffset") : "");
+
 /** 14:30:05. */
 export const clockExact = (ms) =>
   formatter(Intl.DateTimeFormat, { hour: "2-digit", minute: "2-digit", second: "2-digit", hourCycle: "h23" }).format(
@@ -85,7 +89,7 @@ export const clockExact = (ms) =>
 
 /** today, tomorrow, yesterday, or a date. */
 export function day(ms, zone) {
-  const days = Math.round((midnight(ms, 0, zone) - midnight(now(), 0, zone)) / 86_400_000);
+  const days = Math.round((midnight(ms, 0, zone) - midnight(now(), 0, zone)) / DAY_MS);
   if (days === 0) return t("today");
   if (days === 1) return t("tomorrow");
   if (days === -1) return t("yesterday");
@@ -107,6 +111,13 @@ export function windowText(startMs, endMs, zone) {
   const isOneDay = midnight(endMs, 0, zone) === midnight(startMs, 0, zone) || endMs === midnight(startMs, 1, zone);
   const first = offsetMark(startMs, zone) === offsetMark(endMs, zone) ? time(startMs, zone) : clock(startMs, zone);
   return `${day(startMs, zone)} ${first} – ${isOneDay ? "" : `${day(endMs, zone)} `}${clock(endMs, zone)}`;
+}
+
+/** 14:30 – 15:30, for a page that shows the local day which begins at `dayMs`. A time on another day names that day. */
+export function windowOnDay(startMs, endMs, dayMs, zone) {
+  const withDay = (ms, isOnDay) => joinWords([!isOnDay && day(ms, zone), time(ms, zone)]);
+  const endsOnDay = endMs <= midnight(dayMs, 1, zone) && endMs - startMs < DAY_MS;
+  return `${withDay(startMs, startMs >= dayMs)} – ${withDay(endMs, endsOnDay)}`;
 }
 
 /** "today" -> "Today", at the beginning of a text. */

@@ -104,9 +104,9 @@ export function figureTile(label) {
 }
 
 /**
- * Return `{element, show(items)}`: a table whose rows become cards where it is narrow. A column is `{label, cell(item),
+ * Return `{element, show(items, state)}`: a table whose rows become cards where it is narrow. A column is `{label, cell(item),
  * numeric, wide, hiddenLabel}`; the first one heads its row, and links to `href(item)`. Roles are explicit, because CSS
- * that makes cards removes the implicit ones.
+ * that makes cards removes the implicit ones. `state` is that of a `listReader`: only a whole list is called empty.
  * @param {{label: string, columns: any[], key: Function, href?: Function, empty?: string | Element}} table
  */
 export function dataTable({ label, columns, key, href = () => null, empty = "" }) {
@@ -125,7 +125,9 @@ export function dataTable({ label, columns, key, href = () => null, empty = "" }
     h("thead", { role: "rowgroup" }, h("tr", { role: "row" }, heads)),
     rows,
   );
-  const instead = h("div", { role: "status" }, emptyText(t("loading")));
+  const loading = emptyText(t("loading"));
+  const instead = h("div", { role: "status" }, loading);
+  const element = h("div", { class: "card data-table" }, table, instead);
   const nothing = typeof empty === "string" ? emptyText(empty) : empty;
   const newRow = () =>
     h(
@@ -160,14 +162,16 @@ export function dataTable({ label, columns, key, href = () => null, empty = "" }
       target.closest(".leads")?.querySelector("th a").click();
   }
 
-  function show(items) {
+  function show(items, state = "whole") {
+    const text = { whole: nothing, loading }[state];
+    element.hidden = items.length === 0 && text === undefined;
     table.hidden = items.length === 0;
     instead.hidden = items.length > 0;
-    if (instead.firstChild !== nothing) setChildren(instead, nothing);
+    if (instead.firstChild !== text) setChildren(instead, text);
     keyed(rows, items, (item) => String(key(item)), newRow, fillRow);
   }
 
-  return { element: h("div", { class: "card data-table" }, table, instead), show };
+  return { element, show };
 }
 
 /**
@@ -202,7 +206,8 @@ export function filterBar(filters, query, onChange) {
 
   /** Replace a filter's options. Its value stays, even if they lack it: the address may name what isn't loaded yet. */
   function offer(name, pairs) {
-    const all = pairs.some(([value]) => String(value) === state[name]) ? pairs : [...pairs, [state[name], state[name]]];
+    const isOffered = state[name] === "" || pairs.some(([value]) => String(value) === state[name]);
+    const all = isOffered ? pairs : [...pairs, [state[name], state[name]]];
     keyed(
       inputs[name],
       all,
@@ -244,8 +249,8 @@ export function busyButton(content, act, props = {}, onError = toastError) {
   return button;
 }
 
-/** Return `{element, missing(nodeIds), failed(error), clear()}`: a note on what a page lacks. */
-export function statusNote() {
+/** Return `{element, missing(nodeIds), failed(error), clear()}`: a note on what a page lacks. `nameOf` names a node. */
+export function statusNote(nameOf = (node) => node) {
   const text = h("p", {});
   const element = warningNote(text, { role: "status", hidden: true });
   function say(words) {
@@ -254,7 +259,8 @@ export function statusNote() {
   }
   return {
     element,
-    missing: (nodes) => say(nodes?.length ? t("missing", { n: nodes.length, nodes: nodes.join(", ") }) : ""),
+    missing: (nodes) =>
+      say(nodes?.length ? t("missing", { n: nodes.length, nodes: nodes.map(nameOf).join(", ") }) : ""),
     failed: (error) => say(explain(error)),
     clear: () => say(""),
   };

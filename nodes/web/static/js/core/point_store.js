@@ -7,6 +7,8 @@ import { connection, onConnection } from "./connection.js";
 import { emitter } from "./emitter.js";
 import { onEvent, onReconnect, watchPoints } from "./event_stream.js";
 import { folded } from "./format.js";
+import { t } from "./i18n.js";
+import { followMissingNodes, markPresent, missing, onMissingNode } from "./missing_nodes.js";
 import { refreshSummary, summary } from "./point_summary.js";
 import { matches } from "./point_text.js";
 import { isLocal, onScope } from "./scope.js";
@@ -45,11 +47,14 @@ let listedMs = 0; // when the last successful reading of the list began
 let restTimer = null;
 const named = new Set(); // ids that a view has asked for, which may be anywhere
 
+/** Return a point as unknown while its node is missing. The stored status applies again when the node returns. */
+const asKnown = (point) => (missing.has(point?.node) ? { ...point, status: "UNKNOWN" } : point);
+
 /** All points in order of id, the retired ones, or one of either. */
 export const points = {
-  all: () => [...known.values()],
+  all: () => [...known.values()].map(asKnown),
   retired: () => [...retired.values()],
-  get: (id) => known.get(id) ?? retired.get(id) ?? readNamed(id),
+  get: (id) => asKnown(known.get(id)) ?? retired.get(id) ?? readNamed(id),
   count: () => known.size,
   isLoaded: false,
   asOfMs: null,
@@ -123,6 +128,12 @@ export const zoneAt = (id) => zoneOf(points.get(id));
 /** Return the name of a node's company, or else the node's id. */
 export const companyOf = (node) => companies.get(node) ?? summary.companies.get(node) ?? node;
 
+/** Return a sentence that names the companies whose points are missing or unknown; empty if there are none. */
+export function missingCompaniesText() {
+  const names = [...new Set([...missing, ...points.missing].map(companyOf))].sort();
+  return names.length === 0 ? "" : t("list.missing", { companies: names.join(", ") });
+}
+
 /** Call `listener` with the set of changed ids, at most every 16 ms. */
 export const onPoints = changed.subscribe;
 
@@ -130,6 +141,8 @@ export const onPoints = changed.subscribe;
 export function followPoints() {
   onReconnect(refreshPoints);
   onEvent(handleEvent);
+  followMissingNodes((node) => idsAt(node)[0]);
+  onMissingNode((node) => [null, ...idsAt(node)].forEach(announce));
   onScope(async () => {
     await refreshing;
     if (!isLocal()) points.isLoaded = false; // only the nearest ones are
@@ -150,6 +163,8 @@ export function followPoints() {
   };
   setTimeout(poll, POLL_MS);
 }
+
+const idsAt = (node) => [...known.keys()].filter((id) => known.get(id).node === node);
 
 /** Read all points. */
 export function refreshPoints() {
@@ -242,7 +257,7 @@ function handleEvent({ type, node, subject, data }) {
   if (type === "point.availability") {
     storePoint({ ...data.data, node, witness: [data.epoch, data.pointseq], stale: false });
   } else if (type === "node.state") {
-    if (!isLocal() || points.all().some((point) => point.node === node)) refreshPoints();
+    if (!isLocal() || idsAt(node).length > 0) refreshPoints();
   } else if (/^(point|reservation|session)\./.test(type)) {
     changedIds.add(subject);
     readTimer ??= setTimeout(readChanged, DEBOUNCE_MS);
@@ -256,6 +271,7 @@ function handleEvent({ type, node, subject, data }) {
 function handleBrokerPoint({ point, isRetained }) {
   const isOnlySource = connection.state === "away" && known.has(point.id);
   if (isRetained && points.isLoaded && !isOnlySource) return;
+  if (!isRetained) markPresent(point.node);
   points.asOfMs = now();
   storePoint(point);
 }

@@ -19,10 +19,12 @@ import {
 import { cardBody, h, keyed, setChildren, setText, smallText, softText } from "../../core/dom.js";
 import { downloadButton } from "../../core/download.js";
 import { exportButton } from "../../core/driver_export.js";
+import { endAll } from "../../core/emitter.js";
 import { energy, joinFacts } from "../../core/format.js";
 import { t } from "../../core/i18n.js";
 import { emptyState } from "../../core/icons.js";
 import { driver, onIdentity } from "../../core/identity.js";
+import { listReader } from "../../core/list_reader.js";
 import { olderButton, pageHeader, section, statusNote } from "../../core/page_parts.js";
 import { companyOf, zoneAt } from "../../core/point_store.js";
 import { now } from "../../core/server_time.js";
@@ -33,7 +35,7 @@ const summary = (totals) =>
 
 export function view(root, { query }) {
   const list = chargeList();
-  const status = statusNote();
+  const status = statusNote(companyOf);
   const total = softText();
   const statement = monthlyStatement(query, status);
   const months = h("div", { class: "charge-results" });
@@ -56,20 +58,23 @@ export function view(root, { query }) {
     ),
   );
 
-  async function read() {
+  const reader = listReader({ key: driver, load, show, note: status });
+
+  async function load() {
+    if (driver() === "") return { missing: [] };
+    await list.first({ driver_id: driver() });
+    return list;
+  }
+
+  function show(found) {
     months.replaceChildren();
     exporting.hidden = driver() === "";
-    statement.element.hidden = true;
+    for (const element of [statement.element, empty, older]) element.hidden = true;
     setText(total, driver() === "" ? t("mine.nobody") : "");
-    try {
-      if (driver() !== "" && (await list.first({ driver_id: driver() }))) {
-        draw();
-        statement.element.hidden = !empty.hidden;
-        statement.read();
-      }
-    } catch (error) {
-      status.failed(error);
-    }
+    if (found === null || driver() === "") return;
+    draw();
+    statement.element.hidden = list.items.length === 0;
+    statement.read();
   }
 
   function draw() {
@@ -79,9 +84,9 @@ export function view(root, { query }) {
       byMonth.set(month, [...(byMonth.get(month) ?? []), charge]);
     }
     status.missing(list.missing);
-    empty.hidden = list.items.length > 0;
+    empty.hidden = list.items.length > 0 || list.missing.length > 0;
     older.hidden = list.cursor === null;
-    setText(total, empty.hidden ? t("charges.in_all", { summary: summary(list.totals) }) : "");
+    setText(total, list.items.length > 0 ? t("charges.in_all", { summary: summary(list.totals) }) : "");
     keyed(
       months,
       [...byMonth],
@@ -114,8 +119,8 @@ export function view(root, { query }) {
     );
   }
 
-  read();
-  return onIdentity(read);
+  reader.read();
+  return endAll([reader.end, onIdentity(reader.read)]);
 }
 
 /**

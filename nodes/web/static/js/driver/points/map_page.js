@@ -1,12 +1,20 @@
 // Page with the map and, beside it, the list of points, one point, or the trip planner.
 
-import { h, setChildren, setText } from "../../core/dom.js";
+import { h, setChildren, setText, showText } from "../../core/dom.js";
 import { joinFacts } from "../../core/format.js";
 import { t } from "../../core/i18n.js";
 import { mayUse } from "../../core/identity.js";
 import { createMap } from "../../core/map/map.js";
 import { isUnusable } from "../../core/point_facts.js";
-import { keepPoint, NEAREST, onPoints, points, searchFor, showAround } from "../../core/point_store.js";
+import {
+  keepPoint,
+  missingCompaniesText,
+  NEAREST,
+  onPoints,
+  points,
+  searchFor,
+  showAround,
+} from "../../core/point_store.js";
 import { groupsWithout, summary } from "../../core/point_summary.js";
 import { isLocal } from "../../core/scope.js";
 import { now } from "../../core/server_time.js";
@@ -32,7 +40,9 @@ export function mapPage() {
   const list = pointList();
   const count = h("p", { class: "found", role: "status" });
   const form = filterForm({ onChange: search, onNear: toggleNear, onEnter: openOnly });
-  const panel = h("div", { class: "panel" });
+  const lacking = h("p", { class: "note bad lacking", role: "status", hidden: true });
+  const content = h("div", {});
+  const panel = h("div", { class: "panel" }, lacking, content);
   const element = h("div", { class: "map-page" }, panel, map.element);
 
   function draw() {
@@ -49,13 +59,14 @@ export function mapPage() {
     const showsGroups = hasMore && (view === "trip" || !isFiltered()); // groups count all points
     map.show(visible, points.isLoaded, showsGroups ? groupsWithout(all) : []);
     drawRoute();
+    showText(lacking, missingCompaniesText());
     if (view !== "") return;
     form.offer(all);
     const isWaiting = !points.isLoaded || points.isSearching();
     list.show(wanted, selected, isWaiting);
     const free = wanted.filter((point) => point.status === "AVAILABLE" && mayUse(point)).length;
     const lacksGroups = showsGroups && summary.missing.length > 0;
-    const isIncomplete = points.missing.length > 0 || lacksGroups || (isLocal() && points.hasFailed);
+    const isIncomplete = lacksGroups || (isLocal() && points.hasFailed);
     const found = joinFacts([
       t("list.found", { n: wanted.length, free }),
       hasMore && t("list.around", { n: NEAREST }),
@@ -125,12 +136,12 @@ export function mapPage() {
       view = next;
       selected = id ?? null;
       element.dataset.view = next || "list";
-      if (next === "point") endPanel = pointView(setChildren(panel), id, { onReady: (point) => map.select(point) });
-      else if (next === "trip") endPanel = tripView(setChildren(panel));
+      if (next === "point") endPanel = pointView(setChildren(content), id, { onReady: (point) => map.select(point) });
+      else if (next === "trip") endPanel = tripView(setChildren(content));
       else {
         endPanel = () => {};
         setChildren(
-          panel,
+          content,
           h("h1", { class: "hidden", tabindex: -1 }, t("list.title")),
           form.element,
           count,

@@ -1,13 +1,13 @@
 // Dialog for choosing a point by name.
 
 import { openDialog } from "../../core/dialog.js";
-import { actionButton, h, keyed, searchInput, setText } from "../../core/dom.js";
+import { actionButton, h, keyed, searchInput, setText, showText } from "../../core/dom.js";
 import { showPrice } from "../../core/estimate.js";
 import { joinFacts, power } from "../../core/format.js";
 import { t } from "../../core/i18n.js";
 import { icon } from "../../core/icons.js";
 import { mayUse } from "../../core/identity.js";
-import { keepPoint, onPoints, points, searchFor } from "../../core/point_store.js";
+import { keepPoint, missingCompaniesText, onPoints, points, searchFor } from "../../core/point_store.js";
 import { connectorName, matches, SEARCH_CHARS_MAX } from "../../core/point_text.js";
 import { badge, isOutOfService, STATUSES, shown } from "../../core/status.js";
 import { availability } from "../points/point_list.js";
@@ -26,6 +26,7 @@ export async function pickPoint() {
   });
   const list = h("ul", { class: "points" });
   const note = h("p", { class: "found", role: "status" });
+  const lacking = h("p", { class: "note bad lacking", role: "status", hidden: true });
   const close = actionButton(icon("close"), () => dialog.close(), { class: "small", "aria-label": t("close") });
   const dialog = h(
     "dialog",
@@ -33,6 +34,7 @@ export async function pickPoint() {
     h("header", {}, h("h2", { id: "picker" }, t("trip.add")), close),
     h("div", { class: "search" }, icon("search"), search),
     note,
+    lacking,
     list,
   );
 
@@ -47,6 +49,7 @@ export async function pickPoint() {
           a.name.localeCompare(b.name),
       );
     setText(note, noteOn(found));
+    showText(lacking, missingCompaniesText());
     keyed(
       list,
       found.slice(0, MOST),
@@ -110,6 +113,6 @@ function noteOn(found) {
   const isCut = found.length > MOST || points.hasMore;
   return joinFacts([
     found.length === 0 ? t("operator.none") : isCut && t("trip.more_points"),
-    (points.missing.length > 0 || points.hasFailed) && t("list.incomplete"),
+    points.hasFailed && t("list.incomplete"),
   ]);
 }

@@ -197,7 +197,7 @@ function listView(root, asked) {
       basis,
       joinWords([t("charges.basis", { zone: zone() }), unbilled > 0 && t("charges.not_exported", { n: unbilled })]),
     );
-    table.show(list.items);
+    table.show(list.items, list.missing.length > 0 ? "partial" : "whole");
     older.hidden = list.cursor === null;
   }
 

@@ -2,9 +2,11 @@
 
 import { confirm } from "../../core/dialog.js";
 import { actionButton, emptyText, h, linkTo, setChildren, setText } from "../../core/dom.js";
+import { endAll } from "../../core/emitter.js";
 import { joinFacts, quantity } from "../../core/format.js";
 import { language, t } from "../../core/i18n.js";
 import { icon, iconButton } from "../../core/icons.js";
+import { listReader } from "../../core/list_reader.js";
 import {
   address,
   dataTable,
@@ -47,11 +49,10 @@ function stateOf(card) {
   return twoLines(label, joinFacts(notes));
 }
 
-/** Return `{elements, read}`. `read()` shows the cards that fit `filter()`: `q`, `tags` or `driver_id`. */
+/** Return `{elements, read, end}`. `read()` shows the cards that fit `filter()`: `q`, `tags` or `driver_id`. */
 export function cardTable(filter) {
   const isOfDriver = "driver_id" in filter();
   let limit = PAGE;
-  let reads = 0;
   const note = statusNote();
   const empty = emptyText();
   const cut = h("p", { class: "soft small", hidden: true }, t("card.most", { shown: quantity(MOST) }));
@@ -115,31 +116,25 @@ export function cardTable(filter) {
     if (missing.length > 0) toast(t("card.not_deleted", { nodes: missing.join(", ") }), "bad");
   }
 
-  async function read() {
-    const turn = ++reads;
-    try {
-      const { cards, hasMore, missing } = await findCards({ ...filter(), limit: Math.min(limit, MOST) });
-      if (turn !== reads) return;
-      setText(
-        empty,
-        t(isOfDriver ? "card.none_of_driver" : filter().q || filter().tags ? "card.no_match" : "card.empty"),
-      );
-      table.show(cards);
-      note.missing(missing);
-      more.hidden = !hasMore || limit >= MOST;
-      cut.hidden = !hasMore || limit < MOST;
-    } catch (error) {
-      if (turn === reads) note.failed(error);
-    }
+  function show(list, state) {
+    setText(
+      empty,
+      t(isOfDriver ? "card.none_of_driver" : filter().q || filter().tags ? "card.no_match" : "card.empty"),
+    );
+    table.show(list?.cards ?? [], state);
+    more.hidden = !list?.hasMore || limit >= MOST;
+    cut.hidden = !list?.hasMore || limit < MOST;
   }
 
-  return { elements: [note.element, table.element, more, cut], read };
+  const load = () => findCards({ ...filter(), limit: Math.min(limit, MOST) });
+  const { read, end } = listReader({ key: filter, load, show, note });
+  return { elements: [note.element, table.element, more, cut], read, end };
 }
 
 /** Fill `root` with the section of a driver's cards. Returns `{read, end}`. */
 export function driverCards(root, driver) {
-  const { elements, read } = cardTable(() => ({ driver_id: driver }));
+  const { elements, read, end } = cardTable(() => ({ driver_id: driver }));
   const add = actionButton([icon("plus"), t("card.add")], () => addCard(driver).then(read));
   setChildren(root, section(t("page.cards"), { actions: [add] }, elements));
-  return { read, end: poll(read, POLL_MS) };
+  return { read, end: endAll([end, poll(read, POLL_MS)]) };
 }

@@ -1,6 +1,7 @@
 // Operator's page of drivers' cards: those that stations have refused, a form for new ones, and all that are registered.
 
 import { actionButton, buttonRow, h, linkTo, setChildren } from "../../core/dom.js";
+import { endAll } from "../../core/emitter.js";
 import { capital, moment } from "../../core/format.js";
 import { t, tOrNull } from "../../core/i18n.js";
 import { icon } from "../../core/icons.js";
@@ -95,5 +96,5 @@ export function view(root, { query }) {
   }
 
   const read = () => Promise.all([cards.read(), readRefused()]);
-  return poll(read, POLL_MS);
+  return endAll([cards.end, poll(read, POLL_MS)]);
 }

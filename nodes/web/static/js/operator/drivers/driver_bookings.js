@@ -1,16 +1,19 @@
 // The section of a driver's page with the reservations and waiting entries that are ahead.
 
-import { call, get, missingNodes } from "../../core/api.js";
+import { call, get, joinPages } from "../../core/api.js";
 import { confirm } from "../../core/dialog.js";
 import { actionButton, setChildren } from "../../core/dom.js";
+import { endAll } from "../../core/emitter.js";
 import { capital, windowText } from "../../core/format.js";
 import { t } from "../../core/i18n.js";
-import { dataTable, section, statusNote, tableColumn } from "../../core/page_parts.js";
+import { listReader } from "../../core/list_reader.js";
+import { dataTable, poll, section, statusNote, tableColumn } from "../../core/page_parts.js";
 import { nameOfPoint, points } from "../../core/point_store.js";
 import { toastError } from "../../core/problems.js";
 import { zoneOf } from "../../core/zones.js";
 
 const MOST = 500;
+const POLL_MS = 5_000;
 
 const isWaiting = ({ status }) => status === "WAITING";
 const pointOf = ({ point_id, site_id }) =>
@@ -25,7 +28,7 @@ function timeOf(booking) {
   return booking.start_ms ? capital(windowText(booking.start_ms, booking.end_ms, zoneOf(pointOf(booking)))) : "–";
 }
 
-/** Fill `root` with the section. Returns a function that reads the bookings again. */
+/** Fill `root` with the section. Returns a function that ends it. */
 export function bookingsSection(root, name) {
   const note = statusNote();
   const cancelling = actionButton(t("drivers.cancel_all"), cancelAll, { hidden: true });
@@ -38,31 +41,33 @@ export function bookingsSection(root, name) {
 
   async function list(path, values, status) {
     const page = await get(path, { ...values, driver_id: name, limit: MOST });
-    note.missing(missingNodes(page));
-    return page.items.filter((booking) => booking.status === status);
+    return { ...page, items: page.items.filter((booking) => booking.status === status) };
   }
 
   const entries = () => list("/v1/waiting", {}, "WAITING");
   const reservations = () => list("/v1/reservations", { active: true }, "RESERVED");
 
-  async function read() {
-    const bookings = [...(await entries()), ...(await reservations())];
-    table.show(bookings.sort((one, other) => one.start_ms - other.start_ms));
+  function show(found, state) {
+    const bookings = (found?.items ?? []).sort((one, other) => one.start_ms - other.start_ms);
+    table.show(bookings, state);
     cancelling.hidden = bookings.length === 0;
   }
+
+  const load = async () => joinPages([await entries(), await reservations()]);
+  const { read, end } = listReader({ load, show, note });
 
   /** Cancel the entries first, so that none of them gets a point that the driver's own cancellation frees. */
   async function cancelAll() {
     if (!(await confirm(t("drivers.cancel_all_ask", { name }), t("drivers.cancel_all"), t("mine.cancel_no")))) return;
     try {
-      for (const { id } of await entries()) await call("DELETE", `/v1/waiting/${id}?by=operator`);
-      for (const { id } of await reservations()) await call("DELETE", `/v1/reservations/${id}?by=operator`);
+      for (const { id } of (await entries()).items) await call("DELETE", `/v1/waiting/${id}?by=operator`);
+      for (const { id } of (await reservations()).items) await call("DELETE", `/v1/reservations/${id}?by=operator`);
     } catch (error) {
       toastError(error);
     }
-    await read().catch(note.failed);
+    await read();
   }
 
   setChildren(root, section(t("drivers.bookings"), {}, note.element, table.element, cancelling));
-  return () => read().catch(note.failed);
+  return endAll([end, poll(read, POLL_MS)]);
 }

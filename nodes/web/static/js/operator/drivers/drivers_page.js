@@ -1,6 +1,6 @@
 // The operator's page of drivers: their list, and one driver with devices, cards, bookings, mail, block and data.
 
-import { call, get, missingNodes } from "../../core/api.js";
+import { call, firstPages, get, missingNodes } from "../../core/api.js";
 import { confirm } from "../../core/dialog.js";
 import { actionButton, h, linkTo, primaryButton, setChildren, smallText, softText } from "../../core/dom.js";
 import { endAll } from "../../core/emitter.js";
@@ -8,6 +8,7 @@ import { date, joinWords } from "../../core/format.js";
 import { t } from "../../core/i18n.js";
 import { emptyState, icon } from "../../core/icons.js";
 import { identity } from "../../core/identity.js";
+import { listReader } from "../../core/list_reader.js";
 import {
   address,
   dataTable,
@@ -44,13 +45,17 @@ function stateOf({ blocked, devices }) {
 }
 
 function listView(root, query) {
-  let items = [];
-  let cursor = null;
-  let asked = 0;
+  let pages = 1;
   const note = statusNote();
   const nobody = h("div", {});
-  const filters = filterBar([{ name: "q", label: t("drivers.search"), type: "search" }], query, () => first());
-  const more = olderButton(() => read(cursor), t("drivers.more"));
+  const filters = filterBar([{ name: "q", label: t("drivers.search"), type: "search" }], query, () => {
+    pages = 1;
+    read();
+  });
+  const more = olderButton(() => {
+    pages += 1;
+    return read();
+  }, t("drivers.more"));
   const table = dataTable({
     label: t("page.drivers"),
     columns: [
@@ -64,22 +69,16 @@ function listView(root, query) {
     empty: nobody,
   });
 
-  async function read(after) {
-    const mine = ++asked;
-    const q = filters.values().q.slice(0, 100);
-    const page = await get("/v1/drivers", { q, cursor: after, limit: PAGE });
-    if (mine !== asked) return; // the filter has changed meanwhile
-    items = [...(after === null ? [] : items), ...page.items];
-    cursor = page.next_cursor;
-    more.hidden = cursor === null;
-    note.missing(missingNodes(page));
-    setChildren(nobody, emptyState("person", t(q === "" ? "drivers.none" : "drivers.no_match")));
-    table.show(items);
+  function show(list, state) {
+    more.hidden = !list?.hasMore;
+    setChildren(nobody, emptyState("person", t(filters.values().q === "" ? "drivers.none" : "drivers.no_match")));
+    table.show(list?.items ?? [], state);
   }
 
-  const first = () => read(null).catch(note.failed);
-  const inviting = primaryButton([icon("link"), t("drivers.invite")], () => invite().then(first));
-  const importing = actionButton(t("import.title"), () => importDrivers().then(first));
+  const load = () => firstPages("/v1/drivers", { q: filters.values().q.slice(0, 100), limit: PAGE }, pages);
+  const { read, end } = listReader({ key: filters.values, load, show, note });
+  const inviting = primaryButton([icon("link"), t("drivers.invite")], () => invite().then(read));
+  const importing = actionButton(t("import.title"), () => importDrivers().then(read));
   setChildren(
     root,
     pageHeader({ title: t("page.drivers"), actions: [importing, inviting] }),
@@ -88,7 +87,7 @@ function listView(root, query) {
     table.element,
     more,
   );
-  return poll(() => items.length > PAGE || first(), POLL_MS);
+  return endAll([end, poll(() => pages > 1 || read(), POLL_MS)]);
 }
 
 function driverView(root, name) {
@@ -106,6 +105,12 @@ function driverView(root, name) {
     { class: "button", href: address("charges", null, { driver: name, match: "whole", period: "all" }) },
     icon("list"),
     t("page.charges"),
+  );
+  const reservations = h(
+    "a",
+    { class: "button", href: address("reservations", null, { driver: name }) },
+    icon("clock"),
+    t("page.reservations"),
   );
   const blocking = actionButton(t("drivers.block"), switchBlock, { disabled: true });
   const inviting = primaryButton([icon("link"), t("drivers.invite_device")], () => invite(name).then(read));
@@ -158,7 +163,7 @@ function driverView(root, name) {
       blocking.disabled = false;
       inviting.disabled = isBlocked;
       note.missing(missingNodes(page));
-      devices.show(driver?.devices ?? []);
+      devices.show(driver?.devices ?? [], page.missing.length > 0 ? "partial" : "whole");
     } catch (error) {
       note.failed(error);
     }
@@ -207,7 +212,7 @@ function driverView(root, name) {
   const header = pageHeader({
     title: name,
     back: [address("drivers"), t("page.drivers")],
-    actions: [charges, blocking, inviting],
+    actions: [charges, reservations, blocking, inviting],
   });
   const open = identity.authentication ? null : smallText(t("drivers.no_keys"));
   setChildren(
@@ -224,7 +229,7 @@ function driverView(root, name) {
   const cardList = driverCards(cards, name);
   return endAll([
     poll(read, POLL_MS),
-    poll(bookingsSection(bookings, name), POLL_MS),
+    bookingsSection(bookings, name),
     cardList.end,
     dataSection(data, name, followErasure, () => about.scrollIntoView({ block: "center" })),
   ]);

@@ -34,7 +34,7 @@ import { onPoints, points } from "../../core/point_store.js";
 import { matches } from "../../core/point_text.js";
 import { toast } from "../../core/toast.js";
 import { zoneOf } from "../../core/zones.js";
-import { down, followNodes, nodes, present } from "../cluster.js";
+import { followNodes, nodes, present } from "../cluster.js";
 import { siteList } from "../sites/site_list.js";
 import { newPointPage, pointPage } from "./point_page.js";
 import { fillRow, newRow } from "./point_row.js";
@@ -95,7 +95,7 @@ export function view(root, { id, query }) {
     href: (point) => address("points", point.id),
   });
   const retiredPart = section(t("points.retired"), {}, retired.element);
-  const sites = siteList({ down, chosen: query.site });
+  const sites = siteList({ chosen: query.site });
   const companies = companyList();
   setChildren(
     root,

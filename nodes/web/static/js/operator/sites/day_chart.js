@@ -1,7 +1,7 @@
 // Chart of one day at a site: a row for each point, with the point's reservations as bars and as buttons.
 
 import { actionButton, h, showText, smallText, stack } from "../../core/dom.js";
-import { joinFacts, joinWords, time } from "../../core/format.js";
+import { joinFacts, joinWords, time, windowOnDay, zoneNote } from "../../core/format.js";
 import { t } from "../../core/i18n.js";
 import { dataTable, tableColumn, tag } from "../../core/page_parts.js";
 import { isUnusable } from "../../core/point_facts.js";
@@ -12,7 +12,8 @@ const TAG_KINDS = { RESERVED: "good", ACTIVE: "busy", NO_SHOW: "bad" };
 const LABELLED_HOURS = ["00", "03", "06", "09", "12", "15", "18", "21"];
 
 /**
- * Return `{element, show(day, reservations), clear()}`. `day` is `{zone, fromMs, untilMs, sitePoints}`.
+ * Return `{element, show(day, points, reservations), clear(state)}`. `day` is `{zone, fromMs, untilMs}`, and `state`
+ * that of a `listReader`.
  * `onChoose(reservation)` is called when the user chooses a reservation.
  */
 export function dayChart(onChoose) {
@@ -25,22 +26,29 @@ export function dayChart(onChoose) {
       tableColumn("ahead.show", ({ reservations }) => timeline(reservations, day, onChoose), { wide: true }),
     ],
     key: ({ point }) => point.id,
-    empty: t("site.empty"),
+    empty: t("site_day.no_points"),
   });
   table.element.classList.add("site-day");
 
-  function show(shownDay, reservations) {
+  function show(shownDay, points, reservations) {
     day = shownDay;
     const reservationsAt = (point) => reservations.filter((reservation) => reservation.point_id === point.id);
-    table.show(day.sitePoints.map((point) => ({ point, reservations: reservationsAt(point) })));
+    table.show(points.map((point) => ({ point, reservations: reservationsAt(point) })));
     // The style sheet draws the present time, so that rows stay as they are and keep the focus.
     const isToday = day.fromMs <= now() && now() < day.untilMs;
     table.element.classList.toggle("is-today", isToday);
     table.element.style.setProperty("--now", `${percentOfDay(now(), day)}%`);
-    showText(hint, joinWords([t("site_day.hint"), isToday && t("site_day.now", { time: time(now(), day.zone) })]));
+    const present = isToday && t("site_day.now", { time: time(now(), day.zone) });
+    const zone = zoneNote(day.zone) && t("site_day.zone", { zone: day.zone });
+    showText(hint, joinWords([t("site_day.hint"), zone, present]));
   }
 
-  return { element: stack(table.element, hint), show, clear: () => table.show([]) };
+  function clear(state) {
+    table.show([], state);
+    showText(hint, "");
+  }
+
+  return { element: stack(table.element, hint), show, clear };
 }
 
 /** Return why nobody can charge at a point now, in a word or two; false if the point works. */
@@ -82,7 +90,7 @@ function timeline(reservations, day, onChoose) {
     const bar = track.appendChild(h("i", { class: kind, onclick: choose }));
     bar.style.left = `${percentOfDay(startMs, day)}%`;
     bar.style.right = `${100 - percentOfDay(endMs, day)}%`;
-    const times = `${time(startMs, day.zone)} – ${time(endMs, day.zone)}`;
+    const times = windowOnDay(startMs, endMs, day.fromMs, day.zone);
     const state = status !== "RESERVED" && t(`reservation.${status}`);
     // The table keeps elements that look the same, with their listeners. The id tells two reservations apart.
     const props = { class: `tag ${kind}`, dataset: { id } };

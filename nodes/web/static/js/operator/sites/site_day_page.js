@@ -1,31 +1,37 @@
-// Operator's page of one day at a site: the reservations of each point, and the waiting list.
+// Operator's page of reservations: one day of a site with its waiting list, or the result of a search by driver.
 
 import { get, missingNodes } from "../../core/api.js";
-import { actionButton, buttonRow, primaryButton, setChildren, showText, smallText } from "../../core/dom.js";
+import { actionButton, buttonRow, primaryButton, setChildren, showText, smallText, stack } from "../../core/dom.js";
 import { endAll } from "../../core/emitter.js";
-import { capital, compareTexts, duration, moment, windowText } from "../../core/format.js";
+import { capital, duration, moment, windowText } from "../../core/format.js";
 import { t } from "../../core/i18n.js";
 import { iconButton } from "../../core/icons.js";
-import { mayManage } from "../../core/identity.js";
+import { listReader } from "../../core/list_reader.js";
 import { dataTable, filterBar, pageHeader, poll, section, statusNote, tableColumn } from "../../core/page_parts.js";
 import { nameOfPoint, onPoints, points } from "../../core/point_store.js";
 import { now } from "../../core/server_time.js";
-import { localText, midnight, timesOf, zoneOf } from "../../core/zones.js";
+import { localText, midnight, timesOf } from "../../core/zones.js";
 import { bookForVisitor, manageReservation, moveEntry, removeEntry } from "./booking_dialogs.js";
 import { dayChart } from "./day_chart.js";
+import { driverSearch } from "./driver_search.js";
+import { dayOf, pointGroups, readReservations } from "./point_groups.js";
+import { siteLabels } from "./sites.js";
 
+const NO_ENTRIES = { items: [], missing: [] };
 const POLL_MS = 5_000;
 const ENTRIES_MAX = 1_000; // the API's limit
 
 /** Show the page; returns a function that ends it. */
 export function view(root, { query }) {
   let shown = null; // {zone, fromMs, untilMs, sitePoints} of the latest request
+  let group; // the chosen group of points, if there is one
   const note = statusNote();
   const hint = smallText();
   const filters = filterBar(
     [
       { name: "site", label: t("charges.site"), options: [] },
       { name: "day", label: t("calendar.days"), type: "date" },
+      { name: "driver", label: t("site_day.search"), type: "search", placeholder: t("site_day.whole_name") },
     ],
     query,
     read,
@@ -58,68 +64,64 @@ export function view(root, { query }) {
     return capital(windowText(entry.start_ms, entry.end_ms, shown.zone));
   }
 
-  /** Offer the sites, and return the points of the chosen one. Reading the sites themselves would load their prices. */
-  function chosenPoints() {
-    const inSites = points.all().filter((point) => point.site_id && mayManage(point.node));
-    const names = new Map(inSites.map((point) => [point.site_id, point.site_name]));
-    const siteId = filters.values().site || inSites[0]?.site_id;
-    filters.offer(
-      "site",
-      [...names].sort((a, b) => compareTexts(a[1], b[1])),
-    );
-    filters.field("site").value = siteId;
-    return inSites.filter((point) => point.site_id === siteId).sort((a, b) => compareTexts(a.name, b.name));
+  const lineSection = section(t("site_day.line"), {}, line.element);
+  const dayPart = stack(note.element, chart.element, lineSection, hint);
+  const reader = listReader({ key: () => [group?.id, shown.fromMs], load, show, note });
+  const search = driverSearch(() => filters.values().driver);
+
+  /** Offer the groups of points, and set `group` and `shown` from the filters. */
+  function chooseDay() {
+    const { site, day } = filters.values();
+    const groups = pointGroups();
+    group = site ? groups.find(({ id }) => id === site) : groups[0];
+    filters.offer("site", [...siteLabels(groups)]);
+    filters.field("site").value = group?.id ?? site;
+    shown = dayOf(group, Date.parse(day) ? timesOf(`${day}T12:00`, group?.time_zone)[0] : now());
+    if (!day && document.activeElement !== filters.field("day")) filters.field("day").value = dateAfter(0);
+  }
+
+  async function load() {
+    if (group === undefined) return { missing: points.missing };
+    const span = { from_ms: shown.fromMs, until_ms: shown.untilMs };
+    const [held, waiting] = await Promise.all([
+      readReservations(group, span),
+      group.isSite ? get("/v1/waiting", { site_id: group.id, limit: ENTRIES_MAX, ...span }) : NO_ENTRIES,
+    ]);
+    const kept = held.items.filter(({ status }) => !["CANCELED", "REJECTED"].includes(status));
+    kept.sort((a, b) => a.start_ms - b.start_ms);
+    return { kept, entries: waiting.items, hasMore: held.has_more || waiting.has_more, missing: missingNodes(waiting) };
+  }
+
+  function show(list, state) {
+    if (list?.kept) chart.show(shown, group.points, list.kept);
+    else chart.clear(state);
+    line.show(list?.entries ?? [], state);
+    lineSection.hidden = !group?.isSite || state === "failed";
+    showText(hint, list?.hasMore && t("site_day.more"));
   }
 
   async function read() {
-    const own = chosenPoints();
-    visitorButton.hidden = own.length === 0;
-    if (own.length === 0) {
-      chart.clear();
-      line.show([]);
-      return;
-    }
-    const siteId = own[0].site_id;
-    const zone = zoneOf(own[0]);
-    const chosenDay = filters.values().day;
-    const noonMs = Date.parse(chosenDay) ? timesOf(`${chosenDay}T12:00`, zone)[0] : now();
-    const asked = { zone, fromMs: midnight(noonMs, 0, zone), untilMs: midnight(noonMs, 1, zone), sitePoints: own };
-    const span = { from_ms: asked.fromMs, until_ms: asked.untilMs };
-    shown = asked;
-    if (!chosenDay && document.activeElement !== filters.field("day")) filters.field("day").value = dateAfter(0);
-    try {
-      const [held, waiting] = await Promise.all([
-        get(`/v1/sites/${encodeURIComponent(siteId)}/reservations`, span),
-        get("/v1/waiting", { site_id: siteId, limit: ENTRIES_MAX, ...span }),
-      ]);
-      if (shown !== asked) return; // another day or site was chosen meanwhile
-      const kept = held.items.filter(({ status }) => !["CANCELED", "REJECTED"].includes(status));
-      kept.sort((a, b) => a.start_ms - b.start_ms);
-      chart.show(asked, kept);
-      line.show(waiting.items);
-      note.missing(missingNodes(waiting));
-      showText(hint, (held.has_more || waiting.has_more) && t("site_day.more"));
-    } catch (error) {
-      note.failed(error);
-    }
+    const isSearch = filters.values().driver !== "";
+    const dayFields = ["site", "day"].map((name) => filters.field(name).closest("label"));
+    for (const element of [dayPart, ...dayFields, ...dayButtons]) element.hidden = isSearch;
+    search.element.hidden = !isSearch;
+    if (points.isLoaded) chooseDay();
+    visitorButton.hidden = isSearch || !group?.isSite;
+    if (isSearch) await search.read();
+    else if (shown !== null) await reader.read();
   }
 
   const dateAfter = (days) => localText(midnight(shown.fromMs, days, shown.zone), shown.zone).slice(0, 10);
   const dayButton = (symbol, label, days) =>
     iconButton(symbol, label, () => shown && filters.set({ day: dateAfter(days) }), { class: "" });
 
-  const actions = [
-    dayButton("back", t("site_day.previous"), -1),
-    dayButton("forward", t("site_day.next"), 1),
-    visitorButton,
-  ];
+  const dayButtons = [dayButton("back", t("site_day.previous"), -1), dayButton("forward", t("site_day.next"), 1)];
   setChildren(
     root,
-    pageHeader({ title: t("page.reservations"), actions }),
-    note.element,
+    pageHeader({ title: t("page.reservations"), actions: [...dayButtons, visitorButton] }),
     filters.element,
-    chart.element,
-    section(t("site_day.line"), {}, line.element, hint),
+    dayPart,
+    search.element,
   );
-  return endAll([poll(read, POLL_MS), onPoints(() => shown === null && read())]);
+  return endAll([reader.end, search.end, poll(read, POLL_MS), onPoints(() => group === undefined && read())]);
 }

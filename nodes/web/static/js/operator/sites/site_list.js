@@ -1,59 +1,68 @@
 // Operator's sites: a choice of them, the chosen one's view, and a button for a new one.
 
+import { get } from "../../core/api.js";
 import { actionButton, h, keyed, setChildren, setProp, setText, statusText } from "../../core/dom.js";
-import { joinWords } from "../../core/format.js";
+import { everywhere } from "../../core/everywhere.js";
+import { compareTexts } from "../../core/format.js";
 import { t } from "../../core/i18n.js";
 import { icon } from "../../core/icons.js";
 import { mayManage } from "../../core/identity.js";
+import { listReader } from "../../core/list_reader.js";
+import { statusNote } from "../../core/page_parts.js";
 import { editSite } from "./site_form.js";
 import { siteView } from "./site_view.js";
-import { readSites } from "./sites.js";
+import { siteLabels } from "./sites.js";
 
 const READ_MS = 30_000; // a site may have a year of prices
 let chosenId = null;
 
-/** Return `{element, read, end}`. `read(nodes)` reads the sites of these nodes; `down()` returns the nodes that have crashed; `chosen`: the site to show first. */
-export function siteList({ down, chosen: wanted = chosenId }) {
+/** Return `{element, read, end}`. `read(nodes)` reads the sites when they are due, or when the running nodes have changed; `chosen`: the site to show first. */
+export function siteList({ chosen: wanted = chosenId }) {
   chosenId = wanted;
   let nodes = [];
   let sites = [];
   let readMs = 0;
   let view = null;
-  let isOver = false;
   const choice = h("div", { class: "buttons sites", role: "group", "aria-label": t("site.title") });
   const place = h("div", {});
-  const note = statusText(t("site.loading"));
+  const hint = statusText(t("site.loading"));
+  const note = statusNote();
+  const reader = listReader({ load, show, note });
   const add = actionButton([icon("plus"), t("site.new")], () => edit(null), { disabled: true });
   const element = h(
     "section",
     { "aria-labelledby": "op-sites" },
     h("div", { class: "split" }, h("h2", { id: "op-sites" }, t("site.title")), add),
+    note.element,
     choice,
     place,
-    note,
+    hint,
   );
 
   async function edit(site) {
     const saved = await editSite(site, nodes);
     if (saved === null) return;
     chosenId = saved.id;
-    await readNow();
+    await reader.read();
     view?.read();
   }
 
-  async function readNow() {
+  async function load() {
     readMs = Date.now();
-    try {
-      sites = await readSites(nodes);
-    } catch {
-      readMs = 0; // no node responds, which the page shows elsewhere
-      return;
-    }
-    if (!isOver) draw();
+    const { answers, missing } = await everywhere((node) => get("/v1/sites", { node }));
+    return { items: answers.flatMap(({ items }) => items), missing };
+  }
+
+  function show(list, state) {
+    sites = (list?.items ?? []).sort((a, b) => compareTexts(a.name, b.name));
+    const isEmpty = state === "whole" && sites.length === 0;
+    setText(hint, state === "loading" ? t("site.loading") : isEmpty ? t("site.empty") : "");
+    draw();
   }
 
   function draw() {
     const chosen = sites.find(({ id }) => id === chosenId) ?? sites[0];
+    const labels = siteLabels(sites);
     choice.hidden = sites.length < 2;
     add.disabled = nodes.length === 0;
     keyed(
@@ -70,16 +79,9 @@ export function siteList({ down, chosen: wanted = chosenId }) {
           { class: "chip" },
         ),
       (chip, site) => {
-        setText(chip, site.name);
+        setText(chip, labels.get(site.id));
         setProp(chip, "aria-pressed", String(site === chosen));
       },
-    );
-    setText(
-      note,
-      joinWords([
-        sites.length === 0 && t("site.empty"),
-        down().length > 0 && t("site.missing", { nodes: down().join(", ") }),
-      ]),
     );
     if (view?.id === chosen?.id) return view?.show(chosen);
     view?.end();
@@ -89,7 +91,7 @@ export function siteList({ down, chosen: wanted = chosenId }) {
         : siteView(chosen, {
             onEdit: edit,
             onGone: () =>
-              readNow().then(() => document.activeElement === document.body && add.focus({ preventScroll: true })),
+              reader.read().then(() => document.activeElement === document.body && add.focus({ preventScroll: true })),
           });
     return setChildren(place, view?.element);
   }
@@ -99,10 +101,10 @@ export function siteList({ down, chosen: wanted = chosenId }) {
     read(from) {
       const before = String(nodes);
       nodes = from.filter(mayManage);
-      if (String(nodes) !== before || Date.now() - readMs > READ_MS) readNow();
+      if (String(nodes) !== before || Date.now() - readMs > READ_MS) reader.read();
     },
     end() {
-      isOver = true;
+      reader.end();
       view?.end();
     },
   };

@@ -81,6 +81,7 @@ function follow(read) {
 }
 
 function listView(root, query) {
+  let missing = [];
   let stations = null;
   const status = statusNote();
   const refused = refusedCards({ withStation: true });
@@ -172,7 +173,7 @@ function listView(root, query) {
     filters.element.hidden = stations.length === 0;
     setChildren(nothing, emptyState("plug", t(stations.length === 0 ? "stations.empty" : "station.none")));
     setText(most, found.length > MOST ? t("station.most", { shown: MOST, all: found.length }) : "");
-    table.show(found.slice(0, MOST));
+    table.show(found.slice(0, MOST), missing.length > 0 ? "partial" : "whole");
   }
 
   async function read() {
@@ -186,7 +187,8 @@ function listView(root, query) {
       ask("/v1/station-events", { kind: "card", limit: REFUSALS_SHOWN }),
     ]);
     const itemsOf = (results) => results.flatMap(({ value }) => value ?? []);
-    status.missing([...down(), ...nodes.filter((_, at) => lists[at].status === "rejected")]);
+    missing = [...down(), ...nodes.filter((_, at) => lists[at].status === "rejected")];
+    status.missing(missing);
     stations = itemsOf(lists).sort(
       (a, b) => Number(STATES.PENDING(b)) - Number(STATES.PENDING(a)) || compareTexts(a.id, b.id),
     );
