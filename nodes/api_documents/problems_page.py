@@ -17,7 +17,7 @@ def _page() -> str:
         "* `unknown`: the request may have taken effect; repeat it with the same `Idempotency-Key` to learn the result.",
         "",
         "The fields of a refusal (`next_free_start_ms`, `cancel_until_ms`, …) stand beside the five standard members, and",
-        "`witness` is the version of the point that refused.",
+        "`witness` is the version of the point that refused. In `owner-unreachable` and `owner-timeout`, `node` names the owner.",
         "",
         "| type | status | outcome | meaning |",
         "|---|---|---|---|",

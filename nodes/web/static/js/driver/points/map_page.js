@@ -40,7 +40,7 @@ export function mapPage() {
   const list = pointList();
   const count = h("p", { class: "found", role: "status" });
   const form = filterForm({ onChange: search, onNear: toggleNear, onEnter: openOnly });
-  const lacking = h("p", { class: "note bad lacking", role: "status", hidden: true });
+  const lacking = h("p", { class: "note lacking", role: "status", hidden: true });
   const content = h("div", {});
   const panel = h("div", { class: "panel" }, lacking, content);
   const element = h("div", { class: "map-page" }, panel, map.element);

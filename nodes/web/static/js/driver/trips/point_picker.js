@@ -26,7 +26,7 @@ export async function pickPoint() {
   });
   const list = h("ul", { class: "points" });
   const note = h("p", { class: "found", role: "status" });
-  const lacking = h("p", { class: "note bad lacking", role: "status", hidden: true });
+  const lacking = h("p", { class: "note lacking", role: "status", hidden: true });
   const close = actionButton(icon("close"), () => dialog.close(), { class: "small", "aria-label": t("close") });
   const dialog = h(
     "dialog",
