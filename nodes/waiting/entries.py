@@ -76,7 +76,7 @@ class Entries:
     def add(self, wish: ReserveAny, wait_until_ms: int) -> WaitingEntry:
         """Put a request at the end of the line."""
         asked: Json = asdict(wish) | {"wait_until_ms": wait_until_ms}
-        del asked["wait"], asked["by_operator"]
+        del asked["wait"], asked["by_operator"], asked["preferred_point_id"]
         return self._add(asked)
 
     def on_relocating(self, cancelled: Reservation, event: ReservationReleased) -> None:

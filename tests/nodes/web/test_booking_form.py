@@ -87,7 +87,7 @@ def test_among_equal_prices_the_opened_point_is_booked_as_any_point(park: CarPar
     choose(page, 2, "09:00")
     press(page, "Reserve")
     page.get_by_text("Reserved: Bay 2, ").wait_for()
-    assert [(held["point_id"], held["is_any_point"]) for held in park.reservations("Caio")] == [(park.bays[1], True)]
+    assert [(held["point_id"], held.get("any_point")) for held in park.reservations("Caio")] == [(park.bays[1], True)]
 
 
 def test_a_taken_half_hour_offers_the_line_unless_it_is_the_drivers_own(park: CarPark, user: BrowserUser) -> None:
@@ -95,6 +95,9 @@ def test_a_taken_half_hour_offers_the_line_unless_it_is_the_drivers_own(park: Ca
     owner = open_bay(park, user, 0, "Eva")
     choose(owner, 2, "07:30")
     wait_for_class(owner, "09:00", "own")
+    press(owner, "Reserve")
+    owner.get_by_text("You already have a reservation").wait_for()
+    owner.get_by_label("Where").select_option(label="Only Bay 1")
     press(owner, "Reserve")
     owner.get_by_text("You have reserved this point yourself").wait_for()
     assert owner.get_by_role("button", name="Wait in line").count() == 0

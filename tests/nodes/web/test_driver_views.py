@@ -375,6 +375,7 @@ def test_names_are_never_parsed_as_html(network: WebNetwork, user: BrowserUser) 
         "name": name,
         "max_power_w": 7_000,
         "price_per_kwh_minor": 1,
+        "currency": "BRL",
         "location": {"lat": -12.9, "lon": -38.5, "address": "1 <script>alert(2)</script>, <b id=evil>Aqui</b>"},
     }
     assert ask(f"{network.server1.url}/v1/points", "POST", body, Idempotency_Key="evil").status == 201

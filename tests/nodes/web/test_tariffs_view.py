@@ -46,6 +46,7 @@ def test_a_driver_finds_a_price_and_a_receipt_in_three_taps_and_an_operator_refu
     page.locator(".row", has_text=LINE).click()
     page.get_by_role("button", name="Tomorrow").click()
     page.get_by_role("button", name="19:00 – 19:30").click()  # noqa: RUF001
+    page.get_by_label("Duration").select_option(label="30 min")
     page.get_by_text("Probably R$29.50 for 11.00 kWh.").wait_for()
     page.get_by_label("Duration").select_option(label="3 h")  # full after 109 min 6 s; 10 min are free
     page.get_by_text("Probably R$102.00 for 40.00 kWh. R$132.45 if the car stays").wait_for()
