@@ -7,7 +7,7 @@ import pytest
 from tests.deploy.engine import Project, compose_command, run
 from tests.deploy.http import Server, session
 from tests.deploy.seed_walk import create, walk
-from tests.support import visitor
+from tests.support import drivers_page, visitor
 
 pytestmark = [pytest.mark.system, pytest.mark.long, pytest.mark.timeout(900)]
 
@@ -60,6 +60,12 @@ async def test_a_visitor_gets_only_what_is_listed_as_open(duo: Project) -> None:
     await visitor.check_alone_and_behind_the_proxy(SERVERS["server_1"], open_at_localhost=visitor.LEGACY)
     async with session() as http:
         assert (await Server(http, CLIENTS["client_1"]).post("/reservar", {})).status in (401, 404, 405)
+
+
+async def test_every_example_of_the_drivers_page_works_or_says_what_it_needs(duo: Project) -> None:
+    url = f"http://localhost:{SERVERS['server_2']}"
+    await drivers_page.create_point(url, duo.token("operator", "me"))
+    await drivers_page.walk(url, duo.token("driver", "reader-of-docs"))
 
 
 def test_containers_can_do_little(duo: Project) -> None:

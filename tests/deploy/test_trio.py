@@ -18,7 +18,7 @@ from tests.deploy.engine import ROOT, TAG, Project, project, run
 from tests.deploy.http import Server, session
 from tests.deploy.seed_walk import create, walk
 from tests.deploy.terminal import CTRL_C, IN_THE_FILTER, UNDER_THE_CURSOR, Terminal
-from tests.support import visitor
+from tests.support import drivers_page, visitor
 
 pytestmark = [pytest.mark.system, pytest.mark.long, pytest.mark.timeout(900)]
 
@@ -172,6 +172,10 @@ async def test_no_booking_is_lost_to_an_upgrade(trio: Project) -> None:
         assert ledger.asked_again, "no request was under way at any fault"
         assert ledger.overlaps() == []
         assert await kept(ledger, operator) == []
+
+
+async def test_every_example_of_the_drivers_page_works_or_says_what_it_needs(trio: Project) -> None:
+    await drivers_page.walk(f"http://localhost:{SERVERS['server1']}", trio.token("driver", "reader-of-docs"))
 
 
 def test_servers_stop_in_order_within_their_grace(trio: Project) -> None:

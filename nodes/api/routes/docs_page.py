@@ -7,7 +7,7 @@ from types import MappingProxyType
 
 from starlette.exceptions import HTTPException
 from starlette.requests import Request
-from starlette.responses import Response
+from starlette.responses import RedirectResponse, Response
 from starlette.routing import Route
 
 _PAGE = b"""<!DOCTYPE html>
@@ -56,13 +56,62 @@ async function followDeepLink(current) {
   return current;
 }
 
+// The token is kept for this tab, and for this node: a proxy may serve several nodes below one origin.
+const TOKEN_KEY = `recarga token ${location.pathname}`;
+const storedToken = () => sessionStorage.getItem(TOKEN_KEY) ?? "";
+
+// The examples depend on the caller, so another token needs another document.
+function changeToken(token, { specActions }) {
+  if (token !== storedToken()) {
+    sessionStorage.setItem(TOKEN_KEY, token);
+    specActions.download();
+  }
+}
+
+const authorize = (original, system) => (credentials) => {
+  system.errActions.clear({ source: "token" });
+  const authId = Object.keys(credentials).find((name) => /[^ -~]/.test(credentials[name].value ?? ""));
+  if (authId) {
+    const message = "The token has a character that no token has, such as an ellipsis. Copy the whole token again.";
+    system.errActions.newAuthErr({ authId, source: "token", level: "warning", message });
+    return;
+  }
+  original(credentials);
+  changeToken(system.authSelectors.authorized().getIn(["bearer", "value"]) ?? "", system);
+};
+
+const logout = (original, system) => (names) => {
+  original(names);
+  if (names.includes("bearer")) {
+    changeToken("", system);
+  }
+};
+
+// While it is "loading", Swagger UI removes the whole page, which would close the open forms.
+const updateLoadingStatus = (original, { specSelectors }) => (status) =>
+  original(status === "loading" && specSelectors.specStr() ? "success" : status);
+
+// A form keeps its first body, and takes the present example only when it is empty.
+function resetBodies({ specSelectors, oas3Actions, oas3Selectors }) {
+  for (const { path, method } of specSelectors.operations().map((entry) => entry.toObject())) {
+    if (oas3Selectors.requestBodyValue(path, method)) {
+      oas3Actions.clearRequestBodyValue({ pathMethod: [path, method] });
+    }
+  }
+}
+
+function addHeaders(request) {
+  if (new URL(request.url, location).origin === location.origin) {
+    request.headers["Recarga-Client"] = "web";  // a request with the session cookie needs this header
+    if (request.loadSpec && storedToken()) {
+      request.headers.Authorization = `Bearer ${storedToken()}`;
+    }
+  }
+  return request;
+}
+
 function show(link) {
   link.ariaCurrent = "page";
-  // A node with keys names its points in the examples only to a caller with a token.
-  const authorize = (original, system) => (credentials) => {
-    original(credentials);
-    system.specActions.download();
-  };
   // A new request needs a new key. So an example's key that was sent is replaced in its field, before it is sent again.
   const sentKeys = new Set();
   const execute = (original, { specActions, specSelectors }) => (request) => {
@@ -79,13 +128,14 @@ function show(link) {
   };
   // Rendering operations takes a third of the page's time, so a driver's other groups begin closed.
   const isShown = (original) => (_state, key, byDefault) => original(key, byDefault || OPEN_TAGS.includes(key.at?.(-1)));
+  // Swagger UI shows a response only when it has ended, and a stream never ends.
+  const allowTryItOutFor = () => (_state, path) => path !== "/v1/events";
   const statePlugins = {
-    auth: { wrapActions: { authorize } },
+    auth: { wrapActions: { authorize, logout } },
     layout: { wrapSelectors: { isShown } },
-    spec: { wrapActions: { execute } },
+    spec: { wrapActions: { execute, updateLoadingStatus }, wrapSelectors: { allowTryItOutFor } },
   };
-  let ui;  // the first request is made before SwaggerUIBundle returns
-  ui = SwaggerUIBundle({
+  const ui = SwaggerUIBundle({
     url: documentOf(link),
     dom_id: "#swagger-ui",
     deepLinking: true,
@@ -94,14 +144,12 @@ function show(link) {
     presets: [SwaggerUIBundle.presets.apis],
     plugins: [() => ({ statePlugins })],
     validatorUrl: null,
-    requestInterceptor: (request) => {
-      const token = request.loadSpec && ui?.authSelectors.authorized().getIn(["bearer", "value"]);
-      if (token) {
-        request.headers.Authorization = `Bearer ${token}`;
-      }
-      return request;
-    },
+    requestInterceptor: addHeaders,
+    onComplete: () => resetBodies(ui),
   });
+  if (storedToken()) {
+    ui.authActions.authorize({ bearer: { schema: { type: "http", scheme: "bearer" }, value: storedToken() } });
+  }
 }
 
 const asked = new URLSearchParams(location.search).get("for");
@@ -127,12 +175,19 @@ def docs_routes() -> list[Route]:
     """Return the routes of the page. The routes aren't part of the OpenAPI document."""
     return [
         Route("/docs", _page, include_in_schema=False),
+        Route("/docs/", _redirect, include_in_schema=False),
         Route("/docs/{file}", _file, include_in_schema=False),
     ]
 
 
 async def _page(_: Request) -> Response:
     return Response(_PAGE, media_type="text/html", headers=_HEADERS | {"Cache-Control": "no-cache"})
+
+
+async def _redirect(request: Request) -> Response:
+    """Redirect to the page by a relative URL, since a proxy may serve the page under another path."""
+    query = request.url.query
+    return RedirectResponse(f"../docs?{query}" if query else "../docs")
 
 
 async def _file(request: Request) -> Response:

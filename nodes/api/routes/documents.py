@@ -7,18 +7,21 @@ from typing import Any
 import orjson
 from fastapi import FastAPI, HTTPException, Request, Response
 
-from nodes.api.audiences import AUDIENCES, document_for
-from nodes.api.examples import with_driver, with_new_keys, with_own_points
+from nodes.api.audiences import AUDIENCES, NO_METER, NO_POINT, document_for, with_notice
+from nodes.api.examples import ExampleContext, with_context, with_new_keys
 from nodes.api.middleware.caller import identity_of
 from nodes.api.openapi_30 import as_openapi_30
 from nodes.api.operations import CostlyRoute
+from nodes.config import Metering
 from nodes.core import Core
 from nodes.domain.calendar import Window
 from nodes.point_search.index import Filters
-from nodes.requests.principal import Role
+from nodes.requests.principal import Principal, Role
 from nodes.util.long_work import in_thread
 
 _HOUR_MS = 3_600_000
+_CANDIDATES_MAX = 50
+"""Number of points among which the examples' points are chosen. The search runs for each request."""
 
 
 def document_routes(app: FastAPI, node: Core) -> list[CostlyRoute]:
@@ -39,18 +42,49 @@ def document_routes(app: FastAPI, node: Core) -> list[CostlyRoute]:
         if audience is not None:
             document = await in_thread(with_new_keys, document, node.clock.now_ms())
         identity = identity_of(request)
-        if identity is not None and identity.principal.role is Role.DRIVER:
-            document = await in_thread(with_driver, document, identity.principal.sub)
-        may_read_points = identity is None or identity.principal.role is not Role.GUEST
-        points = _example_points(node) if may_read_points else []
-        document = await in_thread(with_own_points, document, node.id, points)
+        context, notice = _context(node, None if identity is None else identity.principal, audience)
+        document = await in_thread(with_context, document, context)
+        if notice is not None:
+            document = await in_thread(with_notice, document, notice)
         return Response(document, media_type="application/json", headers={"Cache-Control": "private, no-cache"})
 
     return [CostlyRoute(path, serve, include_in_schema=False) for path in ("/openapi.json", "/docs/{audience}.json")]
 
 
+def _context(node: Core, principal: Principal | None, audience: str | None) -> tuple[ExampleContext, str | None]:
+    """Return the context of a caller's examples, and a notice if the first steps can't end with a bill.
+
+    ``principal`` is None at a node without keys. A guest learns nothing about the node's points.
+    """
+    role = None if principal is None else principal.role
+    own_driver = principal.sub if principal is not None and role is Role.DRIVER else None
+    points = [] if role is Role.GUEST else _example_points(node)
+    has_station = bool(points) and _has_station(node, points[0])
+    may_report_energy = role is not Role.DRIVER or node.config.metering is Metering.DRIVERS
+    notice = None
+    if not points and role is not Role.GUEST:
+        notice = NO_POINT
+    elif not has_station and not may_report_energy:
+        notice = NO_METER
+    reports_energy = may_report_energy and not has_station
+    return ExampleContext(node.id, points, own_driver, audience == "drivers", reports_energy), notice
+
+
 def _example_points(node: Core) -> list[dict[str, Any]]:
-    """Return the node's first two points that are free for the next hour, or else its first two points."""
+    """Return some of the node's points that are free for the next hour, or else any points; the most suitable first."""
+
+    def drawbacks(point: dict[str, Any]) -> tuple[bool, ...]:
+        is_unusable = bool(point.get("is_restricted") or point.get("station_state"))
+        return is_unusable, not _has_station(node, point), not point.get("time_zone")
+
     now_ms = node.clock.now_ms()
     free = Filters(node=node.id, available=True, free=Window(now_ms, now_ms + _HOUR_MS))
-    return node.point_index.page(free, "", 2)[0] or node.point_index.page(Filters(node=node.id), "", 2)[0]
+    points, _ = node.point_index.page(free, "", _CANDIDATES_MAX)
+    if not points:
+        points, _ = node.point_index.page(Filters(node=node.id), "", _CANDIDATES_MAX)
+    return sorted(points, key=drawbacks)
+
+
+def _has_station(node: Core, point: dict[str, Any]) -> bool:
+    own_point = node.actor.point(point["id"])
+    return own_point is not None and own_point.has_station

@@ -1,4 +1,7 @@
-"""Every example of the drivers' page, sent with real ids to nodes with the shipped points."""
+"""Every example of the drivers' page, sent with real ids to each shipped set-up that needs no Docker.
+
+The duo and the trio get the same walk in ``tests/deploy``.
+"""
 
 import asyncio
 import re
@@ -6,25 +9,23 @@ from contextlib import AsyncExitStack
 from pathlib import Path
 from uuid import uuid4
 
+import aiohttp
 import pytest
 
+from nodes.config import Metering, NodeConfig
+from nodes.requests.principal import Role
+from nodes.runtime.assembly import Settings
+from nodes.runtime.process import running
 from sim.worlds.process import free_port
+from tests.nodes.auth.ring import Ring
 from tests.nodes.running import running_node
+from tests.sim.cli.commands import command, free_ports
+from tests.support.drivers_page import ALWAYS_REFUSED, Page, create_point, example_body, walk
+from tests.support.waiting import until
 
 pytestmark = pytest.mark.slow
 
 DATA = Path(__file__).parents[3] / "data"
-ORDER = """
-listPoints reserve startReservation stop listCharges
-reserve getReservation moveReservation startReservation getSession stateNeeds followPower meter stop getReadings getSignedValues
-listBills getBill plugIn stop reserveWeekly cancelReservation listReservations listSessions
-getPoint getCalendar getQuote getPointSummary listNodes listTariffs getTariff
-planTrip getTrip listTrips cancelTrip listWaiting getEntry leaveLine exportDriver exportDriverPage
-getRoaming getStatement changeContact getContact whoAmI signIn signOut openInvitation criarPonto listarPontos reservar
-"""
-"""All operations of the page, so that each finds what it needs. Without the event stream, which doesn't end."""
-REFUSED = {"getEntry": 404, "leaveLine": 404, "openInvitation": 404, "getStatement": 404}
-"""Nobody waits, no example can know an invitation's secret, and the shipped companies have no roaming agreement."""
 
 
 @pytest.fixture
@@ -40,80 +41,90 @@ async def clients(tmp_path):
 
 
 async def operations_of(client):
-    document = (await client.get("/docs/drivers.json")).body
-    return {
-        operation["operationId"]: (method.upper(), path, operation)
-        for path, methods in document["paths"].items()
-        for method, operation in methods.items()
-    }
+    return (await Page.open(client.session, client.url)).operations
 
 
 def new_key():
     return {"Idempotency-Key": uuid4().hex}
 
 
-def example_body(operation):
-    return operation.get("requestBody", {}).get("content", {}).get("application/json", {}).get("example")
-
-
-async def send_example(client, documented, ids):
-    """Send an operation as the page fills it in, with the latest real id of the kind that its path needs."""
-    method, path, operation = documented
-    sent = {"path": {}, "query": {}, "header": {}}
-    for parameter in operation["parameters"]:
-        if "example" in parameter:
-            example = parameter["example"]
-            sent[parameter["in"]][parameter["name"]] = str(example).lower() if example is True else str(example)
-    if "id" in sent["path"]:
-        sent["path"]["id"] = ids.get(kind_of(sent["path"]["id"]), sent["path"]["id"])
-    if "name" in sent["path"]:
-        sent["path"]["name"] = "server1.city"  # a tariff of the shipped points
-    headers = new_key() if sent["header"] else {}
-    return await client.send(
-        method, path.format_map(sent["path"]), example_body(operation), params=sent["query"], headers=headers
-    )
-
-
-def kind_of(some_id):
-    match = re.search(r"\.([rstb])\d+(-\d+)?$", some_id)
-    return match and match[1]
+def token_of(ring, role, sub):
+    return ring.bearer(role, sub)["Authorization"].removeprefix("Bearer ")
 
 
 @pytest.mark.parametrize("node_id", ["server1", "server2", "server3"])
 async def test_every_example_works_on_the_shipped_points(clients, node_id):
-    client = clients[node_id]
-    operations = await operations_of(client)
-    assert set(ORDER.split()) == set(operations) - {"watchEvents"}
-    ids = {}
-    for name in ORDER.split():
-        reply = await send_example(client, operations[name], ids)
-        assert reply.status in range(REFUSED.get(name, 200), REFUSED.get(name, 200) + 5), (name, reply.body)
-        body = reply.body if isinstance(reply.body, dict) else {}
-        if name == "reserveWeekly":
-            assert "problem" not in str(body).replace("'problem': None", ""), body
-            ids["r"] = re.search(r"[\w.-]+\.r\d+-\d+", str(body))[0]
-        for item in (body, *(body["items"] if name == "listBills" else ())):
-            if kind := kind_of(item.get("id", "")):
-                ids[kind] = item["id"]
+    """The shipped companies have no roaming agreement, and only the first has tariffs."""
+    also_refused = {"getStatement"} if node_id == "server1" else {"getStatement", "getTariff"}
+    assert await walk(clients[node_id].url) == ALWAYS_REFUSED | also_refused
+
+
+@pytest.mark.parametrize(
+    ("metering", "also_refused"), [(Metering.CHARGERS, {"meter", "getBill"}), (Metering.DRIVERS, set())]
+)
+async def test_every_example_works_with_a_drivers_token(tmp_path, metering, also_refused):
+    ring = Ring(tmp_path / "keys.json")
+    config = NodeConfig("server1", metering=metering)
+    settings = Settings(config, port=free_port(), data=tmp_path, auth_keys=ring.path, points=DATA / "server1.yaml")
+    async with running(settings) as node:
+        refused = await walk(node.url, token_of(ring, Role.DRIVER, "bia"))
+    assert refused == ALWAYS_REFUSED | {"criarPonto"} | also_refused
+
+
+async def test_a_node_without_points_says_so_and_its_examples_work_with_the_first_point(tmp_path):
+    """The servers of the duo begin like this."""
+    ring = Ring(tmp_path / "keys.json")
+    async with running_node(tmp_path, "server-1", auth_keys=ring.path) as client:
+        for headers, is_told in ((ring.bearer(Role.DRIVER, "bia"), True), ({}, False)):
+            document = (await client.get("/docs/drivers.json", headers=headers)).body
+            assert ("no point yet" in document["tags"][0]["description"]) == is_told
+        await create_point(client.url, token_of(ring, Role.OPERATOR, "me"))
+        refused = await walk(client.url, token_of(ring, Role.DRIVER, "bia"))
+    assert refused == ALWAYS_REFUSED | {"criarPonto", "meter", "getBill", "getTariff"}
+
+
+@pytest.mark.system
+@pytest.mark.long
+@pytest.mark.timeout(600)
+async def test_every_example_works_on_recarga_up(tmp_path):
+    port = free_ports(2)
+    url = f"http://127.0.0.1:{port}"
+    with command(tmp_path, "up", "--nodes", "2", "--port", str(port), "--data", "data") as started:
+        await asyncio.to_thread(started.wait_for_line, "Ctrl-C stops everything")
+        async with aiohttp.ClientSession() as http:
+
+            async def has_ready_station():
+                page = await Page.open(http, url)
+                return "energy_wh" not in example_body(page.operations["stop"][2])
+
+            await until(has_ready_station, every_s=0.5)
+        assert await walk(url) - {"meter"} == ALWAYS_REFUSED
+
+
+async def test_the_examples_prefer_a_point_with_a_time_zone_and_change_no_real_tariff(client):
+    await client.send("PUT", "/v1/tariffs/night", {"currency": "BRL", "energy": 1})
+    await client.create("a", tariff="night")
+    await client.create("b", time_zone="America/Recife")
+    page = await Page.open(client.session, client.url)
+    assert (await page.succeed("reserve"))["point_id"] == "server1.b"
+    assert (await page.succeed("getTariff"))["id"] == "server1.night.v1"
+    operators_page = await Page.open(client.session, client.url, "operators")
+    assert (await operators_page.succeed("putTariff"))["id"] == "server1.standard.v1"
 
 
 async def test_the_first_steps_end_with_a_bill_that_costs_something_at_another_company(clients):
-    client = clients["server1"]
-    operations = await operations_of(client)
-    body = example_body(operations["reserve"][2]) | {"point_id": "server2.campinas-01"}
+    page = await Page.open(clients["server1"].session, clients["server1"].url)
     async with asyncio.timeout(60):
-        while (reservation := await client.post("/v1/reservations", body, headers=new_key())).status != 201:
+        while (await page.execute("reserve", point_id="server2.campinas-01"))[0] != 201:
             await asyncio.sleep(0.1)
-        session = (await send_example(client, operations["startReservation"], {"r": reservation.body["id"]})).body
-        ids = {"s": session["id"]}
-        while not (await send_example(client, operations["meter"], ids)).body["cost_minor"]:  # energy takes time
+        await page.succeed("startReservation")
+        while not (await page.succeed("meter"))["cost_minor"]:  # energy takes time
             await asyncio.sleep(0.2)
-        await send_example(client, operations["stop"], ids)
-        while not (charges := (await send_example(client, operations["listCharges"], ids)).body["items"])[0]["bill_id"]:
+        await page.succeed("stop")
+        while not (charges := (await page.succeed("listCharges"))["items"])[0]["bill_id"]:
             await asyncio.sleep(0.1)
     assert charges[0]["cost_minor"] > 0
-    bills = (await send_example(client, operations["listBills"], ids)).body["items"]
-    assert [bill["id"] for bill in bills] == [charges[0]["bill_id"]]
+    assert [bill["id"] for bill in (await page.succeed("listBills"))["items"]] == [charges[0]["bill_id"]]
 
 
 async def test_every_shipped_point_can_be_reserved_weekly(clients):
