@@ -140,6 +140,10 @@ async def test_a_trip_over_all_three_is_sold_whole(trio: Project) -> None:
         assert [stop["status"] for stop in trip.body["stops"]] == ["RESERVED"] * 3
 
 
+async def test_every_example_of_the_drivers_page_works_or_says_what_it_needs(trio: Project) -> None:
+    await drivers_page.walk(f"http://localhost:{SERVERS['server1']}", trio.token("driver", "reader-of-docs"))
+
+
 async def test_no_booking_is_lost_to_an_upgrade(trio: Project) -> None:
     """Each server is made anew while drivers reserve at all of them. test_trio_audit.py kills them and cuts them off."""
     ledger = Ledger()
@@ -172,10 +176,6 @@ async def test_no_booking_is_lost_to_an_upgrade(trio: Project) -> None:
         assert ledger.asked_again, "no request was under way at any fault"
         assert ledger.overlaps() == []
         assert await kept(ledger, operator) == []
-
-
-async def test_every_example_of_the_drivers_page_works_or_says_what_it_needs(trio: Project) -> None:
-    await drivers_page.walk(f"http://localhost:{SERVERS['server1']}", trio.token("driver", "reader-of-docs"))
 
 
 def test_servers_stop_in_order_within_their_grace(trio: Project) -> None:
