@@ -83,11 +83,11 @@ def test_any_point_is_the_opened_point_and_a_dearer_point_needs_consent(park: Ca
 
 
 def test_among_equal_prices_the_opened_point_is_booked_as_any_point(park: CarPark, user: BrowserUser) -> None:
-    page = open_bay(park, user, 1, "Caio")
+    page = open_bay(park, user, 1, "Ivo")
     choose(page, 2, "09:00")
     press(page, "Reserve")
     page.get_by_text("Reserved: Bay 2, ").wait_for()
-    assert [(held["point_id"], held.get("any_point")) for held in park.reservations("Caio")] == [(park.bays[1], True)]
+    assert [(held["point_id"], held["is_any_point"]) for held in park.reservations("Ivo")] == [(park.bays[1], True)]
 
 
 def test_a_taken_half_hour_offers_the_line_unless_it_is_the_drivers_own(park: CarPark, user: BrowserUser) -> None:
