@@ -5,6 +5,7 @@ from collections.abc import Callable
 
 from sim.history import Json
 from sim.measure.columns import Outcome, outcome_of
+from sim.measure.recording import is_load
 from sim.runs.progress import Recent
 from sim.statistics.samples import percentile
 
@@ -13,7 +14,7 @@ _UNDECIDED = (Outcome.UNAVAILABLE, Outcome.UNKNOWN)
 
 
 class RecentRequests:
-    """Computes the figures of the latest requests from the lines of a history, while the lines are written."""
+    """Computes the figures of the load's latest requests from the lines of a history, while the lines are written."""
 
     def __init__(self) -> None:
         self._due_ns: dict[int, int] = {}
@@ -36,7 +37,7 @@ class RecentRequests:
     def record(self, line: Json) -> None:
         """Process a line of the history."""
         kind = line["type"]
-        if kind == "invoke" and "tidying" not in line:
+        if kind == "invoke" and is_load(line):
             self._due_ns[line["process"]] = line["intended_ns"]
         elif (due_ns := self._due_ns.pop(line["process"], None)) is not None:
             self._ended_ns.append(line["time_ns"])
