@@ -31,14 +31,14 @@ def watching(folder: "RunFolder", mode: Mode, *, json: bool) -> Iterator["Specta
 
 
 def _read_verdict(folder: "RunFolder") -> tuple[str, str] | None:
-    """Return a finished run's verdict and its reasons, as in the terminal; None if the run has written no report."""
-    from sim.report.answers import headline
+    """Return a finished run's verdict and its reasons, as in the report; None if the run has written no report."""
     from sim.report.files import read_report
+    from sim.report.load_summary import verdict_words
 
     if not folder.report_json.exists():
         return None
     report = read_report(folder.path)
-    return report.verdict, headline(report)
+    return report.verdict, verdict_words(report)
 
 
 def _announce(url: str, *, json: bool) -> None:

@@ -19,7 +19,7 @@ from sim.report.crowds import OVERLOAD_KEYS
 from sim.report.findings import LIMITS_NAMED_MAX, VERDICTS
 from sim.report.model import Report
 from sim.report.stations import NOT_CHECKED
-from sim.report.verdict import NOT_TESTED, PROMISES, Promise, failed_words, kept_sentence, why_failed
+from sim.report.verdict import NOT_REACHED, NOT_TESTED, PROMISES, Promise, failed_words, kept_sentence, why_failed
 from sim.report.wording import (
     count,
     duration,
@@ -413,7 +413,9 @@ def _about_limits(report: Report) -> Iterator[Reason]:
     unchecked = 0 if report.run.mode != MODEL else sum(limit.result == NO_DATA for limit in report.slo)
     if unchecked:
         yield Reason(NO_DATA, f"{count(unchecked, 'limit')} had no data, and did not count.")
-    if unseen := [limit.limit for limit in report.slo if limit.saw_nothing]:
+    if unreached := [limit.limit for limit in report.slo if limit.result == NOT_REACHED]:
+        yield Reason(NO_DATA, f"The run ended too early to judge {listed(unreached)}.")
+    if unseen := [limit.limit for limit in report.slo if limit.result == NOT_TESTED and limit.saw_nothing]:
         yield Reason(NO_DATA, f"Nothing in the run tested {listed(unseen)}.")
     untested = sum(limit.result == NOT_TESTED and not limit.saw_nothing for limit in report.slo)
     if untested:

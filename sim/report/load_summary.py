@@ -48,6 +48,11 @@ def verdict_sentences(report: Report) -> list[str]:
     return [f"{held_words(report.slo)}, and the {promises}."]
 
 
+def verdict_words(report: Report) -> str:
+    """Return the reasons for the verdict of any kind of report on one line, in the words of the report's page."""
+    return " ".join(verdict_sentences(report)) if report.kind == "load" else headline(report)
+
+
 def _finding_sentences(report: Report) -> list[str]:
     worst, *others = report.findings
     failed = [limit.limit for limit in report.slo if limit.fails_the_run]
