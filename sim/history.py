@@ -12,7 +12,7 @@ never invokes again; the vehicle continues under a new process number.
 ``type``            ``invoke``, ``ok``, ``fail``, ``info``
 ``f``               ``reserve cancel start meter stop trip cancel_trip operate read move leave``; of the run ``begin
                     heal gauges copy fate members agreement calm restart workers resources sent crashed setback
-                    end``; of faults their kind
+                    rerun end``; of faults their kind
 ``value``           parameters of the request, or content of the response. A crowd's ``reserve`` also has ``crowd``:
                     ``[place in fleet.crowds or null, number of the crowd]``
 ``error``           problem type (``window-taken``), ``timeout``, ``disconnected``, or ``in-line`` for a waiting entry

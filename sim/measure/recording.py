@@ -238,6 +238,8 @@ class Recorder:
             recording.agreed = Agreed.of_calm(line["value"])
         elif line["f"] == "resources":
             recording.resources = [ProcessUse(name, **used) for name, used in line["value"].items()]
+        elif line["f"] == "rerun":
+            recording.begin = replace(recording.begin, command=line["value"]["command"])
         elif line["f"] == "end":
             recording.end = facts_from(RunEnd, line["value"])
             if recording.begin.users:

@@ -10,14 +10,16 @@ from sim.scenario.quantities import BROKER
 
 
 class Order(NamedTuple):
-    """A spectator's order to kill or freeze a host for some wall-clock seconds, or to end the run."""
+    """A spectator's order to kill or pause a host for some wall-clock seconds, or to end the run."""
 
-    action: Literal["kill", "freeze", "end"]
+    action: Literal["kill", "pause", "end"]
     host: str = ""
     seconds: float = 0.0
+    number: int = 0
+    """The order's position among all orders of the run."""
 
     def fault(self, at_s: float, for_s: float) -> Fault:
-        """Return the scenario's fault that kills or freezes the host. The times are the scenario's."""
+        """Return the scenario's fault that kills or pauses the host. The times are the scenario's."""
         if self.host == BROKER and self.action == "kill":
             return BrokerCrash(kind="broker_crash", at_s=at_s, for_s=for_s)
         if self.host == BROKER:
@@ -35,7 +37,7 @@ class WatchedNetwork(NamedTuple):
     headers: Mapping[str, str]
     """The headers with an operator's token."""
     breakable: Sequence[str]
-    """The hosts that the run can kill and freeze."""
+    """The hosts that the run can kill and pause."""
 
 
 class Spectator(Protocol):
@@ -49,3 +51,6 @@ class Spectator(Protocol):
 
     def take_orders(self) -> list[Order]:
         """Return the orders since the last call, without waiting."""
+
+    def answer(self, order: Order, refusal: str | None) -> None:
+        """Take note that the run has begun to carry out an order, or has refused the order for a reason."""

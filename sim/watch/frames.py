@@ -3,7 +3,7 @@
 from dataclasses import dataclass, field
 from typing import Literal
 
-HostState = Literal["up", "frozen", "dead", "starting", "cut off", "silent"]
+HostState = Literal["up", "paused", "dead", "starting", "cut off", "silent"]
 """The state of a node or of the broker. ``silent``: no fault is known, but the node has answered no request."""
 
 

@@ -8,7 +8,7 @@ from sim.scenario.quantities import BROKER, VEHICLES
 from sim.watch.frames import HostState, Notice
 
 _KILLS = ("crash", "broker_crash")
-_FREEZES = ("pause", "broker_pause")
+_PAUSES = ("pause", "broker_pause")
 
 
 def is_active(fault: Fault, from_s: float, until_s: float) -> bool:
@@ -21,8 +21,8 @@ def state_of(host: str, active: Sequence[Fault], from_s: float) -> HostState:
     own = [fault for fault in active if (fault.node or BROKER) == host]
     if kills := [fault for fault in own if fault.kind in _KILLS]:
         return "dead" if any(_at_s(kill.mending) >= from_s for kill in kills) else "starting"
-    if any(fault.kind in _FREEZES for fault in own):
-        return "frozen"
+    if any(fault.kind in _PAUSES for fault in own):
+        return "paused"
     return "cut off" if any(_cuts_off(fault, host) for fault in active) else "up"
 
 
@@ -32,8 +32,8 @@ def fault_notices(fault: Fault, from_s: float, until_s: float) -> Iterator[Notic
     if fault.kind in _KILLS:
         beginning = f"{host} was killed."
         end = f"{host} is up again."
-    elif fault.kind in _FREEZES:
-        beginning = f"{host} was frozen."
+    elif fault.kind in _PAUSES:
+        beginning = f"{host} was paused."
         end = f"{host} runs again."
     else:
         details = f" ({fault.details})" if fault.details else ""

@@ -81,6 +81,14 @@ class LiveRecord:
             frames.append(frame_recorder.next_frame(recorder.recording.faults.without_requests()))
         return frames
 
+    def faults_under_way(self, history: BinaryIO) -> list[str]:
+        """Read the history's new lines, and return the names of the faults that are ``broken`` and not yet ``mended``."""
+        self._read(history)
+        if self._recorders is None:
+            return []
+        recorder, _ = self._recorders
+        return [fault.words for fault in recorder.recording.faults.without_requests() if fault.mended is None]
+
     def remaining_frames(self, history: BinaryIO) -> list[Frame]:
         """Read the rest of a finished run's history, and return the frames up to the run's end."""
         self._read(history)

@@ -27,8 +27,9 @@ _END_S = 20.0
 class LiveView:
     """A ``Spectator`` whose page is served by ``sim.watch.server``, on loopback and below a secret path.
 
-    Both processes exchange lines of JSON. The server gets the secret, the network, the progress and at last the verdict
-    on standard input. The server writes orders to standard output, and ends when its input ends.
+    Both processes exchange lines of JSON. The server gets the secret, the network, the progress, the answers to
+    orders and at last the verdict on standard input. The server writes orders to standard output, and ends when its
+    input ends.
     """
 
     def __init__(
@@ -85,6 +86,10 @@ class LiveView:
     def take_orders(self) -> list[Order]:
         """Return the orders since the last call."""
         return [self._orders.get() for _ in range(self._orders.qsize())]
+
+    def answer(self, order: Order, refusal: str | None) -> None:
+        """Pass on that an order has begun, or why the run has refused the order."""
+        self._send(order=order.number, refusal=refusal)
 
     def close(self) -> None:
         """Pass on the verdict, let the open pages fetch the report, and end the server."""

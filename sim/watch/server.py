@@ -30,10 +30,11 @@ from sim.watch.page import live_page
 
 _POLL_S = 0.2
 _METRICS_S = 0.5
-"""Time limit for reading a node's metrics, so that a frozen node doesn't hold up the view."""
+"""Time limit for reading a node's metrics, so that a paused node doesn't hold up the view."""
 _FETCH_S = 10
 """Time that open pages have for fetching the report."""
 _NICENESS = 5
+_ORDERS_SHOWN = 3
 
 
 class WatchedRun:
@@ -57,12 +58,39 @@ class WatchedRun:
         self._record = LiveRecord(self._layout, network["no_show_ms"], self._frame_s, zone)
         self._frames: list[str] = []
         self._has_last_frame = False
+        self._faults: list[str] = []
+        """The faults under way. A frame may be longer than a fault, so the page gets the faults with the progress."""
+        self._orders: list[Json] = []
+        """All orders, each with its ``state``: ``accepted``, then ``begun``, or ``refused`` with a ``refusal``."""
+        self._is_ending = False
 
     @property
     def takes_faults(self) -> bool:
         """Whether drivers still arrive. A later fault couldn't be played again in virtual time."""
         elapsed_s = self.progress["elapsed_s"]
-        return elapsed_s is not None and elapsed_s * self.scenario.time.scale < self.scenario.time.duration_s
+        time = self.scenario.time
+        return not self._is_ending and elapsed_s is not None and elapsed_s * time.scale < time.duration_s
+
+    def accept(self, order: Order) -> Order:
+        """List an order as accepted, and return the order with its number."""
+        self._is_ending |= order.action == "end"
+        self._orders.append(order._asdict() | {"state": "accepted"})
+        return order._replace(number=len(self._orders) - 1)
+
+    def take(self, message: Json) -> None:
+        """Take a message of the run: the verdict, the answer to an order, or the progress."""
+        if "verdict" in message:
+            self.verdict = message["verdict"]
+        elif "order" in message:
+            self._orders[message["order"]] |= message | {"state": "refused" if message["refusal"] else "begun"}
+        else:
+            self.progress = message
+
+    def status(self) -> Json:
+        """Return the progress, with the faults under way, the latest orders, and which orders the run still takes."""
+        takes_end = not self._is_ending and self.progress["left_s"] is not None
+        lists = {"faults": self._faults, "orders": self._orders[-_ORDERS_SHOWN:]}
+        return self.progress | lists | {"takes_faults": self.takes_faults, "takes_end": takes_end}
 
     async def record_frames(self) -> None:
         """Build a frame whenever the frame's period has passed, and the remaining frames when the run has ended."""
@@ -70,6 +98,7 @@ class WatchedRun:
         async with direct_session(headers=self._headers, timeout=timeout) as session:
             with self.folder.history.open("rb") as history:
                 while not self.has_ended:
+                    self._faults = self._record.faults_under_way(history)
                     elapsed_s = self.progress["elapsed_s"] or 0
                     if elapsed_s >= (len(self._frames) + 1) * self._frame_s:
                         await self._sample_gossip(session, elapsed_s)
@@ -89,10 +118,10 @@ class WatchedRun:
                 sent += len(frames)
                 yield ServerSentEvent(event="frames", id=str(sent), raw_data=f"[{','.join(frames)}]")
             if self._has_last_frame and sent >= len(self._frames):
-                yield ServerSentEvent(event="end", data={"folder": str(self.folder.path), "verdict": self.verdict})
+                yield ServerSentEvent(event="end", data={"path": str(self.folder.report_html), "verdict": self.verdict})
                 await asyncio.sleep(_FETCH_S)
                 return
-            yield ServerSentEvent(event="progress", data=self.progress | {"takes_faults": self.takes_faults})
+            yield ServerSentEvent(event="progress", data=self.status())
             await asyncio.sleep(_POLL_S)
 
     async def _sample_gossip(self, session: aiohttp.ClientSession, elapsed_s: float) -> None:
@@ -141,17 +170,19 @@ def create_app(run: WatchedRun, secret: str, on_order: Callable[[Order], None]) 
 
     @router.post("/faults", status_code=202)
     async def break_host(
-        action: Annotated[Literal["kill", "freeze"], Body()],
+        action: Annotated[Literal["kill", "pause"], Body()],
         host: Annotated[str, Body()],
         seconds: Annotated[float, Body(ge=1, le=60)],
-    ) -> None:
+    ) -> Json:
         if host not in run.breakable or not run.takes_faults:
             raise HTTPException(409, "The run can break only its own nodes and broker, and only while drivers arrive.")
-        on_order(Order(action, host, seconds))
+        on_order(run.accept(Order(action, host, seconds)))
+        return run.status()
 
     @router.post("/end", status_code=202)
-    async def end_run() -> None:
-        on_order(Order("end"))
+    async def end_run() -> Json:
+        on_order(run.accept(Order("end")))
+        return run.status()
 
     app = FastAPI(openapi_url=None)
     app.include_router(router)
@@ -167,11 +198,7 @@ async def serve(listener: socket.socket, network: Json) -> None:
         tasks.create_task(server.serve([listener]))
         tasks.create_task(run.record_frames())
         while line := await asyncio.to_thread(sys.stdin.buffer.readline):
-            message = orjson.loads(line)
-            if "verdict" in message:
-                run.verdict = message["verdict"]
-            else:
-                run.progress = message
+            run.take(orjson.loads(line))
         run.has_ended = True
         while run.open_pages:  # noqa: ASYNC110 - each stream ends by itself within ``_FETCH_S``
             await asyncio.sleep(_POLL_S)

@@ -9,6 +9,7 @@ import pytest
 from sim.worlds.containers.ledger import undo_dead_runs
 from tests.deploy.engine import ROOT, TAG, project, run
 from tests.sim.cli.commands import command, free_ports, recarga
+from tests.sim.report.chromium import browser
 from tests.support.waiting import wait_until
 
 pytestmark = [pytest.mark.system, pytest.mark.long, pytest.mark.timeout(900)]
@@ -64,6 +65,24 @@ def test_a_run_plays_all_five_faults_and_leaves_nothing_behind(tmp_path):
     assert all((tmp_path / f"run/nodes/{name}.log").stat().st_size for name in ("server1", "keeper"))
     assert (tmp_path / "run/nodes/broker.log").exists()  # a broker without trouble logs nothing
     assert everything_in_docker() == before
+
+
+def test_a_watched_run_pauses_a_container_by_its_button(tmp_path):
+    slow = ("--set", "faults=[]", "--set", "time.scale=4")
+    with browser() as chromium, command(tmp_path, *ON_CONTAINERS, "--watch", *slow) as running:
+        page = chromium.new_page()
+        page.set_default_timeout(120_000)
+        page.goto(running.wait_for_line("Watch: ").split()[1])
+        page.get_by_role("button", name="Pause").click()
+        page.get_by_text("Under way: pause of server1 (by hand).").wait_for()
+        page.get_by_text("server1 runs again.").wait_for()
+        page.get_by_role("button", name="End the run").click()
+        said = running.end()
+        assert said.code == 3, said.out + said.err
+        assert page.inner_text(".verdict").startswith("INVALID: ")
+    report = report_in(tmp_path)
+    assert [(fault["kind"], fault["by_hand"]) for fault in report["faults"]] == [("pause", True)]
+    assert report["run"]["command"] == "recarga run run/scenario.yaml --mode compose"
 
 
 @pytest.mark.nightly

@@ -5,18 +5,25 @@ import { createView } from "./view.js";
 import { duration } from "./words.js";
 
 const SECONDS = [5, 15, 30];
+const VERBS = {
+  kill: { accepted: "Killing", begun: "Killed" },
+  pause: { accepted: "Pausing", begun: "Paused" },
+  end: { accepted: "Ending", begun: "Ended" },
+};
 const source = new EventSource("events");
 const frames = [];
 const status = h("span", { class: "watch-status" });
-const reply = h("span", { role: "status" });
+const underWay = h("strong", { class: "watch-alarm" });
+const answers = h("span");
+const failure = h("span");
+const reply = h("p", { class: "watch-reply", role: "status" }, underWay, answers, failure);
 const host = h("select", { "aria-label": "Node or broker" });
 const secondsOption = (value) => h("option", { value }, `for ${value} s`);
 const seconds = h("select", { "aria-label": "Duration of the fault" }, SECONDS.map(secondsOption));
 const kill = h("button", { disabled: true, onclick: () => breakHost("kill") }, "Kill");
-const freeze = h("button", { disabled: true, onclick: () => breakHost("freeze") }, "Freeze");
-const end = h("button", { onclick: () => order("end", {}, "The vehicles are leaving.") }, "End the run");
-const faults = h("span", { class: "watch-controls" }, host, kill, freeze, seconds);
-let layout = null;
+const pause = h("button", { disabled: true, onclick: () => breakHost("pause") }, "Pause");
+const end = h("button", { onclick: () => order("end", {}) }, "End the run");
+const faults = h("span", { class: "watch-controls" }, host, kill, pause, seconds);
 let showFrames = null;
 
 function listen(name, listener, options = {}) {
@@ -24,34 +31,38 @@ function listen(name, listener, options = {}) {
 }
 
 function breakHost(action) {
-  order("faults", { action, host: host.value, seconds: Number(seconds.value) }, "");
+  order("faults", { action, host: host.value, seconds: Number(seconds.value) });
 }
 
-async function order(path, body, confirmation) {
+async function order(path, body) {
   const headers = { "Content-Type": "application/json" };
   const response = await fetch(path, { method: "POST", headers, body: JSON.stringify(body) });
-  setText(reply, response.ok ? confirmation : (await response.json()).detail);
+  const answer = await response.json();
+  setText(failure, response.ok ? "" : answer.detail);
+  if (response.ok) showProgress(answer);
 }
 
-function isBroken(name) {
-  const frame = frames.at(-1);
-  const state = name === "broker" ? frame?.broker : frame?.nodes[layout.rows.indexOf(name)]?.state;
-  return ["dead", "starting", "frozen"].includes(state);
+/** Return the sentence about an order's state. */
+function orderWords({ action, host: name, state, refusal }) {
+  const target = name === "broker" ? "the broker" : name || "the run";
+  if (state === "refused") return `Didn't ${action} ${target}: ${refusal}.`;
+  return `${VERBS[action][state]} ${target}${state === "accepted" ? "…" : "."}`;
 }
 
-function begin(given) {
-  layout = given;
+function begin(layout) {
   host.append(...layout.breakable.map((name) => h("option", {}, name)));
-  const controls = [status, reply, layout.breakable.length > 0 && faults, end];
-  showFrames = createView(document.getElementById("watch"), layout, controls);
+  const controls = [status, layout.breakable.length > 0 && faults, end, reply];
+  showFrames = createView(document.getElementById("watch"), layout, controls, { namesFaults: false });
 }
 
-function showProgress({ phase, left_s, takes_faults }) {
+function showProgress({ phase, left_s, takes_faults, takes_end, faults: lasting, orders }) {
   const left = left_s >= 1 ? `About ${duration(Math.round(left_s))} left.` : "The last vehicles are finishing.";
   const arrivals = takes_faults ? "" : " No more drivers arrive, so no fault can begin.";
   setText(status, left_s === null ? `The run is ${phase}.` : left + arrivals);
-  for (const button of [kill, freeze]) button.disabled = !takes_faults || isBroken(host.value);
-  end.disabled = left_s === null;
+  setText(underWay, lasting.length > 0 ? `Under way: ${lasting.join(", ")}.` : "");
+  setText(answers, orders.map(orderWords).join(" "));
+  for (const button of [kill, pause]) button.disabled = !takes_faults;
+  end.disabled = !takes_end;
 }
 
 function showVerdict([word, reasons]) {
@@ -60,14 +71,15 @@ function showVerdict([word, reasons]) {
 }
 
 /** Show the verdict, fetch the report while the server still runs, and offer the copy. */
-async function offerReport({ folder, verdict }) {
+async function offerReport({ path, verdict }) {
   if (verdict) showVerdict(verdict);
   for (const control of [faults, end, reply]) control.remove();
   const response = await fetch("report.html");
   const report = await response.blob();
   source.close();
-  const link = h("a", { href: URL.createObjectURL(report) }, h("strong", {}, "Open the report"));
-  if (response.ok) setChildren(status, "The run has ended. ", link, `, which is also in ${folder}.`);
+  // The copy's address is valid only while this page is open, so the report gets a tab of its own.
+  const link = h("a", { href: URL.createObjectURL(report), target: "_blank" }, h("strong", {}, "Open the report"));
+  if (response.ok) setChildren(status, "The run has ended. ", link, `, which is saved as ${path}.`);
   else setText(status, "The run has ended without a report. The terminal says why.");
 }
 

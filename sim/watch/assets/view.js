@@ -13,8 +13,11 @@ const PERCENTILES = { p50: "neutral-1", p95: "heat-3", p99: "heat-5" };
 const TOTALS = { requests: "Requests", errors: "Errors", races: "Races", granted: "Reservations granted" };
 const UNUSED = [0, 0, 0, 0, 0];
 
-/** Fill `root` with the view. Return a function that shows the last of the frames that it gets. */
-export function createView(root, layout, controls) {
+/**
+ * Fill `root` with the view. Return a function that shows the last of the frames that it gets.
+ * Without `namesFaults`, the top line leaves out the frame's faults, which may be over when a live page gets the frame.
+ */
+export function createView(root, layout, controls, { namesFaults = true } = {}) {
   const clock = h("strong", { class: "watch-clock" });
   const alarm = h("strong", { class: "watch-alarm" });
   const summary = h("span");
@@ -35,7 +38,7 @@ export function createView(root, layout, controls) {
     const counts = countsByPlace(layout.places, frames);
     const totals = UNUSED.map((_, use) => sum(counts, (ofPlace) => ofPlace[use]));
     setText(clock, clockOf(frame.local_s, frames));
-    setText(alarm, troubles(layout.rows, frame, totals).join(" "));
+    setText(alarm, troubles(layout.rows, frame, totals, namesFaults).join(" "));
     const charging = counted(totals[CHARGING], "vehicle charges", "vehicles charge");
     const waiting = counted(totals[WAITING], "driver waits", "drivers wait");
     const isInUse = totals[CHARGING] + totals[WAITING] > 0;
@@ -96,10 +99,11 @@ function countsByPlace(places, frames) {
 }
 
 /** Return the sentences about what is wrong in a frame. */
-function troubles(rows, frame, totals) {
+function troubles(rows, frame, totals, namesFaults) {
   const hosts = [...frame.nodes.map(({ state }, row) => [rows[row], state]), ["The broker", frame.broker]];
-  const sentences = hosts.filter(([, state]) => state !== "up").map(([name, state]) => `${name} is ${state}.`);
-  if (frame.faults.length > sentences.length) sentences.push(`Faults: ${frame.faults.join(", ")}.`);
+  const isNamed = ([, state]) => (namesFaults ? state !== "up" : state === "silent");
+  const sentences = hosts.filter(isNamed).map(([name, state]) => `${name} is ${state}.`);
+  if (namesFaults && frame.faults.length > sentences.length) sentences.push(`Faults: ${frame.faults.join(", ")}.`);
   if (totals[DOUBLE_BOOKED] > 0)
     sentences.unshift(`${counted(totals[DOUBLE_BOOKED], "point is", "points are")} double-booked.`);
   return sentences;

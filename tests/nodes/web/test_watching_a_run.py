@@ -1,51 +1,136 @@
-"""``recarga run --watch`` in a browser: a node is killed by its button, and the fault can be played again."""
+"""``recarga run --watch`` in a browser: the buttons, the verdict, and the command that plays the faults again."""
 
 import json
+import shlex
 
 import pytest
 
 from tests.sim.cli.commands import command, recarga
+from tests.sim.cli.test_live_nodes import add_points, node
 
 pytestmark = [pytest.mark.system, pytest.mark.long]
 
-CHANGES = ("faults=[]", "slo=[]", "time.scale=8", "generator.late_ms_p99_max=60000")
+PATIENT = "generator.late_ms_p99_max=60000"
+PLANNED = (
+    "faults=[{kind: crash, node: server2, at_s: 120, for_s: 8}, {kind: crash, node: server1, at_s: 1700, for_s: 8}]"
+)
+"""The first crash is due 15 s after the start, during the pause. The run is ended before the second."""
+
+
+def overrides(*changes):
+    return [word for change in changes for word in ("--set", change)]
+
+
+def report_in(folder):
+    return json.loads((folder / "report.json").read_bytes())
 
 
 def faults_in(folder):
-    faults = json.loads((folder / "report.json").read_bytes())["faults"]
-    return [(fault["kind"], fault["node"], fault["for_s"]) for fault in faults]
+    return [(fault["kind"], fault["node"], fault["for_s"]) for fault in report_in(folder)["faults"]]
 
 
-def test_a_node_that_is_killed_by_hand_is_in_the_report_and_in_a_virtual_run(chromium, tmp_path):
-    options = [word for change in CHANGES for word in ("--set", change)]
-    page = chromium.new_page()
-    page.set_default_timeout(120_000)
+def words_of(locator):
+    return " ".join(locator.inner_text().split())
+
+
+@pytest.fixture
+def page(chromium):
+    context = chromium.new_context()
+    context.set_default_timeout(120_000)
     errors = []
-    page.on("pageerror", lambda error: errors.append(str(error)))
+    context.on("weberror", lambda error: errors.append(str(error.error)))
+    yield context.new_page()
+    context.close()
+    assert errors == []
+
+
+def press(page, name):
+    """Press a button, and return the order as the server's response lists it."""
+    with page.expect_response(lambda response: response.request.method == "POST") as posted:
+        page.get_by_role("button", name=name).click()
+    return posted.value.json()["orders"][-1]
+
+
+def break_by_hand(page):
+    """Pause server2 across its planned crash, try to kill server2 meanwhile, and kill server1 afterwards."""
+    page.get_by_label("Node or broker").select_option("server2")
+    page.get_by_label("Duration of the fault").select_option("15")
+    assert press(page, "Pause")["state"] == "accepted"
+    page.get_by_text("Paused server2.").wait_for()
+    page.get_by_text("Under way: pause of server2 (by hand).").wait_for()
+    assert press(page, "Kill")["state"] == "accepted"
+    page.get_by_text("Didn't kill server2: the pause of server2 is still under way.").wait_for()
+    page.get_by_text("server2 is up again.").wait_for()
+    page.get_by_text("Under way:").wait_for(state="detached")
+    page.get_by_label("Node or broker").select_option("server1")
+    page.get_by_label("Duration of the fault").select_option("5")
+    page.get_by_role("button", name="Kill").dblclick()
+    page.get_by_text("Killed server1. Didn't kill server1: the crash of server1 is still under way.").wait_for()
+
+
+def test_faults_by_hand_are_answered_reported_and_played_again(page, tmp_path):
+    options = overrides(PLANNED, "slo=[races > 0, errors == 0, served_share > 1 %]", "time.scale=8", PATIENT)
     with command(tmp_path, "run", "contention", "--mode", "local", "--watch", "--out", "live", *options) as running:
         page.goto(running.wait_for_line("Watch: ").split()[1])
         docs_url = running.wait_for_line("server2: ").split()[1]
         assert page.get_by_role("link", name="server2").get_attribute("href") == docs_url
-        page.get_by_text("drivers raced for").first.wait_for()
-        page.get_by_label("Node or broker").select_option("server2")
-        page.get_by_role("button", name="Kill").dblclick()
-        page.get_by_text("server2 is up again.").wait_for()
+        page.locator(".watch-totals dd").first.wait_for()
+        break_by_hand(page)
         page.reload()
-        page.get_by_text("server2 was killed.").wait_for()
-        page.get_by_text(" left.").wait_for()
-        page.get_by_role("button", name="End the run").click()
+        page.get_by_text("Killed server1.").wait_for()
+        press(page, "End the run")
+        page.get_by_text("Ended the run.").wait_for()
+        assert page.locator("button:enabled").count() == 0
         said = running.end()
-    assert (said.code, said.err) == (3, ""), said.out
-    assert page.inner_text(".verdict").startswith("INVALID: ")
+    assert (said.code, said.err) == (99, ""), said.out
     assert page.locator("td[data-state]").all_inner_texts() == ["up", "up"]
-    report = json.loads((tmp_path / "live/report.json").read_bytes())
-    requests = sum(kind["total"]["offered"] for kind in report["operations"].values())
-    assert page.locator(".watch-totals dd").first.inner_text() == f"{requests:,}"
-    page.get_by_role("link", name="Open the report").click()
-    page.get_by_role("heading", name="Replay").click()
-    page.get_by_text("server2 is dead.").wait_for()
-    assert "ended by hand" in page.inner_text(".load")
-    assert errors == []
+    report = report_in(tmp_path / "live")
+    tallies = [kind["total"] for kind in report["operations"].values()]
+    assert page.locator(".watch-totals dd").first.inner_text() == f"{sum(tally['offered'] for tally in tallies):,}"
+    assert [(limit["verdict"], limit["reached"]) for limit in report["slo"]] == [
+        ("PASS", True),
+        ("FAIL", True),
+        ("NO DATA", False),
+    ]
+    assert "proves nothing" not in report["explanation"]
 
-    assert recarga("run", tmp_path / "live/scenario.yaml", "--out", tmp_path / "again").code == 0
-    assert faults_in(tmp_path / "live") == faults_in(tmp_path / "again") == [("crash", "server2", 40)]
+    assert str(tmp_path / "live/report.html") in page.inner_text(".watch-status")
+    with page.context.expect_page() as opened:
+        page.get_by_role("link", name="Open the report").click()
+    tab = opened.value
+    tab.wait_for_load_state()
+    tab.reload()
+    reasons = words_of(tab.locator("aside.verdict .why").first)
+    assert words_of(page.locator(".verdict")) == f"FAIL: {reasons}"
+    assert said.out.splitlines()[-1] == f"FAIL: contention: {reasons}"
+    assert "ended by hand" in tab.inner_text(".load")
+    assert "pause of server2 (by hand)" in tab.inner_text(".load")
+    assert [fault["by_hand"] for fault in report["faults"]] == [True, False, True]
+    tab.get_by_role("heading", name="Replay").click()
+    tab.get_by_text("server2 is paused.").wait_for()
+
+    again = shlex.split(tab.text_content(".again .command"))
+    assert again == ["recarga", "run", "live/scenario.yaml", "--mode", "local"]
+    assert recarga("run", tmp_path / again[2], "--out", tmp_path / "again").code == 99
+    happened = [("pause", "server2", 120), ("crash", "server2", 8), ("crash", "server1", 40)]
+    assert faults_in(tmp_path / "live") == faults_in(tmp_path / "again") == happened
+    repeated = report_in(tmp_path / "again")["faults"]
+    for live, virtual in zip(report["faults"], repeated, strict=True):
+        assert virtual["broken"]["civil_ms"] == pytest.approx(live["broken"]["civil_ms"], abs=2)
+    assert repeated[0]["mended"]["at_s"] <= repeated[1]["broken"]["at_s"]
+
+
+def test_a_run_on_running_nodes_can_be_watched_and_ended_but_breaks_nothing(page, tmp_path):
+    options = overrides("time.duration_s=200", "fleet.vehicles=2000", "network.nodes=[server1]", "slo=[]", PATIENT)
+    (tmp_path / "node").mkdir()
+    with node(tmp_path / "node") as url:
+        add_points(url)
+        with command(tmp_path, "run", "remote_rush", "--target", url, "--watch", "--out", "live", *options) as running:
+            page.goto(running.wait_for_line("Watch: ").split()[1])
+            page.locator(".watch-totals dd").first.wait_for()
+            assert page.get_by_role("button").all_inner_texts() == ["End the run"]
+            press(page, "End the run")
+            said = running.end()
+    assert said.code == 3, said.out + said.err
+    assert page.inner_text(".verdict").startswith("INVALID: The run proves nothing: it was ended by hand")
+    assert report_in(tmp_path / "live")["run"]["command"].startswith("recarga run remote_rush ")

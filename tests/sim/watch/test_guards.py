@@ -35,7 +35,7 @@ def test_a_large_network_gets_groups_and_coarser_frames():
         ("crash", "a", {}, 15, ["dead", "up", "up"]),
         ("crash", "a", {}, 25, ["starting", "up", "up"]),
         ("crash", "a", {}, 35, ["up", "up", "up"]),
-        ("broker_pause", None, {}, 15, ["up", "up", "frozen"]),
+        ("broker_pause", None, {}, 15, ["up", "up", "paused"]),
         ("partition", None, {"groups": [["a"], ["b"]]}, 15, ["up", "cut off", "up"]),
         ("partition", None, {"groups": [["a"], ["b", "vehicles"]]}, 15, ["cut off", "up", "cut off"]),
         ("loss", None, {}, 15, ["up", "up", "up"]),
@@ -85,7 +85,8 @@ def test_gossip_has_no_rate_across_a_restart_or_beyond_the_samples():
 )
 async def test_an_order_needs_the_secret_and_a_host_of_the_run(path, host, takes_faults, status):
     orders = []
-    app = create_app(SimpleNamespace(breakable=["a"], takes_faults=takes_faults), "secret", orders.append)
+    run = SimpleNamespace(breakable=["a"], takes_faults=takes_faults, accept=lambda order: order, status=dict)
+    app = create_app(run, "secret", orders.append)
     sent = []
 
     async def receive():
