@@ -2,11 +2,11 @@
 
 import json
 import shlex
+from pathlib import Path
 
 import pytest
 
-from tests.sim.cli.commands import command, recarga
-from tests.sim.cli.test_live_nodes import add_points, node
+from tests.sim.cli.commands import command, free_ports, recarga
 
 pytestmark = [pytest.mark.system, pytest.mark.long]
 
@@ -123,8 +123,11 @@ def test_faults_by_hand_are_answered_reported_and_played_again(page, tmp_path):
 def test_a_run_on_running_nodes_can_be_watched_and_ended_but_breaks_nothing(page, tmp_path):
     options = overrides("time.duration_s=200", "fleet.vehicles=2000", "network.nodes=[server1]", "slo=[]", PATIENT)
     (tmp_path / "node").mkdir()
-    with node(tmp_path / "node") as url:
-        add_points(url)
+    port = free_ports(1)
+    url = f"http://127.0.0.1:{port}"
+    points = Path(__file__).parents[3] / "data/server1.yaml"
+    with command(tmp_path / "node", "node", "--id", "server1", "--points", points, "--port", str(port)) as node:
+        node.wait_for_line("is ready")
         with command(tmp_path, "run", "remote_rush", "--target", url, "--watch", "--out", "live", *options) as running:
             page.goto(running.wait_for_line("Watch: ").split()[1])
             page.locator(".watch-totals dd").first.wait_for()
