@@ -46,7 +46,7 @@ install_python() {
   .venv/bin/python -m pip --python "$work/generator/bin/python" install --quiet --no-compile openapi-python-client==0.29.1
 }
 
-# A second library for charging stations (tests/nodes/stations/test_other_library.py), and a generator of clients.
+# A second library for charging stations (tests/nodes/features/stations/test_other_library.py), and a generator of clients.
 install_npm_packages() {
   npm install --silent --no-audit --no-fund --prefix "$work/npm" ocpp-rpc@2.2.1 openapi-typescript@7.13.0 typescript@5.9.3
   make node_modules/.package-lock.json

@@ -17,7 +17,7 @@ from rich.table import Table
 
 from bench.machine import facts
 from bench.result import Options, Result
-from sim.processes.variables import ignored_variables, variable_warnings
+from sim.engine.processes.variables import ignored_variables, variable_warnings
 
 BENCHMARKS = {
     "node": "a node compared with an empty POST, with itself under load on one point, and with row locks (4 min)",

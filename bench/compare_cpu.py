@@ -23,9 +23,6 @@ from bench.compare_prediction import SCENARIOS
 from bench.result import Options, Result, Row
 from bench.speed_probe import SpeedProbe, probing
 from nodes.domain.commands import Meter, PlugIn, Stop
-from sim.calibration.calibration import Calibration, calibrate
-from sim.calibration.loads import LOCKING, MAIN, PEER, Load, Loads
-from sim.calibration.processes import child_pids, process_cpu_s
 from sim.report.run_files import read_run_files
 from sim.runs.local_run import LocalRun
 from sim.runs.progress import Progress
@@ -33,6 +30,9 @@ from sim.runs.run_folder import RunFolder
 from sim.runs.virtual_run import VirtualRun
 from sim.scenario.cpu import CpuProfile
 from sim.scenario.load import LoadedScenario, load_scenario
+from sim.studies.calibration.calibration import Calibration, calibrate
+from sim.studies.calibration.loads import LOCKING, MAIN, PEER, Load, Loads
+from sim.studies.calibration.processes import child_pids, process_cpu_s
 
 _CALIBRATION_S = 80
 _CLIENTS = 8

@@ -12,8 +12,8 @@ from itertools import permutations, product
 from pathlib import Path
 
 from bench.result import Options, Result, Row
-from sim.experiments.comparison import compare_sides
-from sim.experiments.comparison_sides import sides
+from sim.studies.experiments.comparison import compare_sides
+from sim.studies.experiments.comparison_sides import sides
 
 RUNS = {"idle": 5, "busy": 5, "slowed": 3}
 """The number of runs on an idle machine, beside a process that computes all the time, and against a slowed node."""

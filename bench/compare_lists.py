@@ -17,7 +17,7 @@ from bench.real_network import known_nodes, mosquitto, read, real_node, wait_unt
 from bench.result import Options, Result, Row
 from bench.servers import Server, ServerError
 from nodes.domain.cluster import NodeState
-from nodes.drivers.directory.ring import Ring, mark_of
+from nodes.features.drivers.directory.ring import Ring, mark_of
 from sim.worlds.process import find_mosquitto
 
 _TITLE = "Cost of a driver's lists"

@@ -17,7 +17,7 @@ from bench.machine import peak_memory_mb
 from bench.real_network import known_nodes, mosquitto, read, real_node, wait_until
 from bench.result import Options, Result, Row
 from bench.servers import Server
-from nodes.point_search.places import Near
+from nodes.core.point_search.places import Near
 from sim.worlds.process import find_mosquitto, free_port
 
 _TITLE = "One node among a million points"

@@ -6,11 +6,11 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 
 from bench.result import Options, Result, Row
-from sim.capacity import CapacityPlan, find_capacity
-from sim.history import read_history
+from sim.records.history import read_history
 from sim.runs.run_folder import RunFolder
 from sim.runs.virtual_run import VirtualRun
 from sim.scenario.load import load_scenario
+from sim.studies.capacity import CapacityPlan, find_capacity
 
 _SCENARIO = Path("short_visits")
 _NODES = (3, 10, 50, 200)

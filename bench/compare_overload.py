@@ -23,7 +23,7 @@ from bench.proxies import program_of
 from bench.release import unpack
 from bench.result import Options, Result, Row
 from nodes.util.process import allow_open_files
-from sim.statistics.samples import percentile
+from sim.util.statistics.samples import percentile
 
 RELEASE = "ebe5c6c5"
 """Release 0.9.0, the last release without admission control."""

@@ -21,10 +21,10 @@ from tempfile import TemporaryDirectory
 from bench.interleave import ratio
 from bench.result import Options, Result, Row
 from bench.speed_probe import SpeedProbe, probing
-from sim.calibration.calibration import calibrate
-from sim.calibration.processes import child_pids
-from sim.capacity import CapacityPlan, CapacityReport, Listener, find_capacity
 from sim.runs.progress import Progress
+from sim.studies.calibration.calibration import calibrate
+from sim.studies.calibration.processes import child_pids
+from sim.studies.capacity import CapacityPlan, CapacityReport, Listener, find_capacity
 
 SCENARIOS = Path(__file__).with_name("prediction")
 _CALIBRATION_S = 45

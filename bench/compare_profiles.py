@@ -10,7 +10,7 @@ from tempfile import TemporaryDirectory
 from typing import Any
 
 from bench.result import Options, Result, Row
-from nodes.documents import DocumentError
+from nodes.util.documents import DocumentError
 from sim.fleet.recorded_sessions import read_sessions
 from sim.scenario.schema import Replay
 

@@ -16,7 +16,7 @@ from bench.rough_phases import Booking, Phase, RoughHistory, read_rough_history
 from sim.audit import audit
 from sim.scenario.faults import OneWay, Partition, plain_fault
 from sim.scenario.load import load_scenario
-from sim.statistics.samples import percentile
+from sim.util.statistics.samples import percentile
 from sim.worlds.namespaces import why_no_namespaces
 from sim.worlds.process import find_mosquitto
 

@@ -8,13 +8,13 @@ from typing import Any
 
 from bench.interleave import ratio
 from bench.result import Options, Result, Row
-from sim.experiments.measuring import measure, records_of
 from sim.report.run_files import read_run_files
 from sim.runs.model_run import ModelRun
 from sim.runs.run_folder import RunFolder
 from sim.runs.virtual_run import VirtualRun
 from sim.scenario.load import load_scenario, scenario_from_data
-from sim.statistics.estimate import Estimate, estimate
+from sim.studies.experiments.measuring import measure, records_of
+from sim.util.statistics.estimate import Estimate, estimate
 
 _HOUR = {"duration_s": 3600, "drain_s": 1800}
 _FOUR_POINTS = {"nodes": 1, "points_per_node": 4}

@@ -22,17 +22,17 @@ from fastapi import FastAPI, Request, Response
 
 from bench.servers import ServerError
 from bench.serving import uvicorn_config
-from nodes.cells.placement import Placement
-from nodes.cells.results import HELD_SEARCH, HeldSearch
 from nodes.cluster.gossip.messages import encode_event
 from nodes.cluster.gossip.replication_responses import PointsHash
 from nodes.cluster.gossip.topics import Kind, node_topic, point_topic
+from nodes.core.point_search.places import Coordinates, Near, Places, squared_chord
 from nodes.domain.cells import DEPTH, SAMPLE_MAX, WORLD, Area, Sample, cell_at
 from nodes.domain.cluster import NodeState
 from nodes.domain.ids import owner_of
 from nodes.domain.json_object import Json
 from nodes.domain.point import Connector, Location, Point, PointSpec
-from nodes.point_search.places import Coordinates, Near, Places, squared_chord
+from nodes.features.cells.placement import Placement
+from nodes.features.cells.results import HELD_SEARCH, HeldSearch
 from nodes.requests.request import PING_PAYLOAD, Claim, PingPayload
 from nodes.responses.record_json import availability_json
 

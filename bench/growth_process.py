@@ -22,14 +22,12 @@ from bench import compare_size
 from bench.machine import memory_mb, peak_memory_mb
 from nodes.actors.idempotency_cache import IdempotencyCache
 from nodes.config import Limits
-from nodes.points import read_points
+from nodes.features.points_files import read_points
 from nodes.responses.answer import Answer, CachedResponse
 from nodes.store.backup import back_up
 from nodes.store.export import ExportedTable, export_lines
 from nodes.util.infrequent_gc import infrequent_gc
 from sim.audit import audit
-from sim.experiments import one_replication
-from sim.experiments.replication import Task
 from sim.fleet.car import Car
 from sim.report.build import build_report
 from sim.report.files import write_report
@@ -37,6 +35,8 @@ from sim.runs.model_run import ModelRun
 from sim.runs.run_folder import RunFolder
 from sim.runs.virtual_run import VirtualRun
 from sim.scenario.load import load_scenario, scenario_from_data
+from sim.studies.experiments import one_replication
+from sim.studies.experiments.replication import Task
 
 _SCENARIO = Path(__file__).parents[1] / "scenarios" / "rush_hour.yaml"
 _BOOKS_AHEAD = {"lead_s": {"uniform": [3_600, 500_000]}, "stay_s": 600, "walk_up_share": 0, "insists_share": 1}

@@ -17,7 +17,7 @@ from typing import cast
 import httptools
 import uvloop
 
-from sim.statistics.samples import percentile
+from sim.util.statistics.samples import percentile
 
 MakeRequest = Callable[[int], bytes]
 

@@ -14,8 +14,8 @@ from typing import Any
 
 from pydantic import TypeAdapter
 
-from sim.history import read_history
 from sim.measure.faults import named
+from sim.records.history import read_history
 from sim.scenario.faults import Crash, Fault, OneWay, Partition, Pause
 
 _VEHICLES = "vehicles"

@@ -14,7 +14,7 @@ from pathlib import Path
 from typing import IO
 
 from bench.machine import peak_memory_mb
-from sim.processes.variables import harmless_environment
+from sim.engine.processes.variables import harmless_environment
 
 READY_S = 30.0  # importing FastAPI and SQLAlchemy takes two seconds on a busy core
 STOP_S = 10.0  # after SIGTERM; then SIGKILL

@@ -17,14 +17,14 @@ from tempfile import TemporaryDirectory
 from typing import Any
 
 from bench.machine import memory_mb, peak_memory_mb
-from sim.explore import one_seed
-from sim.explore.task import Task
-from sim.history import read_history
+from sim.records.history import read_history
 from sim.runs.model_run import ModelRun
 from sim.runs.progress import Progress
 from sim.runs.run_folder import RunFolder
 from sim.runs.virtual_run import VirtualRun
 from sim.scenario.load import LoadedScenario, load_scenario, scenario_from_data
+from sim.studies.explore import one_seed
+from sim.studies.explore.task import Task
 
 EXPLORATION = Path(__file__).parents[1] / "scenarios" / "exploration.yaml"
 _PARTS = 10

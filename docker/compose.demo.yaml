@@ -8,7 +8,7 @@ services:
 
   stations:
     extends: {file: services.yaml, service: program}
-    entrypoint: [python, -m, sim.charger.demo, /run/recarga/token, /tmp/ready]
+    entrypoint: [python, -m, sim.city.charger.demo, /run/recarga/token, /tmp/ready]
     command: [server1=http://server1:9000, server2=http://server2:9000, server3=http://server3:9000]
     volumes: ["stations-access:/run/recarga:ro"]
     healthcheck:

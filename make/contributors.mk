@@ -114,20 +114,20 @@ node_modules/.package-lock.json: package-lock.json
 	$(BIN)/python -P -m sim.scenario.json_schema | diff -u scenarios/scenario.schema.json - || (echo "run: make schemas" >&2; exit 1)
 	$(BIN)/python -P -m sim.scenario.reference_page | diff -u docs/reference/scenario_keys.md - || (echo "run: make schemas" >&2; exit 1)
 	$(BIN)/python -P -m sim.report.json_schema | diff -u docs/report.schema.json - || (echo "run: make schemas" >&2; exit 1)
-	$(BIN)/python -P -m nodes.api_documents.openapi | diff -q docs/openapi.json - || (echo "run: make schemas" >&2; exit 1)
-	$(BIN)/python -P -m nodes.api_documents.asyncapi | diff -u docs/asyncapi.json - || (echo "run: make schemas" >&2; exit 1)
+	$(BIN)/python -P -m nodes.runtime.api_documents.openapi | diff -q docs/openapi.json - || (echo "run: make schemas" >&2; exit 1)
+	$(BIN)/python -P -m nodes.runtime.api_documents.asyncapi | diff -u docs/asyncapi.json - || (echo "run: make schemas" >&2; exit 1)
 	$(BIN)/python -P -m nodes.store.sqlite.schema | diff -u nodes/store/sqlite/schema.sql - || (echo "run: make schemas" >&2; exit 1)
-	$(BIN)/python -P -m nodes.api_documents.problems_page | diff -u docs/reference/errors.md - || (echo "run: make schemas" >&2; exit 1)
+	$(BIN)/python -P -m nodes.runtime.api_documents.problems_page | diff -u docs/reference/errors.md - || (echo "run: make schemas" >&2; exit 1)
 	$(BIN)/python -m docs._tools.reference --check
 
 schemas: $(VENV)/.dev ## write the generated documents: schemas, OpenAPI, AsyncAPI and the reference
 	$(BIN)/python -P -m sim.scenario.json_schema > scenarios/scenario.schema.json
 	$(BIN)/python -P -m sim.scenario.reference_page > docs/reference/scenario_keys.md
 	$(BIN)/python -P -m sim.report.json_schema > docs/report.schema.json
-	$(BIN)/python -P -m nodes.api_documents.openapi > docs/openapi.json
-	$(BIN)/python -P -m nodes.api_documents.asyncapi > docs/asyncapi.json
+	$(BIN)/python -P -m nodes.runtime.api_documents.openapi > docs/openapi.json
+	$(BIN)/python -P -m nodes.runtime.api_documents.asyncapi > docs/asyncapi.json
 	$(BIN)/python -P -m nodes.store.sqlite.schema > nodes/store/sqlite/schema.sql
-	$(BIN)/python -P -m nodes.api_documents.problems_page > docs/reference/errors.md
+	$(BIN)/python -P -m nodes.runtime.api_documents.problems_page > docs/reference/errors.md
 	$(BIN)/python -m docs._tools.reference
 
 docs: $(VENV)/.docs ## build the manual as a site in build/site; a broken link is an error

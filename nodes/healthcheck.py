@@ -9,7 +9,7 @@ import sys
 from http.client import HTTPConnection, HTTPException, HTTPSConnection
 from urllib.parse import urlsplit
 
-from nodes.redaction import redacted_url
+from nodes.util.redaction import redacted_url
 
 _TIMEOUT_S = 8
 """Timeout of the request. Shorter than the container engine's own timeout, so that this program's message is shown."""

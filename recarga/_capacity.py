@@ -15,11 +15,11 @@ from recarga._page import Page, page_at
 from recarga._progress import ProgressLine
 from recarga._runs import _ONE_AT_A_TIME
 from recarga._scenarios import ScenarioLike, overrides, scenario_file
-from sim.capacity import HTML_FILE, CapacityPlan, CapacityReport, Listener, find_capacity
-from sim.processes.dask import LOCAL, WORKERS_MAX, engine_problem
+from sim.engine.processes.dask import LOCAL, WORKERS_MAX, engine_problem
 from sim.runs.progress import Progress
 from sim.runs.workers import load_workers
-from sim.wording import figure
+from sim.studies.capacity import HTML_FILE, CapacityPlan, CapacityReport, Listener, find_capacity
+from sim.util.wording import figure
 from sim.worlds.credentials import Credentials, token_issuer
 
 

@@ -10,8 +10,8 @@ from recarga._finished_run import Run, TemporaryFolder
 from recarga._frames import frame_of_rows
 from recarga._page import Page, page_at
 from recarga._sweeps import Sweep
-from sim.experiments import comparison
-from sim.experiments.comparison_page import write_comparison
+from sim.studies.experiments import comparison
+from sim.studies.experiments.comparison_page import write_comparison
 
 Side: TypeAlias = Run | Sweep | str | os.PathLike[str]
 """One side of a comparison: a result of this package, or a folder."""

@@ -3,9 +3,9 @@
 from collections.abc import Iterator
 from contextlib import contextmanager
 
-from nodes.documents import DocumentError, Problem
-from nodes.documents.parsing import START
 from nodes.errors import RecargaError
+from nodes.util.documents import DocumentError, Problem
+from nodes.util.documents.parsing import START
 from sim.errors import BadSweep, LaboratoryError
 
 

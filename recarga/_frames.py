@@ -11,7 +11,7 @@ from typing import Any, Literal, TypeAlias, overload
 
 from recarga._errors import Error
 from sim.report.row_tables import COLUMNS
-from sim.wording import numeral
+from sim.util.wording import numeral
 
 Library: TypeAlias = Literal["pandas", "polars", "plain"]
 Columns: TypeAlias = Mapping[str, list[Any]]

@@ -16,7 +16,7 @@ from sim.report.audited import audit_and_report
 from sim.report.files import read_report
 from sim.runs.run_folder import RunFolder
 from sim.scenario.load import LoadedScenario, load_scenario
-from sim.wording import count
+from sim.util.wording import count
 
 if TYPE_CHECKING:
     from sim.runs.progress import Progress

@@ -11,8 +11,8 @@ from typing import Any, TypeAlias
 
 import orjson
 
-from nodes.documents.own_functions import address_of
-from nodes.files import checked_output
+from nodes.util.documents.own_functions import address_of
+from nodes.util.files import checked_output
 from recarga._errors import ScenarioError, readable_errors
 from sim.scenario.load import load_scenario, with_absolute_paths
 from sim.scenario.shipped import find_scenario, shipped_scenarios, summary_of
@@ -62,7 +62,7 @@ class Scenario(Mapping[str, Any]):
 
 def _is_saved_scenario(content: bytes) -> bool:
     """Whether a file has a scenario's keys, in the very layout of ``save``. A file with a user's comments has not."""
-    from nodes.documents import DocumentError, parse_document
+    from nodes.util.documents import DocumentError, parse_document
     from sim.runs.run_folder import write_yaml
     from sim.scenario.schema import Scenario as Model
 

@@ -11,24 +11,24 @@ from typing import TYPE_CHECKING, Any, Literal
 
 import orjson
 
-from nodes.documents import check
-from nodes.documents.problems import dotted
+from nodes.util.documents import check
+from nodes.util.documents.problems import dotted
 from recarga._errors import ScenarioError, readable_errors
 from recarga._finished_run import TemporaryFolder
 from recarga._frames import frame_of_rows
 from recarga._page import Page, page_at
 from recarga._progress import ProgressLine
 from recarga._scenarios import ScenarioLike, plain, scenario_file
-from sim.experiments.measuring import MEASURES
-from sim.experiments.page import HTML_FILE
-from sim.experiments.running import OnProgress
-from sim.experiments.schedule import Schedule
-from sim.experiments.sweeping import SweepInterrupted, SweepPlan, cores, settings_of
 from sim.scenario.sweep import Sweep as SweepSettings
-from sim.wording import count
+from sim.studies.experiments.measuring import MEASURES
+from sim.studies.experiments.page import HTML_FILE
+from sim.studies.experiments.running import OnProgress
+from sim.studies.experiments.schedule import Schedule
+from sim.studies.experiments.sweeping import SweepInterrupted, SweepPlan, cores, settings_of
+from sim.util.wording import count
 
 if TYPE_CHECKING:
-    from sim.experiments.model import CellRow, SweepReport
+    from sim.studies.experiments.model import CellRow, SweepReport
 
 
 class Sweep:
@@ -231,7 +231,7 @@ def _display(line: ProgressLine) -> Any:
 
 
 def _estimates(cell: "CellRow", measures: Sequence[str]) -> dict[str, Any]:
-    from sim.experiments.payback import payback_columns
+    from sim.studies.experiments.payback import payback_columns
 
     found: dict[str, Any] = {"runs": len(cell.runs)}
     for name in measures:

@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=scenario.schema.json
 # Bills between partners, all faults, for recarga explore.
 # Meant for many short runs: recarga explore companies_exploration --seeds 1..100
-# Each seed draws its faults, the stations' quirks, and operators who end agreements and correct bills (sim/faults/swarm.py).
+# Each seed draws its faults, the stations' quirks, and operators who end agreements and correct bills (sim/scenario/schedules/swarm.py).
 name: companies_exploration
 description: >-
   Drivers of three companies reserve, plan trips and show cards at their partners' points, across the end of a month. Operators

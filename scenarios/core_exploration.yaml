@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=scenario.schema.json
 # Short seeds whose faults are aimed at moments.
 # Meant for many short runs: recarga explore core_exploration --seeds 1..100
-# Each seed draws its own faults, disks, limits and clients (sim/faults/short_seeds.py says which, and how strong).
+# Each seed draws its own faults, disks, limits and clients (sim/scenario/schedules/short_seeds.py says which, and how strong).
 name: core_exploration
 description: >-
   Two busy minutes on three nodes, with windows of seconds. Faults are aimed at the moments in which bugs show: between a commit

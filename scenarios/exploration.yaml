@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=scenario.schema.json
 # Few points, many drivers, all faults, for recarga explore.
 # Meant for many short runs: recarga explore exploration --seeds 1..100
-# Each seed draws its own faults, network, disks, clocks and limits (sim/faults/swarm.py says which, and how strong).
+# Each seed draws its own faults, network, disks, clocks and limits (sim/scenario/schedules/swarm.py says which, and how strong).
 name: exploration
 description: >-
   Few points, many drivers, short windows, and everything that drivers do: they move, cancel, don't come, come late, stay too

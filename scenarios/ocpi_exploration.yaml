@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=scenario.schema.json
 # Roaming over OCPI under all faults, for recarga explore.
 # Meant for many short runs: recarga explore ocpi_exploration --seeds 1..100
-# Each seed draws the faults of nodes, stations and parties, and an operator who corrects bills (sim/faults/swarm.py).
+# Each seed draws the faults of nodes, stations and parties, and an operator who corrects bills (sim/scenario/schedules/swarm.py).
 # Restores from a backup are drawn only with --set network.nodes=2 --set time.duration_s=3600.
 name: ocpi_exploration
 description: >-

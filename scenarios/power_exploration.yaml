@@ -2,7 +2,7 @@
 # Power sharing with faulty firmware, for recarga explore.
 # Meant for many short runs: recarga explore power_exploration --seeds 1..100
 # Each seed draws its faults and the stations' quirks, and whether there is a building's meter or a grid operator.
-# A seed may leave out the schedule and the reserved shares, and make the stations DC (sim/faults/swarm.py).
+# A seed may leave out the schedule and the reserved shares, and make the stations DC (sim/scenario/schedules/swarm.py).
 name: power_exploration
 description: >-
   Six chargers of 16 A share a fuse of 50 A while their node crashes, stations are cut off, and firmware refuses, ignores or loses

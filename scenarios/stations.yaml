@@ -2,7 +2,7 @@
 # Charging stations that speak OCPP, for recarga explore.
 # Meant for many short runs: recarga explore stations --seeds 1..100
 # Each seed draws what happens to stations and which quirks they have, beside its faults, network, disks,
-# clocks and limits (sim/faults/swarm.py).
+# clocks and limits (sim/scenario/schedules/swarm.py).
 name: stations
 description: >-
   Charging stations report to their nodes by OCPP while connections break, stations are offline for hours or restart,

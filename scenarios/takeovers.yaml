@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=scenario.schema.json
 # Standby takeovers and archiving, for recarga explore.
 # Meant for many short runs: recarga explore takeovers --seeds 1..100
-# Each seed draws its takeovers, its other faults, and the stations' quirks (sim/faults/swarm.py).
+# Each seed draws its takeovers, its other faults, and the stations' quirks (sim/scenario/schedules/swarm.py).
 name: takeovers
 description: >-
   Serving processes are killed, stopped and frozen, and standbys take over, while stations share a fuse, drivers plan trips and

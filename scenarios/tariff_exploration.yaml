@@ -2,7 +2,7 @@
 # Tariffs and bills under all faults, for recarga explore.
 # Meant for many short runs: recarga explore tariff_exploration --seeds 1..100
 # Each seed draws its faults, the stations' quirks, how long bills wait for a station, and an operator who publishes
-# tariffs and corrects bills (sim/faults/swarm.py).
+# tariffs and corrects bills (sim/scenario/schedules/swarm.py).
 name: tariff_exploration
 description: >-
   Drivers pay by time of day, tiers and steps, with idle and reservation fees, across midnight at a month's end. An operator

@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=scenario.schema.json
 # Trips over many nodes, random faults, for recarga explore.
 # Meant for many short runs: recarga explore trips_exploration --seeds 1..100
-# Each seed draws its own faults, network, disks, clocks and limits (sim/faults/swarm.py says which, and how strong).
+# Each seed draws its own faults, network, disks, clocks and limits (sim/scenario/schedules/swarm.py says which, and how strong).
 name: trips_exploration
 description: >-
   Few points on many nodes, and drivers who want several of them in one trip, all or none, while everything fails. They ask

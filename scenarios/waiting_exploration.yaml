@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=scenario.schema.json
 # Waiting lists under all faults, for recarga explore.
 # Meant for many short runs: recarga explore waiting_exploration --seeds 1..100
-# Each seed draws its own faults, network, disks, clocks and limits (sim/faults/swarm.py).
+# Each seed draws its own faults, network, disks, clocks and limits (sim/scenario/schedules/swarm.py).
 name: waiting_exploration
 description: >-
   Drivers wait in line at full sites and for single points, while others name a point, come without a reservation, move their

@@ -7,21 +7,21 @@
     ├── ChildError       a process did not start, or ended unexpectedly     sim.worlds
     ├── CommandError     a command cannot continue                          sim.cli
     ├── DockerError      Docker is missing, or its command has failed       sim.worlds
-    ├── ExperimentError  a sweep or a comparison cannot continue            sim.experiments
+    ├── ExperimentError  a sweep or a comparison cannot continue            sim.studies.experiments
     │   └── BadSweep
-    ├── ExploreError     an exploration cannot continue                     sim.explore
+    ├── ExploreError     an exploration cannot continue                     sim.studies.explore
     │   ├── BadSeeds
     │   ├── WorkerDied
     │   └── ReplayError
-    ├── HistoryError     a history file cannot be read                      sim.history
+    ├── HistoryError     a history file cannot be read                      sim.records.history
     ├── MeasureError     a run cannot be measured                           sim.measure
     ├── OwnCodeError     a user's own code has a mistake                    sim.own_code
-    ├── PlantingError    a bug cannot be planted                            sim.planted_bugs
+    ├── PlantingError    a bug cannot be planted                            sim.studies.planted_bugs
     ├── ReportError      a run cannot be reported                           sim.report
-    ├── TargetError      another's server, or its adapter, cannot be used   sim.outside
-    └── WorkerError      a worker process cannot be used                    sim.processes
+    ├── TargetError      another's server, or its adapter, cannot be used   sim.studies.outside
+    └── WorkerError      a worker process cannot be used                    sim.engine.processes
 
-An invalid scenario is a ``nodes.documents.DocumentError``, like every invalid document. A broken promise is a result
+An invalid scenario is a ``nodes.util.documents.DocumentError``, like every invalid document. A broken promise is a result
 of the audit, not an exception.
 """
 

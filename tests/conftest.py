@@ -171,8 +171,8 @@ def _share_first_imports(entries: list[pytest.Item | pytest.Collector]) -> None:
 @pytest.fixture
 def sweeps_in_process(monkeypatch: pytest.MonkeyPatch) -> None:
     """Play replications in this process. For tests of what sweeps report: starting a worker takes longer than their runs."""
-    from sim.experiments import one_replication, sweeping
-    from tests.sim.experiments.made import MadeEngine
+    from sim.studies.experiments import one_replication, sweeping
+    from tests.sim.studies.experiments.made import MadeEngine
 
     monkeypatch.setattr(sweeping, "engine_of", lambda _name, workers: MadeEngine(one_replication.play, workers))
 

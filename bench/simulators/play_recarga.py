@@ -12,7 +12,7 @@ from functools import partial
 
 from bench.simulators.adapter import Outcome, Task, run
 from bench.simulators.car_park import scenario
-from sim.experiments import one_replication, replication
+from sim.studies.experiments import one_replication, replication
 
 _SITE = {"name": "Site", "chargers": 1, "vehicles_per_day": 5, "power": {"limit_w": 11_000}}
 _FIRST = {"name": "first", "time": {"duration_s": 86_400}, "network": {"sites": [_SITE]}}

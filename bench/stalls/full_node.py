@@ -16,11 +16,11 @@ from nodes.domain.stations.station import Card, ConnectorPoint, Registration, St
 from nodes.domain.tariffs.catalog import MAX_GROUP_DRIVERS
 from nodes.domain.waiting.entry import WaitingEntry
 from nodes.domain.waiting.line import MAX_ENTRIES
-from nodes.drivers.blocks import _NOTICES_MAX, driver_subject
-from nodes.drivers.invitations import _INVITATIONS_MAX
-from nodes.ocpi.schemas import EVSES_MAX
+from nodes.features.drivers.blocks import _NOTICES_MAX, driver_subject
+from nodes.features.drivers.invitations import _INVITATIONS_MAX
+from nodes.features.ocpi.schemas import EVSES_MAX
+from nodes.features.stations.registry import CARDS_MAX, STATIONS_MAX
 from nodes.ports import Batch
-from nodes.stations.registry import CARDS_MAX, STATIONS_MAX
 from nodes.store.sql_store import SqlStore
 
 ROOM = 50

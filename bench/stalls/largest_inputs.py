@@ -13,11 +13,11 @@ from bench.stalls import outside_party
 from bench.stalls.client import Client, Json
 from bench.stalls.full_node import YARD, line_start_ms
 from nodes.api.examples import BODIES
+from nodes.api.server.websocket_protocol import MESSAGE_BYTES_MAX
 from nodes.cluster.gossip.messages import encode_event
 from nodes.cluster.gossip.topics import Kind, node_topic
 from nodes.config import Limits
 from nodes.domain.tariffs.pricing.tariff_input import MAX_ELEMENTS
-from nodes.http_server.websocket_protocol import MESSAGE_BYTES_MAX
 
 _HOUR_MS = 3_600_000
 _MONTH_S = 30 * 86_400

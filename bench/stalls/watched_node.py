@@ -14,9 +14,9 @@ import time
 from functools import cache
 from pathlib import Path
 
-from nodes.cli import app
-from nodes.command_line import run_program
 from nodes.node import Node
+from nodes.runtime.cli import app
+from nodes.util.command_line import run_program
 
 _watching: list[asyncio.Task[None]] = []
 

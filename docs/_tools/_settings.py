@@ -44,30 +44,30 @@ _FIXED = {
         "answer_retention_s": "A node keeps the response to a request with an idempotency key for {}.",
         "page_size": "A page of a list has {} items, unless the request names a `limit`.",
         "page_size_max": "A page of a list has at most {} items.",
-        "nodes.billing.totals:MAX_TOTALS": "A response of `/v1/totals` has at most {} rows.",
+        "nodes.features.billing.totals:MAX_TOTALS": "A response of `/v1/totals` has at most {} rows.",
         "export_s": "An export of the database may take {}.",
         "stream_backlog": (
             "A node closes an event stream when {} events wait for its reader. The reader can reconnect and resume."
         ),
-        "nodes.trips.schemas:STOPS_MAX": "A trip has at most {} stops.",
+        "nodes.features.trips.schemas:STOPS_MAX": "A trip has at most {} stops.",
         "trip_decide_ms": "A trip that isn't decided within {} is aborted.",
     },
     "What a node stores": {
         "points_max": "A node owns at most {} charging points.",
         "nodes.domain.waiting.line:MAX_ENTRIES": "A node's waiting lines have at most {} entries in all.",
         "nodes.domain.waiting.line:MAX_DRIVER_ENTRIES": "A driver has at most {} waiting entries at a node.",
-        "nodes.stations.registry:STATIONS_MAX": "A node stores at most {} stations.",
-        "nodes.stations.registry:CARDS_MAX": "A node stores at most {} cards.",
+        "nodes.features.stations.registry:STATIONS_MAX": "A node stores at most {} stations.",
+        "nodes.features.stations.registry:CARDS_MAX": "A node stores at most {} cards.",
         "nodes.domain.tariffs.catalog:MAX_TARIFFS": "A node has at most {} tariffs, and as many groups of drivers.",
         "nodes.domain.tariffs.catalog:MAX_GROUP_DRIVERS": "A group has at most {} drivers.",
-        "nodes.partners.agreements:PARTNERS_MAX": "A node has at most {} partners, including unanswered offers.",
-        "nodes.drivers.invitations:_INVITATIONS_MAX": "A node stores at most {} open invitations and devices in all.",
-        "nodes.drivers.blocks:_NOTICES_MAX": "A node stores at most {} blocks, sign-outs and erasures in all.",
+        "nodes.features.partners.agreements:PARTNERS_MAX": "A node has at most {} partners, including unanswered offers.",
+        "nodes.features.drivers.invitations:_INVITATIONS_MAX": "A node stores at most {} open invitations and devices in all.",
+        "nodes.features.drivers.blocks:_NOTICES_MAX": "A node stores at most {} blocks, sign-outs and erasures in all.",
         "nodes.auth.keys:KEYS_MAX": "A key file has at most {} keys.",
         "nodes.auth.revocations:REVOKED_MAX": "A key file revokes at most {} tokens. To revoke more, remove their key.",
     },
     "Stations and sites": {
-        "nodes.ocpp.connection:CALL_TIMEOUT_S": "A station has {} to respond to a command.",
+        "nodes.config:CALL_TIMEOUT_S": "A station has {} to respond to a command.",
         "nodes.domain.stations.readings:READINGS_MAX": (
             "A node keeps the first {} meter readings of a session. It thins out later readings, and always keeps "
             "the final reading."
@@ -75,9 +75,9 @@ _FIXED = {
         "nodes.sites.decision:TIME_LIMIT_S": (
             "A scheduler of your own has {} for one decision. If it takes longer, a built-in one decides instead."
         ),
-        "nodes.sites.routes:_GRID_LIMITS_MAX": "A site has at most {} current or future grid limits.",
-        "nodes.series.sources:_BYTES_MAX": "A file of prices, load or solar power may have {} when it is unpacked.",
-        "nodes.series.sources:_ROWS_MAX": (
+        "nodes.features.site_power.routes:_GRID_LIMITS_MAX": "A site has at most {} current or future grid limits.",
+        "nodes.features.series.sources:_BYTES_MAX": "A file of prices, load or solar power may have {} when it is unpacked.",
+        "nodes.features.series.sources:_ROWS_MAX": (
             "A file of prices, load or solar power may have {} rows, which is more than a year in minutes."
         ),
     },
@@ -117,10 +117,10 @@ _FIXED = {
         "takeover_silence_s": "A standby replaces a serving process that has been silent for {}.",
     },
     "Simulations": {
-        "sim.experiments.grid:CELLS_MAX": "A sweep has at most {} cells, which are combinations of settings.",
+        "sim.studies.experiments.grid:CELLS_MAX": "A sweep has at most {} cells, which are combinations of settings.",
         "sim.scenario.sites:CHARGERS_MAX": "A scenario's site has at most {} chargers of one kind.",
-        "sim.faults.plan:FAULTS_MAX": "A run has at most {} faults. If a fault rate yields more, the rest are dropped.",
-        "sim.explore.task:SEED_CPU_S_MAX": "One seed of an exploration may take {} of CPU time.",
+        "sim.scenario.schedules.plan:FAULTS_MAX": "A run has at most {} faults. If a fault rate yields more, the rest are dropped.",
+        "sim.studies.explore.task:SEED_CPU_S_MAX": "One seed of an exploration may take {} of CPU time.",
     },
 }
 """By subject, the sentence of each limit. A limit is a field of ``Limits``, or a constant as ``module:NAME``."""

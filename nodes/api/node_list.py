@@ -2,7 +2,7 @@
 
 from nodes.cluster.gossip.view import NodeView
 from nodes.cluster.membership.reason import Reason, ReasonCode
-from nodes.core import Core
+from nodes.core.core import Core
 from nodes.domain.cluster import NodeState
 from nodes.domain.json_object import Json
 

@@ -24,7 +24,7 @@ from starlette.routing import compile_path
 from nodes.actors.admission import Source
 from nodes.api.costs import Cost
 from nodes.api.documentation import IF_MATCH_HEADER, Responses, problems, success
-from nodes.http_server.route_table import RouteFacts
+from nodes.api.server.route_table import RouteFacts
 from nodes.requests.principal import SIGNED_IN, Role
 
 Roles = frozenset[Role]

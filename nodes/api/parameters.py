@@ -7,9 +7,9 @@ from fastapi import Path, Query
 from fastapi.exceptions import RequestValidationError
 
 from nodes.api.schemas.fields import DriverId, NodeId
-from nodes.documents import Finding
 from nodes.domain.ids import POINT_ID_PATTERN, RESERVATION_ID_PATTERN, SESSION_ID_PATTERN, TRIP_ID_PATTERN
 from nodes.errors import RecordChanged
+from nodes.util.documents import Finding
 
 AskedNode = Annotated[
     NodeId | None, Query(alias="node", description="the node to ask; default: the node that receives the request")

@@ -1,1 +1,4 @@
-"""Authentication and authorization: keys, tokens, permissions, rate limits."""
+"""Authentication and authorization: keys, tokens, permissions, rate limits.
+
+This package may import ``nodes.util`` and everything below that package.
+"""

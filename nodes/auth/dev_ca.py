@@ -11,9 +11,9 @@ from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 
-from nodes.command_line import errors
 from nodes.errors import ConfigError
-from nodes.files import PRIVATE, checked_output, write_whole
+from nodes.util.command_line import errors
+from nodes.util.files import PRIVATE, checked_output, write_whole
 
 _OWN_FILE = "a file of this authority"
 _AUTHORITY = "ca"

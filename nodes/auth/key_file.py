@@ -11,9 +11,9 @@ import orjson
 from nodes.auth.keys import KEYS_MAX, Key, KeySet, read_keys
 from nodes.auth.revocations import REVOKED_MAX, REVOKED_MEMBER, Revocation, read_revocations
 from nodes.errors import ConfigError
-from nodes.files import PRIVATE, replacing
 from nodes.ports import Clock
 from nodes.requests.principal import Role
+from nodes.util.files import PRIVATE, replacing
 
 _CHECK_INTERVAL_S = 1.0
 """How often the file is checked for changes, and so how long a removed key stays valid."""

@@ -1,8 +1,8 @@
 """Requests about alerts and webhooks."""
 
-from nodes.alerts import schemas
 from nodes.clients.api import ListResult, Network, read_items
 from nodes.clients.objects import ApiObject
+from nodes.features.alerts import schemas
 from nodes.responses.record_models import ClientModelOf
 
 _TEST_S = 30.0

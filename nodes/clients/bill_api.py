@@ -6,7 +6,6 @@ from urllib.parse import quote
 import aiohttp
 from pydantic import BaseModel
 
-from nodes.billing.schemas import BillAnswer, ComparisonAnswer
 from nodes.clients.api import Network
 from nodes.clients.errors import InvalidResponse, NotAllowed, NotFound, TemporaryFailure, Unreachable
 from nodes.clients.http_client import Query, query_text
@@ -15,6 +14,7 @@ from nodes.clients.output import Localizer, plain
 from nodes.clients.times import local_time
 from nodes.domain.billing.bill import Bill as BillRecord
 from nodes.domain.json_object import Json
+from nodes.features.billing.schemas import BillAnswer, ComparisonAnswer
 from nodes.responses.record_models import ClientModelOf, TypedAs
 
 _SILENCE_S = 60.0

@@ -3,9 +3,9 @@
 from urllib.parse import quote
 
 from nodes.clients.objects import ApiObject
-from nodes.drivers import schemas
-from nodes.history import schemas as history
-from nodes.mail import schemas as mail
+from nodes.features.drivers import schemas
+from nodes.features.history import schemas as history
+from nodes.features.mail import schemas as mail
 from nodes.responses.record_models import ClientModelOf
 
 

@@ -1,6 +1,6 @@
 """Turns a file of OCPI Locations into bodies of ``PUT /v1/locations/{id}``.
 
-The file may have any shape that ``nodes/points/ocpi.py`` reads. Each EVSE is matched with the point that this module
+The file may have any shape that ``nodes/features/points_files/ocpi.py`` reads. Each EVSE is matched with the point that this module
 creates for the EVSE.
 """
 
@@ -11,11 +11,11 @@ from typing import Any
 from pydantic import BaseModel
 
 from nodes.clients.objects import Point
-from nodes.documents import Document, Path, Problem, check
-from nodes.documents.validation import value_at
 from nodes.domain.ids import point_id, slug_from
 from nodes.domain.json_object import Json
-from nodes.ocpi.schemas import EvseBody, OcpiLocationBody
+from nodes.features.ocpi.schemas import EvseBody, OcpiLocationBody
+from nodes.util.documents import Document, Path, Problem, check
+from nodes.util.documents.validation import value_at
 
 _NOT_IN_SERVICE = ("REMOVED", "PLANNED")
 _LOCATION_ID = re.compile("[ -~]{1,36}")

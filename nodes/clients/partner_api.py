@@ -1,7 +1,7 @@
 """Client-side models of partners and statements."""
 
 from nodes.clients.objects import ApiObject
-from nodes.partners import schemas
+from nodes.features.partners import schemas
 from nodes.responses.record_models import ClientModelOf
 
 

@@ -8,7 +8,7 @@ from nodes.domain.partners.bills import PartnerBill
 
 
 class OutsideParties(Protocol):
-    """A node's OCPI connections, as seen by lower features. ``nodes.ocpi.service.Ocpi`` implements it."""
+    """A node's OCPI connections, as seen by lower features. ``nodes.features.ocpi.service.Ocpi`` implements it."""
 
     def has_parties(self) -> bool:
         """Whether the node has any outside party, whatever the state of the connection."""

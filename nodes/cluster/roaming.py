@@ -10,7 +10,7 @@ from nodes.responses.answer import Answer
 
 
 class Roaming(Protocol):
-    """A node's agreements with partners, as seen by lower components. ``nodes.partners.roaming`` implements it."""
+    """A node's agreements with partners, as seen by lower components. ``nodes.features.partners.roaming`` implements it."""
 
     def has_terms(self, node_id: str, /) -> bool:
         """Whether this node has ever stated terms for the other node."""

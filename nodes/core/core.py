@@ -31,15 +31,15 @@ from nodes.cluster.peers.queued_peers import QueuedPeers
 from nodes.cluster.rivals import KeyLimits, Rivals
 from nodes.cluster.roaming import NoRoaming, Roaming
 from nodes.config import NodeConfig
-from nodes.dispatcher import KINDS, Dispatcher
+from nodes.core.dispatcher import KINDS, Dispatcher
+from nodes.core.driver_bookings import DriverBookings
+from nodes.core.events import NodeBusListener, NodeEvents
+from nodes.core.point_search.index import Filters, PointIndex, PointSearch, Searcher
 from nodes.domain.alerts import ConditionSource
 from nodes.domain.cluster import NodeState
 from nodes.domain.commands import Command, MoveReservation, PrepareStop, ReserveAny
 from nodes.domain.ids import owner_of
-from nodes.driver_bookings import DriverBookings
 from nodes.errors import RecargaError, StoreError, TaskFailed
-from nodes.node_events import NodeBusListener, NodeEvents
-from nodes.point_search.index import Filters, PointIndex, PointSearch, Searcher
 from nodes.ports import Buggify, Bus, Clock, Loader, Peers, Store, never
 from nodes.requests.request import (
     CallApi,
@@ -64,7 +64,7 @@ from nodes.util.trusted_clock import TrustedClock
 if TYPE_CHECKING:
     from prometheus_client import Metric
 
-    from nodes.metrics import NodeMetrics
+    from nodes.core.metrics import NodeMetrics
 
 _log = logging.getLogger(__name__)
 
@@ -283,7 +283,7 @@ class Core:
     @cached_property
     def metrics(self) -> "NodeMetrics":
         """The node's metrics. They are created when first used: a node without HTTP API needs no Prometheus client."""
-        from nodes.metrics import NodeMetrics
+        from nodes.core.metrics import NodeMetrics
 
         return NodeMetrics(self)
 

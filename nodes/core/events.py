@@ -11,8 +11,8 @@ from nodes.cluster.gossip.publisher import GossipPublisher
 from nodes.cluster.gossip.topics import Kind, is_watched, node_topic
 from nodes.cluster.gossip.view import NodeView, View
 from nodes.cluster.membership.membership import Membership
+from nodes.core.point_search.index import PointIndex
 from nodes.errors import StoreError
-from nodes.point_search.index import PointIndex
 from nodes.ports import Clock, JournalEvent, Message, Receiver
 from nodes.util.hooks import Observers
 

@@ -18,9 +18,9 @@ from nodes.cluster.gossip.publisher import GossipPublisher
 from nodes.cluster.gossip.rollback_detection import RollbackDetector
 from nodes.cluster.gossip.view import View
 from nodes.cluster.peers.circuit_breaker import BreakerState, CircuitBreakerPeers
+from nodes.core.point_search.index import PointIndex
 from nodes.domain.cluster import Refused
 from nodes.domain.point import PointStatus
-from nodes.point_search.index import PointIndex
 from nodes.util.fair_queue import CallerClass, FairQueue
 from nodes.util.hooks import Hook
 from nodes.util.log_buffer import LogBuffer

@@ -1,1 +1,4 @@
-"""The rules of a charging point: pure records and functions, without clock, randomness or I/O."""
+"""The rules of a charging point: pure records and functions, without clock, randomness or I/O.
+
+This package imports only the standard library.
+"""

@@ -3,8 +3,8 @@
 import asyncio
 from collections.abc import Sequence
 
-from nodes.core import Core
-from nodes.feature import Feature
+from nodes.core.core import Core
+from nodes.features.feature import Feature
 
 
 class CoreNode(Core):

@@ -62,7 +62,7 @@ class Feature:
     def metrics(self) -> "Iterable[Metric]":
         """Return the feature's current metrics.
 
-        ``gauge`` and ``counter`` of ``nodes.metrics`` create simple metrics.
+        ``gauge`` and ``counter`` of ``nodes.core.metrics`` create simple metrics.
         """
         return ()
 

@@ -13,7 +13,7 @@ Witness = tuple[int, int]
 class Timing(NamedTuple):
     """The parts of a request's duration, in seconds.
 
-    For a trip, measured at the coordinator (``nodes.trips.timing``).
+    For a trip, measured at the coordinator (``nodes.features.trips.timing``).
     """
 
     queue_s: float

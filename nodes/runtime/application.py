@@ -34,12 +34,12 @@ from nodes.api.routes.points import points_router
 from nodes.api.routes.replication import replication_router
 from nodes.api.routes.reservations import reservations_router
 from nodes.api.routes.sessions import sessions_router
+from nodes.api.server.route_table import RouteTable
 from nodes.auth.authenticator import Authenticator
 from nodes.auth.permissions import LegacyApi
-from nodes.http_server.route_table import RouteTable
 from nodes.node import Node
 from nodes.util.fair_queue import CallerClass, Flow
-from nodes.version import VERSION
+from nodes.util.version import VERSION
 from nodes.web.files import web_routes
 from nodes.web.tiles import OPENSTREETMAP, Tiles
 

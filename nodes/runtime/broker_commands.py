@@ -4,8 +4,7 @@ from typing import Annotated
 
 import typer
 
-from nodes.command_line import Json, checked_node_id, errors, say
-from nodes.server_options import (
+from nodes.api.server.options import (
     BrokerCert,
     BrokerKey,
     BrokerPasswordFile,
@@ -14,6 +13,7 @@ from nodes.server_options import (
     set_up_logging,
     survive_hangups,
 )
+from nodes.util.command_line import Json, checked_node_id, errors, say
 
 broker_app = typer.Typer(
     invoke_without_command=True,

@@ -3,10 +3,10 @@
 import typer
 
 from nodes.auth import commands as auth_commands
-from nodes.broker_commands import broker_app
-from nodes.command_line import HELP_OPTIONS
+from nodes.runtime.broker_commands import broker_app
 from nodes.runtime.commands import node
 from nodes.store import commands as store_commands
+from nodes.util.command_line import HELP_OPTIONS
 from nodes.web.commands import web
 
 app = typer.Typer(

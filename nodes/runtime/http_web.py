@@ -11,7 +11,7 @@ from nodes.errors import ConfigError
 from nodes.ports import WebRequest, WebResponse
 from nodes.util.http_headers import retry_after_s
 from nodes.util.process import is_this_machine
-from nodes.version import VERSION
+from nodes.util.version import VERSION
 
 if TYPE_CHECKING:
     import aiohttp

@@ -9,14 +9,14 @@ from collections.abc import Sequence
 from contextlib import suppress
 from typing import TYPE_CHECKING, Any
 
+from nodes.api.server.uvicorn_server import url_of
 from nodes.cluster.gossip.broker_address import BrokerAddress, random_client_id
 from nodes.cluster.gossip.messages import read_message
 from nodes.cluster.gossip.topics import Kind, node_topic
 from nodes.cluster.peers.http_peers import open_session, without_login
 from nodes.errors import ConfigError
-from nodes.http_server.uvicorn_server import url_of
-from nodes.redaction import redacted_url
 from nodes.runtime.assembly import Settings, authenticator_of, clock_of
+from nodes.util.redaction import redacted_url
 from nodes.util.trusted_clock import TrustedClock
 
 if TYPE_CHECKING:

@@ -16,7 +16,7 @@ from nodes.ports import Peers
 from nodes.requests.request import Ping, Request
 from nodes.responses.answer import Answer
 from nodes.util.logs import logged_path, request_context
-from nodes.version import VERSION
+from nodes.util.version import VERSION
 
 _UNWATCHED = ("/healthz", "/readyz", "/metrics", "/v1/ping")
 """Routes without traces, because monitoring calls these routes every few seconds."""

@@ -11,9 +11,9 @@ from standardwebhooks import Webhook
 from yarl import URL
 
 from nodes.errors import ConfigError
-from nodes.files import read_secret
 from nodes.ports import Outcome, WebRequest
 from nodes.runtime.http_web import HttpWeb, proxy_for
+from nodes.util.files import read_secret
 
 _SECRET = re.compile(r"(?:whsec_)?((?:[A-Za-z0-9+/]{4}){8,}(?:[A-Za-z0-9+/]{2,3})?)={0,2}")
 """Pattern of a webhook secret: at least 24 bytes in Base64."""

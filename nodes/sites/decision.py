@@ -12,10 +12,10 @@ from math import inf, isfinite
 from numbers import Real
 from typing import NamedTuple
 
-from nodes.documents.own_functions import describe_error
 from nodes.sites.optimum import NoOptimum
 from nodes.sites.schedulers import SCHEDULERS, cheapest, fair
 from nodes.sites.situation import Car, ModelSituation, Scheduler, Situation
+from nodes.util.documents.own_functions import describe_error
 
 TIME_LIMIT_S = 2.0
 """Real-time limit for a scheduler's decision.

@@ -11,7 +11,7 @@ from math import inf
 from operator import itemgetter
 from typing import NamedTuple, TypeVar
 
-from nodes.extras import install_command
+from nodes.util.extras import install_command
 
 _ENERGY_WEIGHT = 20.0
 """Weight of energy in the objective, with costs scaled to between 0 and 1.

@@ -6,13 +6,13 @@ from collections.abc import Collection, Mapping
 from pathlib import Path
 from typing import cast
 
-from nodes.documents.own_functions import LoadingError, load_function, takes_one_argument
-from nodes.documents.problems import found, suggestion
 from nodes.errors import ConfigError
-from nodes.extras import install_command
 from nodes.sites.optimum import has_solver
 from nodes.sites.schedulers import SCHEDULERS
 from nodes.sites.situation import Scheduler
+from nodes.util.documents.own_functions import LoadingError, load_function, takes_one_argument
+from nodes.util.documents.problems import found, suggestion
+from nodes.util.extras import install_command
 
 _NAME = re.compile(r"[A-Za-z_][A-Za-z0-9_-]{0,63}")
 

@@ -11,8 +11,8 @@ import orjson
 from pydantic import BaseModel, ConfigDict, Field, ValidationError
 
 from nodes.errors import ConfigError
-from nodes.files import replacing
 from nodes.ports import Timer
+from nodes.util.files import replacing
 
 _TIMER_WAIT_MAX_S = 60.0
 """Longest timer on the machine's time, so that a jump of the clock is noticed."""

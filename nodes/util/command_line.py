@@ -14,7 +14,7 @@ import typer
 
 from nodes.domain.ids import is_node_id
 from nodes.errors import ConfigError, RecargaError
-from nodes.redaction import redacted
+from nodes.util.redaction import redacted
 
 Json = Annotated[bool, typer.Option("--json", help="Print JSON, one object per line.")]
 
@@ -92,7 +92,7 @@ def errors(json: bool) -> Generator[None]:
     try:
         yield
     except RecargaError as error:
-        from nodes.documents import DocumentError
+        from nodes.util.documents import DocumentError
 
         message = redacted(str(error))
         if json:

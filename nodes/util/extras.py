@@ -14,7 +14,7 @@ def install_command(extra: str) -> str:
 
     The command never names ``recarga``: the project isn't on PyPI, where anybody may take the name.
     """
-    packages = _packages_of(extra) or [f"{Path(__file__).parents[1]}[{extra}]"]
+    packages = _packages_of(extra) or [f"{Path(__file__).parents[2]}[{extra}]"]
     if find_spec("pip") is None:  # uv makes environments without it
         return shlex.join(["uv", "pip", "install", "--python", sys.executable, *packages])
     return shlex.join([sys.executable, "-m", "pip", "install", *packages])

@@ -4,8 +4,7 @@ from typing import Annotated
 
 import typer
 
-from nodes.command_line import Json, errors
-from nodes.server_options import (
+from nodes.api.server.options import (
     CONNECTIONS_MAX,
     MaxConnections,
     MaxConnectionsPerAddress,
@@ -24,6 +23,7 @@ from nodes.server_options import (
     set_up_logging,
     survive_hangups,
 )
+from nodes.util.command_line import Json, errors
 
 
 def web(
@@ -65,7 +65,7 @@ def web(
     /ui.)
     """
     survive_hangups()
-    from nodes.http_server.root_path import parse_root_path
+    from nodes.api.server.root_path import parse_root_path
     from nodes.web.files import parse_web_broker
     from nodes.web.server import serve_web
     from nodes.web.tiles import parse_tiles

@@ -23,9 +23,9 @@ from starlette.responses import RedirectResponse, Response
 from starlette.routing import Route
 
 from nodes.errors import ConfigError
-from nodes.redaction import redacted_url
 from nodes.responses.problem_types import PROBLEM_TYPES
 from nodes.util.http_headers import accepts_gzip, is_unmodified
+from nodes.util.redaction import redacted_url
 from nodes.web.modules import split_modules
 from nodes.web.tiles import OPENSTREETMAP, Tiles
 

@@ -9,12 +9,12 @@ from weakref import WeakValueDictionary
 
 from starlette.types import ASGIApp
 
+from nodes.api.server.root_path import RootPath
+from nodes.api.server.uvicorn_server import HttpServer, listen, url_of, uvicorn_config
 from nodes.config import Limits
 from nodes.errors import ConfigError
-from nodes.http_server.root_path import RootPath
-from nodes.http_server.uvicorn_server import HttpServer, listen, url_of, uvicorn_config
-from nodes.redaction import is_http_url, redacted_url
 from nodes.util.process import allow_connections, is_loopback, stop_signals
+from nodes.util.redaction import is_http_url, redacted_url
 from nodes.util.supervisor import Supervisor
 from nodes.web.proxy import Proxy, Upstream, create_proxy
 from nodes.web.station_tunnel import StationTunnel

@@ -16,8 +16,8 @@ from typing import Any
 from urllib.parse import urlsplit
 from weakref import WeakValueDictionary
 
-from nodes.http_server.forwarded import FORWARDED_FOR
-from nodes.http_server.locality import forwarded_for
+from nodes.api.server.forwarded import FORWARDED_FOR
+from nodes.api.server.locality import forwarded_for
 from nodes.util.tasks import end
 from nodes.web.proxy import CONNECT_TIMEOUT_S, Upstream
 

@@ -4,7 +4,7 @@ import re
 from dataclasses import dataclass
 
 from nodes.errors import ConfigError
-from nodes.redaction import redacted_url
+from nodes.util.redaction import redacted_url
 
 _URL = re.compile(r"https?://[a-z0-9-]+(?:\.[a-z0-9-]+)*(?::(?P<port>[0-9]{1,5}))?/[^\s#]*", re.ASCII | re.IGNORECASE)
 """Pattern of a tile URL.

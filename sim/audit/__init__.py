@@ -1,6 +1,7 @@
 """The audit: checks from a run's history and databases alone that every promise was kept.
 
-It shares no code with the nodes. ``docs/explanation/promises.md`` says what each promise means. The
+It shares no code with the nodes, and may import only the records and ``sim.util``.
+``docs/explanation/promises.md`` says what each promise means. The
 docstring of each promise's module says what its checks don't detect. The audit itself is tested with passing runs in
 which one drawn fact is falsified (``tests/sim/audit/test_falsified_runs.py``).
 """

@@ -11,7 +11,7 @@ from itertools import accumulate, pairwise
 from math import fsum, inf
 from typing import NamedTuple
 
-from sim.history import Json
+from sim.records.history import Json
 
 _ROUNDING_WH = 5.0
 _ROUNDING_W = 5.0

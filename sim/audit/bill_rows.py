@@ -14,7 +14,7 @@ from typing import Any, NamedTuple
 import orjson
 
 from sim.errors import AuditError
-from sim.history import Json
+from sim.records.history import Json
 
 FILE = "bills.jsonl"
 

@@ -14,7 +14,7 @@ from math import ceil, floor, gcd
 from typing import NamedTuple
 from zoneinfo import ZoneInfo
 
-from sim.history import Json
+from sim.records.history import Json
 
 Interval = tuple[int, int]
 

@@ -21,7 +21,7 @@ from sim.audit.rows import Witness
 from sim.audit.run_metadata import OnDisk, RunMetadata, read_on_disk
 from sim.audit.sharing import share_members, shared
 from sim.errors import AuditError
-from sim.history import FUNCTIONS, HistoryError, Json, read_history
+from sim.records.history import FUNCTIONS, HistoryError, Json, read_history
 
 TOLD: dict[str, dict[str, type]] = {
     "reserve": {"id": str, "driver_id": str, "start_ms": int, "end_ms": int, "price_per_kwh_minor": int},

@@ -28,7 +28,7 @@ import orjson
 from sim.audit.databases import Database
 from sim.audit.rows import PassRow
 from sim.errors import AuditError
-from sim.history import Json
+from sim.records.history import Json
 
 FILE = "parties.jsonl"
 

@@ -13,11 +13,11 @@ from collections.abc import Iterator
 from hashlib import sha256
 from pathlib import Path
 
-from sim.archives import attach_archive
 from sim.audit.audit_input import AuditInput
 from sim.audit.companies import Companies
 from sim.audit.verdicts import Findings
-from sim.databases import open_read_only
+from sim.records.archives import attach_archive
+from sim.records.databases import open_read_only
 
 Confined = dict[bytes, tuple[str, str, set[str]]]
 """Words that only some companies may know, each mapped to (kind, driver if any, nodes of these companies)."""

@@ -14,7 +14,7 @@ from sim.audit.ocpi import Connection
 from sim.audit.rows import PassRow, SessionRow
 from sim.audit.run_metadata import RunMetadata
 from sim.audit.verdicts import Findings
-from sim.history import Json
+from sim.records.history import Json
 
 _DECISION_S = 60
 """Longest delay between a refusal and a charge or pass that the node had allowed just before."""

@@ -26,7 +26,7 @@ from sim.audit.ocpi import Connection
 from sim.audit.p16_consent import check_consent
 from sim.audit.p16_receivers import check_receivers
 from sim.audit.verdicts import Findings
-from sim.history import Json
+from sim.records.history import Json
 
 _STATES = {"locations": ("evses",), "sessions": ("status", "kwh")}
 """The members that are compared. A running session's cost grows without a change."""

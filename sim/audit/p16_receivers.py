@@ -10,7 +10,7 @@ from itertools import pairwise
 from sim.audit.ocpi import Connection
 from sim.audit.run_metadata import RunMetadata
 from sim.audit.verdicts import Findings
-from sim.history import Json
+from sim.records.history import Json
 
 _SENT_WITHIN_S = {"locations": 15, "cdrs": 60}
 """The longest delays by module. A provider's own failing CDR may cause a pause of 30 seconds."""

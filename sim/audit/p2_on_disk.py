@@ -15,7 +15,7 @@ from sim.audit.audit_input import AuditInput
 from sim.audit.run_metadata import OnDisk
 from sim.audit.verdicts import Findings
 from sim.audit.whole_run import WholeRun, of_run_with
-from sim.wording import count
+from sim.util.wording import count
 
 _SEQ_OF_STATUS = {"PENDING": 1, "CONFIRMED": 2, "ABORTED": 2}
 """Number of a trip's event that gives the trip each status. A cancelled trip has got its status by its last event."""

@@ -16,7 +16,7 @@ from sim.audit.history import Operation
 from sim.audit.requests import Request
 from sim.audit.rows import ReservationRow, TripRow
 from sim.audit.verdicts import Findings
-from sim.wording import count
+from sim.util.wording import count
 
 CONFIRMED = frozenset({"CONFIRMED", "CANCELED"})
 """Statuses of a trip that was confirmed at some time."""

@@ -16,7 +16,7 @@ from sim.audit.rows import ReservationRow, SessionRow
 from sim.audit.verdicts import Findings
 from sim.audit.violation_story import version_text
 from sim.audit.whole_run import WholeRun, of_run
-from sim.wording import count
+from sim.util.wording import count
 
 
 def check_ownership(audit_input: AuditInput, findings: Findings) -> None:

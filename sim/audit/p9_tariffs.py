@@ -11,7 +11,7 @@ from sim.audit.point_model import PointLog
 from sim.audit.point_prices import began_ms_of, new_starts
 from sim.audit.rows import Event
 from sim.audit.verdicts import Findings
-from sim.history import Json
+from sim.records.history import Json
 
 _BOOKED = ("reservation.reserved", "reservation.prepared", "session.recorded")
 

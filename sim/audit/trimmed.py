@@ -4,10 +4,10 @@ the checks of tables and responses remain.
 
 from typing import Any
 
-from sim.archives import FOLDER
 from sim.audit.audit_input import AuditInput
 from sim.audit.verdicts import Findings, PromiseResult
 from sim.audit.whole_run import WholeRun, of_run
+from sim.records.archives import FOLDER
 
 NOT_CHECKED = "not checked against the journal of"
 """Prefix of the note of a promise that was checked only in part."""

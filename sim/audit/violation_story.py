@@ -7,7 +7,7 @@ from typing import Any
 from sim.audit.history import Operation
 from sim.audit.rows import AnswerRow, EntryRow, Event, PointRow, ReservationRow, Row, SessionRow, TripRow, Witness
 from sim.audit.verdicts import Violation
-from sim.wording import flow_text
+from sim.util.wording import flow_text
 
 
 def civil(time_ms: int) -> str:

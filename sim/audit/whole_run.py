@@ -10,7 +10,6 @@ from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 from typing import Protocol, TypeVar
 
-from sim.archives import Archive
 from sim.audit.audit_input import AuditInput
 from sim.audit.companies import Companies
 from sim.audit.downtimes import WholeHistory
@@ -19,6 +18,7 @@ from sim.audit.rows import NodeRow
 from sim.audit.run_metadata import RunMetadata
 from sim.audit.sites import Site
 from sim.audit.verdicts import Findings
+from sim.records.archives import Archive
 
 T = TypeVar("T")
 Check = Callable[[AuditInput, Findings], None]

@@ -9,22 +9,22 @@ from pathlib import Path
 from random import Random
 from typing import TYPE_CHECKING
 
-from nodes.documents import DocumentError
 from nodes.domain.amounts import minor_digits
 from nodes.domain.ids import owner_of, point_id, slug_from
 from nodes.domain.point import Terms
+from nodes.util.documents import DocumentError
 from sim.city.companies import Companies
 from sim.city.generated_points import CitySite, Place, add_sites, place_in, place_of, scattered_kind, scattered_points
 from sim.city.popularity import PointGroup, choose
 from sim.city.power_sites import PowerSite
 from sim.city.prices import PointPrices
 from sim.engine.randomness import Randomness
-from sim.history import Json
+from sim.records.history import Json
 from sim.scenario.schema import Area, Network
 from sim.scenario.sites import ChargerKind
 
 if TYPE_CHECKING:
-    from nodes.points import PointsFile
+    from nodes.features.points_files import PointsFile
 
 _USUAL_TERMS = Terms()
 
@@ -183,7 +183,7 @@ def build_city(
     for node_id in network.node_ids:
         if node_id in network.points_files:
             file = network.points_files[node_id]
-            from nodes.points import read_points_file  # the readers of all formats take long to import
+            from nodes.features.points_files import read_points_file  # the readers of all formats take long to import
 
             read = read_points_file(Path(file), at=at, assumes=True)
             warnings += (f"{file}: {warning}" for warning in read.warnings)

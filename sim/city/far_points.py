@@ -4,7 +4,7 @@ from collections.abc import Iterator, Sequence
 
 from sim.city.generated_points import Place
 from sim.scenario.schema import Area
-from sim.wording import count
+from sim.util.wording import count
 
 _LAT_MAX = 85
 _RADIUS_M_MAX = 200_000

@@ -3,13 +3,13 @@
 from collections.abc import Iterator
 from math import ceil
 
-from nodes.documents import DocumentError, Problem
-from nodes.documents.problems import suggestion
+from nodes.util.documents import DocumentError, Problem
+from nodes.util.documents.problems import suggestion
 from sim.city.city import City, CityPoint
 from sim.city.power_setup import Locate
 from sim.scenario.crowds import Crowd
 from sim.scenario.schema import Scenario
-from sim.wording import count, duration
+from sim.util.wording import count, duration
 
 _USUAL_WINDOW_MS = 60_000
 _HORIZON_SHARE = 0.9

@@ -6,12 +6,12 @@ from dataclasses import dataclass
 from functools import cached_property
 from random import Random
 
-from nodes.documents import DocumentError
-from nodes.documents.problems import suggestion
+from nodes.core.point_search.places import Near
 from nodes.domain.ids import point_id, slug_from
-from nodes.point_search.places import Near
+from nodes.util.documents import DocumentError
+from nodes.util.documents.problems import suggestion
 from sim.engine.randomness import Randomness
-from sim.history import Json
+from sim.records.history import Json
 from sim.scenario.schema import Area, Network, PointKind
 from sim.scenario.sites import ChargerKind, Site
 

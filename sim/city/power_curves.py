@@ -6,7 +6,7 @@ from itertools import groupby, pairwise
 from math import ceil, floor
 
 from nodes.domain.sites.site import Weekday
-from sim.history import Json
+from sim.records.history import Json
 from sim.scenario.schema import Time
 from sim.scenario.week import DAY_MIN, WEEK_MIN, Step, steps_by_time
 

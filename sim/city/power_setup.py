@@ -9,13 +9,13 @@ from functools import partial
 from math import inf
 from typing import TYPE_CHECKING
 
-from nodes.documents import DocumentError, Path, Problem
-from nodes.documents.problems import dotted, suggestion
 from nodes.domain.ids import point_id
+from nodes.util.documents import DocumentError, Path, Problem
+from nodes.util.documents.problems import dotted, suggestion
 from sim.city.city import City
 from sim.city.demand_meter import billing_periods_of
 from sim.city.power_sites import ONE_PHASE_W_MAX, PowerSite
-from sim.history import Json
+from sim.records.history import Json
 from sim.scenario.power import Power
 from sim.scenario.schema import Scenario, Time
 from sim.scenario.week import Step
@@ -239,7 +239,7 @@ def _define(site: PowerSite, scheduler: str, time: Time, end_s: float, locate: L
 
     ``scheduler`` is the name by which nodes know the site's scheduler.
     """
-    from nodes.sites.definition import site_from  # runs without a limit don't wait for these
+    from nodes.features.site_power.definition import site_from  # runs without a limit don't wait for these
     from sim.city.power_curves import weekly_curve, weekly_limits, zone_for_nodes
 
     power = site.power
@@ -299,7 +299,7 @@ def _wiring(site: PowerSite, power: Power, locate: Locate) -> Iterator[Json]:
 
 def _take_limits(site: PowerSite, record: "Site", end_s: float) -> None:
     """Set the site's true limits, from the curves in the files and not from the weekly curves that nodes get."""
-    from nodes.sites.limits import SiteLimits
+    from nodes.features.site_power.limits import SiteLimits
 
     limits = site.wiring = SiteLimits(replace(record, load=(), solar=()))
     start_s = site.start_s

@@ -5,14 +5,14 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 
 from nodes.domain.ids import point_id
-from sim.history import Json
-from sim.power_log import PowerLog
+from sim.records.history import Json
+from sim.records.power_log import PowerLog
 from sim.scenario.billing_periods import BillingPeriod
 from sim.scenario.power import Power
 from sim.scenario.week import Step
 
 if TYPE_CHECKING:
-    from nodes.sites.limits import SiteLimits
+    from nodes.features.site_power.limits import SiteLimits
 
 Loads = tuple[tuple[int, float], ...]
 ONE_PHASE_W_MAX = 7_400

@@ -13,7 +13,7 @@ from nodes.domain.tariffs.pricing import (
     simple_usage,
     without_groups,
 )
-from sim.history import Json
+from sim.records.history import Json
 
 
 def tariffs_in(file: Json) -> dict[str, Tariff]:

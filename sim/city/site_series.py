@@ -7,15 +7,15 @@ from math import ceil, inf
 from statistics import fmean
 from typing import NamedTuple
 
-from nodes.series.layouts import LOAD, PRICE, SOLAR
-from nodes.series.reader import read_series
-from nodes.series.reading import Series
-from nodes.sites.prices import prices_of
-from sim.history import Json
+from nodes.features.series.layouts import LOAD, PRICE, SOLAR
+from nodes.features.series.reader import read_series
+from nodes.features.series.reading import Series
+from nodes.features.site_power.prices import prices_of
+from sim.records.history import Json
 from sim.scenario.power import Power
 from sim.scenario.schema import Time
 from sim.scenario.week import Step, levels
-from sim.wording import count, duration, numeral
+from sim.util.wording import count, duration, numeral
 
 _DAY_S = 86_400
 _WEEK_S = 7 * _DAY_S

@@ -2,17 +2,17 @@
 
 from collections.abc import Iterable, Iterator
 
-from nodes.documents import DocumentError, Path
 from nodes.domain.amounts import NO_CURRENCY
 from nodes.domain.ids import point_id
+from nodes.util.documents import DocumentError, Path
 from sim.city.city import City
 from sim.city.power_setup import Locate
 from sim.city.prices import PointPrices, tariffs_in
-from sim.history import Json
+from sim.records.history import Json
 from sim.scenario.schema import Scenario
 from sim.scenario.sites import NO_TARIFF, TariffRef
 from sim.scenario.tariffs import ScenarioTariffs, groups_of, tariffs_of
-from sim.wording import count
+from sim.util.wording import count
 
 
 def add_tariffs(city: City, scenario: Scenario, locate: Locate) -> None:

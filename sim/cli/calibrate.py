@@ -6,8 +6,8 @@ from typing import Annotated
 
 import typer
 
-from nodes.command_line import seconds_parser
-from nodes.files import checked_output
+from nodes.util.command_line import seconds_parser
+from nodes.util.files import checked_output
 from sim.cli.terminal import (
     BadOption,
     CommandError,
@@ -41,9 +41,9 @@ def calibrate(
     """Measure what a node's work costs on this machine, and write a CPU profile for virtual runs. Takes a minute."""
     from rich.progress import Progress
 
-    from sim.calibration.calibration import calibrate as measure
-    from sim.files import replace_file
+    from sim.records.files import replace_file
     from sim.runs.run_folder import write_yaml
+    from sim.studies.calibration.calibration import calibrate as measure
 
     with foreseen(json=json), stopping_in_order():
         target = _checked_out(out)

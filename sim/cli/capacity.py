@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING, Annotated, Literal
 
 import typer
 
-from nodes.command_line import seconds_parser
+from nodes.util.command_line import seconds_parser
 from sim.cli.run_options import CLUSTER, Mode, RemoteOptions, chosen_mode
 from sim.cli.terminal import (
     BadOption,
@@ -19,10 +19,10 @@ from sim.cli.terminal import (
     warn_of_variables,
 )
 from sim.cli.workers import EngineOption, Spread, WorkersOption
-from sim.processes.dask import LOCAL
+from sim.engine.processes.dask import LOCAL
 
 if TYPE_CHECKING:
-    from sim.capacity import CapacityPlan, CapacityReport, Listener
+    from sim.studies.capacity import CapacityPlan, CapacityReport, Listener
 
 _DEFAULT = Path("short_visits")
 
@@ -108,9 +108,9 @@ def capacity(
     rate, 99 a promise was broken, or the limits hold at no rate. For servers tested from outside (`seed_race`), a
     broken promise gives exit code 1, and a wrong target or adapter gives 2.
     """
-    from sim.capacity import CapacityPlan
     from sim.cli.capacity_display import CapacityDisplay, print_result
     from sim.errors import BadSweep
+    from sim.studies.capacity import CapacityPlan
     from sim.worlds.credentials import Credentials
 
     with foreseen(json=json):
@@ -150,10 +150,10 @@ def capacity(
 
 def _find(plan: "CapacityPlan", listener: "Listener") -> tuple["CapacityReport", bool]:
     """Search for the capacity. Also returns whether the servers were tested from outside."""
-    from sim.capacity import find_capacity
     from sim.cli.outside import are_seed_servers, check_race_options, use_seed_race
-    from sim.outside.capacity import find_outside_capacity
     from sim.scenario.load import load_scenario
+    from sim.studies.capacity import find_capacity
+    from sim.studies.outside.capacity import find_outside_capacity
 
     scenario = load_scenario(plan.scenario, plan.changes).scenario
     if scenario.race is None:

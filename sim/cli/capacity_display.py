@@ -6,11 +6,11 @@ from pathlib import Path
 
 from rich.text import Text
 
-from sim.capacity import HTML_FILE, CapacityReport, Listener, Step
 from sim.cli.progress import ProgressDisplay
 from sim.cli.terminal import ExitCode, console, say
 from sim.runs.progress import Progress
-from sim.wording import NOTHING, figure, milliseconds, percent, share
+from sim.studies.capacity import HTML_FILE, CapacityReport, Listener, Step
+from sim.util.wording import NOTHING, figure, milliseconds, percent, share
 
 _COLUMNS = ("vehicles/s", "offered/s", "goodput/s", "  p99 ms", " errors", "node CPU", "generator")
 _EXIT_CODES = {"PASS": ExitCode.PASS, "INVALID": ExitCode.INVALID, "FAIL": ExitCode.VIOLATION}

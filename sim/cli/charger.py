@@ -12,16 +12,16 @@ from typing import TYPE_CHECKING, Annotated
 
 import typer
 
-from nodes.command_line import seconds_parser
+from nodes.util.command_line import seconds_parser
 from sim.cli.terminal import BadOption, CommandError, foreseen
 from sim.scenario.quirks import Quirk
 
 if TYPE_CHECKING:
     from ssl import SSLContext
 
-    from sim.charger.console import Console
-    from sim.charger.drivers import Driver
-    from sim.charger.station import Station
+    from sim.city.charger.console import Console
+    from sim.city.charger.drivers import Driver
+    from sim.city.charger.station import Station
 
 _SINCE_S = 1_767_225_600
 _REGISTER_MAX_WH = 2_000_000_000
@@ -156,13 +156,13 @@ async def _run(
 
     from nodes.util.clocks import LiveClock
     from nodes.util.process import stop_signals
-    from sim.charger.client import Client
-    from sim.charger.console import Console
-    from sim.charger.drivers import Driver
-    from sim.charger.fast_time import FastTime
-    from sim.charger.station import Model, Station
-    from sim.charger.v16 import Dialect16
-    from sim.charger.v201 import Dialect201
+    from sim.city.charger.client import Client
+    from sim.city.charger.console import Console
+    from sim.city.charger.drivers import Driver
+    from sim.city.charger.fast_time import FastTime
+    from sim.city.charger.station import Model, Station
+    from sim.city.charger.v16 import Dialect16
+    from sim.city.charger.v201 import Dialect201
 
     clock = LiveClock(FastTime(speed))
 

@@ -13,8 +13,8 @@ from sim.cli.terminal import ExitCode, JsonOption, console, foreseen, say, warn
 if TYPE_CHECKING:
     from rich.table import Table
 
-    from sim.experiments.changes import Change
-    from sim.experiments.comparison import Comparison
+    from sim.studies.experiments.changes import Change
+    from sim.studies.experiments.comparison import Comparison
 
 _TITLE = re.compile("<title>.* compared with .* · Recarga</title>".encode())
 _PATHS_MAX = 5
@@ -53,8 +53,8 @@ def compare(
     tolerance. Exit code: 0, or 1 error; with --fail-on-regression 99 if there is a regression, else 3 if a run proves
     nothing, or if no figure of two load tests could be judged.
     """
-    from sim.experiments.comparison import compare as compare_folders
-    from sim.experiments.comparison_results import results_folder
+    from sim.studies.experiments.comparison import compare as compare_folders
+    from sim.studies.experiments.comparison_results import results_folder
 
     with foreseen(json=json):
         path = _checked_page(out or _default_page(before, after))
@@ -79,9 +79,9 @@ def _default_page(before: Path, after: Path) -> Path:
 
 def _checked_page(page: Path) -> Path:
     """Return the page to write. Raises ``FileExistsError`` if the page or its results would replace another file."""
-    from nodes.files import checked_output
-    from sim.experiments.comparison_results import results_folder
+    from nodes.util.files import checked_output
     from sim.report.ci_files import check_ci_files
+    from sim.studies.experiments.comparison_results import results_folder
 
     page = checked_output(page, "a comparison", _TITLE.search)
     check_ci_files(results_folder(page))
@@ -90,8 +90,8 @@ def _checked_page(page: Path) -> Path:
 
 def remove_earlier_comparison(page: Path) -> None:
     """Remove the files of an earlier comparison with the same page."""
-    from sim.experiments.comparison_results import results_folder
     from sim.report.ci_files import remove_ci_files
+    from sim.studies.experiments.comparison_results import results_folder
 
     with suppress(OSError, ValueError):  # writing the page reports the problem
         page = _checked_page(page)
@@ -105,8 +105,8 @@ def _write_page(
 ) -> Path | None:
     """Write the page and return the path. If the default path can't be written, only warn: the result matters more."""
     from sim.errors import ExperimentError
-    from sim.experiments.comparison_page import write_comparison
-    from sim.experiments.comparison_results import write_results
+    from sim.studies.experiments.comparison_page import write_comparison
+    from sim.studies.experiments.comparison_results import write_results
 
     try:
         write_comparison(found, before, after, found.tolerances.usual, page)
@@ -120,7 +120,7 @@ def _write_page(
 
 
 def _exit_code(found: "Comparison") -> ExitCode:
-    from sim.experiments.comparison import ComparisonOutcome
+    from sim.studies.experiments.comparison import ComparisonOutcome
 
     codes = {ComparisonOutcome.WORSE: ExitCode.VIOLATION, ComparisonOutcome.INVALID: ExitCode.INVALID}
     return codes.get(found.outcome, ExitCode.PASS)
@@ -172,11 +172,11 @@ def _say(found: "Comparison", page: Path | None) -> None:
 
 
 def _print(found: "Comparison", *, fail_on_regression: bool) -> None:
-    from sim.experiments.changes import SAME
-    from sim.experiments.comparison_page import agreement_words
-    from sim.experiments.load_comparison_page import change_tables, folded_words
     from sim.report.terminal import print_tables
     from sim.report.wording import count
+    from sim.studies.experiments.changes import SAME
+    from sim.studies.experiments.comparison_page import agreement_words
+    from sim.studies.experiments.load_comparison_page import change_tables, folded_words
 
     if found.is_of_load_tests:
         table, folded = change_tables(found)
@@ -210,8 +210,8 @@ def _print(found: "Comparison", *, fail_on_regression: bool) -> None:
 
 
 def _print_result(found: "Comparison") -> None:
-    from sim.experiments.changes import SAME
-    from sim.experiments.load_comparison_page import load_sentences
+    from sim.studies.experiments.changes import SAME
+    from sim.studies.experiments.load_comparison_page import load_sentences
 
     if found.has_regressed:
         console().print(f"regressions: {len(found.regressions) + len(found.newly_broken)}")
@@ -237,9 +237,9 @@ def _print_verdicts(found: "Comparison") -> None:
 def _table(changes: "list[Change]", columns: tuple[str, str] = ("before", "after")) -> "Table":
     from rich.table import Table
 
-    from sim.experiments.comparison_page import result_words
-    from sim.experiments.figures import format_difference, format_value
-    from sim.experiments.summary import interval_of
+    from sim.studies.experiments.comparison_page import result_words
+    from sim.studies.experiments.figures import format_difference, format_value
+    from sim.studies.experiments.summary import interval_of
 
     table = Table("", "figure", *columns, "difference", "", box=None)
     for change in changes:

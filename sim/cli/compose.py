@@ -7,7 +7,7 @@ from typing import Annotated
 import typer
 
 from sim.cli.terminal import BadOption, JsonOption, console, foreseen, say, warn
-from sim.wording import count
+from sim.util.wording import count
 
 
 def compose(

@@ -8,10 +8,10 @@ from tempfile import TemporaryDirectory
 from typing import TYPE_CHECKING
 
 from sim.cli.terminal import BadOption, CommandError
+from sim.engine.processes.child import Child
+from sim.engine.processes.python import usable_cores
 from sim.errors import LaboratoryError, ReportError, WorkerError
-from sim.files import replace_file
-from sim.processes.child import Child
-from sim.processes.python import usable_cores
+from sim.records.files import replace_file
 from sim.runs.progress import OnProgress, Progress
 
 if TYPE_CHECKING:

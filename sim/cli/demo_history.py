@@ -21,20 +21,20 @@ from nodes.domain.ids import owner_of
 from nodes.domain.json_object import Json
 from nodes.domain.stations.station import Card, CardStatus
 from nodes.errors import PeerUnreachable
+from nodes.features.points_files import read_points_file
+from nodes.features.stations.ocpp.connection import Connection
+from nodes.features.stations.operator import StationOperator
 from nodes.node import Node
-from nodes.ocpp.connection import Connection
-from nodes.points import read_points_file
 from nodes.ports import Batch, Loader, Query, Recovered, T, Ts
 from nodes.requests.request import Request
 from nodes.responses.answer import Answer
-from nodes.stations.operator import StationOperator
 from nodes.store.database import SqliteDatabase
 from nodes.store.sqlite.file import FLEETING
 from nodes.util.supervisor import Supervisor
 from nodes.util.trusted_clock import TrustedClock
-from sim.charger.background import DRIVERS, StationPlan, dialect
-from sim.charger.energy import Vehicle
-from sim.charger.station import Model, Station
+from sim.city.charger.background import DRIVERS, StationPlan, dialect
+from sim.city.charger.energy import Vehicle
+from sim.city.charger.station import Model, Station
 from sim.city.city import City
 from sim.engine.loop import VirtualLoop
 from sim.worlds.virtual.clock import VirtualClock

@@ -9,11 +9,11 @@ from typing import Annotated
 
 import typer
 
-from nodes.command_line import seconds_parser
+from nodes.util.command_line import seconds_parser
 from sim.cli.terminal import BadOption, CommandError, JsonOption, console, foreseen, say, stopping_in_order
 from sim.cli.workers import EngineOption, check_engine
-from sim.processes.dask import LOCAL
-from sim.processes.python import usable_cores
+from sim.engine.processes.dask import LOCAL
+from sim.engine.processes.python import usable_cores
 
 _ALL = "all"
 _NEW_SEEDS = range(10**9, 10**12)
@@ -104,7 +104,7 @@ def explore(
     violation (--planted all: every bug found; --twice: no difference), 1 error, 2 bad scenario or option, 99 otherwise.
     """
     from sim.cli.explore_call import Exploring
-    from sim.explore.cluster import cluster_workers
+    from sim.studies.explore.cluster import cluster_workers
 
     with foreseen(json=json):
         if python is not None and not twice:
@@ -165,8 +165,8 @@ def _draw_seeds(count: int, *, json: bool) -> str:
 def _check(seeds: str | None, planted: str | None) -> None:
     """Raise ``BadOption`` for an invalid range of seeds, or an unknown planted bug."""
     from sim.errors import BadSeeds
-    from sim.explore.task import parse_seeds
-    from sim.planted_bugs import UnknownBug, find
+    from sim.studies.explore.task import parse_seeds
+    from sim.studies.planted_bugs import UnknownBug, find
 
     try:
         if seeds is not None:

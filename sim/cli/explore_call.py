@@ -8,7 +8,7 @@ from typing import Any
 
 from rich.table import Table
 
-from nodes.documents import DocumentError
+from nodes.util.documents import DocumentError
 from sim.cli.progress import ExplorationDisplay
 from sim.cli.terminal import (
     CommandError,
@@ -17,22 +17,22 @@ from sim.cli.terminal import (
     say,
     warn,
 )
-from sim.explore.exploration import Plan, Tally, explore_seeds, explore_twice
-from sim.explore.failing_run import KeptRun, Shrunk, keep_run, shrink
-from sim.explore.one_seed import scenario_data
-from sim.explore.outcome import SeedOutcome
-from sim.explore.planted import BugResult, BugSearch
-from sim.explore.simplify import settings_of
-from sim.explore.task import parse_seeds
-from sim.explore.workers import Interpreter, NewWorkers, Workers
 from sim.fleet.fleet import Fleet
-from sim.history import Json
-from sim.planted_bugs import CATALOGUE, find
+from sim.records.history import Json
 from sim.report.wording import count
 from sim.runs.run_folder import RunFolder
 from sim.scenario.load import LoadedScenario, load_scenario
 from sim.scenario.schema import Scenario
-from sim.wording import flow_text
+from sim.studies.explore.exploration import Plan, Tally, explore_seeds, explore_twice
+from sim.studies.explore.failing_run import KeptRun, Shrunk, keep_run, shrink
+from sim.studies.explore.one_seed import scenario_data
+from sim.studies.explore.outcome import SeedOutcome
+from sim.studies.explore.planted import BugResult, BugSearch
+from sim.studies.explore.simplify import settings_of
+from sim.studies.explore.task import parse_seeds
+from sim.studies.explore.workers import Interpreter, NewWorkers, Workers
+from sim.studies.planted_bugs import CATALOGUE, find
+from sim.util.wording import flow_text
 
 _FAILED_SHOWN = 20
 _NOT_FAULTS = ("requests", "messages", "vehicles", "commits", "starts", "callbacks", "shared_wh")

@@ -118,7 +118,7 @@ def _write_adapter(file: Path, name: str, target: str | None, *, json: bool) -> 
     for path in (file, adapter):
         if path.exists():
             raise CommandError(f"{path} exists already; write another one with: recarga init NAME --from adapter")
-    template = (files("sim.outside") / "assets" / "adapter.py.txt").read_text(encoding="utf-8")
+    template = (files("sim.studies.outside") / "assets" / "adapter.py.txt").read_text(encoding="utf-8")
     _write(adapter, template + ("" if target is None else _routes_as_comments(target, json=json)))
     _write(file, _ADAPTER_SCENARIO.format(name=name))
     _write_schema(file.parent)
@@ -148,9 +148,9 @@ def _routes_as_comments(target: str, *, json: bool) -> str:
     """Return a server's routes as Python comments. If the server has no OpenAPI document, warn and return nothing."""
     import asyncio
 
-    from nodes.redaction import is_http_url
-    from sim.outside.http import open_session
-    from sim.outside.openapi import routes_of
+    from nodes.util.redaction import is_http_url
+    from sim.studies.outside.http import open_session
+    from sim.studies.outside.openapi import routes_of
 
     async def read() -> dict[str, list[str]]:
         async with open_session() as session:

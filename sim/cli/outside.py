@@ -7,16 +7,16 @@ from dataclasses import asdict
 
 from rich.text import Text
 
-from nodes.redaction import is_http_url
+from nodes.util.redaction import is_http_url
 from sim.cli.terminal import BadOption, ExitCode, console, say, stopping_in_order, warn
 from sim.errors import ReportError
-from sim.outside.http import TCP
-from sim.outside.report import RaceReport, write_report
-from sim.outside.run import run_races
-from sim.outside.seed import is_seed_server
 from sim.runs.run_folder import RunFolder
 from sim.scenario.schema import Scenario
-from sim.wording import count
+from sim.studies.outside.http import TCP
+from sim.studies.outside.report import RaceReport, write_report
+from sim.studies.outside.run import run_races
+from sim.studies.outside.seed import is_seed_server
+from sim.util.wording import count
 from sim.worlds.containers.running_project import RunningProject
 
 _TARGETS_MAX = 8

@@ -201,7 +201,7 @@ def _play_virtual(
     from sim.runs.virtual_run import VirtualRun
 
     if planted is not None:
-        from sim.planted_bugs import find, plant
+        from sim.studies.planted_bugs import find, plant
 
         plant(find(planted))
     try:
@@ -210,7 +210,7 @@ def _play_virtual(
         gc.freeze()  # modules: collections during the run skip them, which spares 0.1 s
         virtual_run.play(planted)
     except (UnhandledError, Deadlock, Livelock, RealIOError) as error:
-        from sim.explore.one_seed import write_mistake
+        from sim.studies.explore.one_seed import write_mistake
 
         write_mistake(error, loaded.scenario.seed, folder)
         what = f"{type(error).__name__} {error}"

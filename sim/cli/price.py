@@ -5,8 +5,8 @@ from typing import Annotated
 
 import typer
 
-from nodes.command_line import Json, errors
 from nodes.errors import ConfigError
+from nodes.util.command_line import Json, errors
 
 
 def price(

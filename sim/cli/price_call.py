@@ -15,14 +15,14 @@ import typer
 
 from nodes.clients.errors import BadInput
 from nodes.clients.times import moments_of, parse_duration_s
-from nodes.command_line import say
-from nodes.documents import Document, DocumentError, Problem, read_document
 from nodes.domain.fields import ENERGY_WH_MAX
 from nodes.domain.tariffs import pricing
 from nodes.domain.tariffs.pricing import Priced, Tariff, money_text
 from nodes.domain.tariffs.pricing.calendar import instant_text
 from nodes.domain.tariffs.pricing.tariff_output import NO_PARTY, PARTY_PATTERN, party_members
 from nodes.errors import ConfigError
+from nodes.util.command_line import say
+from nodes.util.documents import Document, DocumentError, Problem, read_document
 from nodes.util.time_zones import checked_time_zone, is_time_zone
 
 _MAX_DAYS = 31

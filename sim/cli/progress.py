@@ -19,12 +19,12 @@ from rich.progress import (
 )
 
 from sim.cli.terminal import console, say
-from sim.wording import count, duration, milliseconds, numeral
+from sim.util.wording import count, duration, milliseconds, numeral
 
 if TYPE_CHECKING:
-    from sim.experiments.replication import Result, Task
-    from sim.experiments.schedule import Schedule
     from sim.runs.progress import Progress as RunProgress
+    from sim.studies.experiments.replication import Result, Task
+    from sim.studies.experiments.schedule import Schedule
 
 _LINE_EVERY_S = 5.0
 
@@ -206,7 +206,7 @@ class SweepDisplay(Display):
     """The progress of a sweep, with the estimated time left."""
 
     def __init__(self, schedule: "Schedule", slots: int, *, json: bool, has_nodes: bool = True) -> None:
-        from sim.experiments.setting_names import shapes_contention
+        from sim.studies.experiments.setting_names import shapes_contention
 
         columns = (
             SpinnerColumn(),

@@ -11,7 +11,7 @@ import typer
 from sim.cli.terminal import BadOption, CommandError, DetailsOption, ExitCode, JsonOption, console, foreseen, say
 
 if TYPE_CHECKING:
-    from sim.explore.replay import ReplayResult
+    from sim.studies.explore.replay import ReplayResult
 
 
 def audit(
@@ -76,7 +76,7 @@ def _why_nothing(promises: dict[str, Any]) -> str:
 
 
 def _export(run_dir: Path, name: str, out: Path | None, *, json: bool) -> None:
-    from nodes.files import checked_output
+    from nodes.util.files import checked_output
     from sim.audit.export import FORMATS, export, is_export
 
     if name not in FORMATS:
@@ -110,7 +110,7 @@ def report(
 
     The exit codes are the same as for `recarga run`.
     """
-    from nodes.files import checked_output
+    from nodes.util.files import checked_output
     from sim.cli.run import report_on
     from sim.report.ci_files import check_ci_files
     from sim.runs.run_folder import RunFolder
@@ -132,8 +132,8 @@ def replay(
 
     Exit code: 0 identical, 1 error, 99 different; the first differing line of the history is shown.
     """
-    from sim.explore.replay import read_recorded
-    from sim.explore.replay import replay as play_again
+    from sim.studies.explore.replay import read_recorded
+    from sim.studies.explore.replay import replay as play_again
 
     with foreseen(json=json):
         replayed = play_again(read_recorded(run_dir))
@@ -159,7 +159,7 @@ def _say(replayed: "ReplayResult") -> None:
 
 
 def _print(replayed: "ReplayResult") -> None:
-    from nodes.version import VERSION
+    from nodes.util.version import VERSION
 
     outcome = replayed.outcome
     difference = replayed.difference

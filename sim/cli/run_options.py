@@ -114,7 +114,7 @@ def check_planted(name: str | None, mode: Mode, *, control: bool) -> None:
     """Raise ``BadOption`` unless the named bug exists and can be planted."""
     if name is None:
         return
-    from sim.planted_bugs import UnknownBug, find
+    from sim.studies.planted_bugs import UnknownBug, find
 
     if mode is not Mode.VIRTUAL or control:
         raise BadOption("--planted is for virtual runs without --control")
@@ -126,7 +126,7 @@ def check_planted(name: str | None, mode: Mode, *, control: bool) -> None:
 
 def check_central_system(remote: RemoteOptions) -> None:
     """Raise ``BadOption`` unless the options for a ``ws://`` target go together."""
-    from nodes.redaction import is_http_url
+    from nodes.util.redaction import is_http_url
 
     if not remote.is_central_system:
         if remote.stations is not None:

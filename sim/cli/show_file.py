@@ -11,11 +11,11 @@ from typing import TYPE_CHECKING, Any, Literal, TypeAlias
 import typer
 
 from sim.cli.terminal import BadOption, console, say
-from sim.wording import numeral
+from sim.util.wording import numeral
 
 if TYPE_CHECKING:
-    from nodes.documents import Problem
-    from nodes.documents.tables import Table
+    from nodes.util.documents import Problem
+    from nodes.util.documents.tables import Table
 
 _Kind: TypeAlias = Literal["scenario", "points", "sessions", "series"]
 _SCENARIO_KEYS = {"time", "fleet", "network", "extends"}
@@ -90,7 +90,7 @@ def show_file_as(kind: str, path: Path, changes: list[str], *, json: bool) -> No
 
 def _show_table(path: Path, kind: _Kind, changes: list[str], *, json: bool) -> None:
     """Print points or recorded sessions. A file that has neither is shown as a series if a site can read it."""
-    from nodes.documents import DocumentError
+    from nodes.util.documents import DocumentError
     from sim.cli.shown_series import reads_as_series, show_series
     from sim.cli.shown_sessions import show_sessions
 
@@ -116,9 +116,9 @@ def _show_table(path: Path, kind: _Kind, changes: list[str], *, json: bool) -> N
 
 def _lacks_columns(path: Path, kind: _Kind, problem: "Problem") -> bool:
     """Whether a table was refused for want of the columns of its guessed kind, so that the guess may be wrong."""
-    from nodes.documents import DocumentError
-    from nodes.documents.table_json import read_records
-    from sim.recordings.session_columns import has_sessions
+    from nodes.util.documents import DocumentError
+    from nodes.util.documents.table_json import read_records
+    from sim.city.recordings.session_columns import has_sessions
     from sim.scenario.schema import ReplayColumns
 
     try:
@@ -131,9 +131,9 @@ def _lacks_columns(path: Path, kind: _Kind, problem: "Problem") -> bool:
 
 
 def _is_timetable(path: Path) -> bool:
-    from nodes.documents import DocumentError
-    from nodes.documents.table_json import read_records
-    from sim.recordings.timetable import has_duties
+    from nodes.util.documents import DocumentError
+    from nodes.util.documents.table_json import read_records
+    from sim.city.recordings.timetable import has_duties
 
     try:
         return has_duties(read_records(str(path)))
@@ -143,10 +143,10 @@ def _is_timetable(path: Path) -> bool:
 
 def _kind_of(path: Path) -> _Kind:
     """Recognise the kind of a file by keys or columns."""
-    from nodes.documents.table_json import is_json
-    from nodes.documents.tables import read_content
-    from nodes.documents.text import open_text
-    from nodes.documents.workbooks import is_workbook
+    from nodes.util.documents.table_json import is_json
+    from nodes.util.documents.tables import read_content
+    from nodes.util.documents.text import open_text
+    from nodes.util.documents.workbooks import is_workbook
 
     content = read_content(str(path))
     if is_workbook(content):
@@ -170,9 +170,9 @@ def _kind_of(path: Path) -> _Kind:
 
 def _is_series(path: Path, sheet: str | None = None) -> bool:
     """Whether a file is a known download of prices or power, or has rows at regular times that aren't sessions."""
-    from nodes.documents import DocumentError
-    from nodes.series.series_file import SeriesFile
-    from nodes.series.sources import table_of
+    from nodes.features.series.series_file import SeriesFile
+    from nodes.features.series.sources import table_of
+    from nodes.util.documents import DocumentError
     from sim.cli.shown_series import has_series
 
     try:
@@ -192,10 +192,10 @@ def _json_keys(text: str) -> set[str]:
 
 def _kind_of_workbook(path: Path) -> _Kind:
     """Recognise the kind of a workbook by all sheets; sessions take precedence. Raises ``DocumentError``."""
-    from nodes.documents.tables import read_content
-    from nodes.documents.workbooks import tables_in
-    from nodes.points.source import has_places
-    from sim.recordings.session_columns import has_sessions
+    from nodes.features.points_files.source import has_places
+    from nodes.util.documents.tables import read_content
+    from nodes.util.documents.workbooks import tables_in
+    from sim.city.recordings.session_columns import has_sessions
     from sim.scenario.schema import ReplayColumns
 
     tables = tables_in(read_content(str(path)), str(path))
@@ -210,8 +210,8 @@ def _kind_of_workbook(path: Path) -> _Kind:
 
 
 def _kind_of_table(path: Path) -> _Kind:
-    from nodes.documents import DocumentError
-    from nodes.documents.table_json import read_records
+    from nodes.util.documents import DocumentError
+    from nodes.util.documents.table_json import read_records
 
     try:
         table = read_records(str(path))
@@ -222,11 +222,11 @@ def _kind_of_table(path: Path) -> _Kind:
 
 def _kind_of_rows(table: "Table") -> _Kind:
     """Recognise the kind of a table by the columns. With unknown column names, times and energy indicate sessions."""
-    from nodes.documents.table_json import JsonTable
-    from nodes.points.columns import fields_of
-    from nodes.points.registers import register_of
-    from nodes.points.source import has_places
-    from sim.recordings.session_columns import has_arrivals, has_sessions
+    from nodes.features.points_files.columns import fields_of
+    from nodes.features.points_files.registers import register_of
+    from nodes.features.points_files.source import has_places
+    from nodes.util.documents.table_json import JsonTable
+    from sim.city.recordings.session_columns import has_arrivals, has_sessions
     from sim.scenario.schema import ReplayColumns
 
     if has_sessions(table, ReplayColumns()):
@@ -251,7 +251,7 @@ def _show_points(path: Path, *, json: bool) -> None:
     from rich.table import Table as Grid
 
     from nodes.domain.tariffs.pricing import summary_line
-    from nodes.points import read_points_file
+    from nodes.features.points_files import read_points_file
     from nodes.responses.record_json import spec_json
     from sim.report.wording import count
 

@@ -11,22 +11,22 @@ from zoneinfo import ZoneInfo
 
 import typer
 
-from nodes.documents import DocumentError, parse_document
-from nodes.documents.problems import Plain
-from nodes.documents.table_cells import date_order, is_value
-from nodes.documents.tables import Row, Table
-from nodes.series.columns import Candidates, indices_of, layout_of
-from nodes.series.layouts import LAYOUTS, LOAD, PRICE, SOLAR, Layout, Quantity, word_set
-from nodes.series.reader import Reader, Trial, remedies_for
-from nodes.series.reading import Series
-from nodes.series.series_file import SeriesFile
-from nodes.series.shapes import likely_day_columns
-from nodes.series.sources import rows_of, table_of
-from nodes.series.times import Times, consecutive_order, time_text
-from nodes.series.units import stated_unit, words_of
+from nodes.features.series.columns import Candidates, indices_of, layout_of
+from nodes.features.series.layouts import LAYOUTS, LOAD, PRICE, SOLAR, Layout, Quantity, word_set
+from nodes.features.series.reader import Reader, Trial, remedies_for
+from nodes.features.series.reading import Series
+from nodes.features.series.series_file import SeriesFile
+from nodes.features.series.shapes import likely_day_columns
+from nodes.features.series.sources import rows_of, table_of
+from nodes.features.series.times import Times, consecutive_order, time_text
+from nodes.features.series.units import stated_unit, words_of
+from nodes.util.documents import DocumentError, parse_document
+from nodes.util.documents.problems import Plain
+from nodes.util.documents.table_cells import date_order, is_value
+from nodes.util.documents.tables import Row, Table
 from nodes.util.infrequent_gc import infrequent_gc
 from sim.cli.terminal import say
-from sim.wording import count, duration, numeral
+from sim.util.wording import count, duration, numeral
 
 _QUANTITIES = {quantity.key: quantity for quantity in (LOAD, SOLAR, PRICE)}
 _ROWS_COMPARED = 50

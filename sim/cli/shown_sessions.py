@@ -12,11 +12,11 @@ from typing import Any
 import typer
 from rich.table import Table
 
-from nodes.documents import DocumentError, Plain, parse_document
-from nodes.documents.problems import MAX_SHOWN_PROBLEMS
+from nodes.util.documents import DocumentError, Plain, parse_document
+from nodes.util.documents.problems import MAX_SHOWN_PROBLEMS
+from sim.city.recordings.session_file import SessionFile, read_session_file
 from sim.cli.terminal import BadOption, console, say
 from sim.fleet.recorded_sessions import RecordedSession
-from sim.recordings.session_file import SessionFile, read_session_file
 from sim.report.wording import count
 from sim.runs.run_folder import write_yaml
 from sim.scenario.load import scenario_from_data

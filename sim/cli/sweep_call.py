@@ -9,16 +9,16 @@ from rich.text import Text
 
 from sim.cli.progress import SweepDisplay
 from sim.cli.terminal import CommandError, ExitCode, console, say, stopping_in_order, warn
-from sim.experiments.figures import format_estimate, format_range
-from sim.experiments.measuring import OF_BOOKINGS, OF_CONTENTION, OF_GOSSIP, OF_LOAD, REVENUE, TOO_DEAR, Measure
-from sim.experiments.model import SweepReport
-from sim.experiments.page import CSV_FILE, HTML_FILE, JSON_FILE
-from sim.experiments.payback import Ranking, ranking
-from sim.experiments.running import OnProgress
-from sim.experiments.schedule import Schedule
-from sim.experiments.setting_names import value_words
-from sim.experiments.sweeping import PlayedSweep, SweepInterrupted, SweepPlan, cores, settings_of
 from sim.report.wording import listed
+from sim.studies.experiments.figures import format_estimate, format_range
+from sim.studies.experiments.measuring import OF_BOOKINGS, OF_CONTENTION, OF_GOSSIP, OF_LOAD, REVENUE, TOO_DEAR, Measure
+from sim.studies.experiments.model import SweepReport
+from sim.studies.experiments.page import CSV_FILE, HTML_FILE, JSON_FILE
+from sim.studies.experiments.payback import Ranking, ranking
+from sim.studies.experiments.running import OnProgress
+from sim.studies.experiments.schedule import Schedule
+from sim.studies.experiments.setting_names import value_words
+from sim.studies.experiments.sweeping import PlayedSweep, SweepInterrupted, SweepPlan, cores, settings_of
 
 __all__ = ["Sweeping", "cores", "settings_of"]
 

@@ -13,7 +13,7 @@ import orjson
 import typer
 
 from nodes.errors import RecargaError
-from nodes.redaction import redacted
+from nodes.util.redaction import redacted
 from sim.errors import LaboratoryError, TargetError
 
 if TYPE_CHECKING:
@@ -58,7 +58,7 @@ def warn(messages: Iterable[str], *, json: bool) -> None:
 
 def warn_of_variables(*, json: bool) -> None:
     """Say which settings in the shell don't reach the nodes that a command starts."""
-    from sim.processes.variables import variable_warnings
+    from sim.engine.processes.variables import variable_warnings
 
     warn(variable_warnings(), json=json)
 
@@ -124,7 +124,7 @@ def foreseen(*, json: bool) -> Iterator[None]:
     try:
         yield
     except (LaboratoryError, RecargaError) as error:
-        from nodes.documents import DocumentError
+        from nodes.util.documents import DocumentError
 
         is_input = isinstance(error, (DocumentError, BadOption, TargetError))
         _fail(error, ExitCode.BAD_SCENARIO if is_input else ExitCode.ERROR, json=json)

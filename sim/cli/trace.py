@@ -9,7 +9,7 @@ from typing import Annotated, BinaryIO, cast
 
 import typer
 
-from nodes.command_line import seconds_parser
+from nodes.util.command_line import seconds_parser
 from sim.cli.terminal import BadOption, CommandError, JsonOption, foreseen, say, warn
 
 _GZIP_BITS = 31  # zlib's code for gzip
@@ -48,7 +48,7 @@ def trace(
 ) -> None:
     """Write the requests of a run as a trace that Perfetto opens."""
     from sim.runs.run_folder import RunFolder
-    from sim.wording import count, size
+    from sim.util.wording import count, size
 
     with foreseen(json=json):
         folder = RunFolder(run_dir)
@@ -79,7 +79,7 @@ def trace(
 
 def _write(history: Path, path: Path, from_s: float, to_s: float) -> int:
     """Write the trace file atomically, and return the number of requests. Only an existing trace is ever replaced."""
-    from nodes.files import checked_output, replacing
+    from nodes.util.files import checked_output, replacing
     from sim.report.perfetto import write_trace
 
     opened = gzip.open if path.suffix == ".gz" else open

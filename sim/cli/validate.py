@@ -57,7 +57,7 @@ def _validate(path: Path, changes: list[str], *, json: bool) -> None:
 
 def version(json: JsonOption = False) -> None:
     """Print the version."""
-    from nodes.version import VERSION
+    from nodes.util.version import VERSION
 
     if json:
         say(event="version", recarga=VERSION, python=platform.python_version())

@@ -18,7 +18,7 @@ _REPLAY = "#replay"
 @contextmanager
 def watching(folder: "RunFolder", mode: Mode, *, json: bool) -> Iterator["Spectator | None"]:
     """Serve the live view while a run on real nodes is played and reported. In virtual time, open the replay afterwards."""
-    from sim.watch.live_view import LiveView, open_in_browser
+    from sim.report.watch.live_view import LiveView, open_in_browser
 
     if mode.is_live:
         with closing(LiveView(folder, partial(_announce, json=json), partial(_read_verdict, folder))) as view:

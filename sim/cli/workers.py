@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Annotated
 import typer
 
 from sim.cli.terminal import BadOption
-from sim.processes.dask import LOCAL, WORKERS_MAX, engine_problem
+from sim.engine.processes.dask import LOCAL, WORKERS_MAX, engine_problem
 
 if TYPE_CHECKING:
     from sim.runs.workers import Worker

@@ -1,5 +1,7 @@
 """The vehicles: when each arrives, what its driver plans, and its visit as a SimPy process.
 
+This package may import the city, the scenario and everything below these, but no world.
+
 Begin with ``vehicle``, which chooses the kind of visit, and ``reserved_visit``, which is the ordinary kind.
 
 From the start of a run to the end of one driver's visit:
@@ -11,7 +13,7 @@ From the start of a run to the end of one driver's visit:
 3. ``ReservedVisit.make`` searches for a point, and builds a ``Request`` with a ``Reserve`` command and a new
    idempotency key. ``Driver.send_with_retries`` chooses the node. While the outcome is unknown, the driver repeats the
    request at the next node.
-4. ``RequestClient.send_as_event`` (``sim.client.request_client``) returns a SimPy event, which the process yields. A
+4. ``RequestClient.send_as_event`` (``sim.fleet.client.request_client``) returns a SimPy event, which the process yields. A
    ``Bridge`` runs the request's coroutine, and triggers the event with the result.
 5. The coroutine writes an ``invoke`` line to ``history.jsonl``, awaits ``Target.ask``, and writes the outcome: ``ok``,
    ``fail``, or ``info`` if the outcome is unknown. ``HttpTarget`` reaches the node over HTTP, and ``VirtualTarget``

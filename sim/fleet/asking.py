@@ -8,9 +8,9 @@ from simpy.events import Event
 from nodes.domain.commands import ReserveAny
 from nodes.domain.ids import is_entry_id, point_of
 from nodes.requests.request import LeaveLine, ReadEntry, ReadReservation, Request
-from sim.client.request_outcome import IN_LINE, RequestOutcome
+from sim.fleet.client.request_outcome import IN_LINE, RequestOutcome
 from sim.fleet.driver import Driver
-from sim.history import Json
+from sim.records.history import Json
 
 _LOOKS_PER_NO_SHOW = 3
 """Number of times that a driver in line checks the app within ``no_show_s``.

@@ -8,15 +8,15 @@ from typing import Any
 
 from simpy.events import Event, Process
 
-from nodes.documents.problems import suggestion
 from nodes.domain.commands import Cancel, MoveReservation, Reserve
 from nodes.domain.frozen import replaced
 from nodes.requests.request import Action, Request
-from sim.client.request_outcome import RequestOutcome
+from nodes.util.documents.problems import suggestion
 from sim.fleet.charging_stay import Stay
+from sim.fleet.client.request_outcome import RequestOutcome
 from sim.fleet.driver import Driver
 from sim.fleet.plan import Plan
-from sim.history import Json
+from sim.records.history import Json
 
 _MS = 1000
 

@@ -11,16 +11,16 @@ from simpy.events import Event
 from nodes.domain.commands import Meter, StartReservation, Stop
 from nodes.domain.frozen import replaced, statically_frozen
 from nodes.requests.request import Request
-from sim.battery import AC_CONNECTORS, Battery, Curve, linear_taper, typical_curve
-from sim.charger.energy import Visit
-from sim.client.request_outcome import RequestOutcome
+from sim.city.battery import AC_CONNECTORS, Battery, Curve, linear_taper, typical_curve
+from sim.city.charger.energy import Visit
+from sim.city.site_power.intake import Intake, ended_at
+from sim.fleet.client.request_outcome import RequestOutcome
 from sim.fleet.driver import Driver
 from sim.fleet.station_stay import StationStay, wait_for_bay
 from sim.fleet.supply import Supply, connect, stated_needs
-from sim.history import Json
-from sim.power_log import Segment
+from sim.records.history import Json
+from sim.records.power_log import Segment
 from sim.scenario.vehicle_class import is_satisfied
-from sim.site_power.intake import Intake, ended_at
 
 _ROUNDING_WH = 1e-7
 """Added before rounding down, so that floating-point errors cost no watt-hour."""

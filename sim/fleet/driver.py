@@ -9,17 +9,17 @@ from typing import Any
 
 from simpy.events import Event
 
+from nodes.core.point_search.places import EARTH_RADIUS_M
 from nodes.domain.ids import owner_of
-from nodes.point_search.places import EARTH_RADIUS_M
 from nodes.requests.request import Request
 from sim.city.city import City
-from sim.client.fleet_client import FleetClient
-from sim.client.request_client import Identity, ObservedVersion
-from sim.client.request_outcome import RequestOutcome
-from sim.client.target import PointSearch
+from sim.fleet.client.fleet_client import FleetClient
+from sim.fleet.client.request_client import Identity, ObservedVersion
+from sim.fleet.client.request_outcome import RequestOutcome
+from sim.fleet.client.target import PointSearch
 from sim.fleet.plan import Plan
 from sim.fleet.tab import Tab
-from sim.history import Json
+from sim.records.history import Json
 from sim.scenario.vehicle_class import VehicleClass
 from sim.scenario.visits import TERMS_BY_ERROR
 

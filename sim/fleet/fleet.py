@@ -9,8 +9,8 @@ from typing import TYPE_CHECKING, Any
 
 from simpy.events import AllOf, Event, Process
 
-from nodes.documents import Problem
-from nodes.documents.problems import dotted
+from nodes.util.documents import Problem
+from nodes.util.documents.problems import dotted
 from sim.city.city import City, build_city
 from sim.city.far_points import far_points_warnings
 from sim.city.free_time import check_crowds
@@ -40,7 +40,7 @@ from sim.scenario.tariffs import uses_done_charging
 from sim.scenario.visits import VisitBounds
 
 if TYPE_CHECKING:
-    from sim.client.fleet_client import FleetClient
+    from sim.fleet.client.fleet_client import FleetClient
     from sim.fleet.vehicle import Vehicle
 
 _SAMPLE_MAX = 2_000

@@ -13,10 +13,10 @@ from nodes.domain.commands import Cancel
 from nodes.domain.ids import owner_of
 from nodes.requests.request import CancelTrip, Nearby, PlanTrip, ReadTrip, Request, StopWish, coordinator_of
 from nodes.util.backoff import backoff
-from sim.client.request_outcome import RequestOutcome
 from sim.fleet.charging_stay import CLOSING, Stay
+from sim.fleet.client.request_outcome import RequestOutcome
 from sim.fleet.driver import Driver
-from sim.history import Json
+from sim.records.history import Json
 from sim.scenario.vehicle_class import VehicleClass
 
 _ALTERNATIVES = (2, 3)

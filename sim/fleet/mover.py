@@ -8,7 +8,7 @@ from simpy.events import Event
 from nodes.domain.commands import MoveReservation
 from nodes.requests.request import Request
 from sim.fleet.driver import Driver
-from sim.history import Json
+from sim.records.history import Json
 
 _LATER_SHARE = 0.5
 _EARLIER_SHARE = 0.25

@@ -13,7 +13,7 @@ from sim.city.city import City
 from sim.city.generated_points import CitySite
 from sim.engine.randomness import Randomness
 from sim.fleet.plan import Plan, draw_visit
-from sim.power_log import PowerLog
+from sim.records.power_log import PowerLog
 from sim.scenario.distribution import Distribution
 from sim.scenario.schema import Scenario
 from sim.scenario.sites import Site
@@ -21,7 +21,7 @@ from sim.scenario.vehicle_class import VehicleClass, is_satisfied
 from sim.scenario.visits import VisitBounds
 
 if TYPE_CHECKING:
-    from sim.recordings.timetable import Duty, Timetable
+    from sim.city.recordings.timetable import Duty, Timetable
 
 _ROUNDING_WH = 1e-6
 """Further room in a battery, so that floating-point errors cost no watt-hour of what is wanted."""
@@ -37,7 +37,7 @@ def timetables_of(scenario: Scenario) -> dict[str, "Timetable"]:
     found = {}
     for site in scenario.network.sites:
         if site.own_vehicles is not None and site.own_vehicles.duties is not None:
-            from sim.recordings.timetable import Timetable  # other runs don't wait for the readers of tables
+            from sim.city.recordings.timetable import Timetable  # other runs don't wait for the readers of tables
 
             found[site.name] = Timetable(site.own_vehicles.duties, scenario.time, _classes_at(site, scenario))
     return found

@@ -8,10 +8,10 @@ from simpy.events import Event
 from nodes.domain.frozen import replaced
 from sim.fleet.car import Car, Record
 from sim.fleet.driver import Driver
-from sim.history import Json
 from sim.own_code.loading import BEHAVIOUR_FORM
 from sim.own_code.mistakes import Forbidden, place_of
 from sim.own_code.processes import OwnProcess, ProcessGroup
+from sim.records.history import Json
 from sim.scenario.visits import TERMS_BY_ERROR
 
 _WITHOUT_HABITS: Json = {

@@ -9,17 +9,17 @@ from hashlib import sha256
 from math import ceil, inf
 from pathlib import Path
 
-from nodes.documents import DocumentError
-from nodes.documents.tables import read_content
 from nodes.domain.amounts import NO_CURRENCY
 from nodes.domain.frozen import replaced
 from nodes.domain.ids import slug_from
 from nodes.domain.point import Terms
+from nodes.util.documents import DocumentError
+from nodes.util.documents.tables import read_content
 from nodes.util.names import named
 from sim.city.city import City
 from sim.city.generated_points import CitySite
+from sim.city.recordings.session_file import RecordedSession, read_session_file
 from sim.fleet.plan import Plan
-from sim.recordings.session_file import RecordedSession, read_session_file
 from sim.scenario.schema import Network, Replay, Time
 
 __all__ = ["RecordedSession", "check_replay", "network_for", "read_sessions", "replay_plans", "stations_of"]

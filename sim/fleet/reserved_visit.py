@@ -7,12 +7,12 @@ from simpy.events import Event
 
 from nodes.domain.commands import Cancel, Reserve
 from nodes.requests.request import Request
-from sim.client.request_outcome import RequestOutcome
 from sim.fleet.asking import Asker
 from sim.fleet.charging_stay import CLOSING, Stay
+from sim.fleet.client.request_outcome import RequestOutcome
 from sim.fleet.driver import Driver
 from sim.fleet.mover import Mover
-from sim.history import Json
+from sim.records.history import Json
 
 _MS = 1000
 _WINDOW_TAKEN = "window-taken"

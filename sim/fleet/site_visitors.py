@@ -10,7 +10,7 @@ from sim.fleet.arrivals import Arrival, draw_poisson, times_by_rate
 from sim.scenario.schema import Scenario
 from sim.scenario.vehicle_class import VehicleClass
 from sim.scenario.week import Step, mean_arrivals
-from sim.wording import duration
+from sim.util.wording import duration
 
 
 @dataclass(frozen=True, slots=True)

@@ -6,8 +6,8 @@ from typing import Any
 
 from simpy.events import Event
 
-from sim.battery import Battery, Curve, linear_taper
-from sim.charger.energy import MJ_PER_WH, Vehicle, Visit
+from sim.city.battery import Battery, Curve, linear_taper
+from sim.city.charger.energy import MJ_PER_WH, Vehicle, Visit
 from sim.fleet.driver import Driver
 
 _CONNECTOR = 1

@@ -9,14 +9,14 @@ from simpy.events import Event
 
 from nodes.domain.ids import owner_of
 from nodes.requests.request import FollowPower, Request
-from sim.client.request_outcome import read_answer
-from sim.client.target import NoAnswerError, NotSentError
+from sim.city.site_power.intake import Intake
+from sim.fleet.client.request_outcome import read_answer
+from sim.fleet.client.target import NoAnswerError, NotSentError
 from sim.fleet.driver import Driver
-from sim.history import Json
-from sim.site_power.intake import Intake
+from sim.records.history import Json
 
 if TYPE_CHECKING:
-    from sim.site_power.shared_power import SharedPower
+    from sim.city.site_power.shared_power import SharedPower
 _ASK_S = 20.0
 _STARTING_ASK_S = 10.0
 """Interval between requests for the limit while the node waits for other vehicles to lower their power."""

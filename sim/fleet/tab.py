@@ -8,9 +8,9 @@ from simpy.events import Event
 
 from nodes.config import Limits
 from nodes.requests.request import BookingKind, ReadBookings, Request
-from sim.client.fleet_client import FleetClient
-from sim.client.request_client import Identity
-from sim.client.target import ALL_NODES
+from sim.fleet.client.fleet_client import FleetClient
+from sim.fleet.client.request_client import Identity
+from sim.fleet.client.target import ALL_NODES
 from sim.fleet.plan import Plan
 
 _REFRESH_S = 60.0

@@ -1,5 +1,7 @@
 """Measures a run: reads its history and databases once, and computes all figures of the report.
 
+This package may import the city, the scenario and everything below these, but neither the fleet nor a world.
+
 =====================  =====================================================================================
 ``recording``          ``read_recording``: reads the history once, into the structures of the modules below
 ``columns``            requests in columns, their outcomes, and the stops of trips

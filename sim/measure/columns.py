@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from enum import IntEnum
 from typing import Any
 
-from sim.history import FUNCTIONS
+from sim.records.history import FUNCTIONS
 
 
 def column(typecode: str) -> Any:

@@ -4,7 +4,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from sim.databases import open_read_only
+from sim.records.databases import open_read_only
 from sim.scenario.companies import Company
 
 _BILLS = "SELECT driver_id, session_id IS NOT NULL, kind, energy_wh, currency, incl_minor FROM bill"

@@ -8,7 +8,7 @@ from sim.measure.columns import Operations, Outcome
 from sim.measure.exchanges import BUSY
 from sim.measure.recording import Recording
 from sim.scenario.schema import Scenario
-from sim.statistics.samples import percentile
+from sim.util.statistics.samples import percentile
 
 RANDOM = "fleet.crowds_per_hour"
 _TOO_MANY = (BUSY, "node-busy", "too-many-requests")

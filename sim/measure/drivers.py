@@ -13,7 +13,7 @@ from sim.measure.points import PointUse
 from sim.measure.timeline import Timeline, bucket_width_s
 from sim.measure.vehicle_outcomes import VehicleOutcomes, VehicleTimes
 from sim.scenario.schema import Network
-from sim.statistics.samples import percentile
+from sim.util.statistics.samples import percentile
 
 UNFINISHED = "unfinished"
 """Outcome of vehicles that were still under way when the run ended."""

@@ -7,7 +7,6 @@ from dataclasses import dataclass
 from math import fsum, inf, log1p
 from operator import itemgetter
 
-from sim.history import Json
 from sim.measure.balance.meter import Bill, Meter
 from sim.measure.databases import NodeDatabase
 from sim.measure.power import site_logs
@@ -15,6 +14,7 @@ from sim.measure.recording import Recording
 from sim.measure.revenue import KINDS, Sale, sales_of
 from sim.measure.site_log import SiteLog
 from sim.measure.year import YEAR_DAYS, YEAR_S, Year, year_of
+from sim.records.history import Json
 from sim.scenario.economics import PAYBACK, PerCharger, amount_of
 from sim.scenario.schema import Scenario
 from sim.scenario.sites import Site

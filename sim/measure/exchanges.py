@@ -14,8 +14,8 @@ from typing import BinaryIO
 
 import orjson
 
-from sim.history import Json
 from sim.measure.columns import outcome_of
+from sim.records.history import Json
 
 BUSY = "point-busy"
 TAKEN = "window-taken"

@@ -10,7 +10,7 @@ from pathlib import Path
 import orjson
 
 from sim.errors import MeasureError
-from sim.files import replace_file
+from sim.records.files import replace_file
 
 Counters = Mapping[str, tuple[int, int]]
 """The number of messages that each running node has published, and received, since the node's start."""

@@ -10,7 +10,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 
 from sim.measure.columns import Operations, Outcome
-from sim.statistics.samples import curve, percentile
+from sim.util.statistics.samples import curve, percentile
 
 ALL = "all"
 """Key used in place of an outcome, for all requests with a response."""

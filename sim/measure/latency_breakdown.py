@@ -12,7 +12,7 @@ from heapq import nlargest
 
 from sim.measure.columns import Operations, Outcome
 from sim.measure.run_metadata import Gauge
-from sim.statistics.samples import percentile
+from sim.util.statistics.samples import percentile
 
 SLOWEST_MAX = 10
 _PARTS = 6

@@ -6,8 +6,8 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import NamedTuple
 
-from sim.databases import open_read_only
-from sim.statistics.samples import percentile
+from sim.records.databases import open_read_only
+from sim.util.statistics.samples import percentile
 
 _ENTRIES = (
     "SELECT id, coalesce(site_id, point_id), driver_id, status, (ended_ms - created_ms) / 1000.0 FROM waiting_entry"

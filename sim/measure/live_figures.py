@@ -9,7 +9,7 @@ from sim.measure.limit_figures import Measured
 from sim.measure.request_table import selected
 from sim.measure.throughput import RequestTimes, counted_rows
 from sim.scenario.limit_terms import OF_REQUESTS, TOTAL_LATENCY, Figure, quantile_of
-from sim.statistics.running import RunningStatistic
+from sim.util.statistics.running import RunningStatistic
 
 _Key = tuple[str, Figure, bool]
 

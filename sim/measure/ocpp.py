@@ -9,11 +9,11 @@ from pathlib import Path
 
 import orjson
 
-from sim.charger.times import to_text
+from sim.city.charger.times import to_text
 from sim.errors import MeasureError
-from sim.history import Json
+from sim.records.history import Json
 from sim.scenario.limit_terms import Figure, quantile_of
-from sim.statistics.samples import percentile
+from sim.util.statistics.samples import percentile
 
 OCPP = "ocpp"
 """Mode of runs against another central system: there are only stations, and no nodes."""

@@ -4,10 +4,10 @@ from collections import defaultdict
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from sim.history import Json
 from sim.measure.databases import NodeDatabase
 from sim.measure.intervals import Interval, clipped, length, union
 from sim.measure.point_waits import PointPeriod
+from sim.records.history import Json
 
 _FAILURE = "fault"
 _PLANNED = "maintenance"

@@ -5,9 +5,9 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from operator import itemgetter
 
-from sim.history import Json
 from sim.measure.site_log import SiteLog
 from sim.measure.year import WEEK_S
+from sim.records.history import Json
 
 _VEHICLES_MAX = 30
 """Maximum number of vehicles whose state of charge is plotted."""

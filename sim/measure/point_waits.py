@@ -3,7 +3,7 @@
 from dataclasses import dataclass
 from math import inf
 
-from sim.history import Json
+from sim.records.history import Json
 
 _TAKEN = ("window-taken", "point-occupied")
 

@@ -7,9 +7,9 @@ from dataclasses import dataclass
 from math import inf
 from typing import Any, NamedTuple
 
-from sim.history import Json
 from sim.measure.columns import NOWHERE, Operations, Outcome, column, wishes_of
 from sim.measure.exchanges import BUSY
+from sim.records.history import Json
 
 
 @dataclass(frozen=True, slots=True)

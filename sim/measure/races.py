@@ -10,12 +10,12 @@ from typing import NamedTuple
 
 import orjson
 
-from sim.archives import attach_archive
-from sim.databases import DatabaseInUseError, open_read_only
 from sim.errors import MeasureError
-from sim.history import Json, select_history
 from sim.measure.columns import Operations, Outcome
 from sim.measure.exchanges import BUSY, TAKEN, Exchange, exchanges_of, lines_between, window_holder
+from sim.records.archives import attach_archive
+from sim.records.databases import DatabaseInUseError, open_read_only
+from sim.records.history import Json, select_history
 
 _TRIES_MAX = 100
 """Maximum number of candidate races whose history lines are read.

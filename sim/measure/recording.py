@@ -7,7 +7,6 @@ from pathlib import Path
 
 from nodes.domain.ids import owner_of
 from sim.errors import MeasureError
-from sim.history import HistoryError, Json, read_history
 from sim.measure.columns import Operations, Outcome, Wishes, fates_of, outcome_of, refused_point, wishes_of
 from sim.measure.faults import Faults, Moment
 from sim.measure.outages import OutageLog
@@ -17,6 +16,7 @@ from sim.measure.request_table import owner_and_route
 from sim.measure.run_metadata import Agreed, Gauges, ProcessUse, RunBegin, RunEnd, facts_from
 from sim.measure.staleness import Seen, Views
 from sim.measure.vehicle_outcomes import VehicleOutcomes
+from sim.records.history import HistoryError, Json, read_history
 from sim.scenario.faults import STANDBY_KINDS
 from sim.scenario.visits import TERMS_BY_ERROR
 

@@ -14,7 +14,7 @@ from bisect import bisect_left, bisect_right, insort
 from collections import defaultdict
 from math import inf, log, sqrt
 
-from sim.history import Json
+from sim.records.history import Json
 
 _QUIET_S = 60
 """Time without a symptom after which a further symptom no longer belongs to the fault."""

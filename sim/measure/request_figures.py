@@ -10,7 +10,7 @@ from sim.measure.recording import Recording
 from sim.measure.request_table import grouped, last_attempts
 from sim.measure.throughput import RequestTimes, chart_step_s, counted_rows
 from sim.measure.timeline import LatencyOverTime, latency_by_period
-from sim.statistics.samples import percentile
+from sim.util.statistics.samples import percentile
 
 _LATENCY_STEPS = 60
 """Usual maximum of the steps in the chart of latencies. With more, a step would have too few requests for a p99."""

@@ -14,8 +14,8 @@ from collections import defaultdict
 from collections.abc import Sequence
 
 from nodes.domain.ids import owner_of
-from sim.history import Json
 from sim.measure.columns import Operations, Outcome
+from sim.records.history import Json
 from sim.scenario.limit_terms import ROUTES, Tags
 from sim.scenario.site_limits import is_named
 

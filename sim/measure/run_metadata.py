@@ -7,8 +7,8 @@ from typing import Any, TypeVar
 from pydantic import TypeAdapter, ValidationError
 
 from sim.measure.ocpp import OCPP
-from sim.statistics.samples import percentile
-from sim.wording import count, percent
+from sim.util.statistics.samples import percentile
+from sim.util.wording import count, percent
 
 VIRTUAL = "virtual"
 """Mode of runs in virtual time: the load generator is never late, and latencies are simulated."""

@@ -1,4 +1,4 @@
-"""A site's records from ``sim.power_log``, and the site's power over time."""
+"""A site's records from ``sim.records.power_log``, and the site's power over time."""
 
 from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
@@ -6,8 +6,8 @@ from math import inf
 from operator import sub
 
 from nodes.domain.amounts import minor_digits
-from sim.history import Json
 from sim.measure.load import Segment, Steps, clock_edges, energies_wh, peaks_w, values_at
+from sim.records.history import Json
 from sim.scenario.power import Power
 from sim.scenario.schema import Scenario
 from sim.scenario.week import levels

@@ -9,7 +9,7 @@ from math import fsum, isnan, nan
 from typing import Any, NamedTuple, Self
 
 from sim.scenario.vehicle_class import is_satisfied
-from sim.statistics.samples import known_sum, percentile
+from sim.util.statistics.samples import known_sum, percentile
 
 SERVED = "served"
 GAVE_UP = "gave_up"

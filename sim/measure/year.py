@@ -16,10 +16,10 @@ from math import ceil, fsum, inf, nan
 from operator import mul
 from statistics import fmean
 
-from sim.history import Json
 from sim.measure.balance.meter import Meter
 from sim.measure.load import Segment, Steps, energies_wh
 from sim.measure.site_log import DAY_S, SiteLog
+from sim.records.history import Json
 from sim.scenario.power import Power
 from sim.scenario.schema import Scenario
 from sim.scenario.vehicle_class import is_satisfied

@@ -4,9 +4,9 @@ import inspect
 from collections.abc import Callable
 from typing import Any, Literal
 
-from nodes.documents import DocumentError, Problem
-from nodes.documents import Path as DataPath
-from nodes.documents.own_functions import LoadingError, load_function, takes_one_argument
+from nodes.util.documents import DocumentError, Problem
+from nodes.util.documents import Path as DataPath
+from nodes.util.documents.own_functions import LoadingError, load_function, takes_one_argument
 from sim.errors import OwnCodeError
 from sim.own_code.mistakes import mistake
 from sim.scenario.own_code import is_own_code

@@ -11,7 +11,7 @@ from pathlib import Path
 from types import FrameType
 from typing import Any
 
-from nodes.documents.own_functions import describe_error, is_users, with_siblings
+from nodes.util.documents.own_functions import describe_error, is_users, with_siblings
 from sim.errors import OwnCodeError
 from sim.scenario.own_code import code_files
 

@@ -7,7 +7,7 @@ from typing import Any, TypeVar
 import orjson
 from pydantic import ValidationError
 
-from nodes.files import replacing
+from nodes.util.files import replacing
 from sim.errors import LaboratoryError
 
 T = TypeVar("T")

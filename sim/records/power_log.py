@@ -12,7 +12,7 @@ Times are seconds since the scenario's start. Every line has ``type`` and ``site
 ``charge``   one visit: ``point`` (null: no charger was found); ``vehicle``; ``class``; ``arrival_s``;
              ``plugged_s`` (null: never); ``departure_s``, as planned; ``unplugged_s``, or the time of giving up; ``wanted_wh``;
              ``max_w``; ``phases`` (null: all of the charger); ``obeys``; ``segments``; ``loads`` (null: as for the
-             point); ``battery``, the vehicle's, as in ``sim.battery`` (null: unknown); of a site's own vehicle
+             point); ``battery``, the vehicle's, as in ``sim.city.battery`` (null: unknown); of a site's own vehicle
              also ``own``, with ``name``, ``capacity_wh`` and ``soc`` on arrival
 ``duty``     a duty for which an own vehicle lacked energy: ``vehicle``; ``at_s``, when the lack showed; ``missing_wh``
 ``problem``  ``at_s`` (null: unknown); ``text``, why a scheduler's result was not used
@@ -27,7 +27,7 @@ from pathlib import Path
 import orjson
 
 from sim.errors import LaboratoryError
-from sim.history import Json
+from sim.records.history import Json
 
 Segment = tuple[float, float, float, float, float]
 

@@ -1,5 +1,7 @@
 """The load report: one model, shown in the terminal, as ``report.json`` and as ``report.html``.
 
+The subpackage ``watch`` is the live view. This package may import the runs and everything below the runs.
+
 ===============  =================================================================================
 ``model``        the report's model, and the schema version of ``report.json``
 ``build``        from a run folder to the model

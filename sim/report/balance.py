@@ -6,14 +6,14 @@ from collections.abc import Iterator, Sequence
 from dataclasses import asdict, replace
 
 from sim.audit.balance import Terms, check_balance
-from sim.history import Json
 from sim.measure.balance.battery import BatteryControl
 from sim.measure.balance.figures import BatteryUse
 from sim.measure.balance.meter import Bill
 from sim.measure.power import SitePower
 from sim.measure.site_log import SiteLog
 from sim.measure.year import YEAR_S
-from sim.power_log import by_site
+from sim.records.history import Json
+from sim.records.power_log import by_site
 from sim.report.economics import amount
 from sim.report.model import Report
 from sim.report.wording import count, energy, listed, money, power, share, wait_words

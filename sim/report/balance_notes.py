@@ -4,18 +4,18 @@ ignore.
 
 from collections.abc import Iterator, Sequence
 
-from sim.history import Json
 from sim.measure.economics import arrivals_end_s
 from sim.measure.power import site_logs
 from sim.measure.site_log import SiteLog
 from sim.measure.year import WEEK_S, YEAR_S, seasonal_inputs, year_of
+from sim.records.history import Json
 from sim.report.model import Note
 from sim.report.run_files import RunFiles
 from sim.report.wording import duration, listed
 from sim.scenario.power import Power
 from sim.scenario.vehicle_class import is_satisfied
-from sim.wording import percent
-from sim.wording import power as power_words
+from sim.util.wording import percent
+from sim.util.wording import power as power_words
 
 _SETTLED_S = 4 * WEEK_S
 """Run length after which a fleet that gets a few percent too little energy has used up its initial charge."""

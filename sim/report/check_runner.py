@@ -4,12 +4,12 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
-from nodes.documents.problems import one_line
+from nodes.util.documents.problems import one_line
 from recarga._finished_run import Run
 from sim.errors import ReportError
-from sim.files import replace_file
 from sim.own_code.loading import load
 from sim.own_code.mistakes import mistake, reported
+from sim.records.files import replace_file
 from sim.report.build import report_of
 from sim.report.files import write_tables
 from sim.report.own_checks import RESULTS, CheckResult, name_of

@@ -8,10 +8,10 @@ from dataclasses import dataclass
 from pathlib import Path
 from xml.etree.ElementTree import Element, SubElement, indent, tostring
 
-from nodes.files import checked_output
+from nodes.util.files import checked_output
 from sim.errors import ReportError
-from sim.files import replace_file
 from sim.measure.run_metadata import FAIL, INVALID, PASS
+from sim.records.files import replace_file
 from sim.report.text_table import Table
 from sim.report.wording import visible
 

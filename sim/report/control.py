@@ -5,7 +5,7 @@ from pathlib import Path
 from pydantic import BaseModel, ConfigDict
 
 from sim.errors import ReportError
-from sim.files import read_versioned
+from sim.records.files import read_versioned
 from sim.report.diagram import Diagram
 from sim.report.wording import count
 

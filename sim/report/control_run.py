@@ -12,9 +12,9 @@ from nodes.errors import RecargaError
 from nodes.util.infrequent_gc import GC_THRESHOLDS
 from sim.audit import audit
 from sim.engine.errors import Deadlock, Livelock, UnhandledError
+from sim.engine.processes.child import exit_with_parent, serve
 from sim.errors import LaboratoryError
 from sim.measure.recording import SharedReading
-from sim.processes.child import exit_with_parent, serve
 from sim.report.control import Control
 from sim.report.run_files import read_run_files
 from sim.report.sequences import violation_diagram

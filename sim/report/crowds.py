@@ -15,7 +15,7 @@ from sim.report.model import Note, Report
 from sim.report.run_files import RunFiles
 from sim.report.text_table import Table
 from sim.report.wording import NOTHING, count, milliseconds, whole
-from sim.wording import numeral
+from sim.util.wording import numeral
 
 COLUMNS = ("Crowd", "Played", "Sent in", "Won", "Lost", "Too many", "No answer", "p50", "p99")
 OVERLOAD_KEYS = ("mailbox_capacity", "network.strategy", "requests_max")

@@ -18,7 +18,7 @@ from sim.scenario.schema import Scenario, Time
 from sim.scenario.tariffs import uses_done_charging
 from sim.scenario.vehicle_class import VehicleClass
 from sim.scenario.visits import TERMS_BY_ERROR, follows_the_clock
-from sim.wording import numeral
+from sim.util.wording import numeral
 
 _TERMS = {
     "max_window_s": "wanted to stay longer than the points' terms allow",

@@ -15,7 +15,7 @@ from sim.scenario.economics import Economics
 from sim.scenario.network import Network
 from sim.scenario.power import Power
 from sim.scenario.sites import Site
-from sim.wording import numeral, percent
+from sim.util.wording import numeral, percent
 
 _Text = tuple[str, str, bool]
 """A note's key within ``economics``, the text, and whether the note is a warning."""

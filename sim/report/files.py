@@ -5,8 +5,8 @@ from pathlib import Path
 import orjson
 
 from sim.errors import ReportError
-from sim.files import read_versioned, replace_file
 from sim.measure.recording import Recording
+from sim.records.files import read_versioned, replace_file
 from sim.report.ci_results import write_ci_results
 from sim.report.html import render
 from sim.report.model import SCHEMA_VERSION, Report

@@ -7,7 +7,7 @@ from sim.measure.run_metadata import connection_wait_words
 from sim.report.model import Note
 from sim.report.run_files import RunFiles
 from sim.scenario.modes import ignored_keys, ignored_without_nodes, ignored_words, is_of_clocks
-from sim.wording import count, duration, numeral, sentence
+from sim.util.wording import count, duration, numeral, sentence
 
 _FAULTS_NAMED = 3
 _RESTART_SHARE_MAX = 0.5

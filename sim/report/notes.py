@@ -3,9 +3,9 @@
 from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
 
-from nodes.documents.problems import dotted
 from nodes.domain.amounts import NO_CURRENCY
-from sim.history import Json
+from nodes.util.documents.problems import dotted
+from sim.records.history import Json
 from sim.report.balance_notes import balance_notes, replay_notes, timetable_notes, year_notes
 from sim.report.challenges import RACE_NEEDS
 from sim.report.control import Control
@@ -23,7 +23,7 @@ from sim.scenario.power import Power
 from sim.scenario.report_kind import report_kind
 from sim.scenario.schema import Scenario
 from sim.scenario.tariffs import has_tariffs
-from sim.wording import numeral, percent
+from sim.util.wording import numeral, percent
 
 _IGNORE_DEPARTURES = ("first_come", "equal_share")
 _IN_ORDER = ("first_come", "earliest_deadline", "least_laxity")

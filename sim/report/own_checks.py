@@ -9,7 +9,7 @@ from sim.errors import ReportError
 from sim.measure.run_metadata import FAIL, INVALID, PASS
 from sim.runs.run_folder import RunFolder
 from sim.scenario.load import load_scenario
-from sim.wording import count
+from sim.util.wording import count
 
 
 class CheckResult(BaseModel):

@@ -13,9 +13,9 @@ from typing import BinaryIO
 import orjson
 
 from sim.errors import ReportError
-from sim.history import Json, read_history
 from sim.measure.exchanges import Exchange, exchanges_of
 from sim.measure.faults import named
+from sim.records.history import Json, read_history
 
 BEGINNING = b'{"displayTimeUnit":"ms","traceEvents":[\n'
 _INFERRED = "inferred: the way there counts as long as the way back"

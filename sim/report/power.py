@@ -19,7 +19,7 @@ from sim.report.figures.power import balance_figure, power_figure
 from sim.report.model import Report
 from sim.report.verdict import energy_words
 from sim.report.wording import NOTHING, count, duration, energy, listed, moment, money, power, share, whole
-from sim.statistics.samples import known_sum
+from sim.util.statistics.samples import known_sum
 
 SITES_MAX = 30
 """Maximum number of sites in a table; ``report.json`` has all."""

@@ -11,7 +11,7 @@ from sim.scenario.modes import ignored_without_nodes
 from sim.scenario.report_kind import report_kind
 from sim.scenario.schema import Scenario
 from sim.scenario.week import mean_arrivals
-from sim.wording import numeral
+from sim.util.wording import numeral
 
 _LENGTHS_H = {"day": (6, 36), "week": (7 * 24, 8 * 24)}
 """Names for a run, each with the range of lengths in hours, including the time after the last arrival."""

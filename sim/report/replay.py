@@ -11,9 +11,9 @@ from sim.measure.recording import Recording, read_recording
 from sim.report.charts import script_json
 from sim.report.model import Report
 from sim.report.verdict import PROMISES
+from sim.report.watch.page import script, style
+from sim.report.watch.replay import replay_of
 from sim.runs.run_folder import RunFolder
-from sim.watch.page import script, style
-from sim.watch.replay import replay_of
 
 
 class Replay(NamedTuple):

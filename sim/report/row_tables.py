@@ -17,10 +17,8 @@ from typing import Any, Literal, TypeAlias
 
 from nodes.domain.amounts import NO_CURRENCY
 from nodes.domain.ids import owner_of
-from nodes.files import replacing
-from sim.databases import DatabaseInUseError, open_read_only
+from nodes.util.files import replacing
 from sim.errors import LaboratoryError, ReportError
-from sim.history import FUNCTIONS, Json, read_history, select_history
 from sim.measure.columns import NO_COMPLETION, outcome_of
 from sim.measure.databases import _has_bills
 from sim.measure.power import has_sites, site_logs
@@ -28,7 +26,9 @@ from sim.measure.recording import is_load
 from sim.measure.request_table import owner_and_route
 from sim.measure.site_log import QUARTER_S
 from sim.measure.vehicle_outcomes import SERVED
-from sim.power_log import read_power_log
+from sim.records.databases import DatabaseInUseError, open_read_only
+from sim.records.history import FUNCTIONS, Json, read_history, select_history
+from sim.records.power_log import read_power_log
 from sim.report.tables import write_csv
 from sim.runs.run_folder import RunFolder
 from sim.scenario.load import load_scenario

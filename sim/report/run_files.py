@@ -5,12 +5,12 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from sim.errors import LaboratoryError, MeasureError
-from sim.history import Json
 from sim.measure.databases import NodeDatabase, read_databases
 from sim.measure.ocpp import OCPP, OcppMeasures, measure_stations
 from sim.measure.power import has_sites
 from sim.measure.recording import OnLines, Recording, read_recording
-from sim.power_log import read_power_log
+from sim.records.history import Json
+from sim.records.power_log import read_power_log
 from sim.runs.run_folder import RunFolder
 from sim.scenario.load import load_scenario
 from sim.scenario.schema import Scenario

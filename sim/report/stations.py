@@ -21,7 +21,7 @@ from sim.report.figures.canvas import (
     time_step_s,
 )
 from sim.report.model import Note
-from sim.wording import count, duration, energy, listed, milliseconds, numeral, sentence, share
+from sim.util.wording import count, duration, energy, listed, milliseconds, numeral, sentence, share
 
 NOT_CHECKED = "Another central system's bills aren't visible, so no promise was checked."
 _REASONS_NAMED = 3

@@ -16,7 +16,7 @@ from sim.report.wording import count, duration, figure, listed, sentence, share,
 from sim.scenario.limit_terms import Number
 from sim.scenario.limit_units import shown_unit
 from sim.scenario.limits import parse_limit
-from sim.wording import percent
+from sim.util.wording import percent
 
 NOT_TESTED = LimitResult.NOT_TESTED.value
 NOT_REACHED = LimitResult.NOT_REACHED.value

@@ -1,6 +1,6 @@
 """The report's glossary, explanations of errors, and formatting of times and money.
 
-Also re-exports the formatters of ``sim.wording``.
+Also re-exports the formatters of ``sim.util.wording``.
 """
 
 import re
@@ -9,7 +9,7 @@ from datetime import UTC, date, datetime, timedelta, tzinfo
 
 from nodes.domain.amounts import minor_digits
 from nodes.responses.problem_types import PROBLEM_TYPES
-from sim.wording import (
+from sim.util.wording import (
     NOTHING,
     count,
     decimal,

@@ -7,7 +7,7 @@ from nodes.config import Limits
 from nodes.domain.ids import owner_of
 from nodes.requests.request import ReadPoint, Request
 from sim.city.city import CityPoint
-from sim.client.request_client import Identity, RequestClient
+from sim.fleet.client.request_client import Identity, RequestClient
 from sim.runs.run_folder import RunRecord
 from sim.worlds.local_convergence import compare_views, polling_session, wait_for_convergence
 

@@ -19,15 +19,15 @@ from simpy import Environment
 from yarl import URL
 
 from nodes.util.infrequent_gc import GC_THRESHOLDS
-from nodes.version import VERSION
-from sim.client.pooled_client import PooledClient
+from nodes.util.version import VERSION
 from sim.engine.pacing import Pacer
+from sim.engine.processes.child import serve
 from sim.engine.randomness import Randomness
 from sim.errors import OwnCodeError, WorkerError
+from sim.fleet.client.pooled_client import PooledClient
 from sim.fleet.fleet import Fleet
-from sim.history import BufferedHistoryWriter, Json
-from sim.power_log import PowerLog
-from sim.processes.child import serve
+from sim.records.history import BufferedHistoryWriter, Json
+from sim.records.power_log import PowerLog
 from sim.scenario.schema import Scenario
 from sim.worlds.credentials import Credentials
 from sim.worlds.http_target import HttpTarget

@@ -16,9 +16,15 @@ from nodes.domain.point import Point
 from nodes.domain.session import Session
 from nodes.requests.request import ReadPoint, Request
 from nodes.util.backoff import backoff
-from sim.client.request_client import LONG_TIMEOUT_MS, Identity, RequestClient, SingleUseIdentities, UnknownOutcome
-from sim.client.request_outcome import RequestOutcome
-from sim.history import Json
+from sim.fleet.client.request_client import (
+    LONG_TIMEOUT_MS,
+    Identity,
+    RequestClient,
+    SingleUseIdentities,
+    UnknownOutcome,
+)
+from sim.fleet.client.request_outcome import RequestOutcome
+from sim.records.history import Json
 
 TRIES = 8
 """Maximum number of attempts per request.

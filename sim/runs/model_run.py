@@ -8,12 +8,12 @@ from simpy import Environment
 from simpy.events import Event
 
 from nodes.util.infrequent_gc import infrequent_gc
-from sim.background.operator import Operator
 from sim.engine.randomness import Randomness
+from sim.fleet.background.operator import Operator
 from sim.fleet.fleet import Fleet
-from sim.history import BufferedHistoryWriter, HistoryWriter
 from sim.own_code.mistakes import blaming_own_code
-from sim.power_log import PowerLog
+from sim.records.history import BufferedHistoryWriter, HistoryWriter
+from sim.records.power_log import PowerLog
 from sim.runs.limit_watch import LimitWatch
 from sim.runs.progress import OnProgress
 from sim.runs.run_folder import RunFolder, RunRecord

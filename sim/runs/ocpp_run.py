@@ -9,18 +9,18 @@ from dataclasses import replace
 from datetime import UTC, datetime
 from pathlib import Path
 
-from nodes.documents.tables import Table, read_table
-from sim.background.station_drivers import StationDriver
-from sim.charger.client import ConnectError
+from nodes.util.documents.tables import Table, read_table
+from sim.city.charger.client import ConnectError
 from sim.city.city import CityStation, build_city
 from sim.engine.randomness import Randomness
-from sim.history import HistoryWriter
+from sim.fleet.background.station_drivers import StationDriver
 from sim.measure.ocpp import OCPP
+from sim.records.history import HistoryWriter
 from sim.runs.progress import OnProgress, Progress
 from sim.runs.run_folder import VERSIONS, RunFolder
 from sim.scenario.load import load_scenario
 from sim.scenario.modes import check_central_system, ignored_keys, warnings_in_mode
-from sim.wording import count
+from sim.util.wording import count
 from sim.worlds.live_stations import LiveStations
 from sim.worlds.process import resource_usage
 from sim.worlds.stations import StationAccount, driver_numbers

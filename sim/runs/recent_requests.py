@@ -3,11 +3,11 @@
 from collections import deque
 from collections.abc import Callable
 
-from sim.history import Json
 from sim.measure.columns import Outcome, outcome_of
 from sim.measure.recording import is_load
+from sim.records.history import Json
 from sim.runs.progress import Recent
-from sim.statistics.samples import percentile
+from sim.util.statistics.samples import percentile
 
 _WINDOW_NS = 2_000_000_000
 _UNDECIDED = (Outcome.UNAVAILABLE, Outcome.UNKNOWN)

@@ -3,7 +3,7 @@
 from dataclasses import dataclass
 
 from nodes.domain.ids import owner_of
-from sim.history import Json
+from sim.records.history import Json
 from sim.scenario.faults import STANDBY_KINDS
 
 

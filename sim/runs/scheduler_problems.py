@@ -5,7 +5,7 @@ from pathlib import Path
 
 from nodes.domain.ids import point_id
 from sim.city.city import City
-from sim.power_log import PowerLog
+from sim.records.power_log import PowerLog
 
 _WARNING = re.compile(r"^(?:([\d.]+) s )?.*? site (\S+): (The scheduler .*)$", re.MULTILINE)
 """Matches a node's warning about a scheduler.

@@ -15,11 +15,11 @@ import orjson
 from simpy.events import Event
 from yarl import URL
 
-from nodes.documents import DocumentError
-from sim.client.pooled_client import PooledClient
+from nodes.util.documents import DocumentError
 from sim.errors import WorkerError
+from sim.fleet.client.pooled_client import PooledClient
 from sim.fleet.fleet import Fleet
-from sim.history import BufferedHistoryWriter, HistoryWriter, Json
+from sim.records.history import BufferedHistoryWriter, HistoryWriter, Json
 from sim.runs.fleet_part import Assignment, Update
 from sim.runs.workers import Worker
 from sim.scenario.faults import OneWay, Partition

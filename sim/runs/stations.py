@@ -9,8 +9,8 @@ from typing import Any
 from simpy.events import Event
 
 from sim.city.city import City, CityStation, build_city
-from sim.client.fleet_client import FleetClient
 from sim.engine.randomness import Randomness
+from sim.fleet.client.fleet_client import FleetClient
 from sim.runs.event_loop import uninterrupted
 from sim.scenario.schema import Scenario
 from sim.worlds.live_stations import LiveStations

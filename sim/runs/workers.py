@@ -9,11 +9,11 @@ from contextlib import ExitStack, contextmanager
 from itertools import cycle, islice
 from typing import Any
 
-from nodes.version import VERSION
+from nodes.util.version import VERSION
+from sim.engine.processes.child import Child, Link
+from sim.engine.processes.dask import LOCAL, connect
+from sim.engine.processes.relay import DaskChild
 from sim.errors import WorkerError
-from sim.processes.child import Child, Link
-from sim.processes.dask import LOCAL, connect
-from sim.processes.relay import DaskChild
 
 _MODULE = "sim.runs.fleet_part"
 _START_S = 120.0

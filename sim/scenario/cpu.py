@@ -6,8 +6,8 @@ from typing import Annotated, Literal
 
 from pydantic import Field, model_validator
 
-from nodes.documents import read_document
-from nodes.documents.problems import found
+from nodes.util.documents import read_document
+from nodes.util.documents.problems import found
 from sim.scenario.distribution import DurationMs
 from sim.scenario.quantities import ScenarioModel
 

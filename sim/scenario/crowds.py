@@ -8,7 +8,7 @@ from typing import Annotated, Literal
 from pydantic import Field, model_validator
 
 from sim.scenario.quantities import YEAR_S, ScenarioModel, Seconds
-from sim.wording import duration
+from sim.util.wording import duration
 
 REQUESTS_MAX = 1_000_000
 """Maximum number of drivers in all crowds of a run. The audit keeps every request in memory."""

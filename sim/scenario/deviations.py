@@ -8,7 +8,7 @@ from sim.scenario.overridden import overriding
 from sim.scenario.plausibility import Finding
 from sim.scenario.quantities import NOT_NODES
 from sim.scenario.schema import Scenario
-from sim.wording import count, duration, listed
+from sim.util.wording import count, duration, listed
 
 _ROUNDING_S = 0.001
 """Precision of the times of drawn faults, which a shrunk scenario lists."""

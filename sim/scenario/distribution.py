@@ -11,9 +11,9 @@ from pydantic.json_schema import JsonSchemaValue
 from pydantic_core import CoreSchema
 from pydantic_core.core_schema import no_info_after_validator_function
 
-from nodes.documents.validation import mismatch
+from nodes.util.documents.validation import mismatch
 from sim.scenario.quantities import ScenarioModel
-from sim.wording import flow_text
+from sim.util.wording import flow_text
 
 VALUE_MAX = 1e9
 """Upper bound of every drawn quantity: thirty years in seconds, a gigawatt in watts.
@@ -22,7 +22,7 @@ Converted to milliseconds, the bound still fits in 64 bits.
 """
 
 TRIP_STOPS_MAX = 20
-"""Maximum number of stops of a trip, equal to the nodes' limit (``nodes/trips/schemas.py``)."""
+"""Maximum number of stops of a trip, equal to the nodes' limit (``nodes/features/trips/schemas.py``)."""
 
 Positive = Annotated[float, Field(gt=0, le=VALUE_MAX, allow_inf_nan=False)]
 Sigma = Annotated[float, Field(ge=0, le=10, allow_inf_nan=False)]

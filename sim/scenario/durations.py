@@ -7,7 +7,7 @@ the models, the scenario's hash and a run's ``scenario.yaml`` have only numbers.
 import re
 from fractions import Fraction
 
-from nodes.documents import Path, Plain
+from nodes.util.documents import Path, Plain
 from nodes.util.durations import DURATION, SECONDS_IN, seconds_of
 
 DURATION_PATTERN = rf"^-?{DURATION}$"

@@ -7,7 +7,7 @@ from typing import Annotated, Literal
 from pydantic import AfterValidator, Field
 
 from sim.scenario.quantities import ScenarioModel, Share
-from sim.wording import numeral
+from sim.util.wording import numeral
 
 OF_ECONOMICS: dict[str, str] = {
     "revenue_per_year_minor": "revenue without tax, scaled to a year",

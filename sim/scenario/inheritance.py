@@ -1,6 +1,6 @@
 """Drops the inherited keys of ``fleet`` that a later file or an override has replaced by another key."""
 
-from nodes.documents import Document
+from nodes.util.documents import Document
 from sim.scenario.fleet import LOAD_KEYS
 
 _REPLACED_BY = {

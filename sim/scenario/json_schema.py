@@ -10,9 +10,9 @@ from copy import deepcopy
 from functools import cache
 from typing import Any
 
-from nodes.api_documents.json_schema import DescribedJsonSchema
 from nodes.domain.fields import members
 from nodes.domain.point import TERMS_RANGES, Terms
+from nodes.runtime.api_documents.json_schema import DescribedJsonSchema
 from sim.scenario.distribution import Distribution
 from sim.scenario.durations import DURATION_PATTERN, RATE_KEY, RATE_PATTERN, unit_of_key
 from sim.scenario.random_faults import RandomFaults

@@ -5,11 +5,11 @@ from dataclasses import replace
 from difflib import get_close_matches
 from functools import lru_cache
 
-from nodes.documents import Problem
+from nodes.util.documents import Problem
 from sim.scenario.key_units import factor_between, stem_and_unit
 from sim.scenario.keys import all_paths
 from sim.scenario.thousands import text_at
-from sim.wording import numeral
+from sim.util.wording import numeral
 
 _UNKNOWN_KEY = re.compile(r"(unknown key '([\w-]+)'); (?:known keys: .*|did you mean '(\w+)'\?)")
 _UNIT_SUFFIX = re.compile(r"_(us|ms|s|min|h|w|wh|m)$")

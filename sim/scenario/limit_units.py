@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 from sim.scenario.limit_terms import COUNTS, OF_RUN, RATE, Comparison, Figure, Number, Term, Value, figures_in
 from sim.scenario.thousands import GROUPED
-from sim.wording import numeral
+from sim.util.wording import numeral
 
 
 class Unit(NamedTuple):

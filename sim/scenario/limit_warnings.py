@@ -3,12 +3,12 @@
 import re
 from collections.abc import Iterator
 
-from nodes.points.draft import USUAL_POWER_W_MIN
+from nodes.features.points_files.draft import USUAL_POWER_W_MIN
 from sim.scenario.limit_terms import OF_STATIONS, Comparison, Figure, Number
 from sim.scenario.limit_units import count_warning
 from sim.scenario.limits import Limit
 from sim.scenario.schema import Scenario
-from sim.wording import duration, numeral
+from sim.util.wording import duration, numeral
 
 _THOUSANDS = re.compile(r"(?<![\w.])[1-9]\d{0,2}\.\d\d0(?!\d|\s*%)")
 """A number with a needless zero as its third decimal, such as ``1.000``."""

@@ -24,7 +24,7 @@ from typing import Annotated, Any, cast, get_args
 from pydantic import Field, GetJsonSchemaHandler, model_validator
 from pydantic_core import CoreSchema
 
-from nodes.documents.problems import suggestion
+from nodes.util.documents.problems import suggestion
 from nodes.util.durations import DURATION, seconds_of
 from sim.scenario.economics import OF_ECONOMICS, PAYBACK
 from sim.scenario.limit_terms import (

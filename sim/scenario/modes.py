@@ -7,8 +7,8 @@ from collections.abc import Collection, Iterable, Iterator, Sequence
 
 from pydantic import BaseModel
 
-from nodes.documents import DocumentError
-from nodes.documents.problems import Problem
+from nodes.util.documents import DocumentError
+from nodes.util.documents.problems import Problem
 from sim.scenario.faults import CONTAINER_KINDS, LOCAL_KINDS, BrokerFault
 from sim.scenario.limit_terms import OF_STATIONS
 from sim.scenario.load import LoadedScenario
@@ -17,7 +17,7 @@ from sim.scenario.quantities import BROKER
 from sim.scenario.schema import Client, Scenario
 from sim.scenario.tariffs import tariff_keys
 from sim.scenario.virtual import Virtual
-from sim.wording import listed, numeral
+from sim.util.wording import listed, numeral
 
 _ONLY_VIRTUAL = "happens in virtual runs only"
 _NO_REMOTE_FAULTS = (
@@ -78,7 +78,7 @@ _PLAYED_IN: dict[str, frozenset[str]] = {
     **_each("fleet", "greedy_bursts_per_hour greedy_burst_size", _VIRTUAL),
     **_each("", "faults report", _WITH_NODES),
     **_each("", "random_faults", _VIRTUAL),
-    **_each("", "race", frozenset()),  # ``sim.outside`` plays it, instead of any mode
+    **_each("", "race", frozenset()),  # ``sim.studies.outside`` plays it, instead of any mode
     **_each("virtual", "crowds_per_hour crowd_size through_api view_reads_per_hour", _WITH_NODES),
     **_each("virtual", "latency_ms links fsync_ms read_ms boot_s clock_skew_ms shuffle buggify limits", _VIRTUAL),
     **_each("virtual", "window_grid_s blind_walk_in_share", _ALL),
@@ -397,7 +397,7 @@ def _stations_problems(loaded: LoadedScenario) -> list[Problem]:
     """Return a problem if the scenario has more stations per node than a real node accepts."""
     if not (per_node := loaded.scenario.network.stations.per_node):
         return []
-    from nodes.stations.registry import STATIONS_MAX
+    from nodes.features.stations.registry import STATIONS_MAX
 
     if per_node <= STATIONS_MAX:
         return []

@@ -8,11 +8,11 @@ from typing import Annotated, Any
 
 from pydantic import AfterValidator, BeforeValidator, Field, model_validator
 
-from nodes.documents.problems import found
 from nodes.domain.amounts import CURRENCY_PATTERN
 from nodes.domain.fields import Member
 from nodes.domain.point import Terms
 from nodes.responses.record_models import ModelOf
+from nodes.util.documents.problems import found
 from sim.scenario.companies import Company, check_companies
 from sim.scenario.own_code import is_own_code
 from sim.scenario.parties import Party

@@ -2,13 +2,13 @@
 
 from collections.abc import Iterator
 
-from nodes.documents import Path
-from nodes.points.draft import USUAL_POWER_W_MIN
+from nodes.features.points_files.draft import USUAL_POWER_W_MIN
+from nodes.util.documents import Path
 from sim.scenario.fleet import CROWD_KEYS
 from sim.scenario.limit_warnings import limit_warnings
 from sim.scenario.schema import Scenario
 from sim.scenario.tariffs import tariff_mistakes, tariffs_of
-from sim.wording import count, numeral
+from sim.util.wording import count, numeral
 
 _SHORT_S = 60
 """Threshold below which a duration in seconds was probably meant in minutes or hours."""

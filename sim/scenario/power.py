@@ -8,7 +8,7 @@ from typing import Annotated, Any, Literal
 from pydantic import AfterValidator, Field, model_validator
 
 from nodes.domain.fields import MAX_POWER_W
-from nodes.series.series_file import SeriesFile
+from nodes.features.series.series_file import SeriesFile
 from sim.scenario.quantities import Name, ScenarioModel
 from sim.scenario.week import WeekTimes, check_overlaps
 

@@ -1,6 +1,6 @@
 """Names of real stations' firmware quirks, for scenarios and ``recarga charger``.
 
-``sim.charger`` implements the quirks.
+``sim.city.charger`` implements the quirks.
 """
 
 from collections.abc import Iterable

@@ -1,4 +1,4 @@
-"""Random faults of a scenario: rate, duration and severity of each kind. ``sim.faults.plan`` draws them."""
+"""Random faults of a scenario: rate, duration and severity of each kind. ``sim.scenario.schedules.plan`` draws them."""
 
 from collections.abc import Iterator
 from typing import Annotated, Literal, get_args

@@ -4,7 +4,7 @@ import re
 from dataclasses import dataclass
 from pathlib import Path
 
-from nodes.documents.problems import suggestion
+from nodes.util.documents.problems import suggestion
 
 _PACKAGE = Path(__file__).parents[1]
 _FOLDERS = (_PACKAGE / "shipped_scenarios", _PACKAGE.parent / "scenarios")

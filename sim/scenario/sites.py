@@ -7,13 +7,13 @@ from typing import Annotated, Any, Literal
 
 from pydantic import AfterValidator, BeforeValidator, Field, WithJsonSchema, model_validator
 
-from nodes.documents.problems import quoted
-from nodes.documents.table_cells import DateOrder
+from nodes.core.point_search.places import Near
 from nodes.domain.fields import MAX_ADDRESS_CHARS, MAX_POWER_W, MAX_PRICE_MINOR
 from nodes.domain.point import Connector
-from nodes.point_search.places import Near
-from nodes.points.draft import connector_from, connector_hint
-from nodes.series.series_file import Column
+from nodes.features.points_files.draft import connector_from, connector_hint
+from nodes.features.series.series_file import Column
+from nodes.util.documents.problems import quoted
+from nodes.util.documents.table_cells import DateOrder
 from sim.scenario.distribution import Distribution, within
 from sim.scenario.economics import Economics
 from sim.scenario.power import File, Power

@@ -7,13 +7,13 @@ from pathlib import Path
 from statistics import fmean
 from typing import NamedTuple
 
-from nodes.documents import DocumentError, Problem
+from nodes.util.documents import DocumentError, Problem
 from sim.scenario.plausibility import Finding
 from sim.scenario.schema import Scenario
 from sim.scenario.ties import ties_of
 from sim.scenario.vehicle_class import VehicleClass
 from sim.scenario.week import mean_arrivals
-from sim.wording import duration, listed, numeral
+from sim.util.wording import duration, listed, numeral
 
 
 class _Cost(NamedTuple):

@@ -6,8 +6,8 @@ The files are inlined into the scenario, so that run folders and other machines 
 from collections.abc import Callable
 from pathlib import Path as FilePath
 
-from nodes.documents import Document, DocumentError, Path, Plain, read_document
 from nodes.domain.tariffs.pricing import read_tariff, without_groups
+from nodes.util.documents import Document, DocumentError, Path, Plain, read_document
 from sim.scenario.shipped import exists
 
 _SUFFIXES = (".json", ".yaml", ".yml")

@@ -4,10 +4,10 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 from typing import Any
 
-from nodes.documents import Path
-from nodes.documents.problems import found, suggestion
-from nodes.documents.validation import Finding
 from nodes.domain.tariffs.pricing import Tariff, read_tariff, without_groups
+from nodes.util.documents import Path
+from nodes.util.documents.problems import found, suggestion
+from nodes.util.documents.validation import Finding
 from sim.scenario.schema import Scenario
 from sim.scenario.sites import NO_TARIFF, TariffRef
 

@@ -5,9 +5,9 @@ from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
 
-from nodes.documents import DocumentError, Plain, Problem
-from nodes.documents import Path as DataPath
-from nodes.documents.text import open_text
+from nodes.util.documents import DocumentError, Plain, Problem
+from nodes.util.documents import Path as DataPath
+from nodes.util.documents.text import open_text
 
 GROUPED = re.compile(r"[1-9]\d{0,2}\.\d{3}\b")
 _QUANTITY = re.compile(r"(?<!zipf)_(ms|s|h|hour|day|w|wh|m)$")

@@ -7,8 +7,8 @@ from zoneinfo import ZoneInfo
 
 from pydantic import AfterValidator, AwareDatetime, BeforeValidator, Field, model_validator
 
-from nodes.documents.problems import found
-from nodes.documents.table_cells import written_time
+from nodes.util.documents.problems import found
+from nodes.util.documents.table_cells import written_time
 from nodes.util.iso_time import iso_time
 from nodes.util.time_zones import checked_time_zone, is_time_zone
 from sim.scenario.quantities import YEAR_S, ScenarioModel, Seconds

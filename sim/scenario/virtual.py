@@ -6,7 +6,7 @@ from typing import Annotated, Any
 from pydantic import Field, model_validator
 
 from nodes.config import Limits
-from nodes.documents.problems import suggestion
+from nodes.util.documents.problems import suggestion
 from nodes.util.fault_points import FAULT_POINTS
 from sim.scenario.cpu import CpuProfile, Microseconds, default_profile, read_profile
 from sim.scenario.distribution import Distribution, DurationMs, DurationS

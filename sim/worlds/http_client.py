@@ -19,7 +19,7 @@ from urllib.parse import quote
 from httptools import HttpParserError, HttpParserUpgrade, HttpResponseParser
 from yarl import URL
 
-from sim.client.target import NoAnswerError, NotSentError
+from sim.fleet.client.target import NoAnswerError, NotSentError
 
 Response = tuple[int, dict[str, str], bytes]
 """Status, the wanted headers, body."""

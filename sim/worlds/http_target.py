@@ -7,7 +7,7 @@ from urllib.parse import urlencode
 from nodes.cluster.peers.http_encoding import EPOCH_HEADER, TIMING_HEADER, answer_from, deadline_ms, http_request
 from nodes.requests.request import Request
 from nodes.responses.answer import Answer
-from sim.client.target import PointSearch
+from sim.fleet.client.target import PointSearch
 from sim.worlds.credentials import Credentials
 from sim.worlds.http_client import HttpClient, PreparedRequest, Response
 

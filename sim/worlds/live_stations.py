@@ -18,15 +18,15 @@ from websockets.asyncio.client import ClientConnection
 from nodes.ports import Clock
 from nodes.util.clocks import LiveClock
 from nodes.util.process import allow_open_files
-from sim.charger.client import Client, ConnectError
-from sim.charger.measuring import MessageLog
-from sim.charger.station import Station
+from sim.city.charger.client import Client, ConnectError
+from sim.city.charger.measuring import MessageLog
+from sim.city.charger.station import Station
 from sim.city.power_sites import PowerSite
-from sim.client.fleet_client import FleetClient
 from sim.engine.pacing import Lateness
 from sim.errors import LaboratoryError
+from sim.fleet.client.fleet_client import FleetClient
 from sim.scenario.schema import Scenario
-from sim.wording import count
+from sim.util.wording import count
 from sim.worlds.stations import StationAccount, StationFleet
 
 _TICK_S = 0.05

@@ -14,8 +14,8 @@ from typing import Any, TypeVar
 
 import psutil
 
+from sim.engine.processes.python import child_environment, module_command
 from sim.errors import LaboratoryError
-from sim.processes.python import child_environment, module_command
 
 T = TypeVar("T")
 

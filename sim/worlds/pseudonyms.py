@@ -11,7 +11,7 @@ from typing import Any
 
 import orjson
 
-from sim.history import Json
+from sim.records.history import Json
 
 _IMPERSONAL_TABLES = frozenset({"node", "charging_point", "site", "retention", "archived_readings", "bill_due"})
 _PERSONAL_TABLES = frozenset(

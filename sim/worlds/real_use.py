@@ -5,7 +5,7 @@ from collections.abc import Iterable
 import aiohttp
 
 from sim.errors import TargetError
-from sim.wording import listed
+from sim.util.wording import listed
 
 
 async def read_real_use(session: aiohttp.ClientSession, url: str) -> list[str]:

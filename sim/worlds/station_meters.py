@@ -1,13 +1,13 @@
 """Writes the energy that a station's meters count for each vehicle into the run's power log."""
 
-from sim.charger.connector import Connector
-from sim.charger.energy import MJ_PER_WH, Conduct, Visit
-from sim.charger.limits import OWN_LIMIT_A
-from sim.charger.station import Station
+from sim.city.charger.connector import Connector
+from sim.city.charger.energy import MJ_PER_WH, Conduct, Visit
+from sim.city.charger.limits import OWN_LIMIT_A
+from sim.city.charger.station import Station
 from sim.city.city import CityStation
-from sim.client.fleet_client import FleetClient
-from sim.history import Json
-from sim.power_log import PowerLog
+from sim.fleet.client.fleet_client import FleetClient
+from sim.records.history import Json
+from sim.records.power_log import PowerLog
 from sim.scenario.quirks import Quirk
 
 STATION_CLOCK_ERROR_MS = 50_000

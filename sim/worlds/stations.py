@@ -12,18 +12,18 @@ from random import Random
 from typing import Any
 
 from nodes.ports import Clock
-from sim.background.station_drivers import StationDriver, StationDrivers
-from sim.charger.measuring import MeasuredConnection, MessageLog
-from sim.charger.memory import Charge
-from sim.charger.station import Model, Station
-from sim.charger.v16 import Dialect16
-from sim.charger.v201 import Dialect201
+from sim.city.charger.measuring import MeasuredConnection, MessageLog
+from sim.city.charger.memory import Charge
+from sim.city.charger.station import Model, Station
+from sim.city.charger.v16 import Dialect16
+from sim.city.charger.v201 import Dialect201
 from sim.city.city import CityStation
 from sim.city.power_sites import PowerSite
-from sim.client.fleet_client import FleetClient
-from sim.client.request_client import SingleUseIdentities
 from sim.engine.randomness import Randomness
-from sim.history import Json
+from sim.fleet.background.station_drivers import StationDriver, StationDrivers
+from sim.fleet.client.fleet_client import FleetClient
+from sim.fleet.client.request_client import SingleUseIdentities
+from sim.records.history import Json
 from sim.scenario.quirks import Quirk
 from sim.scenario.schema import Scenario
 from sim.scenario.stations import Stations, Storm

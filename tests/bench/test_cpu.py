@@ -6,8 +6,8 @@ from pathlib import Path
 import pytest
 
 from bench.compare_cpu import KINDS, CpuTime, checks, row_of, rows_of_kinds
-from sim.calibration.calibration import calibrate
-from sim.calibration.loads import LOCKING, MAIN
+from sim.studies.calibration.calibration import calibrate
+from sim.studies.calibration.loads import LOCKING, MAIN
 
 
 @pytest.mark.parametrize(("writer_s", "verdict"), [(0.4, "NO"), (1.4, "yes"), (1.6, "NO")])

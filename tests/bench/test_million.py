@@ -2,11 +2,11 @@
 
 from bench.compare_million import brute_force
 from bench.continent import Continent, scatter
-from nodes.cells.results import HeldSearch
 from nodes.cluster.gossip.replication_responses import PointsHash, read_snapshot_page
+from nodes.core.point_search.index import Filters
+from nodes.core.point_search.places import Near
 from nodes.domain.cells import Area
-from nodes.point_search.index import Filters
-from nodes.point_search.places import Near
+from nodes.features.cells.results import HeldSearch
 from nodes.responses.record_json import json_bytes
 
 OWNED = scatter(10, 100)

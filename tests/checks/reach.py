@@ -69,9 +69,9 @@ def play_measured(folder, seeds):
     coverage = new_coverage(folder, suffix=True)
     with coverage.collect():
         # The nodes are imported only now, so that the branches of their import count.
-        from sim.explore.one_seed import play
-        from sim.explore.task import Task
         from sim.scenario.load import load_scenario
+        from sim.studies.explore.one_seed import play
+        from sim.studies.explore.task import Task
 
         failed = []
         for seed in seeds:
@@ -137,7 +137,7 @@ def rule_lines(files):
 
 
 def main():
-    from sim.explore.task import parse_seeds
+    from sim.studies.explore.task import parse_seeds
 
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("seeds", type=parse_seeds, help="A..B")

@@ -8,7 +8,7 @@ import sys
 from collections.abc import Iterator
 from pathlib import Path
 
-_EXEMPT = ("nodes/util/supervisor.py", "nodes/broker_acl", "nodes/clients", "nodes/web")
+_EXEMPT = ("nodes/util/supervisor.py", "nodes/runtime/broker_acl", "nodes/clients", "nodes/web")
 """The supervisor itself, and the programs that are no node."""
 _START = re.compile(r"\b(create_task|ensure_future|run_coroutine_threadsafe)\b|\bTask\(")
 

@@ -18,8 +18,8 @@ from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
 
-from nodes.files import write_whole
 from nodes.healthcheck import healthcheck
+from nodes.util.files import write_whole
 from sim.worlds.process import free_port
 from tests.deploy.control_plane import IN_NAMESPACE, NAMESPACE, ControlPlane
 from tests.deploy.patience import PATIENCE_S, POLL_S

@@ -5,7 +5,7 @@ import json
 import pytest
 import yaml
 
-from sim.outside.checks import Check
+from sim.studies.outside.checks import Check
 from sim.worlds.process import free_port
 from tests.deploy.engine import project, why_no_engine
 from tests.sim.cli.commands import command

@@ -84,7 +84,7 @@ class Forker:
             return False
         path = [launch.folder, *launch.environment.get("PYTHONPATH", "").split(os.pathsep)]
         has_other_source = any(
-            Path(folder).resolve() != ROOT and Path(folder, "nodes/cli.py").exists() for folder in path
+            Path(folder).resolve() != ROOT and Path(folder, "nodes/runtime/cli.py").exists() for folder in path
         )
         is_plain = (start.preexec, start.uid, start.group, start.umask) == (None, None, -1, -1)
         return is_plain and not has_other_source and _start_variables(launch.environment) == self._start_variables

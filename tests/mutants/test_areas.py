@@ -11,12 +11,16 @@ from tests.mutants.guards import outdated
 @pytest.fixture
 def project(tmp_path, monkeypatch):
     sources = ["nodes/shop/till/pay.py", "nodes/domain/shop/rules.py"]
-    tests = ["tests/nodes/shop/test_pay.py", "tests/nodes/domain/test_rules.py", "tests/nodes/mail/test_send.py"]
+    tests = [
+        "tests/nodes/shop/test_pay.py",
+        "tests/nodes/domain/test_rules.py",
+        "tests/nodes/features/mail/test_send.py",
+    ]
     for path in (tmp_path / name for name in (*sources, *tests)):
         path.parent.mkdir(parents=True, exist_ok=True)
         path.write_text("def pay(amount):\n    check(amount)\n")
     monkeypatch.chdir(tmp_path)
-    monkeypatch.setattr(areas, "FURTHER_TESTS", {"nodes/shop": ["nodes/mail"]})
+    monkeypatch.setattr(areas, "FURTHER_TESTS", {"nodes/shop": ["nodes/features/mail"]})
     return tmp_path
 
 

@@ -3,7 +3,7 @@
 from dataclasses import dataclass
 from pathlib import Path
 
-from nodes.cli import app
+from nodes.runtime.cli import app
 from tests.support.cli_runner import CliRunner
 
 

@@ -12,7 +12,7 @@ from nodes.requests import request as requests
 from nodes.requests.author import Authored, NewBooking, with_author
 from nodes.requests.principal import Caller, Principal, Role
 from nodes.requests.request import Action, Query, Request, TripQuery
-from tests.nodes.drivers.companies import companies
+from tests.nodes.features.drivers.companies import companies
 
 WITHOUT_AUTHOR = {
     # They concern a point, and a booking that they end has a reason of its own.

@@ -22,10 +22,10 @@ from nodes.clients.times import now_ms
 from nodes.config import Limits
 from nodes.requests.principal import Role
 from sim.worlds.process import free_port
-from tests.nodes.broker_acl.mosquitto import mosquitto
+from tests.nodes.features.stations.stations import connected
 from tests.nodes.forked import Forked
 from tests.nodes.running import running_node
-from tests.nodes.stations.stations import connected
+from tests.nodes.runtime.broker_acl.mosquitto import mosquitto
 from tests.sim.cli.commands import recarga
 from tests.support import refusing
 from tests.support.waiting import until
@@ -147,7 +147,7 @@ async def test_silent_connections_count_before_their_handshake_and_lose_their_pl
         async with aiohttp.ClientSession(connector=aiohttp.TCPConnector(local_addr=("127.0.0.9", 0))) as http:
             async with http.get(f"https://localhost:{port}/healthz", ssl=trusting) as response:
                 assert response.status == 200
-        monkeypatch.setattr("nodes.http_server.tls_listener.SPARE_TIMEOUT_S", 0.01)
+        monkeypatch.setattr("nodes.api.server.tls_listener.SPARE_TIMEOUT_S", 0.01)
         count_request, writer = await connect()
         async with asyncio.timeout(2.5):  # at once, and not when its handshake has taken too long
             with suppress(ConnectionResetError):
@@ -170,7 +170,7 @@ async def test_silent_connections_count_before_their_handshake_and_lose_their_pl
 @pytest.mark.slow
 async def test_nodes_gossip_over_tls(tmp_path: Path, certificates: Path) -> None:
     """With the broker's password in a file, as deployed."""
-    from nodes.broker_acl.files import AccessFolder
+    from nodes.runtime.broker_acl.files import AccessFolder
 
     folder = AccessFolder(tmp_path / "access", "recarga")
     folder.write_passwords(["server1"])

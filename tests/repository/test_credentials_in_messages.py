@@ -11,10 +11,10 @@ from unittest.mock import AsyncMock
 import pytest
 from aiohttp import web
 
-from nodes.broker_acl.files import AccessFolder
-from nodes.broker_acl.sync import AclSync
 from nodes.healthcheck import healthcheck
-from nodes.redaction import redacted, redacted_url
+from nodes.runtime.broker_acl.files import AccessFolder
+from nodes.runtime.broker_acl.sync import AclSync
+from nodes.util.redaction import redacted, redacted_url
 from nodes.web.proxy import Call, NoNodeAnswers, Upstream
 from sim.cli import app
 from sim.worlds.process import free_port

@@ -48,6 +48,6 @@ def test_the_examples_of_own_code(tmp_path):
 
 
 def test_the_examples_of_adapters_are_python():
-    """They are parts of an adapter for a server that doesn't exist. ``tests/sim/outside`` runs whole adapters."""
+    """They are parts of an adapter for a server that doesn't exist. ``tests/sim/studies/outside`` runs whole adapters."""
     for example in examples_of("write_an_adapter"):
         assert compile(example, "write_an_adapter.md", "exec")

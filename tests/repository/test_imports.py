@@ -14,8 +14,8 @@ _HELP_OF_ALL = """
 import sys
 from contextlib import suppress
 import sim.cli
-from nodes.cli import app as node_app
-from nodes.command_line import run_program
+from nodes.runtime.cli import app as node_app
+from nodes.util.command_line import run_program
 from typer.main import get_command
 
 def print_help(program, command, *names):
@@ -73,5 +73,8 @@ with suppress(SystemExit):
     main()
 """
     assert (
-        _imported(program, "nodes.requests.request", "nodes.points.points_file", "rich.console", "sqlalchemy") == set()
+        _imported(
+            program, "nodes.requests.request", "nodes.features.points_files.points_file", "rich.console", "sqlalchemy"
+        )
+        == set()
     )

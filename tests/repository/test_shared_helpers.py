@@ -39,9 +39,9 @@ def test_no_module_imports_a_test_module():
 @pytest.mark.parametrize(
     ("source", "is_found"),
     [
-        ("from tests.nodes.test_metrics import metrics", True),
+        ("from tests.nodes.core.test_metrics import metrics", True),
         ("from tests.nodes import (\n    running,\n    test_metrics,\n)", True),
-        ("import tests.nodes.test_metrics", True),
+        ("import tests.nodes.core.test_metrics", True),
         ("from .test_metrics import metrics", True),
         ("def f():\n    from . import test_metrics", True),
         ("from aiohttp.test_utils import TestServer", False),

@@ -4,20 +4,20 @@ import os
 
 import pytest
 
-from sim.processes.python import usable_cores
+from sim.engine.processes.python import usable_cores
 from tests.support.quick_files import QUICK
 from tests.support.workers import available_memory_bytes, worker_count
 
 _FIRST = (
     "tests/nodes/store/",
-    "tests/nodes/stations/",
+    "tests/nodes/features/stations/",
     "tests/recarga/",
     "tests/sim/audit/",
     "tests/nodes/contracts/",  # these tests mostly wait, so they run beside simulations, which never do
-    "tests/nodes/ocpi/",
+    "tests/nodes/features/ocpi/",
     "tests/sim/queueing/",  # in CI the first folders run beside the containers, which disturb no test in virtual time
-    "tests/sim/faults/",
-    "tests/nodes/partners/",
+    "tests/sim/scenario/schedules/",
+    "tests/nodes/features/partners/",
     "tests/sim/measure/",
     "tests/sim/report/",
     "tests/sim/",
@@ -35,8 +35,8 @@ _MOSTLY_WAITING = (
     "tests/nodes/clients/",
     "tests/nodes/cluster/",
     "tests/nodes/contracts/",
-    "tests/nodes/drivers/",
-    "tests/nodes/http_server/",
+    "tests/nodes/features/drivers/",
+    "tests/nodes/api/server/",
     "tests/nodes/runtime/",
 )
 """The folders whose tests wait for sockets and timers. On two cores, one core is idle whenever two workers wait."""

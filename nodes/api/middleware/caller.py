@@ -9,9 +9,9 @@ from dataclasses import dataclass, field
 from fastapi import Request as HttpRequest
 
 from nodes.api.parameters import invalid
+from nodes.api.server.root_path import PREFIX_HEADER, is_path
 from nodes.cluster.peers.http_encoding import BEHALF_HEADER, EPOCH_HEADER, FORWARDED_HEADER, MET_HEADER
 from nodes.errors import DriverBlocked, Forbidden, Unauthenticated
-from nodes.http_server.root_path import PREFIX_HEADER, is_path
 from nodes.requests.principal import GUEST, Caller, Principal, Role
 
 FORWARDED_HOST = b"x-forwarded-host"

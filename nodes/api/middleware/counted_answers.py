@@ -6,8 +6,8 @@ from time import perf_counter
 from starlette.types import ASGIApp, Message, Receive, Scope, Send
 
 from nodes.actors.admission import Source
-from nodes.http_server.route_table import RouteTable
-from nodes.http_server.waiting_request import waited_s
+from nodes.api.server.route_table import RouteTable
+from nodes.api.server.waiting_request import waited_s
 
 
 class CountedAnswers:

@@ -15,7 +15,7 @@ from fastapi import Request as HttpRequest
 from starlette.types import ASGIApp, Message, Receive, Scope, Send
 
 from nodes.api.request_handler import read_headers, respond
-from nodes.core import Core
+from nodes.core.core import Core
 from nodes.responses.problem_types import PROBLEM_TYPES
 from nodes.responses.problems import problem
 

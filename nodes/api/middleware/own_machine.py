@@ -5,8 +5,8 @@ from collections.abc import Awaitable, Callable
 from starlette.types import ASGIApp, Receive, Scope, Send
 
 from nodes.api.request_handler import respond
+from nodes.api.server.locality import is_from_elsewhere
 from nodes.errors import Forbidden
-from nodes.http_server.locality import is_from_elsewhere
 from nodes.responses.problems import error_answer
 
 _REFUSAL = (

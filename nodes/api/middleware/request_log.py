@@ -10,7 +10,7 @@ import time
 
 from starlette.types import ASGIApp, Message, Receive, Scope, Send
 
-from nodes.http_server.waiting_request import waited_s
+from nodes.api.server.waiting_request import waited_s
 from nodes.util.logs import RequestContext, logged_path, request_context
 
 REQUEST_HEADER = "X-Request-Id"

@@ -13,9 +13,9 @@ from nodes.api.middleware.caller import identity_of
 from nodes.api.openapi_30 import as_openapi_30
 from nodes.api.operations import CostlyRoute
 from nodes.config import Metering
-from nodes.core import Core
+from nodes.core.core import Core
+from nodes.core.point_search.index import Filters
 from nodes.domain.calendar import Window
-from nodes.point_search.index import Filters
 from nodes.requests.principal import Principal, Role
 from nodes.util.long_work import in_thread
 

@@ -4,12 +4,12 @@ import logging
 from typing import Any, NamedTuple
 
 from nodes.actors.admission import Admission, Source
+from nodes.api.server.cross_origin import cors_headers
+from nodes.api.server.http_protocol import LimitedHttpProtocol
+from nodes.api.server.refusals import Refusals
+from nodes.api.server.route_table import OTHER, RouteTable
+from nodes.api.server.waiting_request import WAIT_KEY, enqueue, lacks_body, refusal_of
 from nodes.errors import Draining, RequestError
-from nodes.http_server.cross_origin import cors_headers
-from nodes.http_server.http_protocol import LimitedHttpProtocol
-from nodes.http_server.refusals import Refusals
-from nodes.http_server.route_table import OTHER, RouteTable
-from nodes.http_server.waiting_request import WAIT_KEY, enqueue, lacks_body, refusal_of
 from nodes.util.deadline_queue import left_ms
 from nodes.util.hooks import ExtensionPoint
 

@@ -3,9 +3,9 @@
 from collections import Counter
 from typing import Any
 
+from nodes.api.server.forwarded import is_trusted
 from nodes.auth.rate_limits import address_name
 from nodes.config import Limits
-from nodes.http_server.forwarded import is_trusted
 
 _STATIONS = "stations"
 """The name under which accepted stations are counted, instead of by address."""

@@ -11,10 +11,10 @@ from typing import Any, Self
 import httptools
 from uvicorn.protocols.http.httptools_impl import HttpToolsProtocol
 
+from nodes.api.server.connection_counter import ConnectionCounter, WebSocketCount
+from nodes.api.server.forwarded import FORWARDED_FOR, caller_of, is_trusted
 from nodes.auth.rate_limits import address_name
 from nodes.config import Limits
-from nodes.http_server.connection_counter import ConnectionCounter, WebSocketCount
-from nodes.http_server.forwarded import FORWARDED_FOR, caller_of, is_trusted
 
 _log = logging.getLogger(__name__)
 

@@ -10,7 +10,7 @@ import socket
 from collections.abc import Callable
 from typing import Any
 
-from nodes.http_server.http_protocol import LimitedHttpProtocol
+from nodes.api.server.http_protocol import LimitedHttpProtocol
 
 _ACCEPTS_PER_TURN = 64
 """As many as the requests that a turn begins. A new connection costs about as much as a request."""

@@ -7,7 +7,7 @@ import re
 from collections.abc import Iterable
 from functools import lru_cache
 
-from nodes.http_server.forwarded import FORWARDED_FOR, address_of
+from nodes.api.server.forwarded import FORWARDED_FOR, address_of
 
 Headers = Iterable[tuple[bytes, bytes]]
 

@@ -15,9 +15,9 @@ from typing import Annotated, Any
 
 import typer
 
-from nodes.command_line import say
 from nodes.config import Limits
 from nodes.errors import ConfigError
+from nodes.util.command_line import say
 from nodes.util.log_buffer import PATIENCE_S
 from nodes.util.logs import LogFormat, set_up
 
@@ -152,7 +152,7 @@ def announce(json: bool, text: str, **members: Any) -> None:
 
 def connection_limits(proxies: list[str] | None, total: int, per_address: int | None) -> Limits:
     """Return the default limits, overridden by the options about connections."""
-    from nodes.http_server.forwarded import parse_proxies
+    from nodes.api.server.forwarded import parse_proxies
 
     per_address = per_address or min(Limits().connections_per_address_max, max(1, total // 2))
     return Limits(

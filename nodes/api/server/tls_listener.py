@@ -10,8 +10,8 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-from nodes.http_server.http_protocol import SPARE_TIMEOUT_S, LimitedHttpProtocol
-from nodes.http_server.listener import Listener
+from nodes.api.server.http_protocol import SPARE_TIMEOUT_S, LimitedHttpProtocol
+from nodes.api.server.listener import Listener
 
 _log = logging.getLogger(__name__)
 

@@ -15,16 +15,16 @@ import uvicorn
 from starlette.types import ASGIApp, Message, Receive, Scope, Send
 from uvicorn.config import create_ssl_context
 
+from nodes.api.server.admitting_protocol import AdmittingHttpProtocol, Reception
+from nodes.api.server.cross_origin import CrossOrigin
+from nodes.api.server.http_protocol import LimitedHttpProtocol, close_idle_connections
+from nodes.api.server.listener import Listener
+from nodes.api.server.tls_listener import TlsListener, mutual_tls_context
+from nodes.api.server.unchunked import Unchunked
+from nodes.api.server.websocket_protocol import MESSAGE_BYTES_MAX, LimitedWebSocket
 from nodes.config import Limits
 from nodes.errors import ConfigError
-from nodes.files import versions_of
-from nodes.http_server.admitting_protocol import AdmittingHttpProtocol, Reception
-from nodes.http_server.cross_origin import CrossOrigin
-from nodes.http_server.http_protocol import LimitedHttpProtocol, close_idle_connections
-from nodes.http_server.listener import Listener
-from nodes.http_server.tls_listener import TlsListener, mutual_tls_context
-from nodes.http_server.unchunked import Unchunked
-from nodes.http_server.websocket_protocol import MESSAGE_BYTES_MAX, LimitedWebSocket
+from nodes.util.files import versions_of
 from nodes.util.hooks import ExtensionPoint
 from nodes.util.process import Hangups
 from nodes.util.supervisor import Supervisor
@@ -105,7 +105,7 @@ def uvicorn_config(
         loop="none",
         http=protocol,
         headers=list(SECURITY_HEADERS),
-        proxy_headers=False,  # it would trust 127.0.0.1; see ``nodes.http_server.forwarded``
+        proxy_headers=False,  # it would trust 127.0.0.1; see ``nodes.api.server.forwarded``
         ws=LimitedWebSocket if has_websockets else "none",
         ws_max_size=MESSAGE_BYTES_MAX,
         ws_ping_interval=None,  # ``LimitedWebSocket`` pings: older versions of uvicorn don't

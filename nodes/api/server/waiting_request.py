@@ -12,10 +12,10 @@ from starlette.types import Scope
 from uvicorn.protocols.http.httptools_impl import STATUS_LINE
 
 from nodes.actors.admission import Admission, Source
+from nodes.api.server.route_table import OTHER, RouteTable
 from nodes.config import Limits
 from nodes.domain.ids import POINT_ID_PATTERN
 from nodes.errors import Draining, RequestError
-from nodes.http_server.route_table import OTHER, RouteTable
 from nodes.responses.problems import error_answer
 from nodes.util.deadline_queue import Waiter
 

@@ -42,7 +42,7 @@ from nodes.clients.commands.operator import _company, change, create, fault, mai
 from nodes.clients.commands.revenue import figures
 from nodes.clients.commands.waiting import cancel_days, repeat, waiting
 from nodes.clients.errors import BadInput
-from nodes.extras import install_command
+from nodes.util.extras import install_command
 
 if TYPE_CHECKING:
     from nodes.clients.terminal.app import ClientApp

@@ -30,9 +30,9 @@ from nodes.clients.errors import (
 from nodes.clients.input import parse_thousandths, resolve_driver
 from nodes.clients.output import LANGUAGES, Localizer, json_line, language_of_user, plain
 from nodes.clients.times import now_ms
-from nodes.files import read_secret
-from nodes.redaction import redacted
 from nodes.util.durations import seconds_of
+from nodes.util.files import read_secret
+from nodes.util.redaction import redacted
 
 if TYPE_CHECKING:
     from nodes.clients.api import Network

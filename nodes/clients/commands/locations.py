@@ -82,7 +82,7 @@ async def _import(
     """
     from nodes.clients.api import PointFilters
     from nodes.clients.location_file import LocationFile
-    from nodes.documents import DocumentError, read_document
+    from nodes.util.documents import DocumentError, read_document
 
     try:
         document = read_document(file)

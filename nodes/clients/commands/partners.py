@@ -16,7 +16,7 @@ from nodes.clients.commands.tables import _table
 from nodes.clients.errors import BadInput, NotFound
 from nodes.clients.output import json_line, plain
 from nodes.clients.times import local_zone, parse_duration_s
-from nodes.files import read_secret
+from nodes.util.files import read_secret
 
 if TYPE_CHECKING:
     from nodes.clients.partner_api import Partner, Statement

@@ -15,7 +15,7 @@ from nodes.clients.output import Localizer, json_line, plain
 from nodes.clients.times import find_zone, local_zone
 
 if TYPE_CHECKING:
-    from nodes.billing.schemas import FiguresAnswer
+    from nodes.features.billing.schemas import FiguresAnswer
 
 _DAYS_AGO = {"today": 0, "hoje": 0, "yesterday": 1, "ontem": 1}
 _MONTH = re.compile(r"\d{4}-\d\d", re.ASCII)

@@ -21,7 +21,7 @@ from nodes.domain.ids import is_point_id, owner_of
 
 if TYPE_CHECKING:
     from nodes.clients.site_api import GridLimit, Site, Sites
-    from nodes.documents import Document
+    from nodes.util.documents import Document
 
 _Site = Annotated[str, typer.Argument(metavar="SITE", help="The site's id, with its node: server1.depot.")]
 _Name = Annotated[str, typer.Argument(metavar="NAME", help="The grid limit's name, such as evening-peak.")]
@@ -216,7 +216,7 @@ async def _check(context: CommandContext, site: _Site) -> None:
 
 def read(file: Path) -> "Document":
     """Read a file that a command names."""
-    from nodes.documents import DocumentError, read_document
+    from nodes.util.documents import DocumentError, read_document
 
     try:
         return read_document(file)

@@ -9,8 +9,8 @@ from pathlib import Path
 from urllib.parse import quote, unquote, urlsplit
 
 from nodes.errors import ConfigError
-from nodes.files import read_secret
-from nodes.redaction import redacted_url
+from nodes.util.files import read_secret
+from nodes.util.redaction import redacted_url
 
 _PORTS = {"mqtt": 1883, "mqtts": 8883, "ws": 80, "wss": 443}
 """Default port by URL scheme (IANA)."""

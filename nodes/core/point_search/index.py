@@ -10,14 +10,14 @@ from pydantic import Field
 
 from nodes.actors.node_actor import NodeActor
 from nodes.cluster.gossip.view import PointView, View
+from nodes.core.point_search.places import Coordinates, Near, Places
+from nodes.core.point_search.text_search import TEXT_CHARS_MAX, PointTexts
 from nodes.domain.calendar import Window
 from nodes.domain.cluster import NodeState, Refused
 from nodes.domain.frozen import statically_frozen
 from nodes.domain.ids import owner_of
 from nodes.domain.json_object import Json
 from nodes.domain.point import Connector, Point, PointStatus
-from nodes.point_search.places import Coordinates, Near, Places
-from nodes.point_search.text_search import TEXT_CHARS_MAX, PointTexts
 from nodes.ports import BrokerRefusal, Clock, ReportsRefusals
 from nodes.responses.answer import Answer, Timing
 from nodes.responses.problems import AREA_MISSING, problem
@@ -44,7 +44,7 @@ class Filters:
     """The point must belong to a node of this set."""
     with_retired: bool = False
     text: Annotated[str, Field(max_length=TEXT_CHARS_MAX)] | None = None
-    """Words that the point must all have (``nodes.point_search.text_search``)."""
+    """Words that the point must all have (``nodes.core.point_search.text_search``)."""
 
 
 class PointIndex:

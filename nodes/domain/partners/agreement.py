@@ -56,7 +56,7 @@ class Partner:
     has_keyed_groups: Annotated[bool | None, Layout(since=15)] = None
     """A column of stored agreements, which nothing reads."""
     is_outside: Annotated[bool | None, Layout(since=18)] = None
-    """Whether the partner is an OCPI party (``nodes.ocpi``). No node may act under such a partner's name."""
+    """Whether the partner is an OCPI party (``nodes.features.ocpi``). No node may act under such a partner's name."""
 
     @property
     def accepts_drivers(self) -> bool:

@@ -3,16 +3,16 @@
 import logging
 from functools import partial
 
-from nodes.alerts.monitor import UNMETERED, AlertMonitor
-from nodes.billing.issuer import BillIssuer
-from nodes.core import Core
+from nodes.core.core import Core
 from nodes.domain.alerts import AlertDetails, AlertKind
 from nodes.domain.billing.time_doubt import TimeDoubt, could_differ
 from nodes.domain.billing.usage import billed_parking_ms
 from nodes.domain.session import Session
 from nodes.domain.tariffs.pricing import Tariff
-from nodes.stations.registry import StationRegistry
-from nodes.stations.warnings import MISDATED
+from nodes.features.alerts.monitor import UNMETERED, AlertMonitor
+from nodes.features.billing.issuer import BillIssuer
+from nodes.features.stations.registry import StationRegistry
+from nodes.features.stations.warnings import MISDATED
 
 _PARKING_MS_MAX = 12 * 3_600_000
 """A longer idle time after a stop is as likely to come from a station that is stuck in ``Finishing`` as from a car."""

@@ -4,8 +4,8 @@ from collections.abc import Iterator
 
 from nodes.cluster.gossip.broker_refusals import explain
 from nodes.config import NodeConfig
+from nodes.core.point_search.index import PointIndex
 from nodes.domain.alerts import AlertDetails, AlertKind, Condition
-from nodes.point_search.index import PointIndex
 
 
 class BrokerConditions:

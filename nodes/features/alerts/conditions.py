@@ -10,7 +10,6 @@ from pathlib import Path
 from typing import NamedTuple
 
 from nodes.actors.node_actor import NodeActor
-from nodes.billing.issuer import BillIssuer
 from nodes.domain.alerts import DOUBTS, Alert, AlertDetails, AlertKind, Condition, ConditionSource
 from nodes.domain.billing.bill import Bill
 from nodes.domain.billing.rules import unpriced_wh
@@ -20,11 +19,12 @@ from nodes.domain.stations.station import Registration, Station
 from nodes.domain.tariffs.catalog import name_in
 from nodes.domain.tariffs.pricing import gap
 from nodes.errors import StoreError
-from nodes.history.archiver import Archiver
+from nodes.features.billing.issuer import BillIssuer
+from nodes.features.history.archiver import Archiver
+from nodes.features.site_power.service import PowerControl
+from nodes.features.stations.gateway import StationGateway
 from nodes.ports import Store
 from nodes.responses.record_json import public_fault
-from nodes.sites.service import PowerControl
-from nodes.stations.gateway import StationGateway
 from nodes.store.queries import size_bytes
 from nodes.store.sql_store import SqlStore
 from nodes.util.trusted_clock import ADVICE

@@ -5,19 +5,19 @@ from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from nodes.alerts import queries
-from nodes.alerts.bill_doubts import BillDoubts
-from nodes.alerts.broker import BrokerConditions
-from nodes.alerts.conditions import Conditions
-from nodes.alerts.cut_off import cut_off_conditions
-from nodes.alerts.monitor import AlertMonitor
-from nodes.billing.service import Billing
-from nodes.core import Core
-from nodes.feature import Feature
-from nodes.history.feature import HistoryFeature
+from nodes.core.core import Core
+from nodes.features.alerts import queries
+from nodes.features.alerts.bill_doubts import BillDoubts
+from nodes.features.alerts.broker import BrokerConditions
+from nodes.features.alerts.conditions import Conditions
+from nodes.features.alerts.cut_off import cut_off_conditions
+from nodes.features.alerts.monitor import AlertMonitor
+from nodes.features.billing.service import Billing
+from nodes.features.feature import Feature
+from nodes.features.history.feature import HistoryFeature
+from nodes.features.site_power.service import PowerControl
+from nodes.features.stations.feature import StationsFeature
 from nodes.ports import Receiver
-from nodes.sites.service import PowerControl
-from nodes.stations.feature import StationsFeature
 
 if TYPE_CHECKING:
     from fastapi import APIRouter
@@ -57,13 +57,13 @@ class AlertsFeature(AlertMonitor, Feature):
 
     def routers(self, handler: "RequestHandler") -> "Iterable[APIRouter]":
         """Return the routes for alerts and for testing webhooks."""
-        from nodes.alerts.routes import alerts_router
+        from nodes.features.alerts.routes import alerts_router
 
         return [alerts_router(handler, self)]
 
     def metrics(self) -> "Iterable[Metric]":
         """Return the metrics of alerts, webhooks and disks."""
-        from nodes.alerts.metrics import alert_metrics
+        from nodes.features.alerts.metrics import alert_metrics
 
         return alert_metrics(self)
 

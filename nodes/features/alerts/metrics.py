@@ -5,10 +5,10 @@ from collections.abc import Iterable
 
 from prometheus_client.core import GaugeMetricFamily, Metric
 
-from nodes.alerts.conditions import Space
-from nodes.alerts.monitor import AlertMonitor
+from nodes.core.metrics import counter, gauge
 from nodes.domain.alerts import AlertKind
-from nodes.metrics import counter, gauge
+from nodes.features.alerts.conditions import Space
+from nodes.features.alerts.monitor import AlertMonitor
 
 
 def alert_metrics(monitor: AlertMonitor) -> Iterable[Metric]:

@@ -7,16 +7,16 @@ from functools import partial
 from itertools import count
 
 from nodes.actors.node_actor import NodeActor
-from nodes.alerts import queries
-from nodes.alerts.conditions import Conditions, Key, described
-from nodes.alerts.webhooks import Webhooks
 from nodes.domain.alerts import DOUBTS, Alert, AlertDetails, AlertKind, Condition
 from nodes.domain.billing.bill import Bill, BillCause, BillKind
 from nodes.domain.history.erasure import UNKNOWN_DRIVER
 from nodes.domain.json_object import Json
+from nodes.features.alerts import queries
+from nodes.features.alerts.conditions import Conditions, Key, described
+from nodes.features.alerts.webhooks import Webhooks
+from nodes.features.stations.pending import STANDBY_WH
 from nodes.ports import Receiver
 from nodes.responses.record_json import record_json
-from nodes.stations.pending import STANDBY_WH
 from nodes.util.long_work import paced
 from nodes.util.trusted_clock import TrustedClock
 

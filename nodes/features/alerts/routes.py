@@ -5,17 +5,17 @@ from typing import Annotated
 from fastapi import APIRouter, Path, Query, Response
 from fastapi import Request as HttpRequest
 
-from nodes.alerts.monitor import AlertMonitor
-from nodes.alerts.schemas import AlertAnswer, AlertList, WebhookOutcomes
 from nodes.api.middleware.caller import caller_of
 from nodes.api.operations import OPERATORS, Operations
 from nodes.api.parameters import AskedNode
 from nodes.api.request_handler import RequestHandler, ok, read_headers
 from nodes.api.schemas.fields import NodeId
 from nodes.cluster.fan_out import Question, api_get, read_tolerantly
-from nodes.core import Core
+from nodes.core.core import Core
 from nodes.domain.ids import NODE_ID_PATTERN, owner_of
 from nodes.domain.json_object import Json
+from nodes.features.alerts.monitor import AlertMonitor
+from nodes.features.alerts.schemas import AlertAnswer, AlertList, WebhookOutcomes
 from nodes.requests.principal import Caller
 from nodes.responses.answer import Answer
 

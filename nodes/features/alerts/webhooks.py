@@ -10,11 +10,11 @@ from functools import partial
 import orjson
 
 from nodes.actors.node_actor import NodeActor
-from nodes.alerts import queries
 from nodes.domain.alerts import WebhookMessage
 from nodes.domain.json_object import Json
 from nodes.errors import NodeBusy
-from nodes.ocpp.times import time_text
+from nodes.features.alerts import queries
+from nodes.features.stations.ocpp.times import time_text
 from nodes.ports import Outcome, Receiver
 from nodes.util.backoff import backoff
 from nodes.util.trusted_clock import TrustedClock

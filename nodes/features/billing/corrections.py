@@ -10,18 +10,18 @@ from dataclasses import dataclass
 import orjson
 
 from nodes.actors.node_actor import NodeActor
-from nodes.billing.issuer import BillIssuer, FindTariff
-from nodes.billing.lists import bill_json
 from nodes.domain.amounts import energy_limit_wh
 from nodes.domain.billing import rules
 from nodes.domain.billing.bill import Bill, BillCause, BillKind, BillQuery, Correction, Corrections, number_of
 from nodes.domain.stations.station import Station, UnassignedReport
+from nodes.features.billing.issuer import BillIssuer, FindTariff
+from nodes.features.billing.lists import bill_json
+from nodes.features.stations.gateway import StationGateway
+from nodes.features.tariffs.catalog import offer_at
 from nodes.ports import Store
 from nodes.responses.answer import Answer
 from nodes.responses.problem_types import PROBLEM_TYPES
 from nodes.responses.problems import INVALID_REQUEST, UNKNOWN_STATION, problem
-from nodes.stations.gateway import StationGateway
-from nodes.tariffs.catalog import offer_at
 
 UNKNOWN_BILL = PROBLEM_TYPES["unknown-bill"]
 _REPLACED = PROBLEM_TYPES["bill-replaced"]

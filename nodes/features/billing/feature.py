@@ -3,13 +3,13 @@
 from collections.abc import Iterable
 from typing import TYPE_CHECKING
 
-from nodes.billing import queries
-from nodes.billing.service import Billing
-from nodes.core import Core
-from nodes.feature import Feature
-from nodes.sites.registry import SiteRegistry
-from nodes.stations.gateway import StationGateway
-from nodes.tariffs.catalog import TariffCatalog
+from nodes.core.core import Core
+from nodes.features.billing import queries
+from nodes.features.billing.service import Billing
+from nodes.features.feature import Feature
+from nodes.features.site_power.registry import SiteRegistry
+from nodes.features.stations.gateway import StationGateway
+from nodes.features.tariffs.catalog import TariffCatalog
 
 if TYPE_CHECKING:
     from fastapi import APIRouter
@@ -29,13 +29,13 @@ class BillingFeature(Billing, Feature):
 
     def routers(self, handler: "RequestHandler") -> "Iterable[APIRouter]":
         """Return the routes for bills, charges, totals and figures."""
-        from nodes.billing.routes import bills_router
+        from nodes.features.billing.routes import bills_router
 
         return [bills_router(handler, self)]
 
     def metrics(self) -> "Iterable[Metric]":
         """Return the metrics of bills."""
-        from nodes.billing.metrics import bill_metrics
+        from nodes.features.billing.metrics import bill_metrics
 
         return bill_metrics(self.issuer)
 

@@ -10,11 +10,11 @@ import orjson
 from pydantic import TypeAdapter
 
 from nodes.actors.node_actor import NodeActor
-from nodes.billing import queries
-from nodes.billing.periods import Period, PeriodKind, compared_periods, cuts_ms
 from nodes.cluster.fan_out import FanOut, Question, api_get
 from nodes.domain.billing.figures import Figures, added
 from nodes.domain.json_object import Json
+from nodes.features.billing import queries
+from nodes.features.billing.periods import Period, PeriodKind, compared_periods, cuts_ms
 from nodes.ports import Store
 from nodes.requests.principal import Caller
 from nodes.responses.answer import Answer

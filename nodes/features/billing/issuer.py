@@ -14,7 +14,6 @@ from dataclasses import replace
 from functools import partial
 
 from nodes.actors.node_actor import NodeActor
-from nodes.billing import queries
 from nodes.domain.billing import rules
 from nodes.domain.billing.bill import Bill, BillCause, BillQuery, Corrections, DueBill, bill_id
 from nodes.domain.billing.usage import may_stay_parked
@@ -26,9 +25,10 @@ from nodes.domain.session import OF_BAY, ChargeState, Session, SessionStatus
 from nodes.domain.tariffs.pricing import Tariff
 from nodes.domain.timekeeping import LEAP_MIN_MS
 from nodes.errors import StoreError, StoreUnreadable
+from nodes.features.billing import queries
+from nodes.features.site_power.registry import SiteRegistry
 from nodes.ports import Store, Timer
 from nodes.requests.request import Request
-from nodes.sites.registry import SiteRegistry
 from nodes.store.queries import find_reservation, find_session
 from nodes.util.backoff import backoff
 from nodes.util.hooks import Observers

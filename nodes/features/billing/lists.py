@@ -10,18 +10,18 @@ from typing import Any
 import orjson
 
 from nodes.actors.node_actor import NodeActor
-from nodes.billing import queries
-from nodes.billing.other_items import OtherItems
 from nodes.cluster.fan_out import FanOut, Gathered, Question, api_get
 from nodes.domain.billing.bill import Bill, BillQuery, BillTotals, number_of
 from nodes.domain.billing.charges import RUNNING_MS, ChargeQuery, ChargeTotals
 from nodes.domain.ids import is_session_id, owner_of
 from nodes.domain.json_object import Json
+from nodes.features.billing import queries
+from nodes.features.billing.other_items import OtherItems
+from nodes.features.site_power.registry import SiteRegistry
 from nodes.ports import Store
 from nodes.requests.principal import Caller
 from nodes.responses.answer import Answer
 from nodes.responses.record_json import record_json
-from nodes.sites.registry import SiteRegistry
 
 Position = tuple[int, str, int]
 """A bill's place in a list: time, node and number."""

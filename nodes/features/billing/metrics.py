@@ -4,9 +4,9 @@ from collections.abc import Iterable
 
 from prometheus_client.core import CounterMetricFamily, Metric
 
-from nodes.billing.issuer import BillIssuer
+from nodes.core.metrics import gauge
 from nodes.domain.billing.bill import BillCause
-from nodes.metrics import gauge
+from nodes.features.billing.issuer import BillIssuer
 
 
 def bill_metrics(issuer: BillIssuer) -> Iterable[Metric]:

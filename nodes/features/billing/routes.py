@@ -19,12 +19,17 @@ from nodes.api.operations import DRIVERS, OPERATORS, Operations
 from nodes.api.parameters import AskedNode, invalid
 from nodes.api.request_handler import RequestHandler, respond
 from nodes.api.routes.driver_bookings import linked
-from nodes.billing.cdr_export import CdrFormat
-from nodes.billing.corrections import Assignment
-from nodes.billing.csv_export import CsvFormat
-from nodes.billing.figures import FiguresQuery
-from nodes.billing.lists import NodeMissing
-from nodes.billing.schemas import (
+from nodes.domain.billing.bill import BillQuery, Correction
+from nodes.domain.billing.charges import ChargeQuery
+from nodes.domain.ids import BILL_ID_PATTERN, owner_of
+from nodes.domain.stations.station import canonical_tag
+from nodes.errors import PeerUnreachable
+from nodes.features.billing.cdr_export import CdrFormat
+from nodes.features.billing.corrections import Assignment
+from nodes.features.billing.csv_export import CsvFormat
+from nodes.features.billing.figures import FiguresQuery
+from nodes.features.billing.lists import NodeMissing
+from nodes.features.billing.schemas import (
     AssignmentBody,
     BillPage,
     BillParameters,
@@ -44,16 +49,11 @@ from nodes.billing.schemas import (
     SubtotalList,
     TotalsParameters,
 )
-from nodes.billing.service import Billing
-from nodes.billing.totals import read_totals
-from nodes.domain.billing.bill import BillQuery, Correction
-from nodes.domain.billing.charges import ChargeQuery
-from nodes.domain.ids import BILL_ID_PATTERN, owner_of
-from nodes.domain.stations.station import canonical_tag
-from nodes.errors import PeerUnreachable
+from nodes.features.billing.service import Billing
+from nodes.features.billing.totals import read_totals
+from nodes.features.stations.routes.stations import StationPath
 from nodes.responses.answer import Answer
 from nodes.responses.problems import error_answer
-from nodes.stations.routes.stations import StationPath
 
 BillPath = Annotated[str, Path(alias="id", pattern=BILL_ID_PATTERN, examples=["server1.b1"])]
 _LANGUAGE = re.compile(r"[A-Za-z]{2,3}(-[A-Za-z0-9]{2,8}){0,2}")

@@ -19,13 +19,13 @@ from nodes.api.schemas.fields import (
     response_field,
 )
 from nodes.api.schemas.responses import AnswerModel, MissingAnswer
-from nodes.billing.periods import PeriodKind
 from nodes.domain.billing.bill import Bill, BillTotals
 from nodes.domain.billing.charges import Charge, ChargeTotals
 from nodes.domain.fields import Member
 from nodes.domain.ids import BILL_ID_PATTERN, NODE_ID_PATTERN, SESSION_ID_PATTERN
 from nodes.domain.stations.station import ID_TAG_PATTERN
 from nodes.domain.tariffs.pricing.tariff_output import NO_PARTY, PARTY_PATTERN
+from nodes.features.billing.periods import PeriodKind
 from nodes.responses.record_models import ModelOf
 
 _Reason = Annotated[

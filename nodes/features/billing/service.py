@@ -5,27 +5,27 @@ from collections.abc import AsyncIterator, Sequence
 import orjson
 
 from nodes.actors.node_actor import NodeActor
-from nodes.billing import queries
-from nodes.billing.cdr_export import CdrFormat, bill_from
-from nodes.billing.corrections import UNKNOWN_BILL, BillOperator
-from nodes.billing.csv_export import CsvFormat
-from nodes.billing.figures import NetworkFigures
-from nodes.billing.issuer import BillIssuer, FindTariff
-from nodes.billing.lists import BillLists, ChargeLists, NodeMissing, bill_json
-from nodes.billing.other_items import OtherItems
 from nodes.cluster.fan_out import FanOut
 from nodes.domain.billing.bill import BillQuery, number_of
 from nodes.domain.ids import owner_of
 from nodes.domain.json_object import Json
 from nodes.domain.tariffs.pricing import Tariff, read_tariff, simple_tariff, summary, summary_line, write_tariff
+from nodes.features.billing import queries
+from nodes.features.billing.cdr_export import CdrFormat, bill_from
+from nodes.features.billing.corrections import UNKNOWN_BILL, BillOperator
+from nodes.features.billing.csv_export import CsvFormat
+from nodes.features.billing.figures import NetworkFigures
+from nodes.features.billing.issuer import BillIssuer, FindTariff
+from nodes.features.billing.lists import BillLists, ChargeLists, NodeMissing, bill_json
+from nodes.features.billing.other_items import OtherItems
+from nodes.features.site_power.registry import SiteRegistry
+from nodes.features.stations.gateway import StationGateway
+from nodes.features.stations.signatures import ocpi_signed_data
 from nodes.ports import Store
 from nodes.requests.principal import Caller
 from nodes.requests.request import Ask, CallApi, Request
 from nodes.responses.answer import Answer
 from nodes.responses.problems import problem
-from nodes.sites.registry import SiteRegistry
-from nodes.stations.gateway import StationGateway
-from nodes.stations.signatures import ocpi_signed_data
 from nodes.store.queries import find_signed_values
 from nodes.util.long_work import in_thread
 from nodes.util.trusted_clock import TrustedClock

@@ -8,11 +8,11 @@ from operator import attrgetter
 from pydantic import TypeAdapter
 
 from nodes.actors.node_actor import NodeActor
-from nodes.billing import queries
-from nodes.billing.other_items import OtherItems
 from nodes.cluster.fan_out import FanOut, Question, api_get
 from nodes.domain.billing.bill import BillQuery
 from nodes.domain.json_object import Json
+from nodes.features.billing import queries
+from nodes.features.billing.other_items import OtherItems
 from nodes.ports import Store
 from nodes.requests.principal import Caller
 from nodes.responses.answer import Answer

@@ -3,15 +3,15 @@
 from collections.abc import Iterable
 from typing import TYPE_CHECKING
 
-from nodes.cells.feeds import Feeds
-from nodes.cells.holding import Holding
-from nodes.cells.search import NetworkSearch
-from nodes.cells.summary import Summaries
 from nodes.cluster.gossip.view import NodeView
-from nodes.core import Core
+from nodes.core.core import Core
 from nodes.domain.cells import WORLD
 from nodes.domain.cluster import NodeState
-from nodes.feature import Feature
+from nodes.features.cells.feeds import Feeds
+from nodes.features.cells.holding import Holding
+from nodes.features.cells.search import NetworkSearch
+from nodes.features.cells.summary import Summaries
+from nodes.features.feature import Feature
 from nodes.requests.request import SearchHeld
 
 if TYPE_CHECKING:
@@ -56,7 +56,7 @@ class CellsFeature(Feature):
 
     def routers(self, handler: "RequestHandler") -> "Iterable[APIRouter]":
         """Return the routes for forwarded searches and for the summaries of map cells."""
-        from nodes.cells.routes import cells_router
+        from nodes.features.cells.routes import cells_router
 
         return [cells_router(handler, self.summaries)]
 

@@ -10,12 +10,12 @@ from itertools import islice
 from typing import NamedTuple
 
 from nodes.actors.node_actor import NodeActor
-from nodes.cells.placement import Placement, placement_of
 from nodes.cluster.gossip.view import NodeView, View
 from nodes.cluster.membership.reason import ReasonCode
 from nodes.domain.cells import AREA_CELLS_MAX, NOWHERE, SAMPLE_MAX, WORLD, Area, Sample, cell_at
 from nodes.domain.cluster import NodeState
 from nodes.domain.events import PointChanged, PointCreated
+from nodes.features.cells.placement import Placement, placement_of
 from nodes.ports import Clock, JournalEvent, Timer
 from nodes.util.hooks import Observers
 

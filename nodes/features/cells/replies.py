@@ -7,11 +7,11 @@ from typing import Annotated, NamedTuple
 
 from pydantic import Field
 
-from nodes.cells.results import ROUNDING_M, HeldSearch, place_of
 from nodes.cluster.gossip.messages import NodeId, PointId, PointState, Strict, Version, read_strictly
+from nodes.core.point_search.index import Filters, Near
 from nodes.domain.ids import owner_of
 from nodes.domain.json_object import Json
-from nodes.point_search.index import Filters, Near
+from nodes.features.cells.results import ROUNDING_M, HeldSearch, place_of
 
 
 class _FoundPoint(PointState):  # type: ignore[misc] # as for ``PointState``

@@ -8,11 +8,11 @@ from typing import Annotated, Any, NamedTuple
 
 from pydantic import Field, TypeAdapter
 
+from nodes.core.point_search.index import Filters
+from nodes.core.point_search.places import HALF_CIRCLE_M, Coordinates, Near, squared_chord
 from nodes.domain.cells import AREA_CELLS_MAX, CELL_MAX, Area
 from nodes.domain.ids import owner_of
 from nodes.domain.json_object import Json
-from nodes.point_search.index import Filters
-from nodes.point_search.places import HALF_CIRCLE_M, Coordinates, Near, squared_chord
 
 ROUNDING_M = 1.0
 """Margin in comparing the distances of a point and of a cell."""

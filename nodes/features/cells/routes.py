@@ -11,9 +11,9 @@ from nodes.api.middleware.fair_share import turn_for
 from nodes.api.operations import ANY_TOKEN, NODES, Operations
 from nodes.api.request_handler import RequestHandler
 from nodes.api.schemas.responses import AnswerModel, MissingAnswer, PointAnswer
-from nodes.cells.results import HELD_SEARCH, HeldSearch
-from nodes.cells.summary import PointGroup, Summaries
-from nodes.point_search.index import Filters
+from nodes.core.point_search.index import Filters
+from nodes.features.cells.results import HELD_SEARCH, HeldSearch
+from nodes.features.cells.summary import PointGroup, Summaries
 from nodes.requests.request import SearchHeld
 
 

@@ -17,19 +17,19 @@ from typing import Any, NamedTuple, TypeVar
 import orjson
 
 from nodes.actors.node_actor import NodeActor
-from nodes.cells.holding import Holding
-from nodes.cells.placement import Placement
-from nodes.cells.replies import read_reply
-from nodes.cells.results import HELD_SEARCH, ROUNDING_M, HeldSearch, Results, place_of
 from nodes.cluster.gossip.view import View
+from nodes.core.point_search.index import Filters, Near, PointIndex
+from nodes.core.point_search.places import HALF_CIRCLE_M, Coordinates, box_around
 from nodes.domain.cells import WORLD, box_of, cell_at, nearest_places
 from nodes.domain.cluster import NodeState
 from nodes.domain.frozen import replaced
 from nodes.domain.ids import owner_of
 from nodes.domain.json_object import Json
 from nodes.errors import PeerTimeout, PeerUnreachable
-from nodes.point_search.index import Filters, Near, PointIndex
-from nodes.point_search.places import HALF_CIRCLE_M, Coordinates, box_around
+from nodes.features.cells.holding import Holding
+from nodes.features.cells.placement import Placement
+from nodes.features.cells.replies import read_reply
+from nodes.features.cells.results import HELD_SEARCH, ROUNDING_M, HeldSearch, Results, place_of
 from nodes.ports import Clock
 from nodes.requests.request import Ask, ReadPoint, Request, SearchHeld
 from nodes.responses.answer import Answer, Timing

@@ -4,8 +4,8 @@ from collections import defaultdict
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 
-from nodes.documents.tables import simplified
-from nodes.driver_import.table import NAME_CHARS_MAX, DriverRow, DriverTable
+from nodes.features.driver_import.table import NAME_CHARS_MAX, DriverRow, DriverTable
+from nodes.util.documents.tables import simplified
 
 
 class KnownDrivers:

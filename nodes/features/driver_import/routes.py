@@ -10,19 +10,19 @@ from nodes.api.documentation import FILE_CONTENT
 from nodes.api.middleware.caller import caller_of
 from nodes.api.operations import OPERATORS, Operations
 from nodes.api.request_handler import RequestHandler, ok
-from nodes.documents import DocumentError, Problem
-from nodes.documents.problems import WHOLE_DOCUMENT
-from nodes.documents.workbooks import is_workbook
 from nodes.domain.drivers import DriverQuery
 from nodes.domain.mail import Contact
-from nodes.driver_import.plan import KnownDrivers, PlannedDriver, plan_import
-from nodes.driver_import.schemas import ImportPreviewAnswer
-from nodes.driver_import.table import parse_drivers
-from nodes.drivers import queries
-from nodes.drivers.blocks import Blocks
-from nodes.drivers.invitations import Invitations
-from nodes.drivers.routes.accounts import all_drivers
+from nodes.features.driver_import.plan import KnownDrivers, PlannedDriver, plan_import
+from nodes.features.driver_import.schemas import ImportPreviewAnswer
+from nodes.features.driver_import.table import parse_drivers
+from nodes.features.drivers import queries
+from nodes.features.drivers.blocks import Blocks
+from nodes.features.drivers.invitations import Invitations
+from nodes.features.drivers.routes.accounts import all_drivers
 from nodes.responses.answer import Answer
+from nodes.util.documents import DocumentError, Problem
+from nodes.util.documents.problems import WHOLE_DOCUMENT
+from nodes.util.documents.workbooks import is_workbook
 from nodes.util.long_work import in_thread, paced
 
 _FILE_BODY = {"requestBody": {"required": True, "content": FILE_CONTENT}}

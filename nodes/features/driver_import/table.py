@@ -4,13 +4,13 @@ import re
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from nodes.documents import Problem
-from nodes.documents.problems import quoted
-from nodes.documents.tables import Row, Table, parse_table, read_content, simplified
-from nodes.documents.workbooks import is_workbook, parse_workbook
 from nodes.domain.ids import SLUG_PATTERN
 from nodes.domain.mail import ADDRESS_CHARS_MAX, ADDRESS_PATTERN, STAFF_NUMBER_CHARS_MAX
 from nodes.domain.stations.station import ID_TAG_PATTERN, canonical_tag
+from nodes.util.documents import Problem
+from nodes.util.documents.problems import quoted
+from nodes.util.documents.tables import Row, Table, parse_table, read_content, simplified
+from nodes.util.documents.workbooks import is_workbook, parse_workbook
 
 _HEADINGS = {
     "name": "name driver nome motorista fullname employeename nomecompleto",

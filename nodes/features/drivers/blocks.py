@@ -27,8 +27,8 @@ from nodes.domain.commands import (
 from nodes.domain.drivers import LEEWAY_MS, NOTICES_AT_ONCE, DriverNotice, Invitation
 from nodes.domain.history.erasure import name_digest
 from nodes.domain.stations.station import Card
-from nodes.drivers import queries
 from nodes.errors import DriverBlocked, NodeBusy, NoMailServer, Unauthenticated
+from nodes.features.drivers import queries
 from nodes.ports import Clock
 from nodes.requests.principal import Principal, Role
 from nodes.requests.request import Ask, CallApi, PlanTrip, Request, ReserveWeekly

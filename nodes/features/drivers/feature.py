@@ -3,10 +3,10 @@
 from collections.abc import Iterable
 from typing import TYPE_CHECKING
 
-from nodes.core import Core
-from nodes.drivers import queries
-from nodes.drivers.blocks import GUARDED, Blocks
-from nodes.feature import Feature
+from nodes.core.core import Core
+from nodes.features.drivers import queries
+from nodes.features.drivers.blocks import GUARDED, Blocks
+from nodes.features.feature import Feature
 
 if TYPE_CHECKING:
     from fastapi import APIRouter
@@ -28,8 +28,8 @@ class DriversFeature(Blocks, Feature):
 
     def routers(self, handler: "RequestHandler") -> "Iterable[APIRouter]":
         """Return the routes for signing in, and for drivers and their invitations, devices and blocks."""
-        from nodes.drivers.routes.accounts import drivers_router
-        from nodes.drivers.routes.sign_in import session_router
+        from nodes.features.drivers.routes.accounts import drivers_router
+        from nodes.features.drivers.routes.sign_in import session_router
 
         return [session_router(handler, self), drivers_router(handler, self)]
 

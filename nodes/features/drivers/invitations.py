@@ -10,9 +10,9 @@ from nodes.auth.authenticator import Authenticator
 from nodes.auth.grants import CHAIN_CHARS_MAX, SEPARATOR, Authority, Secret, new_grant, read_chain, token_with
 from nodes.auth.tokens import Grant
 from nodes.domain.drivers import DEVICE_S, LINK_S, Invitation
-from nodes.drivers import queries
-from nodes.drivers.blocks import Blocks
 from nodes.errors import Forbidden, InvitationInvalid, InvitationUsed, NodeBusy, Unauthenticated
+from nodes.features.drivers import queries
+from nodes.features.drivers.blocks import Blocks
 from nodes.ports import Clock
 from nodes.requests.principal import Principal, Role
 from nodes.util.long_work import paced

@@ -18,8 +18,8 @@ from nodes.cluster.gossip.view import View
 from nodes.domain.drivers import LEEWAY_MS, CardState, DriverNotice
 from nodes.domain.fields import MS_MAX
 from nodes.domain.stations.station import CardStatus
-from nodes.drivers.blocks import NOTICES_PATH, Blocks, device_subject
 from nodes.errors import RequestError, Unauthenticated
+from nodes.features.drivers.blocks import NOTICES_PATH, Blocks, device_subject
 from nodes.ports import Peers
 from nodes.requests.principal import Role
 from nodes.requests.request import CallApi, Request

@@ -6,15 +6,15 @@ from collections import defaultdict
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from nodes.core import Core
+from nodes.core.core import Core
 from nodes.domain.drivers import DriverQuery, Invitation
 from nodes.domain.history.erasure import Erasure, Rewrite
 from nodes.domain.mail import Contact
 from nodes.domain.reservation import Reservation
 from nodes.domain.session import Session
 from nodes.domain.tariffs.catalog import GroupVersion
-from nodes.drivers import queries
-from nodes.drivers.invitations import Invitations
+from nodes.features.drivers import queries
+from nodes.features.drivers.invitations import Invitations
 from nodes.ports import Batch
 from nodes.store.row_conversion import row_format
 from nodes.util.long_work import paced

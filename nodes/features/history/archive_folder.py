@@ -11,7 +11,7 @@ from pathlib import Path
 
 import orjson
 
-from nodes.files import PRIVATE, sync_folder
+from nodes.util.files import PRIVATE, sync_folder
 
 _GZIP = 31
 """zlib's ``wbits`` for the gzip format."""

@@ -24,8 +24,8 @@ from pathlib import Path
 from nodes.config import NodeConfig
 from nodes.domain.history.retention import Period, PeriodQuery, Piece, Removal, RetentionState, Rows, summary
 from nodes.errors import ConfigError, StoreCorrupt, StoreUnreadable
-from nodes.history import queries
-from nodes.history.archive_folder import ArchiveFolder, Draft
+from nodes.features.history import queries
+from nodes.features.history.archive_folder import ArchiveFolder, Draft
 from nodes.ports import Store
 from nodes.store.journal import Journal
 from nodes.store.schema_version import SCHEMA_VERSION

@@ -13,23 +13,23 @@ from contextlib import AbstractContextManager, ExitStack, nullcontext
 from dataclasses import replace
 
 from nodes.actors.node_actor import NodeActor
-from nodes.billing.issuer import BillIssuer
 from nodes.domain.commands import Cancel, ReportFault
 from nodes.domain.drivers import DriverNotice
 from nodes.domain.history.erasure import Erasure, Person, card_digest
 from nodes.domain.reservation import Reservation, ReservationStatus
 from nodes.domain.session import Session
-from nodes.drivers.blocks import Blocks
-from nodes.drivers.queries import load as load_drivers
 from nodes.errors import StoreError, StoreUnreadable
-from nodes.history import personal_data, queries
+from nodes.features.billing.issuer import BillIssuer
+from nodes.features.drivers.blocks import Blocks
+from nodes.features.drivers.queries import load as load_drivers
+from nodes.features.history import personal_data, queries
+from nodes.features.stations.erasure import erase_at_stations
+from nodes.features.stations.gateway import StationGateway
+from nodes.features.tariffs.catalog import TariffCatalog
+from nodes.features.trips.service import Trips
 from nodes.ports import Clock, Store
 from nodes.requests.request import Ask, Request
-from nodes.stations.erasure import erase_at_stations
-from nodes.stations.gateway import StationGateway
 from nodes.store.models.history_writes import REWRITTEN
-from nodes.tariffs.catalog import TariffCatalog
-from nodes.trips.service import Trips
 from nodes.util.backoff import backoff
 from nodes.util.hooks import Observers
 from nodes.util.own_commands import ask_until_decided

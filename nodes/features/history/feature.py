@@ -3,17 +3,17 @@
 from collections.abc import Iterable
 from typing import TYPE_CHECKING
 
-from nodes.billing.service import Billing
-from nodes.core import Core
-from nodes.drivers.blocks import Blocks
-from nodes.drivers.directory.service import BookingDirectory
-from nodes.feature import Feature
-from nodes.history import queries
-from nodes.history.archiver import Archiver
-from nodes.history.eraser import Eraser
-from nodes.stations.gateway import StationGateway
-from nodes.tariffs.catalog import TariffCatalog
-from nodes.trips.service import Trips
+from nodes.core.core import Core
+from nodes.features.billing.service import Billing
+from nodes.features.drivers.blocks import Blocks
+from nodes.features.drivers.directory.service import BookingDirectory
+from nodes.features.feature import Feature
+from nodes.features.history import queries
+from nodes.features.history.archiver import Archiver
+from nodes.features.history.eraser import Eraser
+from nodes.features.stations.gateway import StationGateway
+from nodes.features.tariffs.catalog import TariffCatalog
+from nodes.features.trips.service import Trips
 
 if TYPE_CHECKING:
     from fastapi import APIRouter
@@ -59,13 +59,13 @@ class HistoryFeature(Feature):
 
     def routers(self, handler: "RequestHandler") -> "Iterable[APIRouter]":
         """Return the routes that export and erase a driver's data."""
-        from nodes.history.routes import privacy_router
+        from nodes.features.history.routes import privacy_router
 
         return [privacy_router(handler, self.eraser, self._blocks, self._stations.registry)]
 
     def metrics(self) -> "Iterable[Metric]":
         """Return the metrics of the archive."""
-        from nodes.history.metrics import archive_metrics
+        from nodes.features.history.metrics import archive_metrics
 
         return archive_metrics(self.archiver)
 

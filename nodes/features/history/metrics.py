@@ -4,8 +4,8 @@ from collections.abc import Iterable
 
 from prometheus_client.core import CounterMetricFamily, Metric
 
-from nodes.history.archiver import Archiver
-from nodes.metrics import gauge
+from nodes.core.metrics import gauge
+from nodes.features.history.archiver import Archiver
 
 
 def archive_metrics(archiver: Archiver) -> Iterable[Metric]:

@@ -10,7 +10,7 @@ from sqlalchemy import ColumnElement, Connection, Table, false, or_, select, tru
 
 from nodes.domain.history.erasure import ERASED, UNKNOWN_DRIVER, Erasure, Person, Rewrite, card_digest, name_digest
 from nodes.domain.json_object import Json
-from nodes.drivers.queries import driver_names
+from nodes.features.drivers.queries import driver_names
 from nodes.store.codec import json_text
 from nodes.store.models import Row
 from nodes.store.models.driver_in_text import DriverInJson, DriverInKey

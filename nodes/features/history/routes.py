@@ -16,19 +16,19 @@ from nodes.api.parameters import AskedNode, invalid
 from nodes.api.request_handler import RequestHandler, ok, read_headers
 from nodes.api.schemas.fields import WHO_DRIVES, DriverId, NodeId
 from nodes.cluster.fan_out import Gathered, Question, api_get, read_tolerantly
-from nodes.core import Core
+from nodes.core.core import Core
 from nodes.domain.history.erasure import card_digest
 from nodes.domain.json_object import Json
-from nodes.drivers.blocks import Blocks, erasure_subject
-from nodes.drivers.notices import CARDS_MAX, Notices
-from nodes.drivers.routes.accounts import authority_of
 from nodes.errors import RecargaError
-from nodes.history import personal_data
-from nodes.history.eraser import Eraser
-from nodes.history.schemas import DataPage, DriverData, ErasureAnswer, ErasureBody, NodeErasure
+from nodes.features.drivers.blocks import Blocks, erasure_subject
+from nodes.features.drivers.notices import CARDS_MAX, Notices
+from nodes.features.drivers.routes.accounts import authority_of
+from nodes.features.history import personal_data
+from nodes.features.history.eraser import Eraser
+from nodes.features.history.schemas import DataPage, DriverData, ErasureAnswer, ErasureBody, NodeErasure
+from nodes.features.stations.registry import StationRegistry
 from nodes.requests.principal import Caller
 from nodes.responses.answer import Answer
-from nodes.stations.registry import StationRegistry
 
 _Driver = Annotated[DriverId | None, Query(description=WHO_DRIVES)]
 _OnlyNode = Annotated[NodeId | None, Query(alias="node", description="only this node; default: all nodes")]

@@ -1,9 +1,9 @@
 """How the stored ids of the other nodes plug into a node."""
 
 from nodes.cluster.gossip.view import NodeView
-from nodes.core import Core
+from nodes.core.core import Core
 from nodes.domain.cluster import KnownNode, NodeState
-from nodes.feature import Feature
+from nodes.features.feature import Feature
 from nodes.ports import Start
 from nodes.store.models import KnownNodeRow
 from nodes.store.queries import all_records

@@ -3,7 +3,7 @@
 from collections.abc import Iterable
 from typing import TYPE_CHECKING
 
-from nodes.feature import Feature
+from nodes.features.feature import Feature
 
 if TYPE_CHECKING:
     from fastapi import APIRouter
@@ -16,6 +16,6 @@ class LoadTestsFeature(Feature):
 
     def routers(self, handler: "RequestHandler", /) -> "Iterable[APIRouter]":
         """Return the routes."""
-        from nodes.load_tests.routes import load_tests_router
+        from nodes.features.load_tests.routes import load_tests_router
 
         return [load_tests_router(handler)]

@@ -8,7 +8,7 @@ from pydantic import BaseModel, Field
 
 from nodes.api.operations import OPERATORS, Operations
 from nodes.api.request_handler import RequestHandler, ok
-from nodes.load_tests.queries import find_real_use
+from nodes.features.load_tests.queries import find_real_use
 from nodes.responses.answer import Answer
 from nodes.store.models import LoadTest
 

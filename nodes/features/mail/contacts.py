@@ -8,7 +8,7 @@ from nodes.domain.history.erasure import Person
 from nodes.domain.ids import point_of
 from nodes.domain.mail import NEWS_AGE_MS_MAX, Contact, Mail, SentMail
 from nodes.domain.session import Session
-from nodes.mail import queries
+from nodes.features.mail import queries
 from nodes.ports import Clock
 
 _HOUR_MS = 3_600_000

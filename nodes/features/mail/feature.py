@@ -4,18 +4,18 @@ from collections.abc import Iterable
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
-from nodes.core import Core
+from nodes.core.core import Core
 from nodes.domain.history.erasure import Person, name_digest
-from nodes.drivers.blocks import Blocks
-from nodes.feature import Feature
-from nodes.history.feature import HistoryFeature
-from nodes.mail import queries
-from nodes.mail.contacts import Contacts
-from nodes.mail.invitations import InvitationSender
-from nodes.mail.sender import MailSender
+from nodes.features.drivers.blocks import Blocks
+from nodes.features.feature import Feature
+from nodes.features.history.feature import HistoryFeature
+from nodes.features.mail import queries
+from nodes.features.mail.contacts import Contacts
+from nodes.features.mail.invitations import InvitationSender
+from nodes.features.mail.sender import MailSender
+from nodes.features.site_power.registry import SiteRegistry
+from nodes.features.site_power.service import PowerControl
 from nodes.ports import Mailer
-from nodes.sites.registry import SiteRegistry
-from nodes.sites.service import PowerControl
 
 if TYPE_CHECKING:
     from fastapi import APIRouter
@@ -72,8 +72,8 @@ class MailFeature(Feature):
 
     def routers(self, handler: "RequestHandler") -> "Iterable[APIRouter]":
         """Return the routes for drivers' contacts and for the preview of a driver import."""
-        from nodes.driver_import.routes import import_router
-        from nodes.mail.routes import contacts_router
+        from nodes.features.driver_import.routes import import_router
+        from nodes.features.mail.routes import contacts_router
 
         return [
             contacts_router(handler, self.contacts, self.change_contact, has_mail=self.sender is not None),

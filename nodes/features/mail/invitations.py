@@ -2,8 +2,8 @@
 
 from nodes.domain.drivers import Invitation
 from nodes.errors import MailFailed, NoMailAddress
-from nodes.mail.contacts import Contacts
-from nodes.mail.texts import compose_invitation
+from nodes.features.mail.contacts import Contacts
+from nodes.features.mail.texts import compose_invitation
 from nodes.ports import Mailer
 
 

@@ -13,8 +13,8 @@ from nodes.api.request_handler import RequestHandler, ok
 from nodes.api.schemas.fields import DriverId
 from nodes.domain.mail import Contact
 from nodes.errors import Forbidden
-from nodes.mail.contacts import Contacts
-from nodes.mail.schemas import ContactAnswer, ContactBody, ContactList
+from nodes.features.mail.contacts import Contacts
+from nodes.features.mail.schemas import ContactAnswer, ContactBody, ContactList
 from nodes.responses.answer import Answer
 from nodes.util.long_work import paced
 

@@ -20,13 +20,13 @@ from nodes.domain.reservation import Reservation
 from nodes.domain.sites.site import Site
 from nodes.domain.waiting.entry import EntryStatus, WaitingEntry
 from nodes.errors import StoreError
-from nodes.mail import queries
-from nodes.mail.contacts import Contacts
-from nodes.mail.texts import compose
+from nodes.features.mail import queries
+from nodes.features.mail.contacts import Contacts
+from nodes.features.mail.texts import compose
+from nodes.features.site_power.registry import SiteRegistry
+from nodes.features.site_power.safety import CLOCK_ERROR_MS
+from nodes.features.site_power.service import PowerControl
 from nodes.ports import Clock, ContentRefused, JournalEvent, Mailer, MailFailure, Store
-from nodes.sites.registry import SiteRegistry
-from nodes.sites.safety import CLOCK_ERROR_MS
-from nodes.sites.service import PowerControl
 from nodes.util.backoff import backoff
 
 _RETRY_S = (5.0, 60.0)

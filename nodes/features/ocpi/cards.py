@@ -16,16 +16,16 @@ from nodes.domain.json_object import Json
 from nodes.domain.ocpi import Party, Pass
 from nodes.domain.partners.contract import home_of, parent_of
 from nodes.domain.stations.station import Card, CardStatus
-from nodes.ocpi import queries
-from nodes.ocpi.client import Client, Reply, url_of
-from nodes.ocpi.messages import AuthorizationInfo, Refused, Status, Token, read
-from nodes.ocpi.parties import Parties
-from nodes.ocpi.publication import Publication
-from nodes.ocpi.tokens import CARD_TYPES, Tokens
-from nodes.partners.cards import CARD_GRACE_MS
-from nodes.partners.service import Partners
+from nodes.features.ocpi import queries
+from nodes.features.ocpi.client import Client, Reply, url_of
+from nodes.features.ocpi.messages import AuthorizationInfo, Refused, Status, Token, read
+from nodes.features.ocpi.parties import Parties
+from nodes.features.ocpi.publication import Publication
+from nodes.features.ocpi.tokens import CARD_TYPES, Tokens
+from nodes.features.partners.cards import CARD_GRACE_MS
+from nodes.features.partners.service import Partners
+from nodes.features.stations.registry import StationRegistry
 from nodes.ports import Clock
-from nodes.stations.registry import StationRegistry
 
 ASK_S = 4.0
 """Time limit of a real-time authorisation. Stations wait for 10 seconds or more."""

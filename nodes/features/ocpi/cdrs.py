@@ -4,17 +4,17 @@ from dataclasses import replace
 
 import orjson
 
-from nodes.billing.cdr_export import CdrFormat, standard_in
 from nodes.domain.json_object import Json
 from nodes.domain.ocpi import party_session_id
 from nodes.domain.partners.bills import PartnerBill
-from nodes.ocpi.messages import time_text
-from nodes.ocpi.parties import Parties
-from nodes.ocpi.prices import for_other_readers
-from nodes.ocpi.publication import Publication
-from nodes.ocpi.queries import StoredCdr
-from nodes.ocpi.sessions import connector_of, consent_json
-from nodes.tariffs.catalog import TariffCatalog
+from nodes.features.billing.cdr_export import CdrFormat, standard_in
+from nodes.features.ocpi.messages import time_text
+from nodes.features.ocpi.parties import Parties
+from nodes.features.ocpi.prices import for_other_readers
+from nodes.features.ocpi.publication import Publication
+from nodes.features.ocpi.queries import StoredCdr
+from nodes.features.ocpi.sessions import connector_of, consent_json
+from nodes.features.tariffs.catalog import TariffCatalog
 
 
 def cdr_id(entry: PartnerBill) -> str:

@@ -12,9 +12,9 @@ import orjson
 
 from nodes.cluster.lease import Lease
 from nodes.domain.ocpi import Party, origin_of
-from nodes.ocpi.messages import Status
+from nodes.features.ocpi.messages import Status
+from nodes.features.tariffs.catalog import TariffCatalog
 from nodes.ports import Web, WebRequest, WebResponse
-from nodes.tariffs.catalog import TariffCatalog
 
 _RESPONSE_BYTES_MAX = 262_144
 _PAGE_BYTES_MAX = 4_194_304

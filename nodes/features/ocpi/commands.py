@@ -11,23 +11,23 @@ import orjson
 
 from nodes.actors.node_actor import NodeActor
 from nodes.auth.rate_limits import RateLimit, RateLimiter
+from nodes.config import CALL_TIMEOUT_S
 from nodes.domain.commands import PlugIn, Stop
 from nodes.domain.ids import point_of
 from nodes.domain.json_object import Json
 from nodes.domain.ocpi import Party, origin_of
 from nodes.domain.session import Session
-from nodes.ocpi import queries
-from nodes.ocpi.client import Client
-from nodes.ocpi.messages import Refused, StartSession, Status, StopSession
-from nodes.ocpi.parties import Parties
-from nodes.ocpi.publication import Publication
-from nodes.ocpp.connection import CALL_TIMEOUT_S
-from nodes.ocpp.messages import ACCEPTING
-from nodes.partners.agreements import PARTNERS_MAX
-from nodes.partners.books import Books
+from nodes.features.ocpi import queries
+from nodes.features.ocpi.client import Client
+from nodes.features.ocpi.messages import Refused, StartSession, Status, StopSession
+from nodes.features.ocpi.parties import Parties
+from nodes.features.ocpi.publication import Publication
+from nodes.features.partners.agreements import PARTNERS_MAX
+from nodes.features.partners.books import Books
+from nodes.features.stations.gateway import StationGateway
+from nodes.features.stations.ocpp.messages import ACCEPTING
 from nodes.ports import Clock
 from nodes.requests.request import Ask, Request
-from nodes.stations.gateway import StationGateway
 from nodes.util.own_commands import ask_until_decided
 from nodes.util.supervisor import Supervisor
 

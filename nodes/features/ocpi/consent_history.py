@@ -3,7 +3,7 @@
 from dataclasses import replace
 
 from nodes.domain.ocpi import Consent, ConsentChange, PushedToken
-from nodes.ocpi.messages import Token
+from nodes.features.ocpi.messages import Token
 
 _CHANGES_MAX = 100
 """Number of a token's latest changes that are kept."""

@@ -3,15 +3,15 @@
 from collections.abc import Callable, Iterable, Mapping
 from typing import TYPE_CHECKING
 
-from nodes.core import Core
-from nodes.feature import Feature
-from nodes.ocpi import queries
-from nodes.ocpi.cards import AskedCards
-from nodes.ocpi.service import Ocpi
-from nodes.partners.service import Partners
+from nodes.core.core import Core
+from nodes.features.feature import Feature
+from nodes.features.ocpi import queries
+from nodes.features.ocpi.cards import AskedCards
+from nodes.features.ocpi.service import Ocpi
+from nodes.features.partners.service import Partners
+from nodes.features.stations.gateway import StationGateway
+from nodes.features.tariffs.catalog import TariffCatalog
 from nodes.ports import Web
-from nodes.stations.gateway import StationGateway
-from nodes.tariffs.catalog import TariffCatalog
 
 if TYPE_CHECKING:
     from fastapi import APIRouter
@@ -59,8 +59,8 @@ class OcpiFeature(Ocpi, Feature):
 
     def routers(self, handler: "RequestHandler") -> "Iterable[APIRouter]":
         """Return the routes with which an operator connects outside parties and publishes locations."""
-        from nodes.ocpi.routes.connections import connections_router
-        from nodes.ocpi.routes.locations import locations_router
+        from nodes.features.ocpi.routes.connections import connections_router
+        from nodes.features.ocpi.routes.locations import locations_router
 
         return [connections_router(handler, self), locations_router(handler, self.publication)]
 
@@ -68,7 +68,7 @@ class OcpiFeature(Ocpi, Feature):
         """Return the factory of the application that serves the OCPI modules under ``/ocpi/``."""
 
         def create() -> "ASGIApp":
-            from nodes.ocpi.routes.modules import ocpi_application
+            from nodes.features.ocpi.routes.modules import ocpi_application
 
             return ocpi_application(self._core, self)
 

@@ -6,10 +6,10 @@ from typing import Any
 from nodes.domain.json_object import Json
 from nodes.domain.ocpi import VERSIONS, Party, PartyState, origin_of
 from nodes.domain.tariffs.pricing.tariff_output import NO_PARTY, party_members
-from nodes.ocpi.client import Client
-from nodes.ocpi.messages import Credentials, Refused, Status, VersionDetails, Versions, read
-from nodes.ocpi.parties import Parties, digest_of
-from nodes.tariffs.catalog import TariffCatalog
+from nodes.features.ocpi.client import Client
+from nodes.features.ocpi.messages import Credentials, Refused, Status, VersionDetails, Versions, read
+from nodes.features.ocpi.parties import Parties, digest_of
+from nodes.features.tariffs.catalog import TariffCatalog
 
 OWN_ROLES = dict.fromkeys(("locations", "tariffs", "sessions", "cdrs"), "SENDER") | {
     "tokens": "RECEIVER",

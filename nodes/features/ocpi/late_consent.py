@@ -3,12 +3,12 @@
 from dataclasses import replace
 
 from nodes.domain.partners.contract import home_of
-from nodes.ocpi import queries
-from nodes.ocpi.parties import Parties
-from nodes.ocpi.publication import Publication
-from nodes.ocpi.tokens import LATE_REPORT_MS, Tokens
-from nodes.partners.books import Books
-from nodes.partners.cards import CARD_GRACE_MS
+from nodes.features.ocpi import queries
+from nodes.features.ocpi.parties import Parties
+from nodes.features.ocpi.publication import Publication
+from nodes.features.ocpi.tokens import LATE_REPORT_MS, Tokens
+from nodes.features.partners.books import Books
+from nodes.features.partners.cards import CARD_GRACE_MS
 from nodes.ports import Clock
 from nodes.store.journal import Journal
 

@@ -14,12 +14,12 @@ from nodes.actors.node_actor import NodeActor
 from nodes.domain.json_object import Json
 from nodes.domain.ocpi import Party, PartyState
 from nodes.domain.tariffs.pricing.tariff_output import party_members
-from nodes.ocpi.client import Client, Reply, url_of
-from nodes.ocpi.parties import Parties
-from nodes.ocpi.prices import Price
-from nodes.ocpi.publication import Publication
-from nodes.ocpi.receiver_queues import ReceiverQueues
-from nodes.ocpi.retry_queue import DONE
+from nodes.features.ocpi.client import Client, Reply, url_of
+from nodes.features.ocpi.parties import Parties
+from nodes.features.ocpi.prices import Price
+from nodes.features.ocpi.publication import Publication
+from nodes.features.ocpi.receiver_queues import ReceiverQueues
+from nodes.features.ocpi.retry_queue import DONE
 from nodes.ports import Clock
 from nodes.util.supervisor import Supervisor
 

@@ -4,18 +4,18 @@ from nodes.actors.node_actor import NodeActor
 from nodes.domain.json_object import Json
 from nodes.domain.ocpi import Party, PartyState
 from nodes.domain.partners.bills import PartnerBill
-from nodes.ocpi import queries
-from nodes.ocpi.cdrs import Cdrs
-from nodes.ocpi.client import Client, Reply, url_of
-from nodes.ocpi.location_pushes import LocationPushes
-from nodes.ocpi.parties import Parties
-from nodes.ocpi.publication import Publication
-from nodes.ocpi.queries import StoredCdr
-from nodes.ocpi.receiver_queues import ReceiverQueues
-from nodes.ocpi.retry_queue import DONE, RetryQueue
-from nodes.ocpi.sessions import LAST_STATES, Sessions
-from nodes.partners.books import Books
-from nodes.partners.messages import REASON_CHARS_MAX
+from nodes.features.ocpi import queries
+from nodes.features.ocpi.cdrs import Cdrs
+from nodes.features.ocpi.client import Client, Reply, url_of
+from nodes.features.ocpi.location_pushes import LocationPushes
+from nodes.features.ocpi.parties import Parties
+from nodes.features.ocpi.publication import Publication
+from nodes.features.ocpi.queries import StoredCdr
+from nodes.features.ocpi.receiver_queues import ReceiverQueues
+from nodes.features.ocpi.retry_queue import DONE, RetryQueue
+from nodes.features.ocpi.sessions import LAST_STATES, Sessions
+from nodes.features.partners.books import Books
+from nodes.features.partners.messages import REASON_CHARS_MAX
 from nodes.ports import Clock
 from nodes.util.supervisor import Supervisor
 

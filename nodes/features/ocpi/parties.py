@@ -8,8 +8,8 @@ from typing import Any
 from nodes.domain.ocpi import ANY_CLIENT, Party, PartyState, Pass
 from nodes.domain.partners.agreement import Terms
 from nodes.domain.partners.contract import contract_id
-from nodes.ocpi.messages import Token
-from nodes.partners.agreements import Agreements
+from nodes.features.ocpi.messages import Token
+from nodes.features.partners.agreements import Agreements
 from nodes.ports import Clock
 from nodes.store.journal import Journal
 from nodes.util.hooks import Observers

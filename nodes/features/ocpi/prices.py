@@ -2,14 +2,14 @@
 
 from typing import NamedTuple
 
-from nodes.billing.cdr_export import flat_tariff_id, ocpi_id
 from nodes.domain.json_object import Json
 from nodes.domain.point import PointSpec
 from nodes.domain.tariffs.catalog import Catalog
 from nodes.domain.tariffs.pricing import Tariff, simple_tariff, summary_line, write_tariff
 from nodes.domain.tariffs.pricing.tariff_output import party_members
 from nodes.domain.tariffs.rules import choice_for
-from nodes.ocpi.messages import time_text
+from nodes.features.billing.cdr_export import flat_tariff_id, ocpi_id
+from nodes.features.ocpi.messages import time_text
 
 _TEXT_CHARS_MAX = 512
 

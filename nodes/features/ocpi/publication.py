@@ -9,17 +9,17 @@ from typing import NamedTuple
 import orjson
 
 from nodes.actors.node_actor import NodeActor
-from nodes.billing.cdr_export import connector_json, evse_id_of, standard_in
+from nodes.core.events import NodeEvents
 from nodes.domain.json_object import Json
 from nodes.domain.ocpi import Evse, PublishedLocation
 from nodes.domain.point import Point, PointStatus, StationState
 from nodes.domain.tariffs.pricing.tariff_output import NO_PARTY, party_members
-from nodes.node_events import NodeEvents
-from nodes.ocpi.messages import time_text
-from nodes.ocpi.prices import Price, price_of
+from nodes.features.billing.cdr_export import connector_json, evse_id_of, standard_in
+from nodes.features.ocpi.messages import time_text
+from nodes.features.ocpi.prices import Price, price_of
+from nodes.features.stations.registry import StationRegistry
+from nodes.features.tariffs.catalog import TariffCatalog
 from nodes.ports import Clock, JournalEvent
-from nodes.stations.registry import StationRegistry
-from nodes.tariffs.catalog import TariffCatalog
 from nodes.util.hooks import Observers
 
 _REMOVED = "REMOVED"

@@ -10,7 +10,7 @@ from nodes.domain.billing.bill import Bill
 from nodes.domain.ocpi import Party, PartySession, Pass, PublishedLocation, PushedToken
 from nodes.domain.partners.bills import PartnerBill
 from nodes.domain.session import Session
-from nodes.partners.queries import find_bills
+from nodes.features.partners.queries import find_bills
 from nodes.ports import Start
 from nodes.store.models import (
     IS_UNSETTLED,

@@ -3,8 +3,8 @@
 from collections.abc import Awaitable, Callable
 from functools import partial
 
-from nodes.ocpi.client import Reply
-from nodes.ocpi.retry_queue import Failure, RetryQueue
+from nodes.features.ocpi.client import Reply
+from nodes.features.ocpi.retry_queue import Failure, RetryQueue
 from nodes.ports import Clock
 from nodes.util.supervisor import Supervisor
 

@@ -11,7 +11,7 @@ from collections.abc import Awaitable, Callable, Iterable
 from typing import NamedTuple
 
 from nodes.errors import StoreError, StoreUnreadable
-from nodes.ocpi.client import Reply
+from nodes.features.ocpi.client import Reply
 from nodes.ports import Clock, Timer
 from nodes.util.backoff import backoff
 from nodes.util.supervisor import Supervisor

@@ -9,7 +9,7 @@ from pydantic import AfterValidator, Field, StrictBool, model_validator
 from nodes.api.schemas.fields import Body, PointId, Text, TimeZone
 from nodes.api.schemas.responses import AnswerModel
 from nodes.domain.ocpi import ANY_CLIENT, origin_of
-from nodes.ocpi.messages import ID_PATTERN, SECRET_PATTERN, DateTime, time_ms, time_text
+from nodes.features.ocpi.messages import ID_PATTERN, SECRET_PATTERN, DateTime, time_ms, time_text
 from nodes.util.process import is_this_machine
 
 EVSES_MAX = 500

@@ -5,31 +5,31 @@ from contextlib import suppress
 
 from nodes.actors.node_actor import NodeActor
 from nodes.cluster.lease import Lease
+from nodes.core.events import NodeEvents
 from nodes.domain.alerts import AlertDetails, AlertKind, Condition
 from nodes.domain.json_object import Json
 from nodes.domain.ocpi import Party, PartySession, PartyState
 from nodes.domain.partners.bills import PartnerBill
 from nodes.errors import StoreUnreadable
-from nodes.node_events import NodeEvents
-from nodes.ocpi import queries
-from nodes.ocpi.cards import PartyCards
-from nodes.ocpi.cdrs import Cdrs
-from nodes.ocpi.client import Client
-from nodes.ocpi.commands import Commands
-from nodes.ocpi.handshake import Handshake
-from nodes.ocpi.late_consent import LateConsent
-from nodes.ocpi.outbox import NEXT_CDR, Outbox
-from nodes.ocpi.parties import Parties
-from nodes.ocpi.publication import Publication
-from nodes.ocpi.receiver_queues import ReceiverQueues
-from nodes.ocpi.sessions import Sessions
-from nodes.ocpi.token_pull import TokenPull
-from nodes.ocpi.tokens import Tokens
-from nodes.partners.service import Partners
+from nodes.features.ocpi import queries
+from nodes.features.ocpi.cards import PartyCards
+from nodes.features.ocpi.cdrs import Cdrs
+from nodes.features.ocpi.client import Client
+from nodes.features.ocpi.commands import Commands
+from nodes.features.ocpi.handshake import Handshake
+from nodes.features.ocpi.late_consent import LateConsent
+from nodes.features.ocpi.outbox import NEXT_CDR, Outbox
+from nodes.features.ocpi.parties import Parties
+from nodes.features.ocpi.publication import Publication
+from nodes.features.ocpi.receiver_queues import ReceiverQueues
+from nodes.features.ocpi.sessions import Sessions
+from nodes.features.ocpi.token_pull import TokenPull
+from nodes.features.ocpi.tokens import Tokens
+from nodes.features.partners.service import Partners
+from nodes.features.stations.gateway import StationGateway
+from nodes.features.tariffs.catalog import TariffCatalog
 from nodes.ports import Web
 from nodes.requests.request import Ask
-from nodes.stations.gateway import StationGateway
-from nodes.tariffs.catalog import TariffCatalog
 from nodes.util.trusted_clock import TrustedClock
 
 _FAILING_MS = 3_600_000

@@ -16,12 +16,12 @@ from nodes.domain.session import SessionStatus
 from nodes.domain.tariffs.pricing import Priced, simple_tariff
 from nodes.domain.tariffs.pricing.cdr_output import price_json
 from nodes.domain.tariffs.pricing.tariff_output import given, party_members
-from nodes.ocpi.messages import time_text
-from nodes.ocpi.parties import Parties
-from nodes.ocpi.publication import Publication
-from nodes.ocpi.queries import StoredSession
+from nodes.features.ocpi.messages import time_text
+from nodes.features.ocpi.parties import Parties
+from nodes.features.ocpi.publication import Publication
+from nodes.features.ocpi.queries import StoredSession
+from nodes.features.tariffs.catalog import TariffCatalog
 from nodes.ports import Clock
-from nodes.tariffs.catalog import TariffCatalog
 from nodes.util.hooks import Observers
 
 LAST_STATES = ("COMPLETED", "INVALID")

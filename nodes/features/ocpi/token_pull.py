@@ -12,12 +12,12 @@ from http import HTTPStatus
 from urllib.parse import urlencode
 
 from nodes.domain.ocpi import Party, origin_of
-from nodes.ocpi.client import Client, Reply
-from nodes.ocpi.messages import Refused, Status, Token, read, time_text
-from nodes.ocpi.parties import Parties
-from nodes.ocpi.receiver_queues import ReceiverQueues
-from nodes.ocpi.retry_queue import DONE, Failure
-from nodes.ocpi.tokens import TOKENS_MAX, Tokens
+from nodes.features.ocpi.client import Client, Reply
+from nodes.features.ocpi.messages import Refused, Status, Token, read, time_text
+from nodes.features.ocpi.parties import Parties
+from nodes.features.ocpi.receiver_queues import ReceiverQueues
+from nodes.features.ocpi.retry_queue import DONE, Failure
+from nodes.features.ocpi.tokens import TOKENS_MAX, Tokens
 from nodes.ports import Clock
 from nodes.util.supervisor import Supervisor
 

@@ -9,13 +9,13 @@ from nodes.domain.history.erasure import UNKNOWN_DRIVER
 from nodes.domain.json_object import Json
 from nodes.domain.ocpi import Consent, ConsentChange, Party, PartyState, Pass, PushedToken
 from nodes.domain.stations.station import Card, CardStatus
-from nodes.ocpi import queries
-from nodes.ocpi.consent_history import consent_at, consent_in, history_of, refusals_in, with_consent
-from nodes.ocpi.messages import Refused, Status, Token, read, time_ms, time_text
-from nodes.ocpi.parties import Parties
-from nodes.ocpi.unlisted_cards import UnlistedCards
-from nodes.partners.books import Books
-from nodes.stations.gateway import StationGateway
+from nodes.features.ocpi import queries
+from nodes.features.ocpi.consent_history import consent_at, consent_in, history_of, refusals_in, with_consent
+from nodes.features.ocpi.messages import Refused, Status, Token, read, time_ms, time_text
+from nodes.features.ocpi.parties import Parties
+from nodes.features.ocpi.unlisted_cards import UnlistedCards
+from nodes.features.partners.books import Books
+from nodes.features.stations.gateway import StationGateway
 from nodes.store.journal import Journal
 from nodes.util.trusted_clock import TrustedClock
 

@@ -9,9 +9,9 @@ from collections import Counter
 from dataclasses import replace
 
 from nodes.domain.ocpi import Consent, ConsentChange, Party, PushedToken
-from nodes.ocpi import queries
-from nodes.ocpi.consent_history import with_consent
-from nodes.partners.books import Books
+from nodes.features.ocpi import queries
+from nodes.features.ocpi.consent_history import with_consent
+from nodes.features.partners.books import Books
 from nodes.ports import Clock
 from nodes.store.journal import Journal
 

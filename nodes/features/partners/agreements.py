@@ -9,7 +9,7 @@ from zoneinfo import ZoneInfo
 from nodes.actors.node_actor import NodeActor
 from nodes.domain.partners.agreement import Partner, Terms, missing_consent
 from nodes.errors import NoAgreement, NodeBusy
-from nodes.partners.notes import Note, NoteCode
+from nodes.features.partners.notes import Note, NoteCode
 from nodes.responses.answer import Answer
 from nodes.util.hooks import Observers
 from nodes.util.trusted_clock import TrustedClock

@@ -12,10 +12,10 @@ from nodes.domain.json_object import Json
 from nodes.domain.partners.contract import CLOCK_ERROR_MS, Authorization, Contract
 from nodes.domain.stations.station import Card
 from nodes.errors import RequestError
-from nodes.partners import queries
-from nodes.partners.contracts import Contracts
-from nodes.partners.messages import Price, VouchCard
-from nodes.partners.publications import Publications
+from nodes.features.partners import queries
+from nodes.features.partners.contracts import Contracts
+from nodes.features.partners.messages import Price, VouchCard
+from nodes.features.partners.publications import Publications
 from nodes.ports import Store
 from nodes.store.journal import Journal
 from nodes.util.trusted_clock import TrustedClock

@@ -15,12 +15,12 @@ from nodes.domain.partners.bills import PartnerBill
 from nodes.domain.partners.contract import Contract, home_of
 from nodes.domain.partners.objections import Knowledge
 from nodes.domain.tariffs.pricing import Tariff, write_tariff
-from nodes.partners import queries
-from nodes.partners.agreements import Agreements
-from nodes.partners.contracts import Contracts
-from nodes.partners.disputes import Disputes
-from nodes.partners.messages import REASON_CHARS_MAX, Entry
-from nodes.partners.publications import Publications, digest_of, tariff_from
+from nodes.features.partners import queries
+from nodes.features.partners.agreements import Agreements
+from nodes.features.partners.contracts import Contracts
+from nodes.features.partners.disputes import Disputes
+from nodes.features.partners.messages import REASON_CHARS_MAX, Entry
+from nodes.features.partners.publications import Publications, digest_of, tariff_from
 from nodes.ports import Query, Store, T, Ts
 from nodes.store.codec import json_text
 from nodes.store.journal import Journal

@@ -14,7 +14,7 @@ from hashlib import sha256
 
 from cryptography.hazmat.primitives.asymmetric.x25519 import X25519PrivateKey, X25519PublicKey
 
-from nodes.partners.messages import CardsFound, FindCard
+from nodes.features.partners.messages import CardsFound, FindCard
 
 _BUCKETS = 4_096
 

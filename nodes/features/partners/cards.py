@@ -15,11 +15,11 @@ from nodes.domain.partners.agreement import Partner
 from nodes.domain.partners.contract import GuestCard, home_of, parent_of
 from nodes.domain.stations.station import Card, CardStatus
 from nodes.errors import Forbidden
-from nodes.partners.agreements import PARTNERS_MAX, Agreements
-from nodes.partners.authorizations import Authorizations
-from nodes.partners.card_search import Blinding, bucket_of
-from nodes.partners.contracts import Contracts
-from nodes.partners.messages import BUCKET_CARDS_MAX, CardsFound, CardVouched, FindCard, VouchCard, send
+from nodes.features.partners.agreements import PARTNERS_MAX, Agreements
+from nodes.features.partners.authorizations import Authorizations
+from nodes.features.partners.card_search import Blinding, bucket_of
+from nodes.features.partners.contracts import Contracts
+from nodes.features.partners.messages import BUCKET_CARDS_MAX, CardsFound, CardVouched, FindCard, VouchCard, send
 from nodes.ports import Clock
 from nodes.requests.request import Ask
 from nodes.responses.answer import Answer

@@ -4,7 +4,7 @@ from collections.abc import Iterator
 
 from nodes.cluster.rivals import Rivals
 from nodes.domain.alerts import AlertDetails, AlertKind, Condition
-from nodes.partners.service import Partners
+from nodes.features.partners.service import Partners
 
 
 def partner_conditions(partners: Partners, rivals: Rivals, now_ms: int) -> Iterator[Condition]:

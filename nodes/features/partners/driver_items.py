@@ -7,7 +7,6 @@ from functools import cache, partial
 
 from pydantic import TypeAdapter
 
-from nodes.billing.cdr_export import bill_from
 from nodes.cluster.fan_out import FanOut, Gathered, Question, api_get
 from nodes.domain.billing.bill import BillQuery
 from nodes.domain.billing.charges import Charge, ChargeQuery, ChargeStatus, charge_of
@@ -15,9 +14,10 @@ from nodes.domain.ids import is_session_id, owner_of
 from nodes.domain.json_object import Json
 from nodes.domain.partners.contract import Contract
 from nodes.domain.tariffs.pricing import Tariff
-from nodes.partners.contracts import caller_under
-from nodes.partners.publications import tariff_from
-from nodes.partners.service import Partners
+from nodes.features.billing.cdr_export import bill_from
+from nodes.features.partners.contracts import caller_under
+from nodes.features.partners.publications import tariff_from
+from nodes.features.partners.service import Partners
 from nodes.requests.principal import Caller
 from nodes.responses.answer import Answer
 from nodes.responses.record_json import record_json

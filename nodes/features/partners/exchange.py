@@ -18,11 +18,11 @@ from nodes.cluster.gossip.view import NodeView, View
 from nodes.domain.cluster import NodeState
 from nodes.domain.ids import owner_of
 from nodes.errors import PeerTimeout, RequestError, StoreUnreadable
-from nodes.partners import queries
-from nodes.partners.agreements import Agreements
-from nodes.partners.books import Books
-from nodes.partners.messages import PAGE, Entry, Sync, mismatch, send
-from nodes.partners.totals import Comparisons
+from nodes.features.partners import queries
+from nodes.features.partners.agreements import Agreements
+from nodes.features.partners.books import Books
+from nodes.features.partners.messages import PAGE, Entry, Sync, mismatch, send
+from nodes.features.partners.totals import Comparisons
 from nodes.ports import Clock
 from nodes.requests.request import Ask
 from nodes.responses.answer import Answer

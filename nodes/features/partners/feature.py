@@ -4,19 +4,19 @@ from collections.abc import Iterable
 from functools import partial
 from typing import TYPE_CHECKING
 
-from nodes.billing.service import Billing
-from nodes.core import Core
-from nodes.drivers.blocks import Blocks
-from nodes.feature import Feature
-from nodes.history.feature import HistoryFeature
-from nodes.partners import queries
-from nodes.partners.conditions import partner_conditions
-from nodes.partners.driver_items import PartnerItems
-from nodes.partners.roaming import PartnerRoaming
-from nodes.partners.service import Partners
+from nodes.core.core import Core
+from nodes.features.billing.service import Billing
+from nodes.features.drivers.blocks import Blocks
+from nodes.features.feature import Feature
+from nodes.features.history.feature import HistoryFeature
+from nodes.features.partners import queries
+from nodes.features.partners.conditions import partner_conditions
+from nodes.features.partners.driver_items import PartnerItems
+from nodes.features.partners.roaming import PartnerRoaming
+from nodes.features.partners.service import Partners
+from nodes.features.stations.gateway import StationGateway
+from nodes.features.tariffs.catalog import TariffCatalog
 from nodes.requests.request import AskPartner, PlanTrip, Request
-from nodes.stations.gateway import StationGateway
-from nodes.tariffs.catalog import TariffCatalog
 
 if TYPE_CHECKING:
     from fastapi import APIRouter
@@ -75,8 +75,8 @@ class PartnersFeature(Partners, Feature):
 
     def routers(self, handler: "RequestHandler") -> "Iterable[APIRouter]":
         """Return the routes for agreements with partners, roaming and monthly statements."""
-        from nodes.partners.routes.partners import partners_router
-        from nodes.partners.routes.statements import statements_router
+        from nodes.features.partners.routes.partners import partners_router
+        from nodes.features.partners.routes.statements import statements_router
 
         return [partners_router(handler, self, self._tariffs), statements_router(handler, self, self._billing.lists)]
 

@@ -13,7 +13,7 @@ from nodes.domain.partners.agreement import MONTH_PATTERN, OFFLINE_CARDS_S_MAX, 
 from nodes.domain.partners.contract import CONTRACT_PATTERN
 from nodes.domain.stations.station import ID_TAG_PATTERN, CardStatus
 from nodes.errors import PeerTimeout
-from nodes.partners.bounds import is_within_bounds
+from nodes.features.partners.bounds import is_within_bounds
 from nodes.requests.request import Ask, AskPartner, Request
 from nodes.responses.answer import Answer
 from nodes.responses.problems import error_answer
@@ -118,7 +118,7 @@ class PointFacts(Price):
 
 
 class FindCard(Message):
-    """A search for a card: the blinded id and the card's group (``nodes.partners.card_search``)."""
+    """A search for a card: the blinded id and the card's group (``nodes.features.partners.card_search``)."""
 
     bucket: _Count
     blinded: _CurvePoint

@@ -12,9 +12,9 @@ from nodes.domain.partners.contract import Contract, PublishedPoint
 from nodes.domain.tariffs.catalog import MAX_TARIFFS
 from nodes.domain.tariffs.pricing import Tariff, read_tariff, write_tariff
 from nodes.errors import PeerTimeout
-from nodes.partners.bounds import TARIFF_BYTES_MAX
-from nodes.partners.contracts import caller_under
-from nodes.partners.messages import PointFacts, Send
+from nodes.features.partners.bounds import TARIFF_BYTES_MAX
+from nodes.features.partners.contracts import caller_under
+from nodes.features.partners.messages import PointFacts, Send
 from nodes.requests.request import CallApi, ReadPoint, Request
 
 _ANSWER_MS = 1_000

@@ -11,6 +11,7 @@ from nodes.domain.partners.agreement import OFFLINE_CARDS_S_MAX, Partner
 from nodes.domain.partners.bills import PartnerBill
 from nodes.domain.partners.contract import Authorization, Contract, GuestCard
 from nodes.domain.trips.trip import TripStatus
+from nodes.features.trips.queries import find_trip
 from nodes.ports import Start
 from nodes.store.models import (
     HAS_DISPUTE,
@@ -25,7 +26,6 @@ from nodes.store.models import (
     PassRow,
 )
 from nodes.store.queries import all_records, first_record, records
-from nodes.trips.queries import find_trip
 
 _BILL = PartnerBillRow.__table__.c
 _AUTHORIZATION = AuthorizationRow.__table__.c

@@ -2,8 +2,8 @@
 
 from collections.abc import Awaitable, Callable, Container
 
-from nodes.partners.contracts import guest_of
-from nodes.partners.service import Partners
+from nodes.features.partners.contracts import guest_of
+from nodes.features.partners.service import Partners
 from nodes.requests.principal import Caller
 from nodes.requests.request import PlanTrip, Request
 from nodes.responses.answer import Answer

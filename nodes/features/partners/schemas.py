@@ -7,11 +7,11 @@ from pydantic import AfterValidator, BaseModel, ConfigDict, Field, StrictBool
 
 from nodes.api.schemas.fields import Body, Currency, NodeId, Text, TimeZone
 from nodes.api.schemas.responses import AnswerModel
-from nodes.billing.schemas import BillAnswer, ExportParameters
 from nodes.domain.ocpi import PartyState
 from nodes.domain.partners.agreement import MONTH_PATTERN, OFFLINE_CARDS_S_MAX, Terms
 from nodes.domain.tariffs.pricing.tariff_output import PARTY_PATTERN
-from nodes.partners.notes import NoteCode
+from nodes.features.billing.schemas import BillAnswer, ExportParameters
+from nodes.features.partners.notes import NoteCode
 
 
 def _month(text: str) -> str:

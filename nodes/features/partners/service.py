@@ -7,21 +7,21 @@ from nodes.cluster.gossip.view import View
 from nodes.cluster.outside_parties import OutsideParties
 from nodes.domain.history.erasure import Person
 from nodes.domain.stations.station import Card
-from nodes.drivers.blocks import Blocks
 from nodes.errors import Forbidden, NoAgreement
-from nodes.partners import queries
-from nodes.partners.agreements import Agreements
-from nodes.partners.authorizations import Authorizations
-from nodes.partners.books import Books, FindTariff
-from nodes.partners.cards import GuestCards, HomeCards
-from nodes.partners.contracts import Contracts
-from nodes.partners.disputes import Disputes
-from nodes.partners.exchange import Exchange
-from nodes.partners.messages import FindCard, Message, Send, Sync, Totals, VouchCard
-from nodes.partners.publications import Publications
-from nodes.partners.statements import Statements
-from nodes.partners.totals import Comparisons
-from nodes.partners.vouching import Vouching
+from nodes.features.drivers.blocks import Blocks
+from nodes.features.partners import queries
+from nodes.features.partners.agreements import Agreements
+from nodes.features.partners.authorizations import Authorizations
+from nodes.features.partners.books import Books, FindTariff
+from nodes.features.partners.cards import GuestCards, HomeCards
+from nodes.features.partners.contracts import Contracts
+from nodes.features.partners.disputes import Disputes
+from nodes.features.partners.exchange import Exchange
+from nodes.features.partners.messages import FindCard, Message, Send, Sync, Totals, VouchCard
+from nodes.features.partners.publications import Publications
+from nodes.features.partners.statements import Statements
+from nodes.features.partners.totals import Comparisons
+from nodes.features.partners.vouching import Vouching
 from nodes.ports import Store
 from nodes.requests.request import Ask, AskPartner
 from nodes.responses.answer import Answer

@@ -5,14 +5,14 @@ from collections.abc import Iterable, Sequence
 
 from nodes.domain.json_object import Json
 from nodes.domain.partners.bills import PartnerBill, in_force
-from nodes.partners import queries
-from nodes.partners.agreements import Agreements
-from nodes.partners.books import Books
-from nodes.partners.contracts import Contracts
-from nodes.partners.exchange import Exchange
-from nodes.partners.notes import notes_json
-from nodes.partners.queries import Side
-from nodes.partners.totals import Comparisons
+from nodes.features.partners import queries
+from nodes.features.partners.agreements import Agreements
+from nodes.features.partners.books import Books
+from nodes.features.partners.contracts import Contracts
+from nodes.features.partners.exchange import Exchange
+from nodes.features.partners.notes import notes_json
+from nodes.features.partners.queries import Side
+from nodes.features.partners.totals import Comparisons
 from nodes.ports import Store
 
 

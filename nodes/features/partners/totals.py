@@ -5,12 +5,12 @@ from collections.abc import Iterator
 from datetime import date, timedelta
 
 from nodes.domain.tariffs.pricing import money_text
-from nodes.partners import queries
-from nodes.partners.agreements import Agreements
-from nodes.partners.books import Books
-from nodes.partners.messages import MonthTotals, Totals, send
-from nodes.partners.notes import Note, NoteCode
-from nodes.partners.queries import Side
+from nodes.features.partners import queries
+from nodes.features.partners.agreements import Agreements
+from nodes.features.partners.books import Books
+from nodes.features.partners.messages import MonthTotals, Totals, send
+from nodes.features.partners.notes import Note, NoteCode
+from nodes.features.partners.queries import Side
 from nodes.requests.request import Ask
 
 _ANSWER_MS = 5_000

@@ -16,17 +16,17 @@ from nodes.domain.frozen import replaced
 from nodes.domain.ids import is_reservation_id, owner_of, point_of
 from nodes.domain.partners.contract import Contract, contract_id, home_of
 from nodes.errors import NoAgreement, PeerUnreachable, RequestError
-from nodes.partners.agreements import Agreements
-from nodes.partners.authorizations import Authorizations
-from nodes.partners.contracts import Contracts, caller_under
-from nodes.partners.messages import Send, mismatch
+from nodes.features.partners.agreements import Agreements
+from nodes.features.partners.authorizations import Authorizations
+from nodes.features.partners.contracts import Contracts, caller_under
+from nodes.features.partners.messages import Send, mismatch
+from nodes.features.trips.answers import is_busy, is_final, is_unknown
 from nodes.ports import Clock
 from nodes.requests.principal import Caller, Role
 from nodes.requests.request import BookingKind, CallApi, PlanTrip, ReadBookings, Request, is_trip_action
 from nodes.responses.answer import Answer
 from nodes.responses.problem_types import PROBLEM_TYPES
 from nodes.responses.problems import KEY_REUSED, MISDIRECTED, NO_AGREEMENT, UNKNOWN_NODE, error_answer, is_problem
-from nodes.trips.answers import is_busy, is_final, is_unknown
 
 _READS = re.compile(
     r"/v1/(points/[^/]+/quote|sessions/[^/]+/(readings|signed-values)|(bills|tariffs)(/[^/]+)?|charges)"

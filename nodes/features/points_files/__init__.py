@@ -26,7 +26,7 @@ from importlib import import_module
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
-    from nodes.points.points_file import (
+    from nodes.features.points_files.points_file import (
         MAX_POINTS,
         PointEntry,
         PointsFile,

@@ -4,10 +4,7 @@ import re
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 
-from nodes.documents.columns import CURRENCY_SYMBOLS, ColumnRule, named_column
-from nodes.documents.problems import found
-from nodes.documents.tables import Table, simplified
-from nodes.points.free_text import (
+from nodes.features.points_files.free_text import (
     OTHER_SOCKET,
     Price,
     amount_in,
@@ -17,6 +14,9 @@ from nodes.points.free_text import (
     power_in,
     price_in,
 )
+from nodes.util.documents.columns import CURRENCY_SYMBOLS, ColumnRule, named_column
+from nodes.util.documents.problems import found
+from nodes.util.documents.tables import Table, simplified
 from nodes.util.names import folded
 from nodes.util.time_zones import is_time_zone
 

@@ -3,7 +3,7 @@
 from dataclasses import dataclass, field
 from datetime import UTC, datetime
 
-from nodes.point_search.places import Near
+from nodes.core.point_search.places import Near
 from nodes.util.names import named
 
 UNUSABLE = "entries that can't be used are left out"

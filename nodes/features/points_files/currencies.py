@@ -3,11 +3,11 @@
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
-from nodes.documents import DocumentError
 from nodes.domain.amounts import NO_CURRENCY, minor_digits, only_currency
 from nodes.domain.point import Point, PointSpec
 from nodes.domain.point_rules import currencies_of
-from nodes.points.points_file import PointEntry, digest_of
+from nodes.features.points_files.points_file import PointEntry, digest_of
+from nodes.util.documents import DocumentError
 
 
 def with_currencies(entries: Sequence[PointEntry], stored: Mapping[str, Point]) -> list[tuple[str, PointSpec]]:

@@ -8,13 +8,13 @@ import unicodedata
 from dataclasses import dataclass, field
 from decimal import ROUND_HALF_UP, Decimal
 
-from nodes.documents import Document, Path, Plain, Problem
-from nodes.documents.problems import found, suggestion
 from nodes.domain.amounts import minor_digits
 from nodes.domain.fields import MAX_PRICE_MINOR, members
 from nodes.domain.ids import slug_from
 from nodes.domain.point import Connector, PointSpec
-from nodes.points.context import Notes
+from nodes.features.points_files.context import Notes
+from nodes.util.documents import Document, Path, Plain, Problem
+from nodes.util.documents.problems import found, suggestion
 from nodes.util.time_zones import is_time_zone
 
 USUAL_POWER_W_MIN = 1_000

@@ -6,11 +6,11 @@ from decimal import Decimal
 from functools import lru_cache
 from typing import Literal, NamedTuple, TypeAlias
 
-from nodes.documents import Plain
-from nodes.documents.problems import found
-from nodes.documents.tables import DecimalMark, Table, number, simplified
 from nodes.domain.point import Connector
-from nodes.points.draft import connector_from, exact
+from nodes.features.points_files.draft import connector_from, exact
+from nodes.util.documents import Plain
+from nodes.util.documents.problems import found
+from nodes.util.documents.tables import DecimalMark, Table, number, simplified
 
 Combo: TypeAlias = Literal[Connector.IEC_62196_T1_COMBO, Connector.IEC_62196_T2_COMBO]
 """The connectors that ``CCS`` alone can mean: CCS1 in North America, CCS2 in Europe."""

@@ -6,13 +6,13 @@ Other properties are ignored, as the RFC requires, and so are null values.
 from collections.abc import Callable
 from dataclasses import replace
 
-from nodes.documents import Document, Path, Plain, Problem
-from nodes.documents.problems import dotted, found
-from nodes.documents.table_json import JsonTable
-from nodes.documents.validation import mismatch, value_at
-from nodes.points.context import Context, Notes
-from nodes.points.draft import SAME_NAMES, Draft, watts
-from nodes.points.free_text import connectors_in, is_no_value
+from nodes.features.points_files.context import Context, Notes
+from nodes.features.points_files.draft import SAME_NAMES, Draft, watts
+from nodes.features.points_files.free_text import connectors_in, is_no_value
+from nodes.util.documents import Document, Path, Plain, Problem
+from nodes.util.documents.problems import dotted, found
+from nodes.util.documents.table_json import JsonTable
+from nodes.util.documents.validation import mismatch, value_at
 
 FEATURES_KEY = "features"
 POWER_KEYS = ("max_power_w", "max_power_kw", "power_kw")

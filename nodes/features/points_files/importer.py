@@ -6,7 +6,6 @@ from collections.abc import Iterable, Mapping
 from dataclasses import fields, replace
 
 from nodes.actors.node_actor import NodeActor
-from nodes.documents.table_cells import cell_text
 from nodes.domain.commands import ChangePoint, CreatePoint
 from nodes.domain.ids import point_id
 from nodes.domain.point import PointSpec
@@ -14,6 +13,7 @@ from nodes.errors import DeadlineExceeded, NodeBusy, PointBusy
 from nodes.ports import Clock
 from nodes.requests.request import Request
 from nodes.responses.answer import Answer
+from nodes.util.documents.table_cells import cell_text
 from nodes.util.names import named
 
 _log = logging.getLogger(__name__)
@@ -95,7 +95,7 @@ def _edited(slug: str, known: PointSpec, entry: PointSpec, former: PointSpec) ->
     price that is now read as a tariff stays, because an upgrade must not change what drivers pay.
     """
     for reading in (former, replace(former, time_zone=None), _as_spelt(former, known)):
-        from nodes.points.points_file import digest_of  # the readers of all formats take long to import
+        from nodes.features.points_files.points_file import digest_of  # the readers of all formats take long to import
 
         if known.file_digest == digest_of(slug, reading):
             names = (field.name for field in fields(PointSpec))

@@ -3,8 +3,8 @@
 from collections import defaultdict
 from itertools import count
 
-from nodes.points.context import Notes
-from nodes.points.draft import Draft
+from nodes.features.points_files.context import Notes
+from nodes.features.points_files.draft import Draft
 
 _STEM_CHARS = 56
 """Length of an id that leaves room for a number."""

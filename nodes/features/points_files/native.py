@@ -6,13 +6,13 @@ from typing import Annotated, Any
 
 from pydantic import AfterValidator, BaseModel, ConfigDict, Field
 
-from nodes.documents import Document, Problem
-from nodes.documents.problems import found, suggestion
 from nodes.domain.fields import MAX_ADDRESS_CHARS, Member
 from nodes.domain.ids import is_slug, slug_from
 from nodes.domain.point import SET_BY_NODE, Connector, Location, PointSpec, Terms
-from nodes.points.draft import DEFAULTS_KEY, Draft
+from nodes.features.points_files.draft import DEFAULTS_KEY, Draft
 from nodes.responses.record_models import ModelOf, described, field, or_none
+from nodes.util.documents import Document, Problem
+from nodes.util.documents.problems import found, suggestion
 from nodes.util.time_zones import checked_time_zone
 
 

@@ -9,11 +9,11 @@ import re
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from nodes.documents import Document, Path, Plain, Problem
-from nodes.documents.problems import found
-from nodes.points.context import Context, Notes
-from nodes.points.draft import SAME_NAMES, Draft, connector_from
-from nodes.points.ocpi_tariffs import EXPLICIT, TARIFFS_KEY, TariffError, Tariffs, price_of
+from nodes.features.points_files.context import Context, Notes
+from nodes.features.points_files.draft import SAME_NAMES, Draft, connector_from
+from nodes.features.points_files.ocpi_tariffs import EXPLICIT, TARIFFS_KEY, TariffError, Tariffs, price_of
+from nodes.util.documents import Document, Path, Plain, Problem
+from nodes.util.documents.problems import found
 
 __all__ = [
     "EXPLICIT",

@@ -4,11 +4,11 @@ from datetime import UTC, datetime
 from decimal import Decimal
 from typing import NamedTuple
 
-from nodes.documents import Document, Path, Plain, Problem
-from nodes.documents.problems import found
 from nodes.domain.tariffs.pricing import TariffReading, read_tariff
-from nodes.points.context import Context, Notes
-from nodes.points.draft import Draft, exact, minor_units, rounded_minor_units
+from nodes.features.points_files.context import Context, Notes
+from nodes.features.points_files.draft import Draft, exact, minor_units, rounded_minor_units
+from nodes.util.documents import Document, Path, Plain, Problem
+from nodes.util.documents.problems import found
 from nodes.util.iso_time import iso_time
 
 TARIFFS_KEY = "tariffs"

@@ -2,12 +2,12 @@
 
 from collections.abc import Iterator
 
-from nodes.documents import Document, Path, Plain
 from nodes.domain.point import Connector
-from nodes.points.context import Context
-from nodes.points.draft import Draft
-from nodes.points.free_text import amount_in, connectors_in, price_in
-from nodes.points.stations import Plug, Station, drafts_of
+from nodes.features.points_files.context import Context
+from nodes.features.points_files.draft import Draft
+from nodes.features.points_files.free_text import amount_in, connectors_in, price_in
+from nodes.features.points_files.stations import Plug, Station, drafts_of
+from nodes.util.documents import Document, Path, Plain
 
 CONNECTION_TYPES = {
     1: Connector.IEC_62196_T1,

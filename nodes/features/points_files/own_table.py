@@ -5,19 +5,14 @@ from collections.abc import Iterator
 from contextlib import suppress
 from pathlib import Path as FilePath
 
-from nodes.documents import Path, Plain, Problem
-from nodes.documents.problems import found
-from nodes.documents.table_cells import is_total
-from nodes.documents.table_json import JsonTable
-from nodes.documents.tables import Row, Table, simplified
 from nodes.domain.amounts import minor_digits
 from nodes.domain.fields import MAX_POWER_W
 from nodes.domain.ids import slug_from
 from nodes.domain.point import Connector
-from nodes.points.columns import Column, currency_code, written_price
-from nodes.points.context import UNUSABLE, Context
-from nodes.points.draft import Draft, exact
-from nodes.points.free_text import (
+from nodes.features.points_files.columns import Column, currency_code, written_price
+from nodes.features.points_files.context import UNUSABLE, Context
+from nodes.features.points_files.draft import Draft, exact
+from nodes.features.points_files.free_text import (
     OTHER_SOCKET,
     Price,
     combo_at,
@@ -29,8 +24,13 @@ from nodes.points.free_text import (
     power_text_of,
     read_amount,
 )
-from nodes.points.stations import Plug, Station, drafts_of
-from nodes.points.table_document import TableDocument
+from nodes.features.points_files.stations import Plug, Station, drafts_of
+from nodes.features.points_files.table_document import TableDocument
+from nodes.util.documents import Path, Plain, Problem
+from nodes.util.documents.problems import found
+from nodes.util.documents.table_cells import is_total
+from nodes.util.documents.table_json import JsonTable
+from nodes.util.documents.tables import Row, Table, simplified
 
 COLUMNS_ADVICE = (
     "name the right ones, or give defaults, in a file that names this one "

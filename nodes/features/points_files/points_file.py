@@ -11,31 +11,31 @@ from pathlib import Path as FilePath
 
 import orjson
 
-from nodes.documents import Document, DocumentError, Plain, Problem, check
-from nodes.documents.opened_files import recorded_files
-from nodes.documents.problems import found, suggestion
-from nodes.documents.table_json import lists_in
-from nodes.documents.validation import split_field
 from nodes.domain.amounts import NO_CURRENCY
 from nodes.domain.fields import MAX_NAME_CHARS
 from nodes.domain.point import Connector, PointSpec
-from nodes.points.columns import is_required, option_of
-from nodes.points.context import UNUSABLE, Context
-from nodes.points.draft import DEFAULTS_KEY, USUAL_POWER_W_MIN, Draft, connector_from, defaults_of
-from nodes.points.geojson import FEATURES_KEY, read_geojson
-from nodes.points.made_up_ids import separate_ids
-from nodes.points.native import POINTS_KEY, SITES_KEY, EntryModel, read_native
-from nodes.points.ocpi import LOCATION_KEYS, is_location, read_ocpi
-from nodes.points.open_charge_map import is_open_charge_map, read_open_charge_map
-from nodes.points.openstreetmap import is_openstreetmap, read_openstreetmap
-from nodes.points.own_table import read_own_table
-from nodes.points.registers import read_register
-from nodes.points.site_entries import SiteEntry, read_sites
-from nodes.points.source import DEFAULTS_ADVICE, FILE_KEY, NEAR_ADVICE, Source, open_points_file
-from nodes.points.stations import usual_power_w
-from nodes.points.table_document import TableDocument
-from nodes.points.tariff_entries import CatalogEntries, TariffsReader
+from nodes.features.points_files.columns import is_required, option_of
+from nodes.features.points_files.context import UNUSABLE, Context
+from nodes.features.points_files.draft import DEFAULTS_KEY, USUAL_POWER_W_MIN, Draft, connector_from, defaults_of
+from nodes.features.points_files.geojson import FEATURES_KEY, read_geojson
+from nodes.features.points_files.made_up_ids import separate_ids
+from nodes.features.points_files.native import POINTS_KEY, SITES_KEY, EntryModel, read_native
+from nodes.features.points_files.ocpi import LOCATION_KEYS, is_location, read_ocpi
+from nodes.features.points_files.open_charge_map import is_open_charge_map, read_open_charge_map
+from nodes.features.points_files.openstreetmap import is_openstreetmap, read_openstreetmap
+from nodes.features.points_files.own_table import read_own_table
+from nodes.features.points_files.registers import read_register
+from nodes.features.points_files.site_entries import SiteEntry, read_sites
+from nodes.features.points_files.source import DEFAULTS_ADVICE, FILE_KEY, NEAR_ADVICE, Source, open_points_file
+from nodes.features.points_files.stations import usual_power_w
+from nodes.features.points_files.table_document import TableDocument
+from nodes.features.points_files.tariff_entries import CatalogEntries, TariffsReader
 from nodes.responses.record_json import spec_json
+from nodes.util.documents import Document, DocumentError, Plain, Problem, check
+from nodes.util.documents.opened_files import recorded_files
+from nodes.util.documents.problems import found, suggestion
+from nodes.util.documents.table_json import lists_in
+from nodes.util.documents.validation import split_field
 from nodes.util.names import named
 
 MAX_POINTS = 20_000  # twice what a node was measured with

@@ -3,11 +3,10 @@
 from collections.abc import Callable, Iterator
 from typing import NamedTuple
 
-from nodes.documents.tables import DecimalMark, Row, Table
 from nodes.domain.point import Connector
-from nodes.points.context import UNUSABLE, Context
-from nodes.points.draft import Draft
-from nodes.points.free_text import (
+from nodes.features.points_files.context import UNUSABLE, Context
+from nodes.features.points_files.draft import Draft
+from nodes.features.points_files.free_text import (
     MOST_KW,
     amount_in,
     connectors_in,
@@ -17,8 +16,9 @@ from nodes.points.free_text import (
     price_in,
     without_fraction,
 )
-from nodes.points.stations import Plug, Station, drafts_of
-from nodes.points.table_document import TableDocument
+from nodes.features.points_files.stations import Plug, Station, drafts_of
+from nodes.features.points_files.table_document import TableDocument
+from nodes.util.documents.tables import DecimalMark, Row, Table
 
 
 class Cells:

@@ -8,18 +8,18 @@ from typing import TYPE_CHECKING
 
 import orjson
 
-from nodes.documents import Document, DocumentError, Finding, Path, Plain, Problem, check
-from nodes.documents.problems import found, suggestion
 from nodes.domain.fields import without_later
 from nodes.domain.ids import is_slug, point_id
 from nodes.domain.sites.site import MAX_SITES, Site
-from nodes.series.series_file import SeriesFile
-from nodes.sites.definition import scheduler_findings, site_from
-from nodes.sites.prices import read_prices
+from nodes.features.series.series_file import SeriesFile
+from nodes.features.site_power.definition import scheduler_findings, site_from
+from nodes.features.site_power.prices import read_prices
+from nodes.util.documents import Document, DocumentError, Finding, Path, Plain, Problem, check
+from nodes.util.documents.problems import found, suggestion
 from nodes.util.time_zones import is_time_zone
 
 if TYPE_CHECKING:  # whoever only reads a points file needs neither actors nor a database
-    from nodes.sites.registry import SiteRegistry
+    from nodes.features.site_power.registry import SiteRegistry
 
 _ANY_NODE = "node"
 """Placeholder for the node's id in the ids of sites and points, because a file doesn't name its node."""

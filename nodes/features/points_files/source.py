@@ -8,19 +8,19 @@ from typing import Annotated, Literal
 
 from pydantic import BaseModel, ConfigDict, Field
 
-from nodes.documents import Document, DocumentError, Plain, Problem, read_document
-from nodes.documents.opened_files import open_file
-from nodes.documents.table_json import JsonTable, is_json, lists_in, read_records
-from nodes.documents.tables import Table, read_content, read_table
-from nodes.documents.validation import value_at
-from nodes.documents.workbooks import is_workbook
-from nodes.point_search.places import Near
-from nodes.points.columns import Column, columns_of, fields_of, is_required
-from nodes.points.draft import defaults_of
-from nodes.points.geojson import FEATURES_KEY, PLACE_COLUMNS, with_feature_columns
-from nodes.points.ocpi import is_location
-from nodes.points.registers import Register, register_of
-from nodes.points.table_document import TableDocument
+from nodes.core.point_search.places import Near
+from nodes.features.points_files.columns import Column, columns_of, fields_of, is_required
+from nodes.features.points_files.draft import defaults_of
+from nodes.features.points_files.geojson import FEATURES_KEY, PLACE_COLUMNS, with_feature_columns
+from nodes.features.points_files.ocpi import is_location
+from nodes.features.points_files.registers import Register, register_of
+from nodes.features.points_files.table_document import TableDocument
+from nodes.util.documents import Document, DocumentError, Plain, Problem, read_document
+from nodes.util.documents.opened_files import open_file
+from nodes.util.documents.table_json import JsonTable, is_json, lists_in, read_records
+from nodes.util.documents.tables import Table, read_content, read_table
+from nodes.util.documents.validation import value_at
+from nodes.util.documents.workbooks import is_workbook
 
 FILE_KEY = "file"
 DEFAULTS_ADVICE = "give it in another points file: {{file: {file}, defaults: {{{key}: …}}}}"

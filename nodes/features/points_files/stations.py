@@ -5,13 +5,13 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 from decimal import ROUND_HALF_UP
 
-from nodes.documents import Document, Path, Plain
 from nodes.domain.fields import MAX_ADDRESS_CHARS, MAX_NAME_CHARS
 from nodes.domain.ids import slug_from
 from nodes.domain.point import Connector
-from nodes.points.context import Context
-from nodes.points.draft import Draft
-from nodes.points.free_text import Price, dollar_in, without_fraction
+from nodes.features.points_files.context import Context
+from nodes.features.points_files.draft import Draft
+from nodes.features.points_files.free_text import Price, dollar_in, without_fraction
+from nodes.util.documents import Document, Path, Plain
 
 MAX_PER_STATION = 1_000
 """Maximum number of charging points per station. The largest stations have a few hundred."""

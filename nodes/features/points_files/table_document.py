@@ -1,7 +1,7 @@
 """A table as a document, so that problems name the line and the column."""
 
-from nodes.documents import Document, Mark, Path, Positions, Problem
-from nodes.documents.tables import Table
+from nodes.util.documents import Document, Mark, Path, Positions, Problem
+from nodes.util.documents.tables import Table
 
 
 class TableDocument(Document):

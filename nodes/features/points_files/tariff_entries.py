@@ -8,8 +8,6 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path as FilePath
 from typing import TYPE_CHECKING
 
-from nodes.documents import Document, DocumentError, Finding, Path, Plain, Problem, read_document
-from nodes.documents.problems import found, suggestion
 from nodes.domain.fields import MAX_PRICE_MINOR
 from nodes.domain.ids import is_slug, slug_from
 from nodes.domain.point import PointSpec
@@ -17,13 +15,15 @@ from nodes.domain.tariffs.catalog import MAX_GROUP_DRIVERS, MAX_TARIFFS, Catalog
 from nodes.domain.tariffs.pricing import Tariff, gap, price_now_minor, write_tariff
 from nodes.domain.tariffs.pricing.tariff_output import NO_PARTY, party_members
 from nodes.domain.tariffs.rules import NO_OWN_PRICE, NO_TARIFF, misfit
-from nodes.points.context import Context
-from nodes.points.draft import DEFAULTS_KEY, Draft
-from nodes.tariffs.entries import TariffEntry, group_findings, has_groups_itself, read_entry, untaxed_groups
+from nodes.features.points_files.context import Context
+from nodes.features.points_files.draft import DEFAULTS_KEY, Draft
+from nodes.features.tariffs.entries import TariffEntry, group_findings, has_groups_itself, read_entry, untaxed_groups
+from nodes.util.documents import Document, DocumentError, Finding, Path, Plain, Problem, read_document
+from nodes.util.documents.problems import found, suggestion
 from nodes.util.time_zones import is_time_zone
 
 if TYPE_CHECKING:  # whoever only reads a points file needs neither actors nor a database
-    from nodes.tariffs.catalog import TariffCatalog
+    from nodes.features.tariffs.catalog import TariffCatalog
 
 TARIFFS_KEY = "tariffs"
 GROUPS_KEY = "groups"

@@ -7,11 +7,7 @@ from dataclasses import replace
 from itertools import pairwise
 from math import isfinite, nan
 
-from nodes.documents.columns import named_column
-from nodes.documents.problems import found
-from nodes.documents.table_cells import DecimalMark, decimal_mark, number
-from nodes.documents.tables import Row, Table, simplified
-from nodes.series.layouts import (
+from nodes.features.series.layouts import (
     FEE_WORDS,
     FILLERS,
     LAYOUTS,
@@ -25,9 +21,13 @@ from nodes.series.layouts import (
     Quantity,
     word_set,
 )
-from nodes.series.series_file import Column
-from nodes.series.times import CLOCKS, PERIOD_MINUTES, TIME, weekdays
-from nodes.series.units import UNIT_WORDS, stated_unit, words_of
+from nodes.features.series.series_file import Column
+from nodes.features.series.times import CLOCKS, PERIOD_MINUTES, TIME, weekdays
+from nodes.features.series.units import UNIT_WORDS, stated_unit, words_of
+from nodes.util.documents.columns import named_column
+from nodes.util.documents.problems import found
+from nodes.util.documents.table_cells import DecimalMark, decimal_mark, number
+from nodes.util.documents.tables import Row, Table, simplified
 
 MISSING = ("", "-", "--", "n/e", "N/A", "n/a", "#N/A", "NA", "NaN", "nan", "NAN", "null", "NULL", "None", "No Data",
            "unavailable", "unknown")  # fmt: skip

@@ -10,10 +10,7 @@ from typing import Any
 from xml.etree import ElementTree as ET
 from zoneinfo import ZoneInfo
 
-from nodes.documents.parsing import Mark, fail
-from nodes.documents.problems import one_line
-from nodes.documents.text import open_text
-from nodes.series.meter_formats import (
+from nodes.features.series.meter_formats import (
     FRONIUS_ENERGY,
     fronius_readings,
     green_button_readings,
@@ -21,7 +18,10 @@ from nodes.series.meter_formats import (
     sdat_readings,
     solar_log_readings,
 )
-from nodes.series.series_file import SeriesFile
+from nodes.features.series.series_file import SeriesFile
+from nodes.util.documents.parsing import Mark, fail
+from nodes.util.documents.problems import one_line
+from nodes.util.documents.text import open_text
 
 
 def rows_in_format(content: bytes, file: SeriesFile, rows_max: int) -> list[dict[str, Any]]:

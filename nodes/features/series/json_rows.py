@@ -4,10 +4,10 @@ import re
 from collections.abc import Callable, Iterator
 from typing import Any
 
-from nodes.documents.parsing import fail
-from nodes.documents.problems import Path, found
-from nodes.series.layouts import LISTS, OTHER_MEDIA
-from nodes.series.shapes import is_time
+from nodes.features.series.layouts import LISTS, OTHER_MEDIA
+from nodes.features.series.shapes import is_time
+from nodes.util.documents.parsing import fail
+from nodes.util.documents.problems import Path, found
 
 _Object = dict[str, Any]
 _TIMES_MIN = 24

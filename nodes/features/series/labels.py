@@ -7,12 +7,12 @@ from dataclasses import replace
 from itertools import groupby, pairwise
 from typing import NamedTuple
 
-from nodes.documents.table_cells import is_value
-from nodes.documents.tables import Row, Table
-from nodes.series.columns import narrowed
-from nodes.series.layouts import OTHER_MEDIA, PRICE, SOLAR, Quantity, word_set
-from nodes.series.times import TIME, time_text
-from nodes.series.units import is_unit, words_of
+from nodes.features.series.columns import narrowed
+from nodes.features.series.layouts import OTHER_MEDIA, PRICE, SOLAR, Quantity, word_set
+from nodes.features.series.times import TIME, time_text
+from nodes.features.series.units import is_unit, words_of
+from nodes.util.documents.table_cells import is_value
+from nodes.util.documents.tables import Row, Table
 
 _OBIS_IMPORT = re.compile(r"\b1\.(8|9|29)\.\d")
 _OBIS_EXPORT = re.compile(r"\b2\.(8|9|29)\.\d")

@@ -20,18 +20,18 @@ from math import isclose
 from pathlib import Path
 from typing import Any
 
-from nodes.documents.problems import DocumentError, Problem
-from nodes.documents.table_cells import decimal_mark
-from nodes.documents.tables import Table
-from nodes.series.columns import layout_of
-from nodes.series.layouts import PRICE, Quantity
-from nodes.series.reading import ContradictionError, OverlapError, Series, read_recognised
-from nodes.series.recognition import Recognition, UncertainFileError
-from nodes.series.series_file import SeriesFile
-from nodes.series.shapes import ReshapedTable, likely_day_columns
-from nodes.series.sources import parts_of, rows_of, table_of
-from nodes.series.summary import Summary, summary_of
-from nodes.series.time_formats import likely_time_keys
+from nodes.features.series.columns import layout_of
+from nodes.features.series.layouts import PRICE, Quantity
+from nodes.features.series.reading import ContradictionError, OverlapError, Series, read_recognised
+from nodes.features.series.recognition import Recognition, UncertainFileError
+from nodes.features.series.series_file import SeriesFile
+from nodes.features.series.shapes import ReshapedTable, likely_day_columns
+from nodes.features.series.sources import parts_of, rows_of, table_of
+from nodes.features.series.summary import Summary, summary_of
+from nodes.features.series.time_formats import likely_time_keys
+from nodes.util.documents.problems import DocumentError, Problem
+from nodes.util.documents.table_cells import decimal_mark
+from nodes.util.documents.tables import Table
 
 _TRIALS_MAX = 16
 _TRIALS_MIN = 3

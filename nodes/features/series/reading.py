@@ -10,16 +10,26 @@ from operator import attrgetter, itemgetter
 from statistics import median_low
 from typing import NamedTuple
 
-from nodes.documents.problems import DocumentError, found
-from nodes.documents.tables import Row, Table
-from nodes.series.columns import Numbers, index_of, indices_of
-from nodes.series.entries import HOUR_S, SHORTEST_DAY_S, Entry, added, dark_times, held, hours_of, less, with_pauses
-from nodes.series.layouts import SOLAR
-from nodes.series.recognition import Recognition
-from nodes.series.registers import differences
-from nodes.series.series_file import SeriesFile
-from nodes.series.times import MONDAY, Times
-from nodes.series.units import Unit, given_unit
+from nodes.features.series.columns import Numbers, index_of, indices_of
+from nodes.features.series.entries import (
+    HOUR_S,
+    SHORTEST_DAY_S,
+    Entry,
+    added,
+    dark_times,
+    held,
+    hours_of,
+    less,
+    with_pauses,
+)
+from nodes.features.series.layouts import SOLAR
+from nodes.features.series.recognition import Recognition
+from nodes.features.series.registers import differences
+from nodes.features.series.series_file import SeriesFile
+from nodes.features.series.times import MONDAY, Times
+from nodes.features.series.units import Unit, given_unit
+from nodes.util.documents.problems import DocumentError, found
+from nodes.util.documents.tables import Row, Table
 
 _TOO_COARSE = (
     "expected the energy of each quarter of an hour, or values at least every hour. Longer intervals are too coarse, because "

@@ -5,7 +5,7 @@ from itertools import pairwise
 from math import ceil, fsum, inf, isnan
 from statistics import median_low
 
-from nodes.series.entries import HOUR_S, SHORTEST_DAY_S, Entry
+from nodes.features.series.entries import HOUR_S, SHORTEST_DAY_S, Entry
 
 _DIP_ROWS_MAX = 100
 """Maximum length of a dip, in rows.

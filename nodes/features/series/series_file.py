@@ -4,7 +4,7 @@ from typing import Annotated, Literal
 
 from pydantic import AfterValidator, BaseModel, ConfigDict, Field
 
-from nodes.documents.table_cells import DateOrder, time_zone
+from nodes.util.documents.table_cells import DateOrder, time_zone
 
 
 def _known_zone(name: str) -> str:

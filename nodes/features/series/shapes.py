@@ -7,12 +7,12 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 from itertools import groupby, islice
 
-from nodes.documents.table_cells import is_value
-from nodes.documents.tables import Row, Table
-from nodes.series.columns import indices_of
-from nodes.series.series_file import SeriesFile
-from nodes.series.times import CLOCK, CLOCKS, TIME
-from nodes.series.units import stated_unit
+from nodes.features.series.columns import indices_of
+from nodes.features.series.series_file import SeriesFile
+from nodes.features.series.times import CLOCK, CLOCKS, TIME
+from nodes.features.series.units import stated_unit
+from nodes.util.documents.table_cells import is_value
+from nodes.util.documents.tables import Row, Table
 
 _DATE_AS_NUMBER = re.compile(r"20\d\d[01]\d[0-3]\d")
 _UNIX_TIME = re.compile(r"1\d{9}(\d{3})?")

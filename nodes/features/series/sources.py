@@ -9,19 +9,19 @@ from dataclasses import replace
 from itertools import groupby, islice
 from typing import Any
 
-from nodes.documents.parsing import fail
-from nodes.documents.problems import DocumentError, Path
-from nodes.documents.table_cells import is_total, is_value
-from nodes.documents.table_json import JsonTable, is_json, parse_json
-from nodes.documents.tables import Row, Table, parse_table, read_content
-from nodes.documents.validation import value_at
-from nodes.documents.workbooks import is_workbook, parse_workbook, tables_in
-from nodes.series import json_rows
-from nodes.series.formats import rows_in_format
-from nodes.series.layouts import Layout
-from nodes.series.series_file import SeriesFile
-from nodes.series.shapes import numbered_header, with_row_per_interval, with_section_column
-from nodes.series.times import CLOCK, CLOCKS, TIME
+from nodes.features.series import json_rows
+from nodes.features.series.formats import rows_in_format
+from nodes.features.series.layouts import Layout
+from nodes.features.series.series_file import SeriesFile
+from nodes.features.series.shapes import numbered_header, with_row_per_interval, with_section_column
+from nodes.features.series.times import CLOCK, CLOCKS, TIME
+from nodes.util.documents.parsing import fail
+from nodes.util.documents.problems import DocumentError, Path
+from nodes.util.documents.table_cells import is_total, is_value
+from nodes.util.documents.table_json import JsonTable, is_json, parse_json
+from nodes.util.documents.tables import Row, Table, parse_table, read_content
+from nodes.util.documents.validation import value_at
+from nodes.util.documents.workbooks import is_workbook, parse_workbook, tables_in
 
 _Object = dict[str, Any]
 _FindHeader = Callable[[list[Row]], Row | None]

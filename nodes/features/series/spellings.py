@@ -4,9 +4,9 @@ import re
 from collections.abc import Iterable, Sequence
 from itertools import accumulate
 
-from nodes.documents.tables import Row
-from nodes.series.columns import MISSING
-from nodes.series.times import CLOCK
+from nodes.features.series.columns import MISSING
+from nodes.features.series.times import CLOCK
+from nodes.util.documents.tables import Row
 
 _WITH_UNIT = re.compile(r"-?[\d.,]+\s?(?P<unit>[kKM]?W[hH]?)")
 _DATE = re.compile(r"\d{1,4}([-/.])\d\d?\1\d{2,4}|\d\d?\.? [^\W\d]{3,9} \d{4}")

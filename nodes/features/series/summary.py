@@ -5,9 +5,9 @@ from datetime import datetime
 from math import fsum, inf
 from operator import attrgetter
 
-from nodes.series.entries import HOUR_S, Entry
-from nodes.series.layouts import LOAD, PRICE, SOLAR, Quantity
-from nodes.series.reading import Series
+from nodes.features.series.entries import HOUR_S, Entry
+from nodes.features.series.layouts import LOAD, PRICE, SOLAR, Quantity
+from nodes.features.series.reading import Series
 
 _DAYLIGHT_HOURS = range(7, 19)
 """The hours in which a solar plant can have its peak, whichever way the plant faces."""

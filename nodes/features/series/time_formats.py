@@ -12,8 +12,8 @@ from itertools import pairwise
 from statistics import median_low
 from typing import Any
 
-from nodes.documents.table_cells import formatted_time
-from nodes.documents.tables import Row
+from nodes.util.documents.table_cells import formatted_time
+from nodes.util.documents.tables import Row
 
 _ORDERS = (
     "YmdHMSf",

@@ -9,11 +9,11 @@ from functools import lru_cache
 from math import inf
 from typing import get_args
 
-from nodes.documents.problems import DocumentError, found
-from nodes.documents.table_cells import DateOrder, date_order, formatted_time, time_zone, written_time
-from nodes.documents.tables import Row, Table, simplified
-from nodes.series.layouts import ZONES
-from nodes.series.series_file import SeriesFile
+from nodes.features.series.layouts import ZONES
+from nodes.features.series.series_file import SeriesFile
+from nodes.util.documents.problems import DocumentError, found
+from nodes.util.documents.table_cells import DateOrder, date_order, formatted_time, time_zone, written_time
+from nodes.util.documents.tables import Row, Table, simplified
 
 _HALF_DAY = r"\s?[AaPp]\.?[Mm]\b\.?"
 CLOCK = re.compile(rf"(?:\d\d?:\d\d(:\d\d(\.\d+)?)?({_HALF_DAY})?|\d\d?{_HALF_DAY})")

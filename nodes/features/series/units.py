@@ -6,9 +6,9 @@ from collections.abc import Sequence
 from itertools import pairwise
 from typing import NamedTuple
 
-from nodes.documents.problems import found
-from nodes.documents.tables import Table, simplified
-from nodes.series.layouts import FEE_WORDS, FILLERS, LOAD, PRICE, SOLAR, SUM_WORDS, word_set
+from nodes.features.series.layouts import FEE_WORDS, FILLERS, LOAD, PRICE, SOLAR, SUM_WORDS, word_set
+from nodes.util.documents.problems import found
+from nodes.util.documents.tables import Table, simplified
 
 _LETTER = r"[^\W\d_]"
 _WATTS = re.compile(

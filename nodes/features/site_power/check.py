@@ -6,11 +6,11 @@ from typing import Any
 
 from nodes.domain.sites.allotment import Traits
 from nodes.domain.sites.site import MIN_CURRENT_A
-from nodes.sites import safety
-from nodes.sites.limits import Row
-from nodes.sites.problems import problem_of
-from nodes.sites.safety import Count
-from nodes.sites.slot import Slot
+from nodes.features.site_power import safety
+from nodes.features.site_power.limits import Row
+from nodes.features.site_power.problems import problem_of
+from nodes.features.site_power.safety import Count
+from nodes.features.site_power.slot import Slot
 
 SAMPLE_INTERVAL_S = 60
 """How often a station of a site should send readings."""

@@ -1,11 +1,11 @@
 """The link to a point without a station, whose clients ask for their limits over HTTP."""
 
 from nodes.domain.session import Session
-from nodes.sites import safety
-from nodes.sites.link import Link, Site
-from nodes.sites.link_states import CLIENT_TRANSITIONS, REACHABLE, Event, State
-from nodes.sites.safety import Count
-from nodes.sites.slot import Slot
+from nodes.features.site_power import safety
+from nodes.features.site_power.link import Link, Site
+from nodes.features.site_power.link_states import CLIENT_TRANSITIONS, REACHABLE, Event, State
+from nodes.features.site_power.safety import Count
+from nodes.features.site_power.slot import Slot
 
 _ASK_MS = 60_000
 """A client must ask for its limit within this time of the session's start, and then at least this often."""

@@ -12,19 +12,19 @@ from nodes.domain.session import ChargeState, Session
 from nodes.domain.sites.allotment import Allotment
 from nodes.domain.sites.site import MeterValue
 from nodes.errors import RequestError, StoreUnreadable
+from nodes.features.site_power import safety
+from nodes.features.site_power.client_link import ClientLink
+from nodes.features.site_power.limits import SiteLimits
+from nodes.features.site_power.link import RENEW_MS, Link
+from nodes.features.site_power.planning import LEAD_MS, Plan
+from nodes.features.site_power.problems import problem_of
+from nodes.features.site_power.safety import CLOCK_ERROR_MS, Count
+from nodes.features.site_power.slot import Share, Slot, Stations
+from nodes.features.site_power.station_link import RETRY_MS, StationLink
 from nodes.ports import Clock, Timer
 from nodes.requests.request import Ask, Request
-from nodes.sites import safety
-from nodes.sites.client_link import ClientLink
 from nodes.sites.decision import Decider
-from nodes.sites.limits import SiteLimits
-from nodes.sites.link import RENEW_MS, Link
-from nodes.sites.planning import LEAD_MS, Plan
-from nodes.sites.problems import problem_of
-from nodes.sites.safety import CLOCK_ERROR_MS, Count
 from nodes.sites.situation import Visit
-from nodes.sites.slot import Share, Slot, Stations
-from nodes.sites.station_link import RETRY_MS, StationLink
 from nodes.store.journal import Journal
 from nodes.util.long_work import let_others_run
 from nodes.util.supervisor import Supervisor, Work

@@ -9,15 +9,15 @@ from typing import Annotated, Any, Literal, Self
 
 from pydantic import AfterValidator, BaseModel, BeforeValidator, ConfigDict, Field, model_validator
 
-from nodes.documents import Finding, Path, Plain, check
-from nodes.documents.problems import found, suggestion
 from nodes.domain.fields import MAX_PRICE_MINOR, MS_MAX, Member
 from nodes.domain.ids import is_point_id, is_slug, owner_of
 from nodes.domain.sites.site import Circuit, CurveStep, Meter, Price, ScheduledLimit, Site, SitePoint
+from nodes.features.site_power.limits import Row, SiteLimits, week_seconds
 from nodes.responses.record_models import ModelOf, field, or_none
-from nodes.sites.limits import Row, SiteLimits, week_seconds
 from nodes.sites.own_schedulers import SchedulerError, check_name
 from nodes.store.codec import decoder
+from nodes.util.documents import Finding, Path, Plain, check
+from nodes.util.documents.problems import found, suggestion
 from nodes.util.time_zones import checked_time_zone
 
 IGNORED = {"grid_limits", "version", "warnings"}

@@ -6,14 +6,14 @@ They are separate because tariffs need the records, while the control needs stat
 from collections.abc import Iterable
 from typing import TYPE_CHECKING, Protocol
 
-from nodes.core import Core
+from nodes.core.core import Core
 from nodes.domain.commands import Meter
-from nodes.feature import Feature
+from nodes.features.feature import Feature
+from nodes.features.site_power import queries
+from nodes.features.site_power.registry import SiteRegistry
+from nodes.features.site_power.service import PowerControl
+from nodes.features.site_power.slot import Stations
 from nodes.requests.request import FollowPower, ReadSession
-from nodes.sites import queries
-from nodes.sites.registry import SiteRegistry
-from nodes.sites.service import PowerControl
-from nodes.sites.slot import Stations
 
 if TYPE_CHECKING:
     from fastapi import APIRouter
@@ -54,13 +54,13 @@ class PowerFeature(PowerControl, Feature):
 
     def routers(self, handler: "RequestHandler") -> "Iterable[APIRouter]":
         """Return the routes for sites, grid limits and meter values."""
-        from nodes.sites.routes import sites_router
+        from nodes.features.site_power.routes import sites_router
 
         return [sites_router(handler, self._sites, self)]
 
     def metrics(self) -> "Iterable[Metric]":
         """Return the metrics of the sites' power."""
-        from nodes.sites.metrics import site_metrics
+        from nodes.features.site_power.metrics import site_metrics
 
         return site_metrics(self)
 

@@ -7,13 +7,13 @@ from typing import ClassVar, Protocol
 
 from nodes.domain.session import Session
 from nodes.domain.sites.allotment import Allotment, Grant
+from nodes.features.site_power import safety
+from nodes.features.site_power.link_states import Event, State
+from nodes.features.site_power.planning import LEAD_MS
+from nodes.features.site_power.safety import Count
+from nodes.features.site_power.slot import Share, Slot, Stations
+from nodes.features.site_power.usage import Reading, Usage, Verdict
 from nodes.ports import Clock
-from nodes.sites import safety
-from nodes.sites.link_states import Event, State
-from nodes.sites.planning import LEAD_MS
-from nodes.sites.safety import Count
-from nodes.sites.slot import Share, Slot, Stations
-from nodes.sites.usage import Reading, Usage, Verdict
 from nodes.store.journal import Journal
 from nodes.util.supervisor import Work
 

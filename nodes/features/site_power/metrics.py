@@ -5,8 +5,8 @@ from collections.abc import Iterable
 
 from prometheus_client.core import GaugeMetricFamily, Metric
 
-from nodes.sites.service import PowerControl
-from nodes.sites.status import PointState
+from nodes.features.site_power.service import PowerControl
+from nodes.features.site_power.status import PointState
 
 
 def site_metrics(control: PowerControl) -> Iterable[Metric]:

@@ -9,12 +9,12 @@ from collections.abc import Mapping, Sequence
 from math import inf
 
 from nodes.domain.sites.site import MeterValue
-from nodes.sites import safety
-from nodes.sites.limits import SiteLimits
-from nodes.sites.safety import ROUNDING_W, Count
+from nodes.features.site_power import safety
+from nodes.features.site_power.limits import SiteLimits
+from nodes.features.site_power.safety import ROUNDING_W, Count
+from nodes.features.site_power.slot import Share, Slot
 from nodes.sites.schedulers import SCHEDULERS
 from nodes.sites.situation import Car, Situation, Visit
-from nodes.sites.slot import Share, Slot
 
 LEAD_MS = 30_000
 """Minimum duration of lent power. Power that would have to end sooner isn't lent."""

@@ -2,10 +2,10 @@
 
 from collections.abc import Mapping, Sequence
 
-from nodes.sites import safety
-from nodes.sites.limits import Row
-from nodes.sites.safety import Count
-from nodes.sites.slot import ENDS_AT_ZERO, Hindrance, Slot
+from nodes.features.site_power import safety
+from nodes.features.site_power.limits import Row
+from nodes.features.site_power.safety import Count
+from nodes.features.site_power.slot import ENDS_AT_ZERO, Hindrance, Slot
 
 _NAMES_SHOWN = 5
 

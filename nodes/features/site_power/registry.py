@@ -4,13 +4,13 @@ from collections.abc import Awaitable, Callable, Collection, Iterator, Mapping
 from dataclasses import replace
 
 from nodes.actors.node_actor import NodeActor
-from nodes.documents import Finding
-from nodes.documents.problems import suggestion
 from nodes.domain.fields import MS_MAX
 from nodes.domain.sites.site import MAX_SITES, MeterValue, Site
 from nodes.domain.tariffs.rules import why_not_in_force
-from nodes.sites import queries
-from nodes.sites.limits import SiteLimits
+from nodes.features.site_power import queries
+from nodes.features.site_power.limits import SiteLimits
+from nodes.util.documents import Finding
+from nodes.util.documents.problems import suggestion
 from nodes.util.hooks import Hook
 
 

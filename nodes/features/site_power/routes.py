@@ -11,19 +11,14 @@ from nodes.api.operations import OPERATORS, Operations
 from nodes.api.parameters import AskedNode, IfVersion, check_version, invalid, invalid_body
 from nodes.api.request_handler import RequestHandler, ok
 from nodes.api.schemas.fields import Body
-from nodes.core import Core
-from nodes.documents.problems import suggestion
+from nodes.core.core import Core
 from nodes.domain.fields import members
 from nodes.domain.ids import POINT_ID_PATTERN, SLUG_PATTERN, owner_of
 from nodes.domain.sites.site import GridLimit, MeterValue, Site
 from nodes.domain.tariffs.rules import gap_warnings
-from nodes.responses.answer import Answer
-from nodes.responses.problem_types import PROBLEM_TYPES
-from nodes.responses.problems import NOT_FOUND, problem
-from nodes.responses.record_json import version_of
-from nodes.sites.definition import IGNORED, NEEDS_AMPERES, scheduler_findings, site_from
-from nodes.sites.registry import SiteRegistry
-from nodes.sites.schemas import (
+from nodes.features.site_power.definition import IGNORED, NEEDS_AMPERES, scheduler_findings, site_from
+from nodes.features.site_power.registry import SiteRegistry
+from nodes.features.site_power.schemas import (
     GridLimitBody,
     SiteAnswer,
     SiteBody,
@@ -33,7 +28,12 @@ from nodes.sites.schemas import (
     SiteMeterBody,
     SitePowerAnswer,
 )
-from nodes.sites.service import PowerControl
+from nodes.features.site_power.service import PowerControl
+from nodes.responses.answer import Answer
+from nodes.responses.problem_types import PROBLEM_TYPES
+from nodes.responses.problems import NOT_FOUND, problem
+from nodes.responses.record_json import version_of
+from nodes.util.documents.problems import suggestion
 from nodes.util.long_work import in_thread
 
 _GRID_LIMITS_MAX = 200

@@ -18,7 +18,7 @@ from math import inf
 from typing import NamedTuple
 
 from nodes.domain.sites.allotment import Allotment, Grant
-from nodes.sites.limits import Loads
+from nodes.features.site_power.limits import Loads
 
 REACTION_MS = 60_000
 """How long a station and its car may take to follow a limit. IEC 61851-1 gives the car 5 s of that."""

@@ -8,9 +8,9 @@ from nodes.api.schemas.fields import Body, DateTime, Millis, Version, response_f
 from nodes.api.schemas.responses import AnswerModel
 from nodes.domain.sites.allotment import Reason
 from nodes.domain.sites.site import MAX_CURRENT_A, MAX_SITE_POWER_W, GridLimit, MeterValue, Phase, Site
+from nodes.features.site_power.definition import IN_WATTS, SiteDefinition
+from nodes.features.site_power.status import PointState
 from nodes.responses.record_models import ModelOf
-from nodes.sites.definition import IN_WATTS, SiteDefinition
-from nodes.sites.status import PointState
 
 SiteBody = Annotated[dict[str, Any], BeforeValidator(lambda data: data, json_schema_input_type=SiteDefinition)]
 """A site's definition, which ``site_from`` validates so that the messages are the same as for points files."""

@@ -13,24 +13,24 @@ from nodes.domain.frozen import replaced
 from nodes.domain.json_object import Json
 from nodes.domain.sites.allotment import Allotment, Reason, Traits
 from nodes.domain.sites.site import Site, SitePoint
+from nodes.features.site_power import queries, safety
+from nodes.features.site_power.check import findings_of
+from nodes.features.site_power.client_link import ClientLink
+from nodes.features.site_power.controller import SiteController
+from nodes.features.site_power.link import Link
+from nodes.features.site_power.registry import SiteRegistry
+from nodes.features.site_power.safety import Outcome
+from nodes.features.site_power.slot import Slot, Stations, Wiring
+from nodes.features.site_power.station_link import StationLink
+from nodes.features.site_power.station_watch import StationWatch
+from nodes.features.site_power.status import SiteState
+from nodes.features.site_power.usage import Reading, Usage
 from nodes.ports import Clock, JournalEvent
 from nodes.requests.request import FollowPower, ReadSession, Request
 from nodes.responses.answer import Answer
-from nodes.sites import queries, safety
-from nodes.sites.check import findings_of
-from nodes.sites.client_link import ClientLink
-from nodes.sites.controller import SiteController
 from nodes.sites.decision import Decider
-from nodes.sites.link import Link
 from nodes.sites.own_schedulers import load_schedulers
-from nodes.sites.registry import SiteRegistry
-from nodes.sites.safety import Outcome
 from nodes.sites.schedulers import fair
-from nodes.sites.slot import Slot, Stations, Wiring
-from nodes.sites.station_link import StationLink
-from nodes.sites.station_watch import StationWatch
-from nodes.sites.status import SiteState
-from nodes.sites.usage import Reading, Usage
 
 _RELEASE_PAUSES_S = (5, 60, 300)
 """Pauses between attempts to remove a station's limits. After the last attempt, the next is made on a reconnect."""

@@ -8,11 +8,11 @@ from typing import Any, NamedTuple, Protocol
 from nodes.domain.point import Connector, Point
 from nodes.domain.session import Session
 from nodes.domain.sites.allotment import Allotment, Grant, Traits
-from nodes.sites import safety
-from nodes.sites.limits import Loads
-from nodes.sites.link_states import DISCONNECTED, FAILING, REACHABLE, State
-from nodes.sites.safety import Outcome
-from nodes.sites.usage import Usage
+from nodes.features.site_power import safety
+from nodes.features.site_power.limits import Loads
+from nodes.features.site_power.link_states import DISCONNECTED, FAILING, REACHABLE, State
+from nodes.features.site_power.safety import Outcome
+from nodes.features.site_power.usage import Usage
 
 ENDS_AT_ZERO = 2
 """The value of ``Traits.ends_at_zero`` from which the operator is told."""

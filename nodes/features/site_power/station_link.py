@@ -6,13 +6,13 @@ from typing import Any
 
 from nodes.domain.session import Session
 from nodes.domain.sites.allotment import Grant
-from nodes.sites import safety
-from nodes.sites.link import Link, Site
-from nodes.sites.link_states import STATION_TRANSITIONS, Event, State
-from nodes.sites.safety import Count, Outcome
-from nodes.sites.slot import Share, Slot
-from nodes.sites.station_watch import BLIND_MS, StationWatch
-from nodes.sites.usage import Reading
+from nodes.features.site_power import safety
+from nodes.features.site_power.link import Link, Site
+from nodes.features.site_power.link_states import STATION_TRANSITIONS, Event, State
+from nodes.features.site_power.safety import Count, Outcome
+from nodes.features.site_power.slot import Share, Slot
+from nodes.features.site_power.station_watch import BLIND_MS, StationWatch
+from nodes.features.site_power.usage import Reading
 
 RETRY_MS = (5_000, 20_000, 60_000, 300_000, 900_000)
 """Pauses after successive unaccepted calls. The last pause is repeated."""

@@ -2,9 +2,9 @@
 
 from collections.abc import Callable
 
-from nodes.sites.link import Site
-from nodes.sites.slot import ENDS_AT_ZERO, Hindrance, Slot
-from nodes.sites.usage import Reading
+from nodes.features.site_power.link import Site
+from nodes.features.site_power.slot import ENDS_AT_ZERO, Hindrance, Slot
+from nodes.features.site_power.usage import Reading
 
 BLIND_MS = 150_000
 """Time without a reading, despite requests, after which a station counts as giving no readings."""

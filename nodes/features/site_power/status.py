@@ -6,11 +6,11 @@ from enum import StrEnum
 from nodes.domain.json_object import Json
 from nodes.domain.sites.allotment import Reason
 from nodes.domain.sites.site import MeterValue
-from nodes.sites import safety
-from nodes.sites.limits import SiteLimits
-from nodes.sites.problems import problem_of, shortages
-from nodes.sites.safety import Count
-from nodes.sites.slot import Hindrance, Share, Slot
+from nodes.features.site_power import safety
+from nodes.features.site_power.limits import SiteLimits
+from nodes.features.site_power.problems import problem_of, shortages
+from nodes.features.site_power.safety import Count
+from nodes.features.site_power.slot import Hindrance, Share, Slot
 
 
 class PointState(StrEnum):

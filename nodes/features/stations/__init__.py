@@ -1,4 +1,4 @@
-"""Charging stations and cards: what a node does with the messages of ``nodes.ocpp``.
+"""Charging stations and cards: what a node does with the messages of ``nodes.features.stations.ocpp``.
 
 
 The node asks a station for a message (``TriggerMessage``) in these cases:

@@ -18,9 +18,15 @@ from nodes.domain.point import Point
 from nodes.domain.stations.history import EventKind
 from nodes.domain.stations.station import CardStatus, Registration, Station
 from nodes.errors import StoreError, StoreUnreadable
-from nodes.ocpp.connection import Connection, Link, TryLater
-from nodes.ocpp.frames import is_large
-from nodes.ocpp.messages import (
+from nodes.features.stations.authorization import Authorization
+from nodes.features.stations.bays import Bays
+from nodes.features.stations.charge_states import ChargeStates
+from nodes.features.stations.connectors import IN_USE, Connectors
+from nodes.features.stations.dating import Dating
+from nodes.features.stations.history import StationHistory
+from nodes.features.stations.ocpp.connection import Connection, Link, TryLater
+from nodes.features.stations.ocpp.frames import is_large
+from nodes.features.stations.ocpp.messages import (
     Authorize,
     Boot,
     Call,
@@ -34,22 +40,16 @@ from nodes.ocpp.messages import (
     StatusReport,
     TransactionReport,
 )
-from nodes.ocpp.repair import repair
-from nodes.ocpp.schemas import CallFailed, ErrorCode, Version
-from nodes.ocpp.times import UnreadableTime
-from nodes.ocpp.v16 import Dialect16
+from nodes.features.stations.ocpp.repair import repair
+from nodes.features.stations.ocpp.schemas import CallFailed, ErrorCode, Version
+from nodes.features.stations.ocpp.times import UnreadableTime
+from nodes.features.stations.ocpp.v16 import Dialect16
+from nodes.features.stations.recorder import Recorder
+from nodes.features.stations.registry import StationRegistry
+from nodes.features.stations.transactions import Transactions
+from nodes.features.stations.warnings import MAKE_LENIENT, OpenAlert, StationWarnings
 from nodes.ports import Store
 from nodes.requests.request import Ask, Request
-from nodes.stations.authorization import Authorization
-from nodes.stations.bays import Bays
-from nodes.stations.charge_states import ChargeStates
-from nodes.stations.connectors import IN_USE, Connectors
-from nodes.stations.dating import Dating
-from nodes.stations.history import StationHistory
-from nodes.stations.recorder import Recorder
-from nodes.stations.registry import StationRegistry
-from nodes.stations.transactions import Transactions
-from nodes.stations.warnings import MAKE_LENIENT, OpenAlert, StationWarnings
 from nodes.util.backoff import backoff
 from nodes.util.long_work import in_thread
 from nodes.util.own_commands import ask_until_decided

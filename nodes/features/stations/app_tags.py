@@ -13,10 +13,10 @@ from nodes.domain.partners.contract import parent_of
 from nodes.domain.point import Point
 from nodes.domain.stations.station import AppTag, Card
 from nodes.domain.stations.transaction_rules import transaction_of
-from nodes.ocpp.schemas import Version
+from nodes.features.stations.actor import StationActor
+from nodes.features.stations.ocpp.schemas import Version
+from nodes.features.stations.registry import StationRegistry
 from nodes.ports import Clock
-from nodes.stations.actor import StationActor
-from nodes.stations.registry import StationRegistry
 
 _TAGS_MAX = 8
 """Maximum number of tags per point.

@@ -13,14 +13,14 @@ from nodes.domain.reservation import Reservation, ReservationStatus
 from nodes.domain.session import Session
 from nodes.domain.stations.station import ID_TAG_PATTERN, AppTag, CardStatus, PendingTransaction, canonical_tag
 from nodes.domain.stations.transaction_rules import transaction_of
-from nodes.ocpp.messages import (
+from nodes.features.stations.connectors import Connectors
+from nodes.features.stations.ocpp.messages import (
     CardAnswer,
 )
+from nodes.features.stations.pending import STANDBY_WH
+from nodes.features.stations.permissions import Permissions
+from nodes.features.stations.registry import StationRegistry, card_answer
 from nodes.ports import Clock
-from nodes.stations.connectors import Connectors
-from nodes.stations.pending import STANDBY_WH
-from nodes.stations.permissions import Permissions
-from nodes.stations.registry import StationRegistry, card_answer
 
 BACKLOG_MS = 900_000
 """Time after connecting, or after the last late report, from which a station counts as having caught up."""

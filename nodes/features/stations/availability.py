@@ -8,11 +8,11 @@ from functools import partial
 from nodes.actors.node_actor import NodeActor
 from nodes.domain.commands import ReportStationState
 from nodes.domain.point import Point, StationState
+from nodes.features.stations.calls import StationCalls
+from nodes.features.stations.connectors import IN_USE
+from nodes.features.stations.registry import StationRegistry
 from nodes.ports import Clock, Timer
 from nodes.requests.request import Ask, Request
-from nodes.stations.calls import StationCalls
-from nodes.stations.connectors import IN_USE
-from nodes.stations.registry import StationRegistry
 
 _GRACE_S = 20.0
 """How long a station may take to connect again, after a lost connection or the node's start."""

@@ -11,10 +11,10 @@ from nodes.domain.billing.usage import LEAVES_CABLE, may_stay_parked, pays_for_i
 from nodes.domain.commands import ReportChargeState
 from nodes.domain.point import Point
 from nodes.domain.session import OF_BAY, ChargeState, Session
-from nodes.ocpp.messages import Phase, StatusReport, TransactionReport
+from nodes.features.stations.authorization import Authorization
+from nodes.features.stations.connectors import CHARGING, Connectors
+from nodes.features.stations.ocpp.messages import Phase, StatusReport, TransactionReport
 from nodes.ports import Clock
-from nodes.stations.authorization import Authorization
-from nodes.stations.connectors import CHARGING, Connectors
 
 _AT_ONCE_MS = 60_000
 """A driver's stop, the station's stop and the station's status count as simultaneous within this time."""

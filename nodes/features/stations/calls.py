@@ -3,12 +3,13 @@
 from collections.abc import Callable, Coroutine
 from typing import Any
 
+from nodes.config import CALL_TIMEOUT_S
 from nodes.domain.json_object import Json
 from nodes.domain.session import Session
-from nodes.ocpp.connection import CALL_TIMEOUT_S, Disconnected
-from nodes.ocpp.messages import ACCEPTING, Call, status_in
-from nodes.ocpp.schemas import CallFailed, Version
-from nodes.stations.actor import StationActor
+from nodes.features.stations.actor import StationActor
+from nodes.features.stations.ocpp.connection import Disconnected
+from nodes.features.stations.ocpp.messages import ACCEPTING, Call, status_in
+from nodes.features.stations.ocpp.schemas import CallFailed, Version
 from nodes.util.supervisor import Supervisor
 from nodes.util.trusted_clock import TrustedClock
 

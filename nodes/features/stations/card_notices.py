@@ -1,4 +1,4 @@
-"""Brings the block, deletion or other change of a card to the nodes that have missed it (``nodes.drivers.blocks``).
+"""Brings the block, deletion or other change of a card to the nodes that have missed it (``nodes.features.drivers.blocks``).
 
 Each node has its own copy of a card, and a client writes to the nodes that are up. A node that takes something away from
 a card also writes a notice, which the other nodes follow. From then on every change of that card has a notice, so that
@@ -15,8 +15,8 @@ from math import inf
 from nodes.domain.drivers import CardState, DriverNotice
 from nodes.domain.history.erasure import card_digest, name_digest
 from nodes.domain.stations.station import Card, CardStatus
-from nodes.drivers.blocks import Blocks
-from nodes.stations.gateway import StationGateway
+from nodes.features.drivers.blocks import Blocks
+from nodes.features.stations.gateway import StationGateway
 
 _OWN_REQUEST_S = 60.0
 """How long after a notice the client's own request for the same deletion may arrive."""

@@ -10,9 +10,9 @@ from nodes.domain.billing.usage import is_running
 from nodes.domain.commands import ReportChargeState
 from nodes.domain.point import Point
 from nodes.domain.session import ChargeState, Session
-from nodes.ocpp.messages import Phase, StatusReport, TransactionReport
+from nodes.features.stations.connectors import Connectors
+from nodes.features.stations.ocpp.messages import Phase, StatusReport, TransactionReport
 from nodes.ports import Clock
-from nodes.stations.connectors import Connectors
 
 _STATES = {"Charging": ChargeState.CHARGING, "SuspendedEV": ChargeState.IDLE}
 """Charge states by OCPP status. Every other status is a pause."""

@@ -30,12 +30,12 @@ from nodes.domain.events import SessionClockNoted
 from nodes.domain.session import OF_CLOCK, OF_VEHICLE, ChargeState, Session
 from nodes.domain.stations.starts import JITTER_MS, RIGHT_MS
 from nodes.domain.timekeeping import LEAP_MIN_MS
-from nodes.ocpp.messages import Phase, TransactionReport
-from nodes.ocpp.times import read_time
-from nodes.stations.authorization import Authorization
-from nodes.stations.connectors import Connectors
-from nodes.stations.pending import STANDBY_WH
-from nodes.stations.warnings import StationWarnings
+from nodes.features.stations.authorization import Authorization
+from nodes.features.stations.connectors import Connectors
+from nodes.features.stations.ocpp.messages import Phase, TransactionReport
+from nodes.features.stations.ocpp.times import read_time
+from nodes.features.stations.pending import STANDBY_WH
+from nodes.features.stations.warnings import StationWarnings
 
 _APART_MS = 900
 _DOUBTFUL_MS = 1_200_000

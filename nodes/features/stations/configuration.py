@@ -11,15 +11,16 @@ from urllib.parse import unquote
 
 import orjson
 
+from nodes.config import CALL_TIMEOUT_S
 from nodes.domain.json_object import Json
-from nodes.ocpp.messages import status_in
-from nodes.ocpp.schemas import Version
-from nodes.ocpp.secrets import is_secret_name, shown_text
+from nodes.features.stations.actor import StationActor
+from nodes.features.stations.gateway import StationGateway
+from nodes.features.stations.ocpp.messages import status_in
+from nodes.features.stations.ocpp.schemas import Version
+from nodes.features.stations.ocpp.secrets import is_secret_name, shown_text
+from nodes.features.stations.operator import StationOperator
 from nodes.responses.answer import Answer
 from nodes.responses.problems import INVALID_REQUEST, STATION_REFUSED, problem
-from nodes.stations.actor import StationActor
-from nodes.stations.gateway import CALL_TIMEOUT_S, StationGateway
-from nodes.stations.operator import StationOperator
 
 _KEYS_MAX = 5_000
 _VALUE_CHARS = 2_500

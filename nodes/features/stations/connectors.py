@@ -16,14 +16,14 @@ from nodes.domain.commands import (
 from nodes.domain.point import Point
 from nodes.domain.session import Session
 from nodes.domain.stations.station import Station
-from nodes.ocpp.connection import TryLater
-from nodes.ocpp.messages import (
+from nodes.features.stations.ocpp.connection import TryLater
+from nodes.features.stations.ocpp.messages import (
     StatusReport,
 )
+from nodes.features.stations.registry import StationRegistry
 from nodes.ports import Clock
 from nodes.requests.request import Ask, Request
 from nodes.responses.answer import Answer
-from nodes.stations.registry import StationRegistry
 from nodes.util.own_commands import ask_until_decided
 
 _FAULT = "station: "

@@ -13,15 +13,15 @@ from dataclasses import replace
 from nodes.domain.billing.time_doubt import TimeDoubt
 from nodes.domain.json_object import Json
 from nodes.domain.stations.starts import JITTER_MS, RIGHT_MS, Lags, StartKind, is_on_time, kind_of_start
-from nodes.ocpp.frames import is_large
-from nodes.ocpp.messages import Dialect, Phase, StatusReport, TransactionReport
-from nodes.ocpp.times import NEVER_SET_MS
-from nodes.stations.authorization import Authorization
-from nodes.stations.connectors import Connectors
-from nodes.stations.message_times import lag_of, moved_pending, shifted_report
-from nodes.stations.pending import authorizes
-from nodes.stations.registry import StationRegistry
-from nodes.stations.transactions import Transactions
+from nodes.features.stations.authorization import Authorization
+from nodes.features.stations.connectors import Connectors
+from nodes.features.stations.message_times import lag_of, moved_pending, shifted_report
+from nodes.features.stations.ocpp.frames import is_large
+from nodes.features.stations.ocpp.messages import Dialect, Phase, StatusReport, TransactionReport
+from nodes.features.stations.ocpp.times import NEVER_SET_MS
+from nodes.features.stations.pending import authorizes
+from nodes.features.stations.registry import StationRegistry
+from nodes.features.stations.transactions import Transactions
 from nodes.util.long_work import in_thread
 from nodes.util.trusted_clock import TrustedClock
 

@@ -2,9 +2,9 @@
 
 from contextlib import suppress
 
-from nodes.ocpp.schemas import CallFailed
-from nodes.stations.actor import StationActor
-from nodes.stations.setting_calls import SettingCalls
+from nodes.features.stations.actor import StationActor
+from nodes.features.stations.ocpp.schemas import CallFailed
+from nodes.features.stations.setting_calls import SettingCalls
 
 QUIET_S = 150
 """Quiet time after which a station's queue counts as empty.

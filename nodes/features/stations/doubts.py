@@ -9,7 +9,7 @@ from dataclasses import dataclass
 
 from nodes.domain.session import Session
 from nodes.domain.stations.readings import Reading
-from nodes.stations.pending import STANDBY_WH
+from nodes.features.stations.pending import STANDBY_WH
 
 _LOWEST_V = 100
 """Voltage for estimating the least power from a current. No grid and no car battery has a lower voltage."""

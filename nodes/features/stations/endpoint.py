@@ -14,17 +14,17 @@ from starlette.types import ASGIApp, Receive, Scope, Send
 
 from nodes.actors.admission import Admission
 from nodes.api.costs import BODY_BYTE_MS
+from nodes.api.server.websocket_protocol import TIMED_OUT
 from nodes.auth.rate_limits import RateLimit, RateLimiter, address_name
 from nodes.domain.stations.history import EventKind
 from nodes.domain.stations.station import STATION_ID_PATTERN, Registration, Station
 from nodes.errors import NodeBusy, TooManyRequests
-from nodes.http_server.websocket_protocol import TIMED_OUT
-from nodes.ocpp.connection import Connection
-from nodes.ocpp.schemas import Version
+from nodes.features.stations.actor import StationActor
+from nodes.features.stations.gateway import StationGateway
+from nodes.features.stations.ocpp.connection import Connection
+from nodes.features.stations.ocpp.schemas import Version
+from nodes.features.stations.warnings import CONNECTION_REFUSED, NEEDS_RESTART
 from nodes.ports import CLIENT_CERTIFICATE, TRUST
-from nodes.stations.actor import StationActor
-from nodes.stations.gateway import StationGateway
-from nodes.stations.warnings import CONNECTION_REFUSED, NEEDS_RESTART
 from nodes.util.fair_queue import ANONYMOUS, CHEAP_MS, CallerClass, FairQueue, Flow
 from nodes.util.trusted_clock import TrustedClock
 from nodes.util.upgrade_required import upgrade_required

@@ -5,7 +5,7 @@ from dataclasses import replace
 from nodes.domain.history.erasure import ERASED_CARD, Person
 from nodes.domain.stations.history import StationEvent
 from nodes.domain.stations.station import PendingTransaction, UnassignedReport, canonical_tag
-from nodes.stations.gateway import StationGateway
+from nodes.features.stations.gateway import StationGateway
 
 
 def erase_at_stations(gateway: StationGateway, person: Person) -> None:

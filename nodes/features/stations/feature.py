@@ -3,13 +3,13 @@
 from collections.abc import Iterable
 from typing import TYPE_CHECKING
 
-from nodes.core import Core
+from nodes.core.core import Core
 from nodes.domain.alerts import AlertDetails, AlertKind
-from nodes.drivers.blocks import Blocks
-from nodes.feature import Feature
-from nodes.stations import queries
-from nodes.stations.card_notices import CardNotices
-from nodes.stations.gateway import StationGateway
+from nodes.features.drivers.blocks import Blocks
+from nodes.features.feature import Feature
+from nodes.features.stations import queries
+from nodes.features.stations.card_notices import CardNotices
+from nodes.features.stations.gateway import StationGateway
 from nodes.util.hooks import Observers
 
 if TYPE_CHECKING:
@@ -49,9 +49,9 @@ class StationsFeature(StationGateway, Feature):
 
     def routers(self, handler: "RequestHandler") -> "Iterable[APIRouter]":
         """Return the routes for stations, cards, and sessions' readings and signed values."""
-        from nodes.stations.routes.cards import cards_router
-        from nodes.stations.routes.readings import readings_router
-        from nodes.stations.routes.stations import stations_router
+        from nodes.features.stations.routes.cards import cards_router
+        from nodes.features.stations.routes.readings import readings_router
+        from nodes.features.stations.routes.stations import stations_router
 
         return [
             stations_router(handler, self),
@@ -61,7 +61,7 @@ class StationsFeature(StationGateway, Feature):
 
     def metrics(self) -> "Iterable[Metric]":
         """Return the metrics of stations."""
-        from nodes.stations.metrics import station_metrics
+        from nodes.features.stations.metrics import station_metrics
 
         return station_metrics(self.registry)
 

@@ -16,11 +16,11 @@ from nodes.domain.alerts import AlertKind
 from nodes.domain.commands import ReportTransaction
 from nodes.domain.point import Point
 from nodes.domain.session import Session
-from nodes.ocpp.connection import TryLater
+from nodes.features.stations.actor import StationActor
+from nodes.features.stations.calls import StationCalls
+from nodes.features.stations.connectors import CHARGING, IDLE
+from nodes.features.stations.ocpp.connection import TryLater
 from nodes.ports import Clock
-from nodes.stations.actor import StationActor
-from nodes.stations.calls import StationCalls
-from nodes.stations.connectors import CHARGING, IDLE
 
 _CHECK_INTERVAL_S = 10
 """Interval between checks of a doubted session. A transaction's end usually follows the connector's state at once."""

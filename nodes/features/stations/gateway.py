@@ -9,6 +9,7 @@ from functools import partial
 
 from nodes.actors.node_actor import NodeActor
 from nodes.cluster.lease import Lease
+from nodes.config import CALL_TIMEOUT_S
 from nodes.domain.events import (
     SessionAttached,
     SessionClockNoted,
@@ -24,30 +25,30 @@ from nodes.domain.point import Point, StationState
 from nodes.domain.stations.history import EventKind
 from nodes.domain.stations.station import Card, Registration, Station, canonical_tag
 from nodes.errors import NodeBusy, RequestError
-from nodes.ocpp.connection import CALL_TIMEOUT_S, Connection, Link, TryLater
-from nodes.ocpp.messages import Dialect, Phase, TransactionReport
-from nodes.ocpp.meter_values import flow_of
-from nodes.ocpp.schemas import Version
-from nodes.ocpp.v16 import Dialect16
-from nodes.ocpp.v201 import Dialect201
+from nodes.features.site_power.service import PowerControl
+from nodes.features.site_power.usage import Reading
+from nodes.features.stations import queries
+from nodes.features.stations.actor import StationActor
+from nodes.features.stations.app_tags import AppTags
+from nodes.features.stations.availability import StationStates
+from nodes.features.stations.calls import StationCalls
+from nodes.features.stations.forgotten_charges import ForgottenCharges
+from nodes.features.stations.history import StationHistory
+from nodes.features.stations.instructions import PLUG_IN_S, RESERVE_AHEAD_MS, Instructions
+from nodes.features.stations.ocpp.connection import Connection, Link, TryLater
+from nodes.features.stations.ocpp.messages import Dialect, Phase, TransactionReport
+from nodes.features.stations.ocpp.meter_values import flow_of
+from nodes.features.stations.ocpp.schemas import Version
+from nodes.features.stations.ocpp.v16 import Dialect16
+from nodes.features.stations.ocpp.v201 import Dialect201
+from nodes.features.stations.profiles import Profiles
+from nodes.features.stations.registry import StationRegistry
+from nodes.features.stations.running_costs import RunningCosts
+from nodes.features.stations.sampling import Sampling
+from nodes.features.stations.warnings import OpenAlert
+from nodes.features.stations.withdrawals import CardWithdrawals
 from nodes.ports import JournalEvent, Store
 from nodes.requests.request import Ask
-from nodes.sites.service import PowerControl
-from nodes.sites.usage import Reading
-from nodes.stations import queries
-from nodes.stations.actor import StationActor
-from nodes.stations.app_tags import AppTags
-from nodes.stations.availability import StationStates
-from nodes.stations.calls import StationCalls
-from nodes.stations.forgotten_charges import ForgottenCharges
-from nodes.stations.history import StationHistory
-from nodes.stations.instructions import PLUG_IN_S, RESERVE_AHEAD_MS, Instructions
-from nodes.stations.profiles import Profiles
-from nodes.stations.registry import StationRegistry
-from nodes.stations.running_costs import RunningCosts
-from nodes.stations.sampling import Sampling
-from nodes.stations.warnings import OpenAlert
-from nodes.stations.withdrawals import CardWithdrawals
 from nodes.util.trusted_clock import TrustedClock
 
 __all__ = ["CALL_TIMEOUT_S", "PLUG_IN_S", "QUIET_MS", "RESERVE_AHEAD_MS", "StationGateway"]

@@ -15,9 +15,9 @@ from itertools import count
 from nodes.auth.rate_limits import RateLimit, RateLimiter
 from nodes.domain.stations.history import EventKind, EventQuery, NodeRun, OnlineSpan, StationEvent, Uptime, uptime
 from nodes.errors import TooManyRequests
+from nodes.features.stations import queries
+from nodes.features.stations.registry import STATIONS_MAX, StationRegistry
 from nodes.ports import Clock, Store, Timer
-from nodes.stations import queries
-from nodes.stations.registry import STATIONS_MAX, StationRegistry
 from nodes.store.journal import Journal
 
 SKIPPED = "skipped"

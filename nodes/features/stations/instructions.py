@@ -10,15 +10,15 @@ from nodes.domain.commands import DropSession, ReportChargeState
 from nodes.domain.point import Point
 from nodes.domain.reservation import Reservation, ReservationStatus
 from nodes.domain.session import ChargeState, Session
-from nodes.ocpp.messages import ACCEPTING, number_for
+from nodes.features.stations.actor import StationActor
+from nodes.features.stations.app_tags import AppTags
+from nodes.features.stations.calls import StationCalls
+from nodes.features.stations.delivery import has_delivered
+from nodes.features.stations.ocpp.messages import ACCEPTING, number_for
+from nodes.features.stations.registry import StationRegistry
+from nodes.features.stations.remote_stops import RemoteStops
 from nodes.ports import Clock, Timer
 from nodes.requests.request import Ask, Request
-from nodes.stations.actor import StationActor
-from nodes.stations.app_tags import AppTags
-from nodes.stations.calls import StationCalls
-from nodes.stations.delivery import has_delivered
-from nodes.stations.registry import StationRegistry
-from nodes.stations.remote_stops import RemoteStops
 from nodes.util.hooks import Observers
 from nodes.util.own_commands import ask_until_decided
 

@@ -48,14 +48,14 @@ from nodes.domain.session import Session
 from nodes.domain.stations.meter import CHARGE_WH, continues
 from nodes.domain.stations.station import UnassignedCause, canonical_tag
 from nodes.domain.stations.transaction_rules import NOT_RESERVED, transaction_of
-from nodes.ocpp.messages import Phase, TransactionReport, number_for
+from nodes.features.stations import queries
+from nodes.features.stations.authorization import Authorization
+from nodes.features.stations.connectors import IN_USE, Connectors
+from nodes.features.stations.missing_ids import NO_IDS, begun_again, ended_by
+from nodes.features.stations.ocpp.messages import Phase, TransactionReport, number_for
+from nodes.features.stations.pending import STANDBY_WH
 from nodes.ports import Clock, Store
 from nodes.requests.request import BookingKind, ReadBookings
-from nodes.stations import queries
-from nodes.stations.authorization import Authorization
-from nodes.stations.connectors import IN_USE, Connectors
-from nodes.stations.missing_ids import NO_IDS, begun_again, ended_by
-from nodes.stations.pending import STANDBY_WH
 from nodes.store.queries import list_bookings
 
 _CLOCK_MS = 60_000

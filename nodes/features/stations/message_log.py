@@ -10,9 +10,9 @@ from typing import Any, NamedTuple
 import orjson
 
 from nodes.domain.json_object import Json
-from nodes.ocpp.frames import head_of, read_frame
-from nodes.ocpp.schemas import CallFailed
-from nodes.ocpp.secrets import HIDDEN, has_secret, shown_fragment, shown_json, shown_text
+from nodes.features.stations.ocpp.frames import head_of, read_frame
+from nodes.features.stations.ocpp.schemas import CallFailed
+from nodes.features.stations.ocpp.secrets import HIDDEN, has_secret, shown_fragment, shown_json, shown_text
 
 MESSAGES_MAX = 100
 MESSAGE_BYTES_MAX = 4_096

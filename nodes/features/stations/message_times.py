@@ -5,8 +5,8 @@ from dataclasses import replace
 from nodes.domain.json_object import Json
 from nodes.domain.stations.starts import RIGHT_MS
 from nodes.domain.stations.station import PendingTransaction
-from nodes.ocpp.messages import TransactionReport
-from nodes.ocpp.times import UnreadableTime, read_time
+from nodes.features.stations.ocpp.messages import TransactionReport
+from nodes.features.stations.ocpp.times import UnreadableTime, read_time
 
 
 def lag_of(payload: Json, now_ms: int) -> int | None:

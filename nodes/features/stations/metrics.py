@@ -4,8 +4,8 @@ from collections.abc import Iterable
 
 from prometheus_client.core import Metric
 
-from nodes.metrics import gauge
-from nodes.stations.registry import StationRegistry
+from nodes.core.metrics import gauge
+from nodes.features.stations.registry import StationRegistry
 
 
 def station_metrics(registry: StationRegistry) -> Iterable[Metric]:

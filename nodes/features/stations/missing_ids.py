@@ -15,9 +15,9 @@ from nodes.domain.session import Session
 from nodes.domain.stations.meter import continues
 from nodes.domain.stations.station import canonical_tag
 from nodes.domain.stations.transaction_rules import NOT_RESERVED
-from nodes.ocpp.messages import TransactionReport
-from nodes.stations.connectors import IN_USE, Connectors
-from nodes.stations.pending import STANDBY_WH
+from nodes.features.stations.connectors import IN_USE, Connectors
+from nodes.features.stations.ocpp.messages import TransactionReport
+from nodes.features.stations.pending import STANDBY_WH
 
 NO_IDS = ("-1", "0")
 """Placeholder transaction ids, sent by stations that never received the real id."""

@@ -7,12 +7,19 @@ from typing import Any
 import orjson
 
 from nodes.actors.node_actor import NodeActor
+from nodes.config import CALL_TIMEOUT_S
 from nodes.domain.json_object import Json
 from nodes.domain.stations.history import EventKind
 from nodes.domain.stations.station import Card, CardStatus, ConnectorPoint, Registration, Station, canonical_tag
-from nodes.ocpp.connection import Disconnected
-from nodes.ocpp.messages import ACCEPTING, status_in
-from nodes.ocpp.schemas import CallFailed, ErrorCode, check
+from nodes.features.stations.actor import PENDING_S, StationActor
+from nodes.features.stations.delivery import is_delivering
+from nodes.features.stations.gateway import StationGateway
+from nodes.features.stations.ocpp.connection import Disconnected
+from nodes.features.stations.ocpp.messages import ACCEPTING, status_in
+from nodes.features.stations.ocpp.schemas import CallFailed, ErrorCode, check
+from nodes.features.stations.profiles import PROFILE_ACTIONS
+from nodes.features.stations.recorder import event_json
+from nodes.features.stations.warnings import MAKE_LENIENT, NEEDS_RESTART
 from nodes.ports import Clock
 from nodes.responses.answer import Answer
 from nodes.responses.problem_types import PROBLEM_TYPES
@@ -28,12 +35,6 @@ from nodes.responses.problems import (
     problem,
 )
 from nodes.responses.record_json import record_json, version_of
-from nodes.stations.actor import PENDING_S, StationActor
-from nodes.stations.delivery import is_delivering
-from nodes.stations.gateway import CALL_TIMEOUT_S, StationGateway
-from nodes.stations.profiles import PROFILE_ACTIONS
-from nodes.stations.recorder import event_json
-from nodes.stations.warnings import MAKE_LENIENT, NEEDS_RESTART
 from nodes.util.long_work import paced
 from nodes.util.names import folded
 

@@ -4,7 +4,7 @@ from dataclasses import replace
 from itertools import groupby
 
 from nodes.domain.stations.station import PendingTransaction
-from nodes.ocpp.messages import CardUse, Phase, TransactionReport
+from nodes.features.stations.ocpp.messages import CardUse, Phase, TransactionReport
 
 STANDBY_WH = 20
 """Energy that a meter may count while a car is only waiting."""

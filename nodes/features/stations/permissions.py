@@ -6,7 +6,7 @@ A start that has used a permission is *watched*: it happened between the permiss
 from dataclasses import dataclass
 
 from nodes.domain.stations.station import canonical_tag
-from nodes.ocpp.messages import TransactionReport
+from nodes.features.stations.ocpp.messages import TransactionReport
 from nodes.ports import Clock
 
 _AGE_MAX_MS = 300_000

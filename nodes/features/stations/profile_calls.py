@@ -3,12 +3,13 @@
 import asyncio
 from contextlib import suppress
 
+from nodes.config import CALL_TIMEOUT_S
 from nodes.domain.json_object import Json
-from nodes.ocpp.connection import CALL_TIMEOUT_S, Disconnected, NotSent
-from nodes.ocpp.messages import Call, status_in
-from nodes.ocpp.schemas import CallFailed
-from nodes.sites.safety import Outcome
-from nodes.stations.setting_calls import UNSUPPORTED, Setting, SettingCalls, count_in
+from nodes.features.site_power.safety import Outcome
+from nodes.features.stations.ocpp.connection import Disconnected, NotSent
+from nodes.features.stations.ocpp.messages import Call, status_in
+from nodes.features.stations.ocpp.schemas import CallFailed
+from nodes.features.stations.setting_calls import UNSUPPORTED, Setting, SettingCalls, count_in
 
 _TOP_LEVEL = Setting("ChargeProfileMaxStackLevel", "SmartChargingCtrlr", "ProfileStackLevel")
 _MOST_PROFILES = Setting("MaxChargingProfilesInstalled", "SmartChargingCtrlr", "Entries")

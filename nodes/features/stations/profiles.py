@@ -32,13 +32,13 @@ from dataclasses import dataclass, field, replace
 from nodes.domain.json_object import Json
 from nodes.domain.session import Session
 from nodes.domain.sites.allotment import Grant, ProfileForm
-from nodes.ocpp.times import NEVER_SET_MS, time_text
-from nodes.sites.safety import CLOCK_ERROR_MS, Outcome
-from nodes.sites.slot import Share, Slot
-from nodes.stations.actor import StationActor
-from nodes.stations.profile_calls import ProfileCalls
-from nodes.stations.registry import StationRegistry
-from nodes.stations.sampling import Sampling
+from nodes.features.site_power.safety import CLOCK_ERROR_MS, Outcome
+from nodes.features.site_power.slot import Share, Slot
+from nodes.features.stations.actor import StationActor
+from nodes.features.stations.ocpp.times import NEVER_SET_MS, time_text
+from nodes.features.stations.profile_calls import ProfileCalls
+from nodes.features.stations.registry import StationRegistry
+from nodes.features.stations.sampling import Sampling
 from nodes.util.hooks import Hook
 from nodes.util.trusted_clock import TrustedClock
 
@@ -71,7 +71,7 @@ class _Known:
 
 
 class Profiles:
-    """Implements ``nodes.sites.slot.Stations`` with OCPP charging profiles."""
+    """Implements ``nodes.features.site_power.slot.Stations`` with OCPP charging profiles."""
 
     def __init__(
         self, registry: StationRegistry, actors: dict[str, StationActor], sampling: Sampling, clock: TrustedClock

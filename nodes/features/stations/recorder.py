@@ -4,17 +4,17 @@ from nodes.domain.json_object import Json
 from nodes.domain.point import Point
 from nodes.domain.stations.history import EventKind, StationEvent
 from nodes.domain.stations.station import CardStatus, Registration, canonical_tag
-from nodes.ocpp.connection import Disconnected, NotSent
-from nodes.ocpp.messages import ACCEPTING, status_in
-from nodes.ocpp.schemas import CallFailed
-from nodes.ocpp.secrets import has_secret, is_app_tag, shown_text
+from nodes.features.stations.authorization import Authorization
+from nodes.features.stations.connectors import Connectors
+from nodes.features.stations.history import SKIPPED, StationHistory
+from nodes.features.stations.message_log import MessageLog
+from nodes.features.stations.ocpp.connection import Disconnected, NotSent
+from nodes.features.stations.ocpp.messages import ACCEPTING, status_in
+from nodes.features.stations.ocpp.schemas import CallFailed
+from nodes.features.stations.ocpp.secrets import has_secret, is_app_tag, shown_text
+from nodes.features.stations.registry import StationRegistry
 from nodes.ports import Clock
 from nodes.responses.record_json import record_json
-from nodes.stations.authorization import Authorization
-from nodes.stations.connectors import Connectors
-from nodes.stations.history import SKIPPED, StationHistory
-from nodes.stations.message_log import MessageLog
-from nodes.stations.registry import StationRegistry
 
 _NO_FAILURE = (*ACCEPTING, "", "AcceptedCanceled", "Unlocked", "Unknown", "NoProfiles", "NotFound", "EmptyResultSet")
 """Response statuses that are no failure. The last four say that there was nothing to clear or to report."""

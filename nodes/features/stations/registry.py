@@ -16,8 +16,8 @@ from nodes.domain.billing.time_doubt import TimeDoubt
 from nodes.domain.history.erasure import Person, card_digest
 from nodes.domain.stations.station import Card, CardDeletion, CardStatus, Registration, Station, canonical_tag
 from nodes.errors import NodeBusy
-from nodes.ocpp.messages import CardAnswer
-from nodes.ocpp.passwords import hashed, matches
+from nodes.features.stations.ocpp.messages import CardAnswer
+from nodes.features.stations.ocpp.passwords import hashed, matches
 from nodes.ports import Clock
 from nodes.store.journal import Journal
 from nodes.util.hooks import Observers
@@ -277,7 +277,7 @@ class StationRegistry:
     async def card_of(self, driver_id: str, chars_max: int = 36) -> Card:
         """Return a card with which the driver may charge, and whose identifier has at most ``chars_max`` characters.
 
-        A driver without such a card gets a new, random card, which isn't stored here: see ``nodes.stations.app_tags``.
+        A driver without such a card gets a new, random card, which isn't stored here: see ``nodes.features.stations.app_tags``.
         """
         if (card := self.valid_card_of(driver_id, chars_max)) is not None:
             return card

@@ -13,11 +13,11 @@ from functools import partial
 
 from nodes.domain.point import Point
 from nodes.domain.session import Session
-from nodes.ocpp.messages import ACCEPTING
+from nodes.features.stations.actor import StationActor
+from nodes.features.stations.calls import StationCalls
+from nodes.features.stations.connectors import IDLE
+from nodes.features.stations.ocpp.messages import ACCEPTING
 from nodes.ports import Clock
-from nodes.stations.actor import StationActor
-from nodes.stations.calls import StationCalls
-from nodes.stations.connectors import IDLE
 from nodes.util.hooks import Observers
 
 _SWITCH_OFF_S = 5

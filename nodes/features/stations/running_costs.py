@@ -5,13 +5,14 @@ The response to each ``TransactionEvent`` has the cost, but many stations send n
 
 from functools import partial
 
+from nodes.config import CALL_TIMEOUT_S
 from nodes.domain.amounts import minor_digits
 from nodes.domain.billing.usage import as_of
-from nodes.ocpp.connection import CALL_TIMEOUT_S, Connection, Disconnected
-from nodes.ocpp.schemas import CallFailed, Version
+from nodes.features.stations.actor import StationActor
+from nodes.features.stations.calls import StationCalls
+from nodes.features.stations.ocpp.connection import Connection, Disconnected
+from nodes.features.stations.ocpp.schemas import CallFailed, Version
 from nodes.ports import Clock
-from nodes.stations.actor import StationActor
-from nodes.stations.calls import StationCalls
 
 _INTERVAL_MS = 300_000
 

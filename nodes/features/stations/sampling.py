@@ -8,13 +8,13 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import partial
 
-from nodes.ocpp.connection import Disconnected
+from nodes.features.site_power.check import SAMPLE_INTERVAL_S
+from nodes.features.stations.actor import StationActor
+from nodes.features.stations.calls import StationCalls
+from nodes.features.stations.delivery import QUIET_S, has_delivered, is_idle
+from nodes.features.stations.ocpp.connection import Disconnected
+from nodes.features.stations.setting_calls import Setting, SettingCalls, count_in
 from nodes.ports import Clock
-from nodes.sites.check import SAMPLE_INTERVAL_S
-from nodes.stations.actor import StationActor
-from nodes.stations.calls import StationCalls
-from nodes.stations.delivery import QUIET_S, has_delivered, is_idle
-from nodes.stations.setting_calls import Setting, SettingCalls, count_in
 
 _REGISTER = "Energy.Active.Import.Register"
 _CURRENT = "Current.Import"

@@ -10,7 +10,7 @@ from nodes.api.schemas.responses import AnswerModel
 from nodes.domain.stations.history import StationEvent
 from nodes.domain.stations.ocmf import Verdict, key_in_hex
 from nodes.domain.stations.station import ID_TAG_PATTERN, Card, CardStatus, Registration, UnassignedReport
-from nodes.ocpp.passwords import PASSWORD_CHARS
+from nodes.features.stations.ocpp.passwords import PASSWORD_CHARS
 from nodes.responses.record_models import ModelOf
 
 

@@ -4,11 +4,12 @@ from collections.abc import Mapping
 from contextlib import suppress
 from typing import NamedTuple
 
+from nodes.config import CALL_TIMEOUT_S
 from nodes.domain.json_object import Json
-from nodes.ocpp.connection import CALL_TIMEOUT_S, Connection, Disconnected
-from nodes.ocpp.messages import status_in
-from nodes.ocpp.schemas import CallFailed, ErrorCode, Version
-from nodes.stations.actor import StationActor
+from nodes.features.stations.actor import StationActor
+from nodes.features.stations.ocpp.connection import Connection, Disconnected
+from nodes.features.stations.ocpp.messages import status_in
+from nodes.features.stations.ocpp.schemas import CallFailed, ErrorCode, Version
 
 UNSUPPORTED = (ErrorCode.NOT_IMPLEMENTED, ErrorCode.NOT_SUPPORTED)
 _DIGITS_MAX = 9

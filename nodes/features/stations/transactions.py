@@ -21,26 +21,34 @@ from nodes.domain.stations.starts import RIGHT_MS
 from nodes.domain.stations.station import CardStatus, PendingTransaction, UnassignedCause, canonical_tag
 from nodes.domain.stations.transaction_rules import NOT_RESERVED, gets_window, transaction_of
 from nodes.domain.tariffs.rules import offer
-from nodes.ocpp.messages import (
+from nodes.features.stations.authorization import Authorization
+from nodes.features.stations.clock import StationClock
+from nodes.features.stations.connectors import Connectors
+from nodes.features.stations.doubts import PowerTotal, doubt_about
+from nodes.features.stations.matching import Match, Matcher, follows, start_key
+from nodes.features.stations.ocpp.messages import (
     CardAnswer,
     CardUse,
     Phase,
     TransactionAnswer,
     TransactionReport,
 )
-from nodes.ocpp.samples import readings_for, signed_for
+from nodes.features.stations.ocpp.samples import readings_for, signed_for
+from nodes.features.stations.pending import (
+    STANDBY_WH,
+    authorizes,
+    counted_wh,
+    is_whole,
+    joined,
+    needs_no_card,
+    with_pending,
+)
+from nodes.features.stations.registry import StationRegistry
+from nodes.features.stations.unassigned import Unassigned
+from nodes.features.stations.warnings import MISDATED, StationWarnings
+from nodes.features.tariffs.catalog import offer_at
 from nodes.ports import Clock, Store
-from nodes.stations.authorization import Authorization
-from nodes.stations.clock import StationClock
-from nodes.stations.connectors import Connectors
-from nodes.stations.doubts import PowerTotal, doubt_about
-from nodes.stations.matching import Match, Matcher, follows, start_key
-from nodes.stations.pending import STANDBY_WH, authorizes, counted_wh, is_whole, joined, needs_no_card, with_pending
-from nodes.stations.registry import StationRegistry
-from nodes.stations.unassigned import Unassigned
-from nodes.stations.warnings import MISDATED, StationWarnings
 from nodes.store.queries import find_session
-from nodes.tariffs.catalog import offer_at
 from nodes.util.long_work import in_thread
 
 _REFUSED_MS = 7 * 86_400_000

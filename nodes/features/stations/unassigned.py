@@ -6,11 +6,11 @@ from dataclasses import replace
 from nodes.domain.session import Session
 from nodes.domain.stations.meter import continues
 from nodes.domain.stations.station import UnassignedCause, UnassignedReport, canonical_tag
-from nodes.ocpp.messages import Phase, TransactionReport
-from nodes.stations.connectors import Connectors
-from nodes.stations.pending import STANDBY_WH
-from nodes.stations.registry import StationRegistry
-from nodes.stations.warnings import StationWarnings
+from nodes.features.stations.connectors import Connectors
+from nodes.features.stations.ocpp.messages import Phase, TransactionReport
+from nodes.features.stations.pending import STANDBY_WH
+from nodes.features.stations.registry import StationRegistry
+from nodes.features.stations.warnings import StationWarnings
 
 _ENTRIES_MAX = 200
 """Maximum number of entries per station. Beyond that, the entry with the least energy is only logged."""

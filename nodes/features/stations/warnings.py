@@ -5,8 +5,8 @@ from collections.abc import Callable
 from typing import NamedTuple
 
 from nodes.domain.alerts import AlertDetails, AlertKind
+from nodes.features.stations.registry import StationRegistry
 from nodes.ports import Clock
-from nodes.stations.registry import StationRegistry
 
 CONNECTION_REFUSED = "a connection was refused"
 MAKE_LENIENT = "Make the station lenient to accept it"

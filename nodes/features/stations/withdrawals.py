@@ -16,17 +16,17 @@ from nodes.actors.node_actor import NodeActor
 from nodes.domain.history.erasure import card_digest
 from nodes.domain.json_object import Json
 from nodes.domain.stations.station import Card, CardStatus, Registration, Withdrawal
-from nodes.ocpp.connection import Disconnected
-from nodes.ocpp.messages import status_in
-from nodes.ocpp.schemas import CallFailed, ErrorCode
+from nodes.features.stations import queries
+from nodes.features.stations.actor import StationActor
+from nodes.features.stations.calls import StationCalls
+from nodes.features.stations.delivery import QUIET_S, has_delivered, has_queue, is_idle
+from nodes.features.stations.ocpp.connection import Disconnected
+from nodes.features.stations.ocpp.messages import status_in
+from nodes.features.stations.ocpp.schemas import CallFailed, ErrorCode
+from nodes.features.stations.registry import StationRegistry
+from nodes.features.stations.setting_calls import UNSUPPORTED, Setting, SettingCalls
+from nodes.features.stations.warnings import CARD_REMAINS
 from nodes.ports import Clock
-from nodes.stations import queries
-from nodes.stations.actor import StationActor
-from nodes.stations.calls import StationCalls
-from nodes.stations.delivery import QUIET_S, has_delivered, has_queue, is_idle
-from nodes.stations.registry import StationRegistry
-from nodes.stations.setting_calls import UNSUPPORTED, Setting, SettingCalls
-from nodes.stations.warnings import CARD_REMAINS
 
 _PAUSES_S = (1.0, 10.0, 60.0, 600.0, 3_600.0)
 """Pause before each attempt.

@@ -6,18 +6,18 @@ from dataclasses import replace
 from typing import NamedTuple
 
 from nodes.actors.node_actor import NodeActor
-from nodes.documents import Finding
 from nodes.domain.point import Point
 from nodes.domain.point_rules import with_affiliation
 from nodes.domain.sites.site import Site, SitePoint
 from nodes.domain.tariffs.catalog import MAX_TARIFFS, Company, GroupVersion, TariffVersion, definition_of, name_in
 from nodes.domain.tariffs.pricing import Tariff
 from nodes.domain.tariffs.rules import Offer, assigned, misfit, offer, why_not_in_force, zone_of
+from nodes.features.site_power.registry import SiteRegistry
+from nodes.features.tariffs import queries
+from nodes.features.tariffs.entries import TariffEntry, group_findings, has_groups_itself
 from nodes.ports import Store
-from nodes.sites.registry import SiteRegistry
 from nodes.store.queries import price_at, settings_at
-from nodes.tariffs import queries
-from nodes.tariffs.entries import TariffEntry, group_findings, has_groups_itself
+from nodes.util.documents import Finding
 from nodes.util.hooks import Observers
 from nodes.util.trusted_clock import TrustedClock
 

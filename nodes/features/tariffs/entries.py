@@ -4,13 +4,13 @@ import json
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, field
 
-from nodes.documents import Finding, Plain
-from nodes.documents.problems import found, suggestion
 from nodes.domain.ids import is_slug
 from nodes.domain.tariffs.catalog import TariffVersion, definition_of
 from nodes.domain.tariffs.pricing import Tariff, gap, read_tariff, without_groups
 from nodes.domain.tariffs.pricing.fields import Slip
 from nodes.domain.tariffs.rules import NO_TARIFF
+from nodes.util.documents import Finding, Plain
+from nodes.util.documents.problems import found, suggestion
 
 _RESERVED_NAMES = (NO_TARIFF, "preview")
 

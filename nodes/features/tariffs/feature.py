@@ -3,11 +3,11 @@
 from collections.abc import Iterable
 from typing import TYPE_CHECKING
 
-from nodes.core import Core
-from nodes.feature import Feature
-from nodes.sites.registry import SiteRegistry
-from nodes.tariffs import queries
-from nodes.tariffs.catalog import TariffCatalog
+from nodes.core.core import Core
+from nodes.features.feature import Feature
+from nodes.features.site_power.registry import SiteRegistry
+from nodes.features.tariffs import queries
+from nodes.features.tariffs.catalog import TariffCatalog
 
 if TYPE_CHECKING:
     from fastapi import APIRouter
@@ -26,9 +26,9 @@ class TariffsFeature(TariffCatalog, Feature):
 
     def routers(self, handler: "RequestHandler") -> "Iterable[APIRouter]":
         """Return the routes for quotes, tariffs, groups of drivers and the company."""
-        from nodes.tariffs.routes.groups import groups_router
-        from nodes.tariffs.routes.quotes import quotes_router
-        from nodes.tariffs.routes.tariffs import company_router, tariffs_router
+        from nodes.features.tariffs.routes.groups import groups_router
+        from nodes.features.tariffs.routes.quotes import quotes_router
+        from nodes.features.tariffs.routes.tariffs import company_router, tariffs_router
 
         return [
             quotes_router(handler),

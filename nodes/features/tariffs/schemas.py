@@ -10,7 +10,7 @@ from nodes.domain.fields import MAX_ADDRESS_CHARS, MAX_NAME_CHARS
 from nodes.domain.ids import POINT_ID_PATTERN, SLUG_PATTERN
 from nodes.domain.tariffs.catalog import MAX_GROUP_DRIVERS, MAX_TAX_NUMBER_CHARS
 from nodes.domain.tariffs.pricing.tariff_output import PARTY_PATTERN
-from nodes.sites.definition import MAX_SITE_POINTS
+from nodes.features.site_power.definition import MAX_SITE_POINTS
 
 _Json = dict[str, Any]
 TariffBody = Annotated[

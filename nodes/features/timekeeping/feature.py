@@ -6,17 +6,17 @@ from contextlib import suppress
 from math import inf
 from typing import TYPE_CHECKING
 
-from nodes.core import Core
+from nodes.core.core import Core
 from nodes.domain.alerts import AlertDetails, AlertKind, Condition
 from nodes.domain.commands import MoveReservation, PlugIn, PrepareStop, Reserve, ReserveAny, ReserveNow
 from nodes.domain.leap_rules import unfinished
 from nodes.domain.timekeeping import BEHIND_MIN_MS, ClockMark
 from nodes.errors import ClockInDoubt, StoreError
-from nodes.feature import Feature
+from nodes.features.feature import Feature
+from nodes.features.timekeeping import queries
 from nodes.ports import Timer
 from nodes.requests.request import PlanTrip, Request, ReserveWeekly
 from nodes.responses.answer import Redating
-from nodes.timekeeping import queries
 from nodes.util.trusted_clock import ADVICE
 
 if TYPE_CHECKING:
@@ -95,7 +95,7 @@ class TimekeepingFeature(Feature):
 
     def routers(self, handler: "RequestHandler") -> "Iterable[APIRouter]":
         """Return the route by which an operator confirms the clock."""
-        from nodes.timekeeping.routes import clock_router
+        from nodes.features.timekeeping.routes import clock_router
 
         return [clock_router(handler, self.confirm)]
 

@@ -8,8 +8,8 @@ from fastapi import Request as HttpRequest
 from nodes.api.operations import OPERATORS, Operations
 from nodes.api.parameters import AskedNode, invalid
 from nodes.api.request_handler import RequestHandler, ok
+from nodes.features.timekeeping.schemas import ClockAnswer, ConfirmClockBody
 from nodes.responses.answer import Answer
-from nodes.timekeeping.schemas import ClockAnswer, ConfirmClockBody
 from nodes.util.trusted_clock import utc_text
 
 

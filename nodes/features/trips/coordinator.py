@@ -34,15 +34,15 @@ from nodes.domain.trips.trip import (
     first_overlap,
 )
 from nodes.errors import DeadlineExceeded, Draining, NodeBusy
+from nodes.features.trips.answers import aborted_answer, is_final, refused_answer, slug_of, trip_answer
+from nodes.features.trips.preparation import Candidates, Failure, Locate, Preparation
+from nodes.features.trips.timing import Part, TripTiming
+from nodes.features.trips.trip_store import ActiveTrip, Outcome, TripStore
 from nodes.ports import Clock, Store
 from nodes.requests.principal import Caller
 from nodes.requests.request import Ask, CancelTrip, PlanTrip, ReadDecision, ReadTrip, Request
 from nodes.responses.answer import Answer
 from nodes.responses.problems import STOPS_OVERLAP, TRIP_OVER, TRIP_PENDING, UNKNOWN_TRIP, is_refusal, problem
-from nodes.trips.answers import aborted_answer, is_final, refused_answer, slug_of, trip_answer
-from nodes.trips.preparation import Candidates, Failure, Locate, Preparation
-from nodes.trips.timing import Part, TripTiming
-from nodes.trips.trip_store import ActiveTrip, Outcome, TripStore
 from nodes.util.backoff import backoff
 from nodes.util.hooks import ExtensionPoint
 from nodes.util.logs import note_trip

@@ -6,18 +6,18 @@ from functools import partial
 from typing import TYPE_CHECKING, get_args
 
 from nodes.actors.node_actor import NodeActor
-from nodes.cells.feature import CellsFeature
 from nodes.cluster.membership.membership import Membership
-from nodes.core import Core
-from nodes.dispatcher import Dispatcher
+from nodes.core.core import Core
+from nodes.core.dispatcher import Dispatcher
 from nodes.domain.commands import PrepareStop
 from nodes.domain.ids import owner_of
-from nodes.feature import Feature
+from nodes.features.cells.feature import CellsFeature
+from nodes.features.feature import Feature
+from nodes.features.trips import queries
+from nodes.features.trips.preparation import locate_stops
+from nodes.features.trips.service import Trips
 from nodes.requests.request import Request, TripAction
 from nodes.responses.answer import Answer
-from nodes.trips import queries
-from nodes.trips.preparation import locate_stops
-from nodes.trips.service import Trips
 
 if TYPE_CHECKING:
     from fastapi import APIRouter
@@ -45,13 +45,13 @@ class TripsFeature(Trips, Feature):
 
     def routers(self, handler: "RequestHandler") -> "Iterable[APIRouter]":
         """Return the routes for trips, and for the two-phase commit of their stops."""
-        from nodes.trips.routes import stops_router, trips_router
+        from nodes.features.trips.routes import stops_router, trips_router
 
         return [stops_router(handler), trips_router(handler)]
 
     def metrics(self) -> "Iterable[Metric]":
         """Return the metrics of trips."""
-        from nodes.trips.metrics import trip_metrics
+        from nodes.features.trips.metrics import trip_metrics
 
         return trip_metrics(self)
 

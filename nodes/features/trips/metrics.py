@@ -4,8 +4,8 @@ from collections.abc import Iterable
 
 from prometheus_client.core import Metric
 
-from nodes.metrics import gauge
-from nodes.trips.service import Trips
+from nodes.core.metrics import gauge
+from nodes.features.trips.service import Trips
 
 
 def trip_metrics(trips: Trips) -> Iterable[Metric]:

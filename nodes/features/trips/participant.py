@@ -16,10 +16,10 @@ from nodes.domain.ids import owner_of, point_of
 from nodes.domain.reservation import Reservation, ReservationStatus
 from nodes.domain.trips.stop_rules import TRIP_ABORTED
 from nodes.domain.trips.trip import Known, TripStatus
+from nodes.features.trips import queries
+from nodes.features.trips.replies import Decision, StopStatus, read_reply
 from nodes.ports import Clock, JournalEvent, Store
 from nodes.requests.request import Ask, ReadDecision, ReadStop, Request
-from nodes.trips import queries
-from nodes.trips.replies import Decision, StopStatus, read_reply
 from nodes.util.backoff import backoff
 
 _ANSWER_MS = 2_000

@@ -4,21 +4,21 @@ import asyncio
 from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass, replace
 
-from nodes.cells.search import NetworkSearch
+from nodes.core.point_search.index import Filters, Near, PointIndex
 from nodes.domain.calendar import Window
 from nodes.domain.commands import PrepareStop
 from nodes.domain.ids import owner_of
 from nodes.domain.trips.trip import HeldStop, Trip, WantedStop
 from nodes.errors import DeadlineExceeded, TokenForOtherNodes
-from nodes.point_search.index import Filters, Near, PointIndex
+from nodes.features.cells.search import NetworkSearch
+from nodes.features.trips.answers import held_from, is_busy, is_final, is_unknown
+from nodes.features.trips.replies import checked_preparation
+from nodes.features.trips.timing import TripTiming
 from nodes.ports import Clock
 from nodes.requests.principal import Caller
 from nodes.requests.request import Ask, PlanTrip, Request, StopWish
 from nodes.responses.answer import Answer
 from nodes.responses.problems import AREA_MISSING, NO_POINT_FITS, error_answer, problem
-from nodes.trips.answers import held_from, is_busy, is_final, is_unknown
-from nodes.trips.replies import checked_preparation
-from nodes.trips.timing import TripTiming
 from nodes.util.tasks import end
 
 Candidates = Callable[..., "Sequence[WantedStop] | Answer"]

@@ -18,9 +18,7 @@ from nodes.api.schemas.fields import PointId, ReservationId, TripId
 from nodes.api.schemas.responses import ReservationAnswer
 from nodes.domain.commands import AbortStop, CommitStop
 from nodes.domain.ids import TRIP_ID_PATTERN, owner_of, point_of
-from nodes.requests.request import BookingKind, CancelTrip, ReadDecision, ReadStop, ReadTrip
-from nodes.responses.problems import COORDINATOR_MISSING, problem
-from nodes.trips.schemas import (
+from nodes.features.trips.schemas import (
     AbortBody,
     CommitBody,
     DecisionAnswer,
@@ -30,6 +28,8 @@ from nodes.trips.schemas import (
     TripBody,
     TripPage,
 )
+from nodes.requests.request import BookingKind, CancelTrip, ReadDecision, ReadStop, ReadTrip
+from nodes.responses.problems import COORDINATOR_MISSING, problem
 
 _STOP_PROBLEMS = (
     "unknown-point",

@@ -8,16 +8,16 @@ import orjson
 
 from nodes.actors.node_actor import NodeActor
 from nodes.cluster.roaming import Roaming
-from nodes.point_search.index import PointIndex
+from nodes.core.point_search.index import PointIndex
+from nodes.features.trips import queries
+from nodes.features.trips.coordinator import Coordinator
+from nodes.features.trips.participant import InDoubtStops
+from nodes.features.trips.preparation import Locate, candidates
+from nodes.features.trips.timing import TripTiming
 from nodes.ports import Store
 from nodes.requests.request import Ask, CancelTrip, PlanTrip, ReadDecision, ReadTrip, Request, TripAction
 from nodes.responses.answer import Answer
 from nodes.responses.problems import TRIP_OVER, is_problem
-from nodes.trips import queries
-from nodes.trips.coordinator import Coordinator
-from nodes.trips.participant import InDoubtStops
-from nodes.trips.preparation import Locate, candidates
-from nodes.trips.timing import TripTiming
 from nodes.util.hooks import ExtensionPoint
 from nodes.util.trusted_clock import TrustedClock
 

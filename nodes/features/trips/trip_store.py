@@ -9,12 +9,12 @@ from nodes.actors.node_actor import NodeActor
 from nodes.domain.ids import is_trip_id, trip_id
 from nodes.domain.trips.trip import Trip, TripBegun, TripEvent, TripStatus, advance, begin
 from nodes.errors import NodeBusy
+from nodes.features.trips import queries
+from nodes.features.trips.timing import Part, TripTiming
 from nodes.ports import Store
 from nodes.requests.principal import Caller
 from nodes.responses.answer import Answer, CachedResponse
 from nodes.store.queries import find_answer
-from nodes.trips import queries
-from nodes.trips.timing import Part, TripTiming
 from nodes.util.trusted_clock import TrustedClock
 
 

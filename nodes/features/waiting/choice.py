@@ -20,14 +20,14 @@ from nodes.domain.waiting.entry import asked_window
 from nodes.domain.waiting.line import MAX_DRIVER_ENTRIES, MAX_ENTRIES
 from nodes.domain.waiting.rules import TAKEN, suits
 from nodes.errors import DeadlineExceeded
+from nodes.features.site_power.registry import SiteRegistry
+from nodes.features.waiting.entries import Entries
 from nodes.ports import Clock
 from nodes.requests.request import ReadPoint, Request
 from nodes.responses.answer import Answer
 from nodes.responses.problem_types import PROBLEM_TYPES
 from nodes.responses.problems import PRECONDITION_INVALID, problem, refusal_answer
 from nodes.responses.record_json import json_bytes
-from nodes.sites.registry import SiteRegistry
-from nodes.waiting.entries import Entries
 
 DEFAULT_WAIT_MS = 4 * 3_600_000
 """Default waiting time of an entry that asks for a duration: half a working day."""

@@ -16,15 +16,15 @@ from nodes.domain.point import Point
 from nodes.domain.reservation import Reservation
 from nodes.domain.reservation_rules import entries_there
 from nodes.domain.waiting.entry import EntryStatus, WaitingEntry
+from nodes.features.site_power.registry import SiteRegistry
+from nodes.features.waiting import queries
 from nodes.ports import Store
 from nodes.requests.request import LeaveLine, ReadEntry, Request
 from nodes.responses.answer import Answer
 from nodes.responses.problem_types import PROBLEM_TYPES
 from nodes.responses.problems import problem
 from nodes.responses.record_json import json_bytes, record_json
-from nodes.sites.registry import SiteRegistry
 from nodes.util.trusted_clock import TrustedClock
-from nodes.waiting import queries
 
 _CANCELLED_PER_TURN = 250
 """How many entries of a deleted site are cancelled before other work runs."""

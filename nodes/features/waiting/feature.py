@@ -4,20 +4,20 @@ from collections.abc import Iterable
 from functools import partial
 from typing import TYPE_CHECKING
 
-from nodes.core import Core
+from nodes.core.core import Core
 from nodes.domain.commands import MoveReservation, ReserveAny
 from nodes.domain.history.erasure import Person
 from nodes.domain.session import Session
-from nodes.drivers.blocks import Blocks
-from nodes.feature import Feature
+from nodes.features.drivers.blocks import Blocks
+from nodes.features.feature import Feature
+from nodes.features.site_power.registry import SiteRegistry
+from nodes.features.waiting import queries
+from nodes.features.waiting.choice import Chooser
+from nodes.features.waiting.displaced import displaced_drivers
+from nodes.features.waiting.entries import Entries
+from nodes.features.waiting.moves import Moves
+from nodes.features.waiting.weekly import Weekly
 from nodes.requests.request import LeaveLine, ReadEntry, ReserveWeekly
-from nodes.sites.registry import SiteRegistry
-from nodes.waiting import queries
-from nodes.waiting.choice import Chooser
-from nodes.waiting.displaced import displaced_drivers
-from nodes.waiting.entries import Entries
-from nodes.waiting.moves import Moves
-from nodes.waiting.weekly import Weekly
 
 if TYPE_CHECKING:
     from fastapi import APIRouter
@@ -60,13 +60,13 @@ class WaitingFeature(Entries, Feature):
 
     def routers(self, handler: "RequestHandler") -> "Iterable[APIRouter]":
         """Return the routes for the waiting list, and for reservations on several days or at several points."""
-        from nodes.waiting.routes import reservations_router, waiting_router
+        from nodes.features.waiting.routes import reservations_router, waiting_router
 
         return [reservations_router(handler, self._sites), waiting_router(handler, self)]
 
     def metrics(self) -> "Iterable[Metric]":
         """Return the number of waiting entries as a gauge."""
-        from nodes.metrics import gauge
+        from nodes.core.metrics import gauge
 
         return [gauge("recarga_waiting_entries", "Entries that wait for a point", len(self.line.entries))]
 

@@ -23,14 +23,14 @@ from nodes.domain.ids import ENTRY_ID_PATTERN, POINT_ID_PATTERN, owner_of
 from nodes.domain.json_object import Json
 from nodes.domain.waiting.entry import WaitingEntry
 from nodes.errors import Forbidden
+from nodes.features.site_power.registry import SiteRegistry
+from nodes.features.waiting import queries
+from nodes.features.waiting.choice import unknown_place
+from nodes.features.waiting.entries import Entries
+from nodes.features.waiting.schemas import EntryList, SiteReservations, WeeklyAnswer, WeeklyBody
 from nodes.requests.request import LeaveLine, ReadEntry
 from nodes.responses.answer import Answer
 from nodes.responses.record_json import reservation_json
-from nodes.sites.registry import SiteRegistry
-from nodes.waiting import queries
-from nodes.waiting.choice import unknown_place
-from nodes.waiting.entries import Entries
-from nodes.waiting.schemas import EntryList, SiteReservations, WeeklyAnswer, WeeklyBody
 
 _MAX_SPAN_MS = 7 * 86_400_000
 _MAX_RESERVATIONS = 5_000

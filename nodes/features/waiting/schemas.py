@@ -9,8 +9,8 @@ from nodes.api.schemas.fields import WHO_DRIVES, DriverId
 from nodes.api.schemas.requests import PlaceBody
 from nodes.api.schemas.responses import AnswerModel, EntryAnswer, MissingAnswer, ReservationAnswer
 from nodes.domain.sites.site import Weekday
+from nodes.features.waiting.weekly import MAX_DAYS
 from nodes.requests.request import ReserveWeekly
-from nodes.waiting.weekly import MAX_DAYS
 
 _TimeOfDay = Annotated[
     str,

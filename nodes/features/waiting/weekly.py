@@ -10,12 +10,12 @@ from nodes.domain.commands import Reserve, ReserveAny
 from nodes.domain.frozen import replaced
 from nodes.domain.sites.site import Weekday
 from nodes.domain.tariffs.rules import zone_of
+from nodes.features.site_power.registry import SiteRegistry
+from nodes.features.waiting.choice import Chooser, unknown_place
 from nodes.requests.request import Request, ReserveWeekly
 from nodes.responses.answer import Answer
 from nodes.responses.problems import INVALID_REQUEST, KEY_REUSED, is_problem, problem
 from nodes.responses.record_json import json_bytes
-from nodes.sites.registry import SiteRegistry
-from nodes.waiting.choice import Chooser, unknown_place
 
 MAX_DAYS = 100
 """Maximum number of days from the first to the last, both included: a little more than a quarter of a year."""

@@ -1,4 +1,4 @@
-"""``python -m nodes.api_documents.asyncapi``: print the AsyncAPI document of the gossip, which is committed as ``docs/asyncapi.json``.
+"""``python -m nodes.runtime.api_documents.asyncapi``: print the AsyncAPI document of the gossip, which is committed as ``docs/asyncapi.json``.
 
 The schemas derive from the models in ``nodes.cluster.gossip.messages``.
 """
@@ -13,7 +13,6 @@ from pydantic import BaseModel
 from pydantic.json_schema import JsonSchemaValue, models_json_schema
 from pydantic_core.core_schema import TupleSchema
 
-from nodes.api_documents.json_schema import DescribedJsonSchema
 from nodes.cluster.gossip.messages import (
     Availability,
     Birth,
@@ -32,6 +31,7 @@ from nodes.domain.point import Connector, Location, Point, PointSpec
 from nodes.domain.reservation import ReservationStatus
 from nodes.domain.session import SessionStatus
 from nodes.responses.record_json import point_json, windows_json
+from nodes.runtime.api_documents.json_schema import DescribedJsonSchema
 
 EXAMPLE_CLUSTER = "recarga"
 EXAMPLE_NODE = "server1"

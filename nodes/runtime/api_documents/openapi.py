@@ -1,4 +1,4 @@
-"""``python -m nodes.api_documents.openapi``: print the OpenAPI document, which is committed as ``docs/openapi.json``."""
+"""``python -m nodes.runtime.api_documents.openapi``: print the OpenAPI document, which is committed as ``docs/openapi.json``."""
 
 import asyncio
 import sys
@@ -8,8 +8,8 @@ from pathlib import Path
 import orjson
 
 from nodes.api.examples import add_examples
-from nodes.application import create_app
 from nodes.config import NodeConfig
+from nodes.runtime.application import create_app
 from nodes.runtime.assembly import Settings
 from nodes.runtime.process import running
 

@@ -1,4 +1,4 @@
-"""``python -m nodes.api_documents.problems_page``: print the list of problem types, committed as ``docs/reference/errors.md``."""
+"""``python -m nodes.runtime.api_documents.problems_page``: print the list of problem types, committed as ``docs/reference/errors.md``."""
 
 import sys
 

@@ -7,8 +7,8 @@ from typing import Annotated
 
 import typer
 
-from nodes.command_line import seconds_parser
 from nodes.errors import ConfigError
+from nodes.util.command_line import seconds_parser
 from nodes.util.logs import set_up
 
 
@@ -60,9 +60,9 @@ def access(
     ] = Path("/var/run/secrets/kubernetes.io/serviceaccount"),
 ) -> None:
     """Write Mosquitto's access list, passwords and tokens, and keep them up to date with the nodes' points."""
-    from nodes.broker_acl.secrets import SecretMirror
-    from nodes.broker_acl.service import keep_access
-    from nodes.documents import DocumentError
+    from nodes.runtime.broker_acl.secrets import SecretMirror
+    from nodes.runtime.broker_acl.service import keep_access
+    from nodes.util.documents import DocumentError
     from nodes.util.process import Hangups
 
     Hangups.catch()

@@ -8,7 +8,6 @@ import secrets
 from collections.abc import Collection, Mapping
 from pathlib import Path
 
-from nodes.broker_acl.rabbitmq import rabbitmq_definitions
 from nodes.cluster.gossip.topics import (
     NODE_KINDS,
     POINT_KINDS,
@@ -20,7 +19,8 @@ from nodes.cluster.gossip.topics import (
     validity_topic,
 )
 from nodes.domain.ids import is_point_id, owner_of
-from nodes.files import PRIVATE, read_secret, write_whole
+from nodes.runtime.broker_acl.rabbitmq import rabbitmq_definitions
+from nodes.util.files import PRIVATE, read_secret, write_whole
 
 UPTIME_TOPIC = "$SYS/broker/uptime"
 """A topic that any client may read, for health checks."""

@@ -13,7 +13,7 @@ from pydantic import BaseModel
 from yarl import URL
 
 from nodes.errors import ConfigError
-from nodes.files import PRIVATE, read_secret, write_whole
+from nodes.util.files import PRIVATE, read_secret, write_whole
 
 _TIMEOUT = aiohttp.ClientTimeout(total=10)
 

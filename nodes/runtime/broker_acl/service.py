@@ -8,16 +8,16 @@ from pathlib import Path
 from nodes.auth.algorithm import Algorithm
 from nodes.auth.key_file import KeyFile, write_key_file
 from nodes.auth.keys import new_key
-from nodes.broker_acl.files import AccessFolder
-from nodes.broker_acl.secrets import SecretMirror
-from nodes.broker_acl.sync import ACL_SYNC_ROLE, AclSync, NodeKeys, ServiceTokens
 from nodes.domain.ids import is_node_id, point_id
 from nodes.errors import ConfigError
-from nodes.points import read_points
-from nodes.redaction import is_http_url, redacted, redacted_url
+from nodes.features.points_files import read_points
 from nodes.requests.principal import SIGNED_IN, Role
+from nodes.runtime.broker_acl.files import AccessFolder
+from nodes.runtime.broker_acl.secrets import SecretMirror
+from nodes.runtime.broker_acl.sync import ACL_SYNC_ROLE, AclSync, NodeKeys, ServiceTokens
 from nodes.util.clocks import LiveClock
 from nodes.util.process import stop_signals
+from nodes.util.redaction import is_http_url, redacted, redacted_url
 
 
 async def keep_access(

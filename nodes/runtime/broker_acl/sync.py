@@ -15,11 +15,11 @@ from nodes.auth.key_file import KeySource, read_key_file, write_key_file
 from nodes.auth.keys import new_key, public_half
 from nodes.auth.revocations import Revocation
 from nodes.auth.tokens import Grant, sign
-from nodes.broker_acl.files import AccessFolder, is_own
 from nodes.errors import ConfigError
 from nodes.ports import Clock
-from nodes.redaction import redacted, redacted_url
 from nodes.requests.principal import Role
+from nodes.runtime.broker_acl.files import AccessFolder, is_own
+from nodes.util.redaction import redacted, redacted_url
 
 Jwk = dict[str, Any]
 

@@ -7,7 +7,7 @@ from sqlalchemy import URL, make_url
 from sqlalchemy.exc import ArgumentError
 
 from nodes.errors import ConfigError
-from nodes.extras import install_command
+from nodes.util.extras import install_command
 
 DRIVER = "postgresql+psycopg"
 _EXPECTED = f"{DRIVER}://user:password@host:port/database"

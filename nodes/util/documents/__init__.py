@@ -5,10 +5,10 @@ against a pydantic model, and ``problems`` has the errors and the wording of mes
 functions that such files name.
 """
 
-from nodes.documents.document import MAX_BYTES, Document, parse_document, read_document
-from nodes.documents.parsing import MAX_DEPTH, MAX_VALUES, Mark, Positions
-from nodes.documents.problems import DocumentError, Path, Plain, Problem
-from nodes.documents.validation import Finding, check
+from nodes.util.documents.document import MAX_BYTES, Document, parse_document, read_document
+from nodes.util.documents.parsing import MAX_DEPTH, MAX_VALUES, Mark, Positions
+from nodes.util.documents.problems import DocumentError, Path, Plain, Problem
+from nodes.util.documents.validation import Finding, check
 
 __all__ = [
     "MAX_BYTES",

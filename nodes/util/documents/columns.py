@@ -7,8 +7,8 @@ import re
 from dataclasses import dataclass
 from functools import lru_cache
 
-from nodes.documents.problems import found, suggestion
-from nodes.documents.tables import Table, simplified
+from nodes.util.documents.problems import found, suggestion
+from nodes.util.documents.tables import Table, simplified
 
 CURRENCY_SYMBOLS = {"R$": "BRL", "€": "EUR", "£": "GBP", "US$": "USD", "$": "USD"}
 _JOINED_CHARS_MIN = 5

@@ -5,11 +5,11 @@ import os
 from collections.abc import Callable, Iterable
 from typing import Any
 
-from nodes.documents.opened_files import open_file
-from nodes.documents.parsing import Mark, Positions, fail, json_flaw, parse_json, parse_yaml
-from nodes.documents.problems import DocumentError, Path, Plain, Problem, dotted, one_line
-from nodes.documents.text import open_text
-from nodes.documents.validation import Model, check
+from nodes.util.documents.opened_files import open_file
+from nodes.util.documents.parsing import Mark, Positions, fail, json_flaw, parse_json, parse_yaml
+from nodes.util.documents.problems import DocumentError, Path, Plain, Problem, dotted, one_line
+from nodes.util.documents.text import open_text
+from nodes.util.documents.validation import Model, check
 
 MAX_BYTES = 32 * 1024 * 1024  # 20,000 OCPI locations with every optional field
 JSON_SUFFIXES = (".json", ".geojson")

@@ -20,13 +20,13 @@ from pathlib import Path
 from types import ModuleType
 from typing import Any
 
-from nodes.documents.problems import found, one_line, suggestion
+from nodes.util.documents.problems import found, one_line, suggestion
 
 _GIVEN = "_recarga_given"
 """The module's name in the address of a function that no other process can load."""
 _given_functions: dict[str, Callable[..., Any]] = {}
 """The functions that this program has given in place of an address, by the address that each has got."""
-_OURS = tuple(str(Path(__file__).parents[2] / package) + "/" for package in ("nodes", "sim", "recarga"))
+_OURS = tuple(str(Path(__file__).parents[3] / package) + "/" for package in ("nodes", "sim", "recarga"))
 _LIBRARIES = ("<frozen", "<string>", str(Path(inspect.__file__).parent))
 
 

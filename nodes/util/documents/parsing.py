@@ -24,7 +24,7 @@ import orjson
 if TYPE_CHECKING:
     from yaml import MarkedYAMLError
 
-from nodes.documents.problems import (
+from nodes.util.documents.problems import (
     MAX_PROBLEMS,
     TOO_MANY_PROBLEMS,
     DocumentError,

@@ -12,7 +12,7 @@ from datetime import UTC, datetime, timedelta, timezone, tzinfo
 from typing import Literal, TypeAlias
 from zoneinfo import ZoneInfo
 
-from nodes.documents.problems import found
+from nodes.util.documents.problems import found
 from nodes.util.iso_time import iso_time
 
 DecimalMark: TypeAlias = Literal[".", ","]

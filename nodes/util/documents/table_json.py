@@ -7,14 +7,14 @@ from dataclasses import dataclass, field, replace
 from functools import lru_cache
 from typing import Any
 
-from nodes.documents.document import Document, parse_document
-from nodes.documents.parsing import MAX_DEPTH, fail, json_flaw
-from nodes.documents.problems import DocumentError, Path, Problem, dotted, one_line
-from nodes.documents.table_cells import cell_text
-from nodes.documents.tables import Row, Table, column_name, parse_table, read_content
-from nodes.documents.text import open_text
-from nodes.documents.validation import value_at
-from nodes.documents.workbooks import is_workbook, parse_workbook
+from nodes.util.documents.document import Document, parse_document
+from nodes.util.documents.parsing import MAX_DEPTH, fail, json_flaw
+from nodes.util.documents.problems import DocumentError, Path, Problem, dotted, one_line
+from nodes.util.documents.table_cells import cell_text
+from nodes.util.documents.tables import Row, Table, column_name, parse_table, read_content
+from nodes.util.documents.text import open_text
+from nodes.util.documents.validation import value_at
+from nodes.util.documents.workbooks import is_workbook, parse_workbook
 
 _LIST_KEYS = ("_items", "sessions", "data", "items", "results", "result", "cdrs", "transactions")
 _KEY_OF_SINGLE = "start_date_time"

@@ -15,9 +15,9 @@ from functools import lru_cache
 from itertools import islice
 from typing import NamedTuple, NoReturn, Self
 
-from nodes.documents.opened_files import open_file
-from nodes.documents.problems import WHOLE_DOCUMENT, DocumentError, Problem, one_line
-from nodes.documents.table_cells import (
+from nodes.util.documents.opened_files import open_file
+from nodes.util.documents.problems import WHOLE_DOCUMENT, DocumentError, Problem, one_line
+from nodes.util.documents.table_cells import (
     DateOrder,
     DateOrderUnknownError,
     DecimalMark,
@@ -30,7 +30,7 @@ from nodes.documents.table_cells import (
     number,
     time_zone,
 )
-from nodes.documents.text import open_text
+from nodes.util.documents.text import open_text
 
 __all__ = [
     "MAX_TABLE_BYTES",

@@ -3,7 +3,7 @@
 import io
 import json
 
-from nodes.documents.parsing import Lines, fail
+from nodes.util.documents.parsing import Lines, fail
 
 _CHUNK_CHARS = 1024 * 1024
 _ADVICE = (

@@ -11,7 +11,7 @@ from typing import Annotated, Literal, TypeVar, Union, get_args, get_origin
 from pydantic import BaseModel, ValidationError
 from pydantic_core import ErrorDetails
 
-from nodes.documents.problems import (
+from nodes.util.documents.problems import (
     MAX_PROBLEMS,
     TOO_MANY_PROBLEMS,
     Path,

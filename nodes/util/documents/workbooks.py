@@ -9,12 +9,12 @@ from dataclasses import dataclass, field, replace
 from datetime import date, datetime, time, timedelta
 from typing import TYPE_CHECKING, NoReturn
 
-from nodes.documents.document import WORKBOOK_BEGINNINGS
-from nodes.documents.parsing import fail
-from nodes.documents.problems import Problem, found, suggestion
-from nodes.documents.table_cells import cell_text, decimal_mark, is_value
-from nodes.documents.tables import Row, Table
-from nodes.extras import install_command
+from nodes.util.documents.document import WORKBOOK_BEGINNINGS
+from nodes.util.documents.parsing import fail
+from nodes.util.documents.problems import Problem, found, suggestion
+from nodes.util.documents.table_cells import cell_text, decimal_mark, is_value
+from nodes.util.documents.tables import Row, Table
+from nodes.util.extras import install_command
 
 if TYPE_CHECKING:
     from python_calamine import CalamineSheet

@@ -11,15 +11,15 @@ from uuid import uuid4
 import aiohttp
 
 from nodes.util.clocks import LiveClock
-from sim.charger.client import Client
-from sim.charger.connector import Connector
-from sim.charger.drivers import Driver
-from sim.charger.energy import Vehicle
-from sim.charger.station import Model, Station
-from sim.charger.v16 import Dialect16
-from sim.charger.v201 import Dialect201
+from sim.city.charger.client import Client
+from sim.city.charger.connector import Connector
+from sim.city.charger.drivers import Driver
+from sim.city.charger.energy import Vehicle
+from sim.city.charger.station import Model, Station
+from sim.city.charger.v16 import Dialect16
+from sim.city.charger.v201 import Dialect201
 from sim.errors import LaboratoryError
-from sim.http_sessions import direct_session
+from sim.util.http_sessions import direct_session
 
 DRIVERS = ("ana", "bruno", "carla", "davi", "elisa", "felipe", "gabi", "heitor")
 """Names of the demo drivers. A driver's card has the driver's name; a guest's card also has the station's id."""

@@ -1,9 +1,9 @@
 """Authorization of cards: by the local list, the cache, or the central system."""
 
 from nodes.ports import Clock
-from sim.charger.dialect import Dialect
-from sim.charger.memory import Authorization, Memory
-from sim.charger.uplink import Uplink
+from sim.city.charger.dialect import Dialect
+from sim.city.charger.memory import Authorization, Memory
+from sim.city.charger.uplink import Uplink
 
 ACCEPTED = "Accepted"
 _CACHE_MAX = 1_000

@@ -4,17 +4,17 @@ from collections.abc import Callable, Iterator, Mapping
 from functools import partial
 
 from nodes.ports import Clock
-from sim.charger.cards import ACCEPTED, Cards
-from sim.charger.connector import Connector, Permit
-from sim.charger.dialect import Call, Dialect
-from sim.charger.energy import Vehicle
-from sim.charger.limits import Charging as Limited
-from sim.charger.limits import Purpose, limit_w
-from sim.charger.memory import Charge, Memory, Reading, Reservation, Transaction
-from sim.charger.statuses import Statuses
-from sim.charger.supply import Supply
-from sim.charger.timers import Timers
-from sim.charger.uplink import Uplink
+from sim.city.charger.cards import ACCEPTED, Cards
+from sim.city.charger.connector import Connector, Permit
+from sim.city.charger.dialect import Call, Dialect
+from sim.city.charger.energy import Vehicle
+from sim.city.charger.limits import Charging as Limited
+from sim.city.charger.limits import Purpose, limit_w
+from sim.city.charger.memory import Charge, Memory, Reading, Reservation, Transaction
+from sim.city.charger.statuses import Statuses
+from sim.city.charger.supply import Supply
+from sim.city.charger.timers import Timers
+from sim.city.charger.uplink import Uplink
 from sim.scenario.quirks import Quirk
 
 _READINGS_MAX = 50

@@ -25,10 +25,10 @@ from websockets.exceptions import (
 )
 from websockets.typing import Subprotocol
 
-from nodes.redaction import redacted_url
 from nodes.util.backoff import backoff
 from nodes.util.process import is_this_machine
-from sim.charger.station import ABNORMAL_CLOSURE, Station
+from nodes.util.redaction import redacted_url
+from sim.city.charger.station import ABNORMAL_CLOSURE, Station
 from sim.errors import LaboratoryError
 
 _WAIT_MAX_S = 60.0

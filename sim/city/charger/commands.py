@@ -3,15 +3,15 @@
 from collections.abc import Callable, Mapping
 from urllib.parse import urlsplit
 
-from nodes.ocpp.schemas import CallFailed, ErrorCode
-from sim.charger.cards import ACCEPTED
-from sim.charger.configuration import Setting
-from sim.charger.connector import Connector, Permit
-from sim.charger.dialect import Call
-from sim.charger.limits import PURPOSES, Profile, Purpose, add_profile, schedule
-from sim.charger.memory import Authorization, Reservation, Transaction
-from sim.charger.station import Station
-from sim.history import Json
+from nodes.features.stations.ocpp.schemas import CallFailed, ErrorCode
+from sim.city.charger.cards import ACCEPTED
+from sim.city.charger.configuration import Setting
+from sim.city.charger.connector import Connector, Permit
+from sim.city.charger.dialect import Call
+from sim.city.charger.limits import PURPOSES, Profile, Purpose, add_profile, schedule
+from sim.city.charger.memory import Authorization, Reservation, Transaction
+from sim.city.charger.station import Station
+from sim.records.history import Json
 from sim.scenario.quirks import Quirk
 
 _AFTER_ANSWER_S = 1.0

@@ -3,9 +3,9 @@
 from dataclasses import dataclass
 from enum import StrEnum
 
-from sim.charger.energy import Conduct, Meter, Vehicle
-from sim.charger.limits import VOLTAGE_V
-from sim.charger.memory import Authorization, Reading, Transaction
+from sim.city.charger.energy import Conduct, Meter, Vehicle
+from sim.city.charger.limits import VOLTAGE_V
+from sim.city.charger.memory import Authorization, Reading, Transaction
 
 
 class Status(StrEnum):

@@ -3,7 +3,7 @@
 import asyncio
 from collections.abc import Callable, Iterator
 
-from sim.charger.station import Station
+from sim.city.charger.station import Station
 
 _HELP = """plug 1           plug in a vehicle at connector 1
 card 1 TAG       present a card, to begin or to end

@@ -1,6 +1,6 @@
 """The service ``stations`` of ``make demo``: a simulated station at every point of some running nodes.
 
-Run it as ``python -m sim.charger.demo TOKEN_FILE READY_FILE NODE=URL …``. The token is an operator's. The ready file is
+Run it as ``python -m sim.city.charger.demo TOKEN_FILE READY_FILE NODE=URL …``. The token is an operator's. The ready file is
 created when all stations are online. No driver charges in the background; a vehicle plugs in when somebody presses Start.
 """
 
@@ -10,9 +10,9 @@ from pathlib import Path
 
 from nodes.clients.api import Network, PointFilters
 from nodes.clients.http_client import HttpClient
-from nodes.files import read_secret
+from nodes.util.files import read_secret
 from nodes.util.process import stop_signals
-from sim.charger.background import StationPlan, charge_in_background, plan_quiet_station
+from sim.city.charger.background import StationPlan, charge_in_background, plan_quiet_station
 
 
 async def run_stations(urls: dict[str, str], token: str, ready_file: Path) -> None:

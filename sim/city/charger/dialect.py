@@ -5,11 +5,11 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import ClassVar, Protocol
 
-from nodes.ocpp.schemas import Version
-from sim.charger.configuration import Configuration
-from sim.charger.connector import Connector, Status
-from sim.charger.memory import Authorization, Reading, StoredMessage, Transaction
-from sim.history import Json
+from nodes.features.stations.ocpp.schemas import Version
+from sim.city.charger.configuration import Configuration
+from sim.city.charger.connector import Connector, Status
+from sim.city.charger.memory import Authorization, Reading, StoredMessage, Transaction
+from sim.records.history import Json
 
 Call = tuple[str, Json]
 """An OCPP call: action and payload."""

@@ -4,9 +4,9 @@ import asyncio
 from random import Random
 
 from nodes.ports import Clock
-from sim.charger.connector import Connector
-from sim.charger.energy import MJ_PER_WH, Vehicle
-from sim.charger.station import Station
+from sim.city.charger.connector import Connector
+from sim.city.charger.energy import MJ_PER_WH, Vehicle
+from sim.city.charger.station import Station
 
 _MINUTE_MS = 60_000
 _LOOK_MS = 30_000

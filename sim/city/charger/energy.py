@@ -8,7 +8,7 @@ import math
 from dataclasses import dataclass, field
 from enum import StrEnum
 
-from sim.battery import Battery, Curve, typical_curve
+from sim.city.battery import Battery, Curve, typical_curve
 
 MJ_PER_WH = 3_600_000
 

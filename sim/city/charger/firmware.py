@@ -4,14 +4,14 @@ from collections.abc import Callable
 from dataclasses import replace
 from math import inf
 
-from nodes.ocpp.connection import Link
-from nodes.ocpp.schemas import CallFailed, ErrorCode
+from nodes.features.stations.ocpp.connection import Link
+from nodes.features.stations.ocpp.schemas import CallFailed, ErrorCode
 from nodes.ports import Clock
-from sim.charger.dialect import Call, Dialect
-from sim.charger.memory import Charge, Memory, Reading, StoredMessage, Transaction
-from sim.charger.timers import Timers
-from sim.charger.times import to_text
-from sim.history import Json
+from sim.city.charger.dialect import Call, Dialect
+from sim.city.charger.memory import Charge, Memory, Reading, StoredMessage, Transaction
+from sim.city.charger.timers import Timers
+from sim.city.charger.times import to_text
+from sim.records.history import Json
 from sim.scenario.quirks import Quirk
 
 BROKEN_JSON = '"sampledValue":[,'

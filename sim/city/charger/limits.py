@@ -5,7 +5,7 @@ from dataclasses import dataclass
 from enum import IntEnum
 from typing import Any
 
-from sim.charger.times import to_ms
+from sim.city.charger.times import to_ms
 
 VOLTAGE_V = 230
 OWN_LIMIT_A = 8

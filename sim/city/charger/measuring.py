@@ -8,10 +8,10 @@ from typing import Any
 import orjson
 
 from nodes.domain.json_object import Json
-from nodes.ocpp.connection import Answer, Connection, Disconnected, Link
-from nodes.ocpp.schemas import CallFailed, Version, is_known
+from nodes.features.stations.ocpp.connection import Answer, Connection, Disconnected, Link
+from nodes.features.stations.ocpp.schemas import CallFailed, Version, is_known
 from nodes.util.supervisor import Supervisor
-from sim.charger.dialect import Dialect
+from sim.city.charger.dialect import Dialect
 
 _CODE_CHARS_MAX = 40
 

@@ -3,10 +3,10 @@
 from collections import deque
 from dataclasses import dataclass, field
 
-from sim.charger.configuration import Configuration
-from sim.charger.energy import Conduct
-from sim.charger.limits import VOLTAGE_V, Profile
-from sim.history import Json
+from sim.city.charger.configuration import Configuration
+from sim.city.charger.energy import Conduct
+from sim.city.charger.limits import VOLTAGE_V, Profile
+from sim.records.history import Json
 
 
 @dataclass(slots=True)

@@ -6,8 +6,8 @@ from hashlib import sha256
 
 import orjson
 
-from sim.charger.memory import Reading, Transaction
-from sim.history import Json
+from sim.city.charger.memory import Reading, Transaction
+from sim.records.history import Json
 
 _KINDS = {"Transaction.Begin": "B", "Transaction.End": "E"}
 

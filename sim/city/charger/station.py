@@ -5,22 +5,22 @@ from collections.abc import Callable, Coroutine
 from dataclasses import dataclass
 from typing import Any
 
-from nodes.ocpp.connection import Connection, Link
-from nodes.ocpp.schemas import Version
+from nodes.features.stations.ocpp.connection import Connection, Link
+from nodes.features.stations.ocpp.schemas import Version
 from nodes.ports import Clock
-from sim.battery import typical_curve
-from sim.charger.cards import Cards
-from sim.charger.charging import Charging
-from sim.charger.configuration import STARTED_MEASURANDS, Configuration
-from sim.charger.connector import Connector, Status
-from sim.charger.dialect import Call, Dialect
-from sim.charger.energy import Vehicle
-from sim.charger.firmware import Firmware
-from sim.charger.limits import OWN_LIMIT_A, VOLTAGE_V, read_profile
-from sim.charger.memory import Charge, Memory
-from sim.charger.statuses import Statuses
-from sim.charger.timers import Timers
-from sim.charger.uplink import Uplink
+from sim.city.battery import typical_curve
+from sim.city.charger.cards import Cards
+from sim.city.charger.charging import Charging
+from sim.city.charger.configuration import STARTED_MEASURANDS, Configuration
+from sim.city.charger.connector import Connector, Status
+from sim.city.charger.dialect import Call, Dialect
+from sim.city.charger.energy import Vehicle
+from sim.city.charger.firmware import Firmware
+from sim.city.charger.limits import OWN_LIMIT_A, VOLTAGE_V, read_profile
+from sim.city.charger.memory import Charge, Memory
+from sim.city.charger.statuses import Statuses
+from sim.city.charger.timers import Timers
+from sim.city.charger.uplink import Uplink
 from sim.scenario.quirks import Quirk
 
 ABNORMAL_CLOSURE = 1006

@@ -2,11 +2,11 @@
 
 from collections.abc import Callable, Mapping
 
-from sim.charger.connector import Connector, Status
-from sim.charger.dialect import Dialect
-from sim.charger.memory import Memory
-from sim.charger.uplink import Uplink
-from sim.history import Json
+from sim.city.charger.connector import Connector, Status
+from sim.city.charger.dialect import Dialect
+from sim.city.charger.memory import Memory
+from sim.city.charger.uplink import Uplink
+from sim.records.history import Json
 
 
 class Statuses:

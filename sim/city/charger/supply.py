@@ -3,11 +3,11 @@
 from collections.abc import Callable
 
 from nodes.ports import Clock
-from sim.charger.connector import Connector
-from sim.charger.energy import Conduct
-from sim.charger.limits import Charging, limit_w, next_change_ms, own_profile
-from sim.charger.memory import Memory, Transaction
-from sim.charger.timers import Timers
+from sim.city.charger.connector import Connector
+from sim.city.charger.energy import Conduct
+from sim.city.charger.limits import Charging, limit_w, next_change_ms, own_profile
+from sim.city.charger.memory import Memory, Transaction
+from sim.city.charger.timers import Timers
 from sim.scenario.quirks import Quirk
 
 _EARLY_CURRENT_MS = 10_000

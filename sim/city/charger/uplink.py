@@ -7,15 +7,15 @@ from dataclasses import dataclass
 from enum import StrEnum
 from functools import partial
 
-from nodes.ocpp.connection import Answer, Connection, Disconnected, Link
-from nodes.ocpp.schemas import CallFailed, ErrorCode, Version
+from nodes.features.stations.ocpp.connection import Answer, Connection, Disconnected, Link
+from nodes.features.stations.ocpp.schemas import CallFailed, ErrorCode, Version
 from nodes.ports import Clock
 from nodes.util.supervisor import Supervisor
-from sim.charger.dialect import Call, Dialect
-from sim.charger.firmware import Firmware, FirmwareLink
-from sim.charger.memory import Memory, StoredMessage, Transaction
-from sim.charger.timers import Timers
-from sim.history import Json
+from sim.city.charger.dialect import Call, Dialect
+from sim.city.charger.firmware import Firmware, FirmwareLink
+from sim.city.charger.memory import Memory, StoredMessage, Transaction
+from sim.city.charger.timers import Timers
+from sim.records.history import Json
 from sim.scenario.quirks import Quirk
 
 _RESPONSE_MAX_S = 30.0

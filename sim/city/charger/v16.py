@@ -4,18 +4,18 @@ from collections.abc import Iterable
 
 import orjson
 
-from nodes.ocpp.schemas import Version
-from sim.charger.cards import ACCEPTED
-from sim.charger.commands import Commands, accepted_if
-from sim.charger.configuration import Access, Setting
-from sim.charger.connector import Connector, Status
-from sim.charger.dialect import Call, Dialect, samples
-from sim.charger.limits import Profile, Purpose, read_profile
-from sim.charger.memory import Authorization, Reading, Reservation, StoredMessage, Transaction
-from sim.charger.signing import signed_value
-from sim.charger.station import Station
-from sim.charger.times import to_ms, to_text
-from sim.history import Json
+from nodes.features.stations.ocpp.schemas import Version
+from sim.city.charger.cards import ACCEPTED
+from sim.city.charger.commands import Commands, accepted_if
+from sim.city.charger.configuration import Access, Setting
+from sim.city.charger.connector import Connector, Status
+from sim.city.charger.dialect import Call, Dialect, samples
+from sim.city.charger.limits import Profile, Purpose, read_profile
+from sim.city.charger.memory import Authorization, Reading, Reservation, StoredMessage, Transaction
+from sim.city.charger.signing import signed_value
+from sim.city.charger.station import Station
+from sim.city.charger.times import to_ms, to_text
+from sim.records.history import Json
 from sim.scenario.quirks import Quirk
 
 _NO_ERROR = "NoError"

@@ -2,17 +2,17 @@
 
 from collections.abc import Iterable
 
-from nodes.ocpp.schemas import Version
-from sim.charger.cards import ACCEPTED
-from sim.charger.configuration import STARTED_MEASURANDS
-from sim.charger.connector import Connector, Status
-from sim.charger.dialect import Call, Dialect, samples
-from sim.charger.memory import Authorization, Reading, StoredMessage, Transaction
-from sim.charger.signing import signed_value
-from sim.charger.station import Station
-from sim.charger.times import to_ms
-from sim.charger.v201_commands import Answers
-from sim.history import Json
+from nodes.features.stations.ocpp.schemas import Version
+from sim.city.charger.cards import ACCEPTED
+from sim.city.charger.configuration import STARTED_MEASURANDS
+from sim.city.charger.connector import Connector, Status
+from sim.city.charger.dialect import Call, Dialect, samples
+from sim.city.charger.memory import Authorization, Reading, StoredMessage, Transaction
+from sim.city.charger.signing import signed_value
+from sim.city.charger.station import Station
+from sim.city.charger.times import to_ms
+from sim.city.charger.v201_commands import Answers
+from sim.records.history import Json
 
 _STATUSES = {
     Status.AVAILABLE: "Available",

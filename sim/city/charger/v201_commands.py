@@ -2,14 +2,14 @@
 
 from collections.abc import Callable, Iterable
 
-from sim.charger.commands import Commands, accepted_if, is_chosen
-from sim.charger.configuration import Access, Setting
-from sim.charger.dialect import Call
-from sim.charger.limits import PURPOSES, Profile, Purpose, read_profile
-from sim.charger.memory import Authorization, Charge, Reservation
-from sim.charger.station import Station
-from sim.charger.times import to_ms, to_text
-from sim.history import Json
+from sim.city.charger.commands import Commands, accepted_if, is_chosen
+from sim.city.charger.configuration import Access, Setting
+from sim.city.charger.dialect import Call
+from sim.city.charger.limits import PURPOSES, Profile, Purpose, read_profile
+from sim.city.charger.memory import Authorization, Charge, Reservation
+from sim.city.charger.station import Station
+from sim.city.charger.times import to_ms, to_text
+from sim.records.history import Json
 
 _REPORT_SIZE = 10
 """Number of variables in one ``NotifyReport``."""

@@ -3,8 +3,8 @@
 import re
 from collections.abc import Iterator
 
-from nodes.documents.tables import Row, Table
-from sim.recordings.session_columns import Meaning, TakenColumns
+from nodes.util.documents.tables import Row, Table
+from sim.city.recordings.session_columns import Meaning, TakenColumns
 
 _NO_VALUE = frozenset(("", "NA", "N/A", "n/a", "#N/A", "NaN", "nan", "null", "NULL", "\\N", "None", "-", "#NA"))
 _WHOLE_NUMBER = re.compile(r"(\d+)\.0+")

@@ -7,10 +7,10 @@ from dataclasses import dataclass
 from itertools import islice
 from typing import Literal, TypeAlias, get_args
 
-from nodes.documents import DocumentError
-from nodes.documents.columns import ColumnRule, named_column
-from nodes.documents.table_json import JsonTable
-from nodes.documents.tables import DateOrder, Table
+from nodes.util.documents import DocumentError
+from nodes.util.documents.columns import ColumnRule, named_column
+from nodes.util.documents.table_json import JsonTable
+from nodes.util.documents.tables import DateOrder, Table
 from sim.scenario.schema import ReplayColumns
 
 Meaning: TypeAlias = Literal[

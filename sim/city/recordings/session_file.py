@@ -5,15 +5,15 @@ from dataclasses import dataclass, field
 from datetime import datetime, timedelta
 from functools import partial
 
-from nodes.documents import Problem
-from nodes.documents.problems import found
-from nodes.documents.table_cells import is_total
-from nodes.documents.table_json import read_records
-from nodes.documents.tables import DecimalMark, Row, Table, decimal_mark, number, simplified
-from nodes.points.context import Notes
+from nodes.features.points_files.context import Notes
+from nodes.util.documents import Problem
+from nodes.util.documents.problems import found
+from nodes.util.documents.table_cells import is_total
+from nodes.util.documents.table_json import read_records
+from nodes.util.documents.tables import DecimalMark, Row, Table, decimal_mark, number, simplified
 from nodes.util.names import named
-from sim.recordings.session_cells import Flaw, SessionCells
-from sim.recordings.session_columns import (
+from sim.city.recordings.session_cells import Flaw, SessionCells
+from sim.city.recordings.session_columns import (
     ACN,
     FORMATS,
     STEVE,
@@ -23,9 +23,9 @@ from sim.recordings.session_columns import (
     take_columns,
     with_nested,
 )
-from sim.recordings.session_times import SessionTimes
+from sim.city.recordings.session_times import SessionTimes
 from sim.scenario.schema import Replay
-from sim.wording import numeral
+from sim.util.wording import numeral
 
 ENERGY_KWH_MAX = 1_000
 """Maximum energy of a session: more than the battery of any truck."""

@@ -3,8 +3,9 @@
 import re
 from datetime import UTC, date, datetime, timedelta, timezone, tzinfo
 
-from nodes.documents.problems import found
-from nodes.documents.tables import (
+from nodes.features.points_files.context import Notes
+from nodes.util.documents.problems import found
+from nodes.util.documents.tables import (
     DateOrder,
     DateOrderUnknownError,
     DecimalMark,
@@ -17,9 +18,8 @@ from nodes.documents.tables import (
     simplified,
     time_zone,
 )
-from nodes.points.context import Notes
-from sim.recordings.session_cells import Flaw, SessionCells
-from sim.recordings.session_columns import TIME_OF_DAY, Meaning, SessionFormat
+from sim.city.recordings.session_cells import Flaw, SessionCells
+from sim.city.recordings.session_columns import TIME_OF_DAY, Meaning, SessionFormat
 from sim.scenario.schema import Replay
 
 _DAY = timedelta(days=1)

@@ -2,8 +2,8 @@
 
 from math import inf
 
-from sim.battery import Battery
-from sim.power_log import Segment
+from sim.city.battery import Battery
+from sim.records.power_log import Segment
 
 
 class Intake:

@@ -17,9 +17,9 @@ from nodes.sites.situation import Car, ModelSituation, Situation, Visit
 from sim.city.demand_meter import DemandMeter
 from sim.city.point_queue import PointQueue
 from sim.city.power_sites import PowerSite
-from sim.power_log import PowerLog
-from sim.site_power.battery_reserve import BatteryReserve
-from sim.site_power.intake import Intake
+from sim.city.site_power.battery_reserve import BatteryReserve
+from sim.city.site_power.intake import Intake
+from sim.records.power_log import PowerLog
 
 _LAST = EventPriority(2)
 """Event priority of a decision: last at its time, so that the decision sees all arrivals and departures of

@@ -20,9 +20,9 @@ from contextlib import suppress
 from threading import Thread
 from typing import IO, Any, NoReturn, Protocol
 
+from sim.engine.processes.python import child_environment
 from sim.errors import WorkerError
-from sim.processes.python import child_environment
-from sim.wording import numeral
+from sim.util.wording import numeral
 
 _PROGRAM = "import sys; sys.path[:0] = sys.argv[2:]; from {} import run_worker; run_worker()"
 """Python code that starts a worker, for ``python -c``.

@@ -3,7 +3,7 @@
 from importlib.util import find_spec
 from typing import Any
 
-from nodes.extras import install_command
+from nodes.util.extras import install_command
 from sim.errors import LaboratoryError
 
 LOCAL = "local"

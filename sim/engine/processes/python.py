@@ -8,9 +8,9 @@ import os
 import sys
 from pathlib import Path
 
-from sim.processes.variables import harmless_environment
+from sim.engine.processes.variables import harmless_environment
 
-_ROOT = str(Path(__file__).parents[2])
+_ROOT = str(Path(__file__).parents[3])
 """The folder of the packages ``nodes`` and ``sim``."""
 
 

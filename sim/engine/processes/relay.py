@@ -7,9 +7,9 @@ from contextlib import suppress
 from typing import Any
 from uuid import uuid4
 
-from nodes.version import VERSION
+from nodes.util.version import VERSION
+from sim.engine.processes.child import Child
 from sim.errors import WorkerError
-from sim.processes.child import Child
 
 _RELAY_S = 5.0
 """Time that Dask gets for a call, besides the worker's."""

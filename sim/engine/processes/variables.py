@@ -6,7 +6,7 @@ A shell may be set up for real nodes, with their database, keys and webhooks. A 
 import os
 from collections.abc import Collection
 
-from sim.wording import listed
+from sim.util.wording import listed
 
 _PREFIX = "RECARGA_"
 HARMLESS = frozenset(

@@ -7,8 +7,8 @@ from typing import Any, ClassVar
 
 from simpy.events import Event
 
-from sim.client.fleet_client import FleetClient
-from sim.client.request_client import SingleUseIdentities
+from sim.fleet.client.fleet_client import FleetClient
+from sim.fleet.client.request_client import SingleUseIdentities
 
 
 class BackgroundClient(ABC):

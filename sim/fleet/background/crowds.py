@@ -14,9 +14,9 @@ from nodes.domain.commands import Cancel, Reserve
 from nodes.requests.request import Request
 from sim.city.city import CityPoint
 from sim.city.free_time import FreeTime, window_ms
-from sim.client.request_client import RequestClient, SingleUseIdentities
-from sim.client.request_outcome import RequestOutcome
-from sim.client.volley import Call, Volleys
+from sim.fleet.client.request_client import RequestClient, SingleUseIdentities
+from sim.fleet.client.request_outcome import RequestOutcome
+from sim.fleet.client.volley import Call, Volleys
 from sim.scenario.crowds import Crowd, Windows
 
 _WITHIN_S = (0.0, 0.002, 0.05)

@@ -5,9 +5,9 @@ from typing import Any, ClassVar
 
 from simpy.events import Event
 
-from sim.background.background_client import BackgroundClient
-from sim.client.fleet_client import FleetClient
-from sim.client.target import PointSearch
+from sim.fleet.background.background_client import BackgroundClient
+from sim.fleet.client.fleet_client import FleetClient
+from sim.fleet.client.target import PointSearch
 
 _LARGEST_PAGE = 1_000
 _RADIUS_M = 50_000.0

@@ -9,9 +9,9 @@ from simpy.events import Event
 from nodes.domain.commands import Cancel, Reserve
 from nodes.domain.ids import owner_of, point_of
 from nodes.requests.request import Request
-from sim.background.background_client import BackgroundClient
-from sim.client.fleet_client import FleetClient
-from sim.history import Json
+from sim.fleet.background.background_client import BackgroundClient
+from sim.fleet.client.fleet_client import FleetClient
+from sim.records.history import Json
 
 _DAY_MS = 86_400_000
 _DAYS = 4

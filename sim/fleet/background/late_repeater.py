@@ -8,9 +8,9 @@ from typing import Any, ClassVar
 from simpy.events import Event
 
 from nodes.requests.request import Request
-from sim.background.background_client import BackgroundClient
-from sim.client.fleet_client import FleetClient
-from sim.history import Json
+from sim.fleet.background.background_client import BackgroundClient
+from sim.fleet.client.fleet_client import FleetClient
+from sim.records.history import Json
 
 _REMEMBERED_MAX = 50
 """Number of latest requests from which one is chosen."""

@@ -18,10 +18,10 @@ from nodes.domain.commands import Cancel, Reserve, Stop
 from nodes.domain.ids import owner_of
 from nodes.requests.request import Request, is_command
 from nodes.responses.answer import Witness
-from sim.background.background_client import BackgroundClient
-from sim.background.random_steps import STEPS, Step, Visit, next_page, variations
-from sim.client.fleet_client import FleetClient
-from sim.client.request_outcome import RequestOutcome
+from sim.fleet.background.background_client import BackgroundClient
+from sim.fleet.background.random_steps import STEPS, Step, Visit, next_page, variations
+from sim.fleet.client.fleet_client import FleetClient
+from sim.fleet.client.request_outcome import RequestOutcome
 
 _STEPS_PER_VISIT = 14
 _PAUSE_S = (0.0, 1.0)

@@ -12,13 +12,13 @@ from nodes.domain.commands import ChangePoint, ClearFault, ReportFault
 from nodes.domain.ids import owner_of
 from nodes.requests.request import ReadPoint, Request
 from nodes.util.backoff import backoff
-from sim.background.background_client import BackgroundClient
 from sim.city.generated_points import place_in
 from sim.city.outages import Outage
-from sim.client.fleet_client import FleetClient
-from sim.client.request_client import Identity
-from sim.client.request_outcome import RequestOutcome
-from sim.history import Json
+from sim.fleet.background.background_client import BackgroundClient
+from sim.fleet.client.fleet_client import FleetClient
+from sim.fleet.client.request_client import Identity
+from sim.fleet.client.request_outcome import RequestOutcome
+from sim.records.history import Json
 
 _KINDS = ("price", "maintenance", "fault")
 _STATIONS_SHARE = 0.7

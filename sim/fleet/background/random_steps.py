@@ -25,8 +25,8 @@ from nodes.requests.request import (
     StopWish,
 )
 from nodes.responses.answer import Witness
-from sim.client.target import ALL_NODES
-from sim.history import Json
+from sim.fleet.client.target import ALL_NODES
+from sim.records.history import Json
 
 _GRID_WINDOWS = 4
 _STRANGER_SHARE = 0.2

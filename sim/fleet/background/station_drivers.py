@@ -9,15 +9,15 @@ from random import Random
 from nodes.domain.commands import Cancel, PlugIn, Reserve, Stop
 from nodes.requests.request import Request
 from nodes.util.backoff import backoff
-from sim.charger.connector import Connector
-from sim.charger.energy import MJ_PER_WH, Vehicle, Visit
-from sim.charger.station import Station
+from sim.city.charger.connector import Connector
+from sim.city.charger.energy import MJ_PER_WH, Vehicle, Visit
+from sim.city.charger.station import Station
 from sim.city.city import CityStation
 from sim.city.power_sites import ONE_PHASE_W_MAX
-from sim.client.fleet_client import FleetClient
-from sim.client.request_client import SingleUseIdentities
-from sim.client.request_outcome import RequestOutcome
-from sim.history import Json
+from sim.fleet.client.fleet_client import FleetClient
+from sim.fleet.client.request_client import SingleUseIdentities
+from sim.fleet.client.request_outcome import RequestOutcome
+from sim.records.history import Json
 from sim.scenario.quirks import Quirk
 from sim.scenario.stations import Stations
 

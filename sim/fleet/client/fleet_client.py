@@ -6,13 +6,13 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
 from sim.city.point_queue import PointQueue
-from sim.client.request_client import RequestClient
-from sim.power_log import PowerLog
+from sim.fleet.client.request_client import RequestClient
+from sim.records.power_log import PowerLog
 
 if TYPE_CHECKING:
-    from sim.charger.station import Station
+    from sim.city.charger.station import Station
     from sim.city.power_sites import PowerSite
-    from sim.site_power.shared_power import SharedPower
+    from sim.city.site_power.shared_power import SharedPower
 
 
 @dataclass(slots=True)

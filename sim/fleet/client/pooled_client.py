@@ -9,12 +9,12 @@ from simpy.events import Event
 
 from nodes.requests.request import Request
 from nodes.responses.answer import Answer
-from sim.client.fleet_client import FleetClient
-from sim.client.request_client import Identity, ObservedVersion
-from sim.client.request_outcome import RequestOutcome
-from sim.client.volley import Call
 from sim.engine.pacing import Pacer
-from sim.history import Json
+from sim.fleet.client.fleet_client import FleetClient
+from sim.fleet.client.request_client import Identity, ObservedVersion
+from sim.fleet.client.request_outcome import RequestOutcome
+from sim.fleet.client.volley import Call
+from sim.records.history import Json
 
 _TIDYING_MAX = 8
 """Maximum number of requests in flight at a node while the drivers tidy up. All drivers at once would overload it."""

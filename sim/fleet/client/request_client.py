@@ -14,12 +14,12 @@ from nodes.requests.request import CancelTrip, LeaveLine, PlanTrip, ReadBookings
 from nodes.responses.answer import Answer
 from sim.city.city import City
 from sim.city.generated_points import Place
-from sim.client.request_outcome import RequestOutcome, read_answer, recorded_answer, trip_of
-from sim.client.target import ALL_NODES, NoAnswerError, NotSentError, PointSearch, Target
-from sim.client.waits import Waits
 from sim.engine.pacing import Lateness
 from sim.engine.randomness import Randomness
-from sim.history import HistoryWriter, Json
+from sim.fleet.client.request_outcome import RequestOutcome, read_answer, recorded_answer, trip_of
+from sim.fleet.client.target import ALL_NODES, NoAnswerError, NotSentError, PointSearch, Target
+from sim.fleet.client.waits import Waits
+from sim.records.history import HistoryWriter, Json
 from sim.scenario.schema import Scenario
 
 _BUSY_STATUSES = (429, 503)

@@ -6,7 +6,7 @@ import orjson
 
 from nodes.domain.frozen import statically_frozen
 from nodes.responses.answer import Answer, Witness
-from sim.history import Json
+from sim.records.history import Json
 
 _UNKNOWN_OUTCOMES = frozenset({"owner-timeout", "deadline-exceeded", "store-failed", "internal-error"})
 """Problem types after which the request may still have taken effect."""

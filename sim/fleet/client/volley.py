@@ -7,8 +7,8 @@ from typing import Any, NamedTuple
 from simpy.events import Event
 
 from nodes.requests.request import Request
-from sim.client.request_client import Identity, RequestClient
-from sim.history import Json
+from sim.fleet.client.request_client import Identity, RequestClient
+from sim.records.history import Json
 
 
 class Call(NamedTuple):

@@ -8,14 +8,14 @@ from itertools import pairwise
 from math import fsum
 from operator import mul
 
-from sim.battery import Battery
-from sim.history import Json
+from sim.city.battery import Battery
 from sim.measure.balance.battery import BatteryControl
 from sim.measure.balance.meter import Bill, Meter
 from sim.measure.balance.storage import Storage
 from sim.measure.load import Segment, energies_wh, values_at
 from sim.measure.site_log import QUARTER_S, LoadProfile, SiteLog
 from sim.measure.year import Year
+from sim.records.history import Json
 
 
 @dataclass(frozen=True, slots=True)

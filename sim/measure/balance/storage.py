@@ -31,7 +31,7 @@ class Storage:
         """Minimum energy that the battery must hold at each interval edge, to keep all later ceilings."""
 
         # No operation keeps the limit longer than one that fills the battery whenever it can. The vehicles were promised
-        # that of a battery that starts empty (``sim.site_power.battery_reserve``), so a fuller one keeps the promise too.
+        # that of a battery that starts empty (``sim.city.site_power.battery_reserve``), so a fuller one keeps the promise too.
         always_filling = [inf] * len(limits_w)
         _, self.start_max_wh = self.follow(always_filling, 0.0)
         """Highest initial energy with which any operation can end as full as at the start."""

@@ -25,7 +25,7 @@ from sim.report.figures.canvas import (
 from sim.report.figures.over_time import clock_axis
 from sim.report.model import Report
 from sim.report.wording import duration
-from sim.wording import numeral
+from sim.util.wording import numeral
 
 
 @dataclass(frozen=True, slots=True)

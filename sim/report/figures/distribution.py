@@ -21,7 +21,7 @@ from sim.report.figures.canvas import (
 from sim.report.figures.over_time import clock_axis
 from sim.report.model import Report
 from sim.report.wording import count, milliseconds, share
-from sim.wording import numeral
+from sim.util.wording import numeral
 
 SIZE = Size("panel", 340, wide=False)
 _HEIGHT = 312.0

@@ -23,7 +23,7 @@ from sim.report.figures.canvas import (
 from sim.report.figures.over_time import clock_axis
 from sim.report.model import Report
 from sim.report.wording import duration
-from sim.wording import count, numeral
+from sim.util.wording import count, numeral
 
 _TOP = 34.0
 _LEFT = 46.0

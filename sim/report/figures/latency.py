@@ -23,7 +23,7 @@ from sim.report.figures.canvas import (
 from sim.report.wording import milliseconds
 from sim.scenario.limit_terms import Figure, Number, quantile_of
 from sim.scenario.limits import parse_limit
-from sim.wording import numeral, percent
+from sim.util.wording import numeral, percent
 
 _LATENCIES = frozenset({"latency_ms", "sent_latency_ms"})
 

@@ -22,7 +22,7 @@ from sim.report.figures.canvas import (
 from sim.report.figures.over_time import LOAD_CHART_HEIGHT, clock_axis
 from sim.report.model import Report
 from sim.report.wording import count, milliseconds
-from sim.wording import numeral
+from sim.util.wording import numeral
 
 PERCENTILES = ("p95", "p50", "p99")
 """The lines in the order of drawing, so that p99 stays visible where the three are equal."""

@@ -11,7 +11,7 @@ from sim.report.figures.canvas import Scale, Size, element, figure_svg, line, nu
 from sim.report.figures.over_time import clock_axis
 from sim.report.model import Run
 from sim.report.wording import moment
-from sim.wording import numeral, power
+from sim.util.wording import numeral, power
 
 _TOP = 26.0
 _LEFT = 46.0

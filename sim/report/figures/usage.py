@@ -8,7 +8,7 @@ from markupsafe import Markup
 from sim.report.figures.canvas import NARROW, WIDE, Scale, joined, step_curve
 from sim.report.figures.over_time import strip_figure
 from sim.report.model import Report
-from sim.wording import numeral
+from sim.util.wording import numeral
 
 _INKS = ("p50", "p99", "p95", "unknown", "unavailable")
 """The colours of a chart's lines, named by their other uses. Of more nodes, only the busiest are drawn."""

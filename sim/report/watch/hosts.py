@@ -4,8 +4,8 @@ from collections.abc import Iterator, Sequence
 from math import inf
 
 from sim.measure.faults import Fault, Moment
+from sim.report.watch.frames import HostState, Notice
 from sim.scenario.quantities import BROKER, VEHICLES
-from sim.watch.frames import HostState, Notice
 
 _KILLS = ("crash", "broker_crash")
 _PAUSES = ("pause", "broker_pause")

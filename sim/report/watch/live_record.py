@@ -6,15 +6,15 @@ from typing import BinaryIO
 
 import orjson
 
-from sim.history import Json
 from sim.measure.databases import PointLog
 from sim.measure.gossip_counts import GossipCounts
 from sim.measure.point_waits import PointPeriod
 from sim.measure.recording import Recorder
-from sim.watch.frames import Frame
-from sim.watch.layout import Layout
-from sim.watch.occupancy import Occupancy, Use
-from sim.watch.recorder import FrameRecorder
+from sim.records.history import Json
+from sim.report.watch.frames import Frame
+from sim.report.watch.layout import Layout
+from sim.report.watch.occupancy import Occupancy, Use
+from sim.report.watch.recorder import FrameRecorder
 
 
 class AcknowledgedUses:

@@ -15,7 +15,7 @@ from typing import Any
 
 import orjson
 
-from sim.processes.python import child_environment, module_command
+from sim.engine.processes.python import child_environment, module_command
 from sim.runs.progress import Progress
 from sim.runs.run_folder import RunFolder
 from sim.runs.spectator import Order, WatchedNetwork
@@ -25,7 +25,7 @@ _END_S = 20.0
 
 
 class LiveView:
-    """A ``Spectator`` whose page is served by ``sim.watch.server``, on loopback and below a secret path.
+    """A ``Spectator`` whose page is served by ``sim.report.watch.server``, on loopback and below a secret path.
 
     Both processes exchange lines of JSON. The server gets the secret, the network, the progress, the answers to
     orders and at last the verdict on standard input. The server writes orders to standard output, and ends when its
@@ -50,7 +50,7 @@ class LiveView:
         with socket.create_server(("127.0.0.1", 0)) as listener:
             self._url = f"http://127.0.0.1:{listener.getsockname()[1]}/{self._secret}/"
             self._process = subprocess.Popen(  # noqa: S603 - our own module
-                module_command("sim.watch.server", str(listener.fileno())),
+                module_command("sim.report.watch.server", str(listener.fileno())),
                 stdin=subprocess.PIPE,
                 stdout=subprocess.PIPE,
                 pass_fds=[listener.fileno()],

@@ -9,7 +9,7 @@ from nodes.web.modules import join_modules
 
 _OWN_MODULES = ("charts", "live", "map", "network", "replay", "view", "words")
 _MODULES = (
-    *(f"sim/watch/assets/{name}" for name in _OWN_MODULES),
+    *(f"sim/report/watch/assets/{name}" for name in _OWN_MODULES),
     "nodes/web/static/js/core/dom",
     "nodes/web/static/js/core/map/projection",
 )
@@ -18,17 +18,17 @@ _MODULES = (
 @cache
 def script(entry: str) -> str:
     """Return the module ``live`` or ``replay``, joined with its imports. The script needs uPlot."""
-    return join_modules({name: _read(f"{name}.js") for name in _MODULES}, f"sim/watch/assets/{entry}")
+    return join_modules({name: _read(f"{name}.js") for name in _MODULES}, f"sim/report/watch/assets/{entry}")
 
 
 def style() -> str:
     """Return the view's style sheet, which uses the colours of the report's style sheet."""
-    return _read("sim/watch/assets/view.css")
+    return _read("sim/report/watch/assets/view.css")
 
 
 def live_page(name: str) -> str:
     """Return the page of the live view of a scenario."""
-    template = Environment(autoescape=True).from_string(_read("sim/watch/assets/live.html"))
+    template = Environment(autoescape=True).from_string(_read("sim/report/watch/assets/live.html"))
     return template.render(name=name, read=_read, style=style(), script=script("live"))
 
 

@@ -14,13 +14,13 @@ from sim.measure.gossip_counts import GossipCounts
 from sim.measure.race_count import Claim, count_races, find_races
 from sim.measure.recording import Recording
 from sim.measure.staleness import view_age_ms
+from sim.report.watch.frames import Frame, NodeFrame, Notice, Totals
+from sim.report.watch.hosts import fault_notices, is_active, state_of
+from sim.report.watch.layout import Layout
+from sim.report.watch.occupancy import Occupancy, Use
+from sim.report.watch.races import race_result
 from sim.scenario.quantities import BROKER
-from sim.statistics.samples import percentile
-from sim.watch.frames import Frame, NodeFrame, Notice, Totals
-from sim.watch.hosts import fault_notices, is_active, state_of
-from sim.watch.layout import Layout
-from sim.watch.occupancy import Occupancy, Use
-from sim.watch.races import race_result
+from sim.util.statistics.samples import percentile
 
 _CONTENDED_MAX = 2
 _RACES_MAX = 4

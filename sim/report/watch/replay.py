@@ -5,16 +5,16 @@ from datetime import tzinfo
 from math import inf
 from typing import Any
 
-from sim.history import Json, read_history
 from sim.measure.databases import NodeDatabase
 from sim.measure.gossip_counts import GossipCounts
 from sim.measure.point_waits import PointPeriod
 from sim.measure.recording import Recording
+from sim.records.history import Json, read_history
+from sim.report.watch.frames import Notice
+from sim.report.watch.layout import Layout
+from sim.report.watch.occupancy import Occupancy, Use
+from sim.report.watch.recorder import FrameRecorder
 from sim.runs.run_folder import RunFolder
-from sim.watch.frames import Notice
-from sim.watch.layout import Layout
-from sim.watch.occupancy import Occupancy, Use
-from sim.watch.recorder import FrameRecorder
 
 
 def replay_of(

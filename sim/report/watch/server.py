@@ -1,4 +1,4 @@
-"""The process that serves a run's live view. ``sim.watch.live_view`` starts the process, and describes its messages."""
+"""The process that serves a run's live view. ``sim.report.watch.live_view`` starts the process, and describes its messages."""
 
 import asyncio
 import os
@@ -17,16 +17,16 @@ from fastapi import APIRouter, Body, Depends, FastAPI, Header, HTTPException
 from fastapi.responses import FileResponse, HTMLResponse
 from fastapi.sse import EventSourceResponse, ServerSentEvent
 
-from sim.history import Json
-from sim.http_sessions import direct_session
 from sim.measure.gossip_counts import counters_in
 from sim.measure.timeline import has_times_of_day
+from sim.records.history import Json
+from sim.report.watch.layout import Layout, round_frame_s
+from sim.report.watch.live_record import LiveRecord
+from sim.report.watch.page import live_page
 from sim.runs.run_folder import RunFolder
 from sim.runs.spectator import Order
 from sim.scenario.load import load_scenario
-from sim.watch.layout import Layout, round_frame_s
-from sim.watch.live_record import LiveRecord
-from sim.watch.page import live_page
+from sim.util.http_sessions import direct_session
 
 _POLL_S = 0.2
 _METRICS_S = 0.5

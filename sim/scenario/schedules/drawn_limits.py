@@ -1,6 +1,6 @@
 """The limits of the nodes that explorations draw, each with values so small that runs reach them.
 
-Every limit in ``nodes.config.Limits`` is drawn, or ``tests/sim/faults/test_drawn_limits.py`` says why it isn't.
+Every limit in ``nodes.config.Limits`` is drawn, or ``tests/sim/scenario/schedules/test_drawn_limits.py`` says why it isn't.
 """
 
 from collections.abc import Mapping

@@ -1,6 +1,6 @@
 """The settings of a short seed, which packs aimed faults and rare situations into a few simulated minutes.
 
-``sim.faults.swarm`` draws its rates for runs of an hour or more, so a run of minutes would have hardly any fault. For a scenario
+``sim.scenario.schedules.swarm`` draws its rates for runs of an hour or more, so a run of minutes would have hardly any fault. For a scenario
 with ``random_faults.aimed``, this module draws first, and the swarm draws what is left:
 
 ==============  ======================================================================================================
@@ -21,10 +21,10 @@ from random import Random
 from typing import get_args
 
 from sim.engine.randomness import Randomness
-from sim.faults.drawn_limits import TINY, TINY_IN_SHORT_SEEDS, draw_limits
-from sim.history import Json
+from sim.records.history import Json
 from sim.scenario.faults import STANDBY_KINDS, Moment
 from sim.scenario.random_faults import RandomFaults
+from sim.scenario.schedules.drawn_limits import TINY, TINY_IN_SHORT_SEEDS, draw_limits
 from sim.scenario.schema import Scenario
 
 _AIMED_KINDS = {

@@ -26,7 +26,7 @@ crashes at commits  at up to 2 % of the commits (some 20 in a run of a thousand)
 repeated requests   up to 30 % of the requests are delivered twice
 crowds              in half of the seeds, up to 15 an hour: 3, 6 or 10 drivers want the same point at once
 operator            in half of the seeds, 20 or 60 changes an hour: prices, and points out of service for a while
-misbehaving client  in half of the seeds, up to 16 visits an hour (``sim.background.misbehaving_client``)
+misbehaving client  in half of the seeds, up to 16 visits an hour (``sim.fleet.background.misbehaving_client``)
 readers             in half of the seeds, 60 or 240 reads an hour of a point that is being changed
 stations            if there are any, their connections break up to 6 times an hour; in half of the seeds they are offline, and
                     in half they restart, up to once an hour; in a third connectors fail, and in half the stations'
@@ -55,7 +55,7 @@ API                 in a tenth of the seeds requests pass through the HTTP API, 
 A scenario with one node, or with its own ``faults``, ``virtual`` settings or fault rates other than ``aimed``, has no
 seeds with a single fault.
 
-A scenario with ``random_faults.aimed`` first gets the settings of ``sim.faults.short_seeds``.
+A scenario with ``random_faults.aimed`` first gets the settings of ``sim.scenario.schedules.short_seeds``.
 
 Each setting has a separate random stream, so that a new fault point or limit changes no other draw.
 """
@@ -67,16 +67,16 @@ from typing import get_args
 
 from nodes.util.fault_points import FAULT_POINTS
 from sim.engine.randomness import Randomness
-from sim.faults.drawn_limits import TINY, draw_limits
-from sim.faults.plan import plan_faults
-from sim.faults.short_seeds import with_long_crash, with_short_seed_settings
-from sim.history import Json
+from sim.records.history import Json
 from sim.scenario.companies import Lie
 from sim.scenario.faults import STANDBY_KINDS, plain_fault
 from sim.scenario.fleet import CROWD_KEYS
 from sim.scenario.parties import PartyFault
 from sim.scenario.quantities import BROKER, NOT_NODES
 from sim.scenario.random_faults import RandomFaults
+from sim.scenario.schedules.drawn_limits import TINY, draw_limits
+from sim.scenario.schedules.plan import plan_faults
+from sim.scenario.schedules.short_seeds import with_long_crash, with_short_seed_settings
 from sim.scenario.schema import Scenario
 
 _NO_FAULTS_SHARE = 0.05

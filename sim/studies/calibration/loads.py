@@ -22,9 +22,9 @@ from nodes.domain.ids import owner_of
 from nodes.requests.request import Action, PlanTrip, ReadPoint, Request, StopWish
 from nodes.responses.answer import Answer
 from sim.city.city import City, build_city
-from sim.client.target import PointSearch, Target
 from sim.engine.randomness import Randomness
 from sim.errors import LaboratoryError
+from sim.fleet.client.target import PointSearch, Target
 from sim.scenario.schema import Network
 
 MAIN = "main"

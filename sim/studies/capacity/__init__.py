@@ -11,9 +11,9 @@
 ==============  ==========================================================
 """
 
-from sim.capacity.model import CapacityReport, Step
-from sim.capacity.page import HTML_FILE
-from sim.capacity.plan import CapacityPlan
-from sim.capacity.search import Listener, find_capacity
+from sim.studies.capacity.model import CapacityReport, Step
+from sim.studies.capacity.page import HTML_FILE
+from sim.studies.capacity.plan import CapacityPlan
+from sim.studies.capacity.search import Listener, find_capacity
 
 __all__ = ["HTML_FILE", "CapacityPlan", "CapacityReport", "Listener", "Step", "find_capacity"]

@@ -5,12 +5,12 @@ from math import floor, log10
 from typing import TypedDict
 
 from nodes.config import Limits
-from sim.capacity.model import Cause, Rates, Step
-from sim.capacity.plan import CapacityPlan
 from sim.measure.run_metadata import FAIL, INVALID, NO_DATA, PASS
 from sim.report.model import Report
 from sim.runs.run_folder import RunFolder
-from sim.wording import figure, listed, percent, sentence
+from sim.studies.capacity.model import Cause, Rates, Step
+from sim.studies.capacity.plan import CapacityPlan
+from sim.util.wording import figure, listed, percent, sentence
 
 CAUSE_WORDS = {
     Cause.NODE_CPU: "the node's CPU",

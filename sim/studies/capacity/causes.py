@@ -4,12 +4,12 @@ from collections import Counter
 from collections.abc import Sequence
 from heapq import nlargest
 
-from sim.capacity.model import Busy, Cause, Step
 from sim.measure.columns import Operations
 from sim.measure.recording import Recording
 from sim.scenario.limit_terms import COUNTS
 from sim.scenario.limits import Limit
-from sim.wording import percent
+from sim.studies.capacity.model import Busy, Cause, Step
+from sim.util.wording import percent
 
 SATURATED = 0.85
 """Busy share from which a process counts as the bottleneck: requests come in bursts, so queues grow before 100 %."""

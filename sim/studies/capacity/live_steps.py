@@ -10,14 +10,10 @@ import aiohttp
 import orjson
 from prometheus_client.parser import text_string_to_metric_families
 
-from nodes.metrics import CPU_METRICS
+from nodes.core.metrics import CPU_METRICS
 from nodes.util.process import CpuTimes, cpu_times
-from sim.capacity.model import Busy
-from sim.capacity.plan import LOWEST_RATE, WARM_UP_S, CapacityPlan
-from sim.capacity.steps import Warn
 from sim.city.far_points import area_of
 from sim.city.generated_points import Place
-from sim.http_sessions import direct_session
 from sim.measure.recording import Recording
 from sim.runs.event_loop import run_loop
 from sim.runs.local_run import LocalRun
@@ -27,7 +23,11 @@ from sim.runs.run_folder import RunFolder
 from sim.scenario.load import load_scenario
 from sim.scenario.modes import check_local, check_nodes, check_remote, warnings_in_mode
 from sim.scenario.schema import Network, Scenario
-from sim.wording import whole
+from sim.studies.capacity.model import Busy
+from sim.studies.capacity.plan import LOWEST_RATE, WARM_UP_S, CapacityPlan
+from sim.studies.capacity.steps import Warn
+from sim.util.http_sessions import direct_session
+from sim.util.wording import whole
 from sim.worlds.remote import RemoteWorld
 
 _SCRAPE_TIMEOUT_S = 5.0

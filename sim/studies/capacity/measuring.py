@@ -5,21 +5,21 @@ from collections.abc import Sequence
 from dataclasses import replace
 from itertools import accumulate
 
-from sim.capacity.causes import SATURATED, cause_of
-from sim.capacity.model import Busy, Step
-from sim.capacity.plan import COOL_DOWN_S, WARM_UP_S
-from sim.history import select_history
 from sim.measure.columns import Operations, Outcome
 from sim.measure.limit_figures import Measured
 from sim.measure.limits import judge_limit
 from sim.measure.recording import Recording
 from sim.measure.run_metadata import FAIL, PASS
 from sim.measure.throughput import RequestTimes
+from sim.records.history import select_history
 from sim.report.verdict import failed_words
 from sim.runs.run_folder import RunFolder
 from sim.scenario.limit_terms import Figure
 from sim.scenario.limits import Limit
-from sim.wording import whole
+from sim.studies.capacity.causes import SATURATED, cause_of
+from sim.studies.capacity.model import Busy, Step
+from sim.studies.capacity.plan import COOL_DOWN_S, WARM_UP_S
+from sim.util.wording import whole
 
 BACKLOG_LIMIT = "responses keep up with requests"
 _BACKLOG_SHARE = 0.05

@@ -9,17 +9,17 @@ from pathlib import Path
 import orjson
 from markupsafe import Markup
 
-from sim.capacity.answer import CAUSE_WORDS, bracket, counted
-from sim.capacity.model import CapacityReport, Step
 from sim.errors import ExperimentError
-from sim.experiments.figures import PANEL, key, marker
-from sim.experiments.page import page_environment, style_of_pages
-from sim.files import replace_file
+from sim.records.files import replace_file
 from sim.report import wording
 from sim.report.figures.canvas import Scale, element, figure_svg, line, log_bounds, log_ticks, number, round_ticks, text
 from sim.scenario.limit_terms import Figure
 from sim.scenario.limits import parse_limit
-from sim.wording import figure, milliseconds, numeral, percent, share
+from sim.studies.capacity.answer import CAUSE_WORDS, bracket, counted
+from sim.studies.capacity.model import CapacityReport, Step
+from sim.studies.experiments.figures import PANEL, key, marker
+from sim.studies.experiments.page import page_environment, style_of_pages
+from sim.util.wording import figure, milliseconds, numeral, percent, share
 
 JSON_FILE = "capacity.json"
 HTML_FILE = "capacity.html"
@@ -80,7 +80,7 @@ def write_capacity(report: CapacityReport, folder: Path) -> None:
 
 
 def _render(report: CapacityReport) -> str:
-    environment = page_environment("sim.capacity")
+    environment = page_environment("sim.studies.capacity")
     environment.filters |= {"figure": figure, "milliseconds": milliseconds, "share": lambda part: share(part, 1)}
     steps = counted(report.steps)
     knee = None if report.capacity.requests_per_s is None else bracket(steps)[0]
@@ -103,7 +103,7 @@ def _render(report: CapacityReport) -> str:
 
 
 def _own_style() -> Markup:
-    return Markup((files("sim.capacity") / "assets" / "capacity.css").read_text(encoding="utf-8"))  # noqa: S704 - ours
+    return Markup((files("sim.studies.capacity") / "assets" / "capacity.css").read_text(encoding="utf-8"))  # noqa: S704 - ours
 
 
 def _mix(step: Step) -> str:

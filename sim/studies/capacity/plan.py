@@ -6,13 +6,13 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from nodes.documents import DocumentError
+from nodes.util.documents import DocumentError
 from sim.errors import BadSweep
 from sim.scenario.limit_terms import COUNTS, OF_REQUESTS, RATE
 from sim.scenario.limits import Limit
 from sim.scenario.load import LoadedScenario
 from sim.scenario.schema import Scenario
-from sim.wording import listed, numeral
+from sim.util.wording import listed, numeral
 from sim.worlds.credentials import Credentials
 
 if TYPE_CHECKING:

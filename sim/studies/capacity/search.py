@@ -9,16 +9,9 @@ from datetime import UTC, datetime
 from math import sqrt
 from pathlib import Path
 
-from nodes.version import VERSION
+from nodes.util.version import VERSION
 from sim.audit import audit
 from sim.audit.verdicts import Verdict
-from sim.capacity.answer import Answer, answer_of, bracket, broken_answer, rounded, step_warnings
-from sim.capacity.causes import SATURATED
-from sim.capacity.measuring import BACKLOG_LIMIT, measure_step
-from sim.capacity.model import CapacityReport, Step
-from sim.capacity.page import write_capacity
-from sim.capacity.plan import LOWEST_RATE, PRECISION, STEP_S, CapacityPlan, check_has_rate, left_out, limits_of
-from sim.capacity.steps import Player, VirtualPlayer, Warn
 from sim.errors import ExperimentError
 from sim.measure.recording import SharedReading, read_recording
 from sim.measure.run_metadata import FAIL
@@ -28,7 +21,14 @@ from sim.runs.run_folder import RunFolder
 from sim.scenario.limits import Limit
 from sim.scenario.load import load_scenario
 from sim.scenario.schema import VEHICLES_MAX, Scenario
-from sim.wording import figure, listed, numeral
+from sim.studies.capacity.answer import Answer, answer_of, bracket, broken_answer, rounded, step_warnings
+from sim.studies.capacity.causes import SATURATED
+from sim.studies.capacity.measuring import BACKLOG_LIMIT, measure_step
+from sim.studies.capacity.model import CapacityReport, Step
+from sim.studies.capacity.page import write_capacity
+from sim.studies.capacity.plan import LOWEST_RATE, PRECISION, STEP_S, CapacityPlan, check_has_rate, left_out, limits_of
+from sim.studies.capacity.steps import Player, VirtualPlayer, Warn
+from sim.util.wording import figure, listed, numeral
 
 _START_PER_NODE = 25.0
 _MAX_PER_NODE = 10_000.0
@@ -201,7 +201,7 @@ def find_capacity(plan: CapacityPlan, listener: Listener | None = None) -> Capac
 def _player(plan: CapacityPlan, scenario: Scenario, warn: Warn) -> Player:
     if plan.mode == "virtual":
         return VirtualPlayer(plan, scenario, warn)
-    from sim.capacity.live_steps import LivePlayer  # with the libraries for servers
+    from sim.studies.capacity.live_steps import LivePlayer  # with the libraries for servers
 
     return LivePlayer(plan, scenario, warn)
 

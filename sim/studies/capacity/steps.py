@@ -3,14 +3,14 @@
 from collections.abc import Callable, Iterable
 from typing import Protocol
 
-from sim.capacity.model import Busy
-from sim.capacity.plan import LOWEST_RATE, CapacityPlan
 from sim.measure.recording import Recording
 from sim.runs.progress import OnProgress
 from sim.runs.run_folder import RunFolder
 from sim.scenario.load import load_scenario
 from sim.scenario.quantities import BROKER
 from sim.scenario.schema import Scenario
+from sim.studies.capacity.model import Busy
+from sim.studies.capacity.plan import LOWEST_RATE, CapacityPlan
 
 Warn = Callable[[Iterable[str]], None]
 

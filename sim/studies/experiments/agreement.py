@@ -2,9 +2,9 @@
 
 from math import sqrt
 
-from sim.experiments.measuring import OF_NODES, SECONDS, SHARE, Measure
 from sim.measure.run_metadata import MODEL, VIRTUAL
-from sim.statistics.estimate import Estimate
+from sim.studies.experiments.measuring import OF_NODES, SECONDS, SHARE, Measure
+from sim.util.statistics.estimate import Estimate
 
 AGREES = "agrees"
 DIFFERS = "differs"

@@ -2,8 +2,8 @@
 
 from dataclasses import dataclass
 
-from sim.experiments.measuring import Measure
-from sim.statistics.estimate import Estimate
+from sim.studies.experiments.measuring import Measure
+from sim.util.statistics.estimate import Estimate
 
 BETTER = "better"
 SAME = "same"

@@ -16,13 +16,15 @@ from pathlib import Path
 from statistics import fmean
 
 from sim.errors import ExperimentError
-from sim.experiments.agreement import DIFFERS, agreement_of, are_different_worlds
-from sim.experiments.changes import BETTER, SAME, UNCLEAR, WORSE, Change, verdict_of
-from sim.experiments.comparison_sides import LoadRun, Side, is_sweep, sides, values_by_seed
-from sim.experiments.load_changes import LoadComparison
-from sim.experiments.load_measures import CONFIDENCE as LOAD_CONFIDENCE
-from sim.experiments.load_measures import MAIN_FIGURES, USUAL_TOLERANCES, Tolerances
-from sim.experiments.measuring import (
+from sim.measure.load_samples import DECIDED, ERRORS, PLAYED
+from sim.measure.run_metadata import INVALID, VIRTUAL
+from sim.studies.experiments.agreement import DIFFERS, agreement_of, are_different_worlds
+from sim.studies.experiments.changes import BETTER, SAME, UNCLEAR, WORSE, Change, verdict_of
+from sim.studies.experiments.comparison_sides import LoadRun, Side, is_sweep, sides, values_by_seed
+from sim.studies.experiments.load_changes import LoadComparison
+from sim.studies.experiments.load_measures import CONFIDENCE as LOAD_CONFIDENCE
+from sim.studies.experiments.load_measures import MAIN_FIGURES, USUAL_TOLERANCES, Tolerances
+from sim.studies.experiments.measuring import (
     DOUBLE_BOOKINGS,
     MEASURES,
     OF_LOAD,
@@ -31,10 +33,8 @@ from sim.experiments.measuring import (
     UNDECIDED_MAX,
     Measure,
 )
-from sim.measure.load_samples import DECIDED, ERRORS, PLAYED
-from sim.measure.run_metadata import INVALID, VIRTUAL
-from sim.statistics.estimate import CONFIDENCE, difference, paired_difference, pooled_difference
-from sim.wording import share
+from sim.util.statistics.estimate import CONFIDENCE, difference, paired_difference, pooled_difference
+from sim.util.wording import share
 
 _NEGLIGIBLE = 0.001
 """Relative difference up to which two values count as the same.

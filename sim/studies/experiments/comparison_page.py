@@ -8,20 +8,20 @@ from pathlib import Path
 from markupsafe import Markup
 
 from sim.errors import ExperimentError
-from sim.experiments.agreement import AGREES, DIFFERS, WORDS
-from sim.experiments.changes import BETTER, SAME, UNCLEAR, WORSE, Change
-from sim.experiments.comparison import Comparison, ComparisonOutcome
-from sim.experiments.comparison_sides import is_sweep
-from sim.experiments.figures import format_difference, format_value
-from sim.experiments.load_comparison_page import load_context
-from sim.experiments.measuring import REVENUE, SHARE
-from sim.experiments.page import page_environment, style_of_pages
-from sim.experiments.summary import interval_of
-from sim.files import replace_file
+from sim.records.files import replace_file
 from sim.report.figures.canvas import Scale, element, line
 from sim.report.wording import count, listed, sentence, visible
 from sim.runs.run_folder import RunFolder
-from sim.wording import percent
+from sim.studies.experiments.agreement import AGREES, DIFFERS, WORDS
+from sim.studies.experiments.changes import BETTER, SAME, UNCLEAR, WORSE, Change
+from sim.studies.experiments.comparison import Comparison, ComparisonOutcome
+from sim.studies.experiments.comparison_sides import is_sweep
+from sim.studies.experiments.figures import format_difference, format_value
+from sim.studies.experiments.load_comparison_page import load_context
+from sim.studies.experiments.measuring import REVENUE, SHARE
+from sim.studies.experiments.page import page_environment, style_of_pages
+from sim.studies.experiments.summary import interval_of
+from sim.util.wording import percent
 
 _CSS = {ComparisonOutcome.WORSE: "fail", ComparisonOutcome.INVALID: "invalid", ComparisonOutcome.UNCLEAR: "invalid"}
 _ORDER = (WORSE, BETTER, UNCLEAR, SAME)

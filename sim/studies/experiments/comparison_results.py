@@ -4,14 +4,14 @@ from collections.abc import Callable, Iterable, Iterator
 from pathlib import Path
 
 from sim.errors import ExperimentError, ReportError
-from sim.experiments.changes import WORSE, Change
-from sim.experiments.comparison import Comparison, ComparisonOutcome
-from sim.experiments.comparison_page import result_words
-from sim.experiments.figures import format_value
-from sim.experiments.load_comparison_page import change_tables, folded_words, load_result, load_sentences
 from sim.measure.run_metadata import FAIL, INVALID, NO_DATA, PASS
 from sim.report.ci_files import Case, case_table, write_ci_files
 from sim.report.text_table import Table
+from sim.studies.experiments.changes import WORSE, Change
+from sim.studies.experiments.comparison import Comparison, ComparisonOutcome
+from sim.studies.experiments.comparison_page import result_words
+from sim.studies.experiments.figures import format_value
+from sim.studies.experiments.load_comparison_page import change_tables, folded_words, load_result, load_sentences
 
 _VERDICTS = {ComparisonOutcome.WORSE: FAIL, ComparisonOutcome.INVALID: INVALID}
 

@@ -5,22 +5,9 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
 
-from nodes.documents import DocumentError
+from nodes.util.documents import DocumentError
 from sim.audit import audit
 from sim.errors import ExperimentError, MeasureError, ReportError
-from sim.experiments.grid import yaml_text
-from sim.experiments.measuring import (
-    DOUBLE_BOOKINGS,
-    UNDECIDED,
-    Measure,
-    measure,
-    records_of,
-)
-from sim.experiments.model import CellRow, RunRow, SweepReport
-from sim.experiments.page import JSON_FILE, read_sweep
-from sim.experiments.replication import read_result
-from sim.experiments.schedule import pooled_percentile
-from sim.experiments.summary import label_of
 from sim.measure.columns import Operations
 from sim.measure.load_samples import DECIDED, GRANTED, Series, load_hash, series_of
 from sim.measure.run_metadata import MODEL, VIRTUAL
@@ -30,6 +17,19 @@ from sim.report.model import Report
 from sim.report.run_files import read_run_files
 from sim.runs.run_folder import RunFolder
 from sim.scenario.load import load_scenario
+from sim.studies.experiments.grid import yaml_text
+from sim.studies.experiments.measuring import (
+    DOUBLE_BOOKINGS,
+    UNDECIDED,
+    Measure,
+    measure,
+    records_of,
+)
+from sim.studies.experiments.model import CellRow, RunRow, SweepReport
+from sim.studies.experiments.page import JSON_FILE, read_sweep
+from sim.studies.experiments.replication import read_result
+from sim.studies.experiments.schedule import pooled_percentile
+from sim.studies.experiments.summary import label_of
 
 _FAILED = ("FAIL", "MISTAKE")
 _INVALID = "INVALID"

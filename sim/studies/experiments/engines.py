@@ -12,10 +12,10 @@ from threading import Lock, Thread
 from typing import NoReturn, Protocol
 
 from nodes.util.infrequent_gc import GC_THRESHOLDS
+from sim.engine.processes.child import Child, exit_with_parent, last_output, serve
+from sim.engine.processes.dask import LOCAL, ClusterError, connect, engine_problem
 from sim.errors import BadSweep, ExperimentError, WorkerError
-from sim.experiments.replication import Result, Task
-from sim.processes.child import Child, exit_with_parent, last_output, serve
-from sim.processes.dask import LOCAL, ClusterError, connect, engine_problem
+from sim.studies.experiments.replication import Result, Task
 
 _TASKS_PER_WORKER = 100
 """Number of tasks after which a worker process is replaced, to free memory that a library leaks."""
@@ -55,7 +55,7 @@ def run_worker() -> NoReturn:
     """The program of a worker process: answer each task with its result."""
     exit_with_parent()
     gc.set_threshold(*GC_THRESHOLDS)  # also for the imports; each replication ends with a collection
-    from sim.experiments.one_replication import play  # not in the process that only submits tasks
+    from sim.studies.experiments.one_replication import play  # not in the process that only submits tasks
 
     def answer(task: Task) -> Result:
         gc.freeze()  # modules and caches: the collections during and after the run skip them, which spares 0.1 s

@@ -11,19 +11,6 @@ from math import ceil, floor
 from markupsafe import Markup
 
 from nodes.domain.amounts import minor_digits
-from sim.experiments.measuring import (
-    ESTIMATED_MINOR,
-    KWH_PER_HOUR,
-    MILLISECONDS,
-    MINOR_PER_HOUR,
-    PER_HOUR,
-    SECONDS,
-    SHARE,
-    WATTS,
-    Measure,
-)
-from sim.experiments.model import CellRow, Interval
-from sim.experiments.setting_names import has_no_order, value_words
 from sim.measure.throughput import rate_unit
 from sim.report.figures.canvas import (
     Scale,
@@ -38,7 +25,20 @@ from sim.report.figures.canvas import (
     text,
 )
 from sim.report.wording import NOTHING, milliseconds, share
-from sim.wording import count, numeral, percent
+from sim.studies.experiments.measuring import (
+    ESTIMATED_MINOR,
+    KWH_PER_HOUR,
+    MILLISECONDS,
+    MINOR_PER_HOUR,
+    PER_HOUR,
+    SECONDS,
+    SHARE,
+    WATTS,
+    Measure,
+)
+from sim.studies.experiments.model import CellRow, Interval
+from sim.studies.experiments.setting_names import has_no_order, value_words
+from sim.util.wording import count, numeral, percent
 
 _KEY_WIDTH = 36
 _KEY_HEIGHT = 18

@@ -5,9 +5,9 @@ from contextlib import suppress
 from hashlib import sha256
 from pathlib import Path
 
-from nodes.documents import DocumentError
-from nodes.documents.opened_files import recorded_files
-from nodes.documents.own_functions import with_siblings
+from nodes.util.documents import DocumentError
+from nodes.util.documents.opened_files import recorded_files
+from nodes.util.documents.own_functions import with_siblings
 from sim.fleet.fleet import Fleet
 from sim.scenario.load import LoadedScenario
 from sim.scenario.own_code import code_files

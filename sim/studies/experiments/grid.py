@@ -9,7 +9,7 @@ from typing import Any
 
 import orjson
 
-from nodes.documents import DocumentError, Plain, parse_document
+from nodes.util.documents import DocumentError, Plain, parse_document
 from sim.errors import BadSweep
 from sim.scenario.durations import unit_of_key, with_plain_durations
 from sim.scenario.fleet import other_name_of

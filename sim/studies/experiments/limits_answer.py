@@ -5,12 +5,12 @@ from collections.abc import Iterator, Mapping, Sequence
 from itertools import pairwise
 from typing import Any
 
-from sim.experiments.model import AxisRow, CellRow
-from sim.experiments.setting_names import has_unit, is_connection, is_scheduler, value_words, without_unit
 from sim.report.wording import listed, money
 from sim.scenario.limits import parse_limit
 from sim.scenario.schema import Scenario
-from sim.wording import flow_text, numeral, power, share
+from sim.studies.experiments.model import AxisRow, CellRow
+from sim.studies.experiments.setting_names import has_unit, is_connection, is_scheduler, value_words, without_unit
+from sim.util.wording import flow_text, numeral, power, share
 
 _COUNTED = ("chargers", "nodes", "points", "vehicles", "own vehicles", "drivers")
 """First words of settings that count things: ``7 chargers``, but ``rate per h 7``."""

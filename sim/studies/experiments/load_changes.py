@@ -12,9 +12,10 @@ from itertools import pairwise
 from math import inf
 from statistics import fmean
 
-from sim.experiments.changes import BETTER, UNCLEAR, WORSE, Change, verdict_of
-from sim.experiments.comparison_sides import Side
-from sim.experiments.load_measures import (
+from sim.measure.load_samples import ACCEPTED, DECIDED, ERRORS, GRANTED, PLAYED, Series
+from sim.studies.experiments.changes import BETTER, UNCLEAR, WORSE, Change, verdict_of
+from sim.studies.experiments.comparison_sides import Side
+from sim.studies.experiments.load_measures import (
     MAIN_FIGURES,
     OF_ALL_REQUESTS,
     OF_KINDS,
@@ -23,12 +24,20 @@ from sim.experiments.load_measures import (
     Tolerances,
     figure_of,
 )
-from sim.experiments.measuring import DOUBLE_BOOKINGS, MEAN_CPU, MEMORY, MILLISECONDS, PER_HOUR, SECONDS, SHARE, Measure
-from sim.measure.load_samples import ACCEPTED, DECIDED, ERRORS, GRANTED, PLAYED, Series
-from sim.statistics.estimate import Estimate, estimate
-from sim.statistics.ratios import count_difference, ratio_difference, share_difference
-from sim.statistics.samples import percentile
-from sim.wording import duration
+from sim.studies.experiments.measuring import (
+    DOUBLE_BOOKINGS,
+    MEAN_CPU,
+    MEMORY,
+    MILLISECONDS,
+    PER_HOUR,
+    SECONDS,
+    SHARE,
+    Measure,
+)
+from sim.util.statistics.estimate import Estimate, estimate
+from sim.util.statistics.ratios import count_difference, ratio_difference, share_difference
+from sim.util.statistics.samples import percentile
+from sim.util.wording import duration
 
 _FLOOR_SAMPLES = 30
 _FLOOR_SAMPLES_REAL = 100

@@ -3,12 +3,6 @@
 from collections.abc import Mapping, Sequence
 from math import ceil
 
-from sim.experiments.changes import BETTER, SAME, WORSE, Change
-from sim.experiments.comparison import Comparison, ComparisonOutcome
-from sim.experiments.comparison_sides import LoadRun
-from sim.experiments.figures import format_value
-from sim.experiments.load_measures import MAIN_FIGURES
-from sim.experiments.measuring import SHARE
 from sim.measure.latency import ALL
 from sim.measure.load_samples import PLAYED
 from sim.measure.request_groups import is_slice
@@ -17,7 +11,13 @@ from sim.measure.timeline import LatencyOverTime, latency_by_period
 from sim.report.figures.canvas import NARROW, WIDE, joined
 from sim.report.figures.percentiles import percentiles_figure
 from sim.report.text_table import Table
-from sim.wording import count, margin, sentence
+from sim.studies.experiments.changes import BETTER, SAME, WORSE, Change
+from sim.studies.experiments.comparison import Comparison, ComparisonOutcome
+from sim.studies.experiments.comparison_sides import LoadRun
+from sim.studies.experiments.figures import format_value
+from sim.studies.experiments.load_measures import MAIN_FIGURES
+from sim.studies.experiments.measuring import SHARE
+from sim.util.wording import count, margin, sentence
 
 _NAMED_MAX = 2
 _CHART_STEPS = 60

@@ -4,22 +4,6 @@ from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from math import inf
 
-from sim.experiments.measuring import (
-    ALL_P99,
-    DOUBLE_BOOKINGS,
-    LIMIT,
-    MEAN_CPU,
-    MEAN_STALENESS,
-    MEASURES,
-    MEMORY,
-    MILLISECONDS,
-    PER_HOUR,
-    RECOVERY,
-    SECONDS,
-    SERVED_SHARE,
-    SHARE,
-    Measure,
-)
 from sim.measure.load_samples import (
     ACCEPTED,
     ACCEPTED_RATE,
@@ -35,7 +19,23 @@ from sim.measure.request_groups import is_slice
 from sim.report.wording import request_name
 from sim.scenario.limit_terms import KINDS, ROUTES, Number
 from sim.scenario.limits import parse_limit
-from sim.wording import percent
+from sim.studies.experiments.measuring import (
+    ALL_P99,
+    DOUBLE_BOOKINGS,
+    LIMIT,
+    MEAN_CPU,
+    MEAN_STALENESS,
+    MEASURES,
+    MEMORY,
+    MILLISECONDS,
+    PER_HOUR,
+    RECOVERY,
+    SECONDS,
+    SERVED_SHARE,
+    SHARE,
+    Measure,
+)
+from sim.util.wording import percent
 
 TOLERANCE = 0.05
 _REAL_MEDIANS = 0.25

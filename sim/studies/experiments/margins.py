@@ -6,8 +6,6 @@ A sweep's answer is based on these margins, and so agrees with the sweep's table
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 
-from sim.experiments.measuring import INTEREST, INVESTMENT, MARGIN, Records, measured_span
-from sim.history import Json
 from sim.measure.economics import annuity, arrivals_end_s, sites_economics
 from sim.measure.intervals import Interval
 from sim.measure.limit_figures import Measured
@@ -15,11 +13,13 @@ from sim.measure.limits import LimitVerdict, judge_limit
 from sim.measure.points import demand_by_point, point_figures, use_by_point
 from sim.measure.power import limits_of_run, sites_power
 from sim.measure.vehicle_outcomes import VehicleOutcomes
+from sim.records.history import Json
 from sim.report.run_files import RunFiles
 from sim.scenario.economics import OF_ECONOMICS, is_yearly
 from sim.scenario.limit_terms import OF_STATIONS, OF_USAGE
 from sim.scenario.limits import Limit
 from sim.scenario.site_limits import OF_POWER
+from sim.studies.experiments.measuring import INTEREST, INVESTMENT, MARGIN, Records, measured_span
 
 _WITHOUT_WARM_UP = ("staleness_ms", "double_bookings", *OF_STATIONS, *OF_USAGE)
 """Figures that are always taken over the whole run, including the warm-up."""

@@ -9,7 +9,6 @@ from statistics import fmean
 
 from nodes.domain.amounts import NO_CURRENCY
 from nodes.domain.frozen import statically_frozen
-from sim.history import Json, select_history
 from sim.measure.columns import BOOKINGS, Outcome
 from sim.measure.databases import NodeDatabase
 from sim.measure.economics import arrivals_end_s, sites_economics, total_of
@@ -33,6 +32,7 @@ from sim.measure.recording import Recording
 from sim.measure.revenue import sales_of, share_within
 from sim.measure.staleness import staleness
 from sim.measure.vehicle_outcomes import SERVED, TOO_EXPENSIVE, wanted_charge
+from sim.records.history import Json, select_history
 from sim.report.balance import is_shared
 from sim.report.model import Report
 from sim.report.run_files import RunFiles
@@ -41,7 +41,7 @@ from sim.scenario.schema import Scenario
 from sim.scenario.site_limits import OF_POWER
 from sim.scenario.vehicle_class import is_satisfied
 from sim.scenario.visits import follows_the_clock
-from sim.statistics.samples import Histogram, known_sum, mser5, percentile
+from sim.util.statistics.samples import Histogram, known_sum, mser5, percentile
 
 SHARE = "share"
 SECONDS = "s"

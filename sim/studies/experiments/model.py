@@ -5,11 +5,11 @@ from dataclasses import dataclass, field
 from math import isclose
 from typing import Any
 
-from sim.experiments.measuring import MEASURES, OF_CONTENTION, OF_LOAD, Measure
-from sim.experiments.setting_names import STRATEGY, shapes_contention
 from sim.measure.load_samples import Totals
 from sim.measure.run_metadata import FAIL, MODEL, PASS, VIRTUAL
-from sim.statistics.estimate import estimate
+from sim.studies.experiments.measuring import MEASURES, OF_CONTENTION, OF_LOAD, Measure
+from sim.studies.experiments.setting_names import STRATEGY, shapes_contention
+from sim.util.statistics.estimate import estimate
 
 SCHEMA_VERSION = 2
 """Version of the file's schema, raised when a member is removed or changes its meaning."""

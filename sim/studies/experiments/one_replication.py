@@ -8,11 +8,8 @@ from typing import Any
 
 from sim.audit import audit
 from sim.errors import ExperimentError, LaboratoryError, OwnCodeError
-from sim.experiments.margins import margins_of
-from sim.experiments.measuring import Measured, measure, records_of
-from sim.experiments.replication import Result, Task
-from sim.history import select_history
 from sim.measure.recording import SharedReading
+from sim.records.history import select_history
 from sim.report.answers import explanation_words, failures_of
 from sim.report.build import report_of
 from sim.report.check_runner import run_checks
@@ -24,6 +21,9 @@ from sim.runs.event_loop import run_loop
 from sim.runs.model_run import ModelRun
 from sim.runs.run_folder import RunFolder
 from sim.scenario.load import LoadedScenario, scenario_from_data
+from sim.studies.experiments.margins import margins_of
+from sim.studies.experiments.measuring import Measured, measure, records_of
+from sim.studies.experiments.replication import Result, Task
 
 MISTAKE = "MISTAKE"
 

@@ -18,7 +18,14 @@ from markupsafe import Markup
 from pydantic import TypeAdapter
 
 from sim.errors import ExperimentError
-from sim.experiments.figures import (
+from sim.measure.run_metadata import FAIL, PASS, VIRTUAL
+from sim.records.files import read_versioned, replace_file
+from sim.report import wording
+from sim.report.tables import write_csv
+from sim.scenario.economics import PAYBACK
+from sim.scenario.limits import parse_limit
+from sim.scenario.site_limits import OF_POWER
+from sim.studies.experiments.figures import (
     Series,
     format_difference,
     format_estimate,
@@ -27,9 +34,9 @@ from sim.experiments.figures import (
     key,
     sweep_figure,
 )
-from sim.experiments.grid import yaml_text
-from sim.experiments.limits_answer import needs_titles, titled
-from sim.experiments.measuring import (
+from sim.studies.experiments.grid import yaml_text
+from sim.studies.experiments.limits_answer import needs_titles, titled
+from sim.studies.experiments.measuring import (
     MARGIN,
     MEASURES,
     MILLISECONDS,
@@ -44,18 +51,11 @@ from sim.experiments.measuring import (
     YEARLY_REVENUE,
     Measure,
 )
-from sim.experiments.model import SCHEMA_VERSION, CellRow, SweepReport
-from sim.experiments.payback import payback_columns, ranking
-from sim.experiments.setting_names import has_no_order, value_words
-from sim.experiments.summary import label_of
-from sim.files import read_versioned, replace_file
-from sim.measure.run_metadata import FAIL, PASS, VIRTUAL
-from sim.report import wording
-from sim.report.tables import write_csv
-from sim.scenario.economics import PAYBACK
-from sim.scenario.limits import parse_limit
-from sim.scenario.site_limits import OF_POWER
-from sim.wording import flow_text, percent
+from sim.studies.experiments.model import SCHEMA_VERSION, CellRow, SweepReport
+from sim.studies.experiments.payback import payback_columns, ranking
+from sim.studies.experiments.setting_names import has_no_order, value_words
+from sim.studies.experiments.summary import label_of
+from sim.util.wording import flow_text, percent
 
 SERIES_MAX = 6
 """Maximum number of curves in a chart. More curves can't be told apart; the table has the rest."""
@@ -94,7 +94,7 @@ _TABLES = {
     "Requests to reserve": OF_BOOKINGS,
 }
 _STYLE_OF_RUNS = files("sim.report") / "assets"
-_OURS = files("sim.experiments") / "assets"
+_OURS = files("sim.studies.experiments") / "assets"
 
 
 @cache
@@ -103,7 +103,7 @@ def page_environment(*packages: str) -> Environment:
 
     ``packages`` have further templates in their folder ``assets``, and get an environment of their own.
     """
-    loaders = [PackageLoader(package, "assets") for package in (*packages, "sim.experiments", "sim.report")]
+    loaders = [PackageLoader(package, "assets") for package in (*packages, "sim.studies.experiments", "sim.report")]
     environment = Environment(
         loader=ChoiceLoader(loaders),
         autoescape=True,

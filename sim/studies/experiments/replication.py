@@ -9,16 +9,16 @@ from typing import Any
 
 import orjson
 
-from nodes.version import VERSION
+from nodes.util.version import VERSION
 from sim.errors import ExperimentError
-from sim.experiments.file_hashes import file_hashes
-from sim.experiments.grid import Cell
-from sim.experiments.measuring import WarmUp
-from sim.files import replace_file
 from sim.measure.load_samples import Totals
 from sim.measure.run_metadata import MODEL
+from sim.records.files import replace_file
 from sim.report.model import Note
-from sim.statistics.samples import Histogram
+from sim.studies.experiments.file_hashes import file_hashes
+from sim.studies.experiments.grid import Cell
+from sim.studies.experiments.measuring import WarmUp
+from sim.util.statistics.samples import Histogram
 
 RESULT_SCHEMA = 11
 """Version of the results, and part of the cache key.

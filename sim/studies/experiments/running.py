@@ -5,10 +5,10 @@ from collections.abc import Callable
 from concurrent.futures import FIRST_COMPLETED, BrokenExecutor, Future, wait
 
 from sim.errors import ExperimentError
-from sim.experiments.engines import Engine
-from sim.experiments.replication import Result, Results, Task
-from sim.experiments.schedule import Schedule
-from sim.wording import count
+from sim.studies.experiments.engines import Engine
+from sim.studies.experiments.replication import Result, Results, Task
+from sim.studies.experiments.schedule import Schedule
+from sim.util.wording import count
 
 LOST_MAX = 20
 """Maximum number of replications that may fail to run.

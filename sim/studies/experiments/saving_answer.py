@@ -3,11 +3,11 @@
 import re
 from collections.abc import Sequence
 
-from sim.experiments.limits_answer import hold_all, titled
-from sim.experiments.measuring import MARGIN
-from sim.experiments.model import AxisRow, CellRow
 from sim.report.economics import amount
 from sim.report.wording import share
+from sim.studies.experiments.limits_answer import hold_all, titled
+from sim.studies.experiments.measuring import MARGIN
+from sim.studies.experiments.model import AxisRow, CellRow
 
 _BILL = "bill_per_year_minor"
 """The measure by which bills are compared.

@@ -9,12 +9,12 @@ from dataclasses import dataclass, field
 from math import ceil, inf
 from statistics import fmean
 
-from sim.experiments.grid import Cell
-from sim.experiments.measuring import MEASURES, Measure
-from sim.experiments.replication import Result, Task
 from sim.scenario.economics import is_yearly
-from sim.statistics.estimate import Estimate, estimate, pooled
-from sim.statistics.samples import ACCURACY, Histogram
+from sim.studies.experiments.grid import Cell
+from sim.studies.experiments.measuring import MEASURES, Measure
+from sim.studies.experiments.replication import Result, Task
+from sim.util.statistics.estimate import Estimate, estimate, pooled
+from sim.util.statistics.samples import ACCURACY, Histogram
 
 
 def estimates_of(results: Sequence[Result]) -> dict[str, Estimate]:

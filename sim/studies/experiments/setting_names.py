@@ -5,7 +5,7 @@ from collections.abc import Callable
 from typing import Any
 
 from sim.scenario.schema import Scenario
-from sim.wording import count, flow_text, numeral, percent
+from sim.util.wording import count, flow_text, numeral, percent
 
 STRATEGY = "network.strategy"
 """Path of the setting that chooses the nodes' concurrency control."""

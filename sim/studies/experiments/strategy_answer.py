@@ -2,12 +2,12 @@
 
 from collections.abc import Sequence
 
-from sim.experiments.figures import format_value
-from sim.experiments.limits_answer import titled
-from sim.experiments.measuring import DOUBLE_BOOKINGS, GOODPUT, MEASURES, OF_CONTENTION, P99
-from sim.experiments.model import AxisRow, CellRow
-from sim.experiments.setting_names import STRATEGY
-from sim.wording import listed
+from sim.studies.experiments.figures import format_value
+from sim.studies.experiments.limits_answer import titled
+from sim.studies.experiments.measuring import DOUBLE_BOOKINGS, GOODPUT, MEASURES, OF_CONTENTION, P99
+from sim.studies.experiments.model import AxisRow, CellRow
+from sim.studies.experiments.setting_names import STRATEGY
+from sim.util.wording import listed
 
 _ALL_SAFE = "No strategy booked a point twice;"
 _SAME_GOODPUT_SHARE = 0.98

@@ -9,9 +9,16 @@ from math import isfinite
 from statistics import fmean
 from typing import Any
 
-from nodes.version import VERSION
-from sim.experiments.grid import Axis, Cell
-from sim.experiments.limits_answer import (
+from nodes.util.version import VERSION
+from sim.measure.load_samples import load_hash
+from sim.measure.run_metadata import MODEL, VIRTUAL
+from sim.measure.simulated_latency import has_fixed_latency, is_about_latency
+from sim.report.findings import rank
+from sim.report.model import Note
+from sim.report.wording import count, duration
+from sim.scenario.schema import Scenario
+from sim.studies.experiments.grid import Axis, Cell
+from sim.studies.experiments.limits_answer import (
     IMPLIED,
     axis_title,
     delay_answer,
@@ -20,12 +27,12 @@ from sim.experiments.limits_answer import (
     setting_name,
     titled,
 )
-from sim.experiments.measuring import MEASURES, UNDECIDED, UNDECIDED_MAX, Measure
-from sim.experiments.model import SCHEMA_VERSION, AxisRow, CellRow, Interval, RunRow, SweepReport
-from sim.experiments.payback import payback_answer, payback_of
-from sim.experiments.replication import Result
-from sim.experiments.saving_answer import saving_answer
-from sim.experiments.schedule import (
+from sim.studies.experiments.measuring import MEASURES, UNDECIDED, UNDECIDED_MAX, Measure
+from sim.studies.experiments.model import SCHEMA_VERSION, AxisRow, CellRow, Interval, RunRow, SweepReport
+from sim.studies.experiments.payback import payback_answer, payback_of
+from sim.studies.experiments.replication import Result
+from sim.studies.experiments.saving_answer import saving_answer
+from sim.studies.experiments.schedule import (
     CellState,
     Schedule,
     StoppingRule,
@@ -34,17 +41,10 @@ from sim.experiments.schedule import (
     measures_of,
     pooled_percentile,
 )
-from sim.experiments.setting_names import shapes_contention
-from sim.experiments.strategy_answer import strategy_answer
-from sim.measure.load_samples import load_hash
-from sim.measure.run_metadata import MODEL, VIRTUAL
-from sim.measure.simulated_latency import has_fixed_latency, is_about_latency
-from sim.report.findings import rank
-from sim.report.model import Note
-from sim.report.wording import count, duration
-from sim.scenario.schema import Scenario
-from sim.statistics.estimate import CONFIDENCE, Estimate, estimate, paired_difference, pooled_difference
-from sim.wording import flow_text, listed, share
+from sim.studies.experiments.setting_names import shapes_contention
+from sim.studies.experiments.strategy_answer import strategy_answer
+from sim.util.statistics.estimate import CONFIDENCE, Estimate, estimate, paired_difference, pooled_difference
+from sim.util.wording import flow_text, listed, share
 
 _LATER_ENERGY_MAX = 1 / 3
 """Share of the energy that may be delivered after the measured time without a warning."""

@@ -2,13 +2,13 @@
 
 from pathlib import Path
 
-from sim.experiments.figures import format_estimate
-from sim.experiments.measuring import DEFAULT_MEASURES, OF_GOSSIP
-from sim.experiments.model import CellRow, SweepReport
 from sim.measure.run_metadata import FAIL, INVALID, PASS
 from sim.report.ci_files import Case, write_ci_files
 from sim.report.text_table import Table
-from sim.wording import count
+from sim.studies.experiments.figures import format_estimate
+from sim.studies.experiments.measuring import DEFAULT_MEASURES, OF_GOSSIP
+from sim.studies.experiments.model import CellRow, SweepReport
+from sim.util.wording import count
 
 
 def write_sweep_results(report: SweepReport, folder: Path) -> None:

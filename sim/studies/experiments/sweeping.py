@@ -10,27 +10,10 @@ from pathlib import Path
 
 import orjson
 
-from nodes.documents import Plain
+from nodes.util.documents import Plain
+from sim.engine.processes.python import usable_cores
 from sim.errors import BadSweep
-from sim.experiments.engines import engine_of
-from sim.experiments.grid import Axis, Cell, axes_of, cells_of, repeated
-from sim.experiments.measuring import (
-    DEFAULT_MEASURES,
-    OF_NODES,
-    WarmUp,
-    common_warm_up_s,
-    is_terminating,
-    usual_warm_up,
-)
-from sim.experiments.model import SweepReport
-from sim.experiments.page import write_sweep
-from sim.experiments.replication import Result, Results, Task, task_of
-from sim.experiments.running import OnProgress, SweepRunner
-from sim.experiments.schedule import CellState, Schedule, StoppingRule
-from sim.experiments.summary import SweepOptions, summarise
-from sim.experiments.sweep_results import write_sweep_results
 from sim.fleet.fleet import Fleet
-from sim.processes.python import usable_cores
 from sim.report.ci_files import remove_earlier_results
 from sim.scenario.load import load_sweep
 from sim.scenario.modes import (
@@ -45,7 +28,24 @@ from sim.scenario.modes import (
 from sim.scenario.overridden import overriding
 from sim.scenario.schema import Scenario
 from sim.scenario.sweep import Sweep
-from sim.wording import numeral
+from sim.studies.experiments.engines import engine_of
+from sim.studies.experiments.grid import Axis, Cell, axes_of, cells_of, repeated
+from sim.studies.experiments.measuring import (
+    DEFAULT_MEASURES,
+    OF_NODES,
+    WarmUp,
+    common_warm_up_s,
+    is_terminating,
+    usual_warm_up,
+)
+from sim.studies.experiments.model import SweepReport
+from sim.studies.experiments.page import write_sweep
+from sim.studies.experiments.replication import Result, Results, Task, task_of
+from sim.studies.experiments.running import OnProgress, SweepRunner
+from sim.studies.experiments.schedule import CellState, Schedule, StoppingRule
+from sim.studies.experiments.summary import SweepOptions, summarise
+from sim.studies.experiments.sweep_results import write_sweep_results
+from sim.util.wording import numeral
 
 Warn = Callable[[Iterable[str]], None]
 Display = Callable[[Schedule, int], AbstractContextManager[OnProgress]]

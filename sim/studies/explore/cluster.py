@@ -8,12 +8,12 @@ from functools import partial
 from queue import Empty, SimpleQueue
 from typing import Any
 
-from nodes.version import VERSION
+from nodes.util.version import VERSION
+from sim.engine.processes.dask import LOCAL, connect
 from sim.errors import ExploreError
-from sim.explore.outcome import SeedOutcome
-from sim.explore.task import Task
-from sim.explore.workers import Interpreter, NewWorkers, Workers
-from sim.processes.dask import LOCAL, connect
+from sim.studies.explore.outcome import SeedOutcome
+from sim.studies.explore.task import Task
+from sim.studies.explore.workers import Interpreter, NewWorkers, Workers
 
 _CHECK_S = 1.0
 """Interval between two checks of the connection while no task ends."""

@@ -6,11 +6,11 @@ from collections.abc import Generator, Iterable, Iterator
 from dataclasses import dataclass, field, replace
 from typing import Any
 
-from sim.explore.outcome import SeedOutcome
-from sim.explore.task import Task
-from sim.explore.workers import Interpreter, NewWorkers, Workers
-from sim.history import Json
-from sim.statistics.samples import percentile
+from sim.records.history import Json
+from sim.studies.explore.outcome import SeedOutcome
+from sim.studies.explore.task import Task
+from sim.studies.explore.workers import Interpreter, NewWorkers, Workers
+from sim.util.statistics.samples import percentile
 
 
 @dataclass(slots=True)

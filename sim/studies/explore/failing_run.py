@@ -8,16 +8,16 @@ from pathlib import Path
 
 from sim.audit import audit
 from sim.errors import LaboratoryError
-from sim.explore.outcome import OUTCOME_FILE, SeedOutcome, Signature
-from sim.explore.shrink import TRIES_MAX, OutOfTries, Shrinker
-from sim.explore.simplify import size_of
-from sim.explore.story import failure_story
-from sim.explore.task import Task
-from sim.explore.workers import Workers
-from sim.history import Json
+from sim.records.history import Json
 from sim.report.build import build_report
 from sim.report.files import write_report
 from sim.runs.run_folder import RunFolder
+from sim.studies.explore.outcome import OUTCOME_FILE, SeedOutcome, Signature
+from sim.studies.explore.shrink import TRIES_MAX, OutOfTries, Shrinker
+from sim.studies.explore.simplify import size_of
+from sim.studies.explore.story import failure_story
+from sim.studies.explore.task import Task
+from sim.studies.explore.workers import Workers
 
 _COST_FACTOR = 2
 _COST_MARGIN_S = 2.0

@@ -13,14 +13,14 @@ from types import TracebackType
 from sim.audit import AuditResult, audit
 from sim.engine.randomness import Randomness
 from sim.errors import LaboratoryError, OwnCodeError
-from sim.explore.outcome import OUTCOME_FILE, Mistake, ReportedViolation, SeedOutcome, select_violations
-from sim.explore.story import readable_lines
-from sim.explore.task import Task
-from sim.faults.swarm import swarm
-from sim.history import Json
+from sim.records.history import Json
 from sim.runs.run_folder import RunFolder
 from sim.runs.virtual_run import VirtualResult, VirtualRun
 from sim.scenario.load import scenario_from_data
+from sim.scenario.schedules.swarm import swarm
+from sim.studies.explore.outcome import OUTCOME_FILE, Mistake, ReportedViolation, SeedOutcome, select_violations
+from sim.studies.explore.story import readable_lines
+from sim.studies.explore.task import Task
 
 
 def play(task: Task, planted: str | None = None) -> SeedOutcome:

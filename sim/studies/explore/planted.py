@@ -8,11 +8,11 @@ from threading import Lock
 from typing import Any
 
 from sim.errors import ExploreError
-from sim.explore.exploration import Plan, explore_seeds
-from sim.explore.outcome import SeedOutcome
-from sim.explore.workers import Interpreter, NewWorkers, Workers
-from sim.history import Json
-from sim.planted_bugs import PlantedBug
+from sim.records.history import Json
+from sim.studies.explore.exploration import Plan, explore_seeds
+from sim.studies.explore.outcome import SeedOutcome
+from sim.studies.explore.workers import Interpreter, NewWorkers, Workers
+from sim.studies.planted_bugs import PlantedBug
 
 
 @dataclass(frozen=True, slots=True)

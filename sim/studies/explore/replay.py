@@ -8,17 +8,17 @@ from tempfile import TemporaryDirectory
 
 import orjson
 
-from nodes.documents import DocumentError
+from nodes.util.documents import DocumentError
 from sim.errors import MeasureError, ReplayError
-from sim.explore.outcome import OUTCOME_FILE, Mistake, SeedOutcome
-from sim.explore.task import Task
-from sim.explore.workers import Interpreter, Workers
-from sim.history import HistoryError, Json, read_history
 from sim.measure.databases import read_databases
-from sim.planted_bugs import CATALOGUE
+from sim.records.history import HistoryError, Json, read_history
 from sim.runs.run_folder import RunFolder
 from sim.scenario.load import LoadedScenario, load_scenario
 from sim.scenario.own_code import with_code_files
+from sim.studies.explore.outcome import OUTCOME_FILE, Mistake, SeedOutcome
+from sim.studies.explore.task import Task
+from sim.studies.explore.workers import Interpreter, Workers
+from sim.studies.planted_bugs import CATALOGUE
 
 _MAY_DIFFER = ("command", "started_ms", "versions", "scenario_hash")
 """Members of the history's first record that depend on when, where and how the run was made.

@@ -7,8 +7,8 @@ from typing import TypeVar
 
 import orjson
 
-from sim.explore import simplify
-from sim.history import Json
+from sim.records.history import Json
+from sim.studies.explore import simplify
 
 T = TypeVar("T")
 

@@ -3,7 +3,7 @@
 from collections.abc import Sequence
 
 from sim.fleet.fleet import Fleet
-from sim.history import Json
+from sim.records.history import Json
 from sim.scenario.fleet import LOAD_KEYS
 from sim.scenario.load import scenario_from_data
 

@@ -6,8 +6,8 @@ from pathlib import Path
 
 from sim.audit.violation_story import members_text, version_text
 from sim.errors import LaboratoryError
-from sim.explore.outcome import ReportedViolation, SeedOutcome, Signature
-from sim.history import Json, read_history
+from sim.records.history import Json, read_history
+from sim.studies.explore.outcome import ReportedViolation, SeedOutcome, Signature
 
 
 def readable_lines(history: Path) -> list[Json]:

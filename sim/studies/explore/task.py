@@ -7,7 +7,7 @@ from typing import Any
 import orjson
 
 from sim.errors import BadSeeds
-from sim.history import Json
+from sim.records.history import Json
 
 SEEDS_MAX = 10_000_000
 """Maximum number of seeds in one exploration. A core needs a year for so many; more is a typing error."""

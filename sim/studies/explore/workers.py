@@ -16,12 +16,12 @@ from typing import NoReturn, Self
 import orjson
 
 from nodes.util.infrequent_gc import GC_THRESHOLDS
+from sim.engine.processes.child import Child, last_output, serve
+from sim.engine.processes.python import child_environment
 from sim.errors import ExploreError, LaboratoryError, WorkerDied, WorkerError
-from sim.explore.outcome import SeedOutcome
-from sim.explore.task import Task
-from sim.processes.child import Child, last_output, serve
-from sim.processes.python import child_environment
-from sim.wording import figure
+from sim.studies.explore.outcome import SeedOutcome
+from sim.studies.explore.task import Task
+from sim.util.wording import figure
 
 _TIME_LIMIT_ADVICE = (
     "If the code below loops or waits forever, correct it; if not, the scenario is too large to explore: "
@@ -239,7 +239,7 @@ def _run(line: bytes, planted: str | None) -> bytes:
     try:
         if planted is not None:
             _plant(planted)
-        from sim.explore.one_seed import play  # imports nodes, in which the bug had to be planted before
+        from sim.studies.explore.one_seed import play  # imports nodes, in which the bug had to be planted before
 
         gc.freeze()  # modules and caches: the collections during and after the run skip them, which spares 0.1 s
         with _time_limits(task):
@@ -254,7 +254,7 @@ def _run(line: bytes, planted: str | None) -> bytes:
 @cache
 def _plant(name: str) -> None:
     """Plant a bug, once. Raises ``PlantingError``."""
-    from sim.planted_bugs import find, plant
+    from sim.studies.planted_bugs import find, plant
 
     plant(find(name))
 

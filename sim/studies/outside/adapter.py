@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import Any
 
 from sim.errors import TargetError
-from sim.outside.windows import DAY, FREE_WINDOWS, NIGHTS, Calendar
+from sim.studies.outside.windows import DAY, FREE_WINDOWS, NIGHTS, Calendar
 
 Function = Callable[..., Awaitable[Any]]
 _PARAMETERS = {

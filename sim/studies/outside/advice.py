@@ -2,7 +2,7 @@
 
 from typing import NamedTuple
 
-from sim.outside.checks import SAME_ID, Check, Violation
+from sim.studies.outside.checks import SAME_ID, Check, Violation
 
 
 class Advice(NamedTuple):

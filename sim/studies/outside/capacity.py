@@ -7,12 +7,6 @@ from contextlib import AsyncExitStack
 from itertools import cycle, islice
 from pathlib import Path
 
-from sim.capacity.answer import AUDITED, Answer, answer_of
-from sim.capacity.causes import SATURATED
-from sim.capacity.measuring import is_falling_behind
-from sim.capacity.model import Busy, CapacityReport, Cause, Rates, Step
-from sim.capacity.plan import PRECISION, WARM_UP_S, CapacityPlan, left_out, limits_of
-from sim.capacity.search import Listener, Range, Search
 from sim.errors import TargetError
 from sim.measure.columns import Outcome
 from sim.measure.limit_figures import Measured
@@ -20,14 +14,20 @@ from sim.measure.limits import judge_limit
 from sim.measure.recording import Recording
 from sim.measure.run_metadata import FAIL, PASS, RunBegin
 from sim.measure.throughput import RequestTimes
-from sim.outside.checks import Check
-from sim.outside.record import Call, Kind, Race, Reading, letter
-from sim.outside.report import RaceReport, build_report, left_behind, write_report
-from sim.outside.servers import together
-from sim.outside.trial import Bench, tried_servers
 from sim.report.verdict import failed_words
 from sim.scenario.limit_terms import Figure
 from sim.scenario.schema import Scenario
+from sim.studies.capacity.answer import AUDITED, Answer, answer_of
+from sim.studies.capacity.causes import SATURATED
+from sim.studies.capacity.measuring import is_falling_behind
+from sim.studies.capacity.model import Busy, CapacityReport, Cause, Rates, Step
+from sim.studies.capacity.plan import PRECISION, WARM_UP_S, CapacityPlan, left_out, limits_of
+from sim.studies.capacity.search import Listener, Range, Search
+from sim.studies.outside.checks import Check
+from sim.studies.outside.record import Call, Kind, Race, Reading, letter
+from sim.studies.outside.report import RaceReport, build_report, left_behind, write_report
+from sim.studies.outside.servers import together
+from sim.studies.outside.trial import Bench, tried_servers
 
 POINTS_MAX = 18_000
 """Maximum number of points that a capacity search leaves behind. A node of Recarga owns at most 20,000."""

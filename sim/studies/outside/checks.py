@@ -6,10 +6,10 @@ from enum import StrEnum
 from http import HTTPStatus
 
 from sim.measure.columns import Outcome
-from sim.outside.mqtt import METHOD
-from sim.outside.record import CANCELLED_TWICE, Call, Kind, Point, Race, Reading
-from sim.outside.sequences.booking_ids import plain_reservations, sharing_an_id
-from sim.wording import count
+from sim.studies.outside.mqtt import METHOD
+from sim.studies.outside.record import CANCELLED_TWICE, Call, Kind, Point, Race, Reading
+from sim.studies.outside.sequences.booking_ids import plain_reservations, sharing_an_id
+from sim.util.wording import count
 
 SAME_ID = (
     "Same id: two drivers held bookings at the same time, and the server had given both the same id. "

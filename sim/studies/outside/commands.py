@@ -9,13 +9,13 @@ from datetime import UTC, datetime
 from itertools import groupby
 from typing import Any
 
-from sim.outside.checks import Check, Violation
-from sim.outside.hiding import HIDDEN, SECRET_HEADER
-from sim.outside.http import OWN_PROTOCOL, Exchange
-from sim.outside.mqtt import METHOD
-from sim.outside.record import Call, Kind
-from sim.outside.windows import DAY, times_in
-from sim.wording import numeral
+from sim.studies.outside.checks import Check, Violation
+from sim.studies.outside.hiding import HIDDEN, SECRET_HEADER
+from sim.studies.outside.http import OWN_PROTOCOL, Exchange
+from sim.studies.outside.mqtt import METHOD
+from sim.studies.outside.record import Call, Kind
+from sim.studies.outside.windows import DAY, times_in
+from sim.util.wording import numeral
 
 _EACH_DRIVER = "EACH"
 """Stands for the driver's letter in the body of a loop."""

@@ -5,9 +5,9 @@ from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 from math import floor
 
-from sim.outside.checks import is_contest
-from sim.outside.record import Kind, Race
-from sim.wording import count
+from sim.studies.outside.checks import is_contest
+from sim.studies.outside.record import Kind, Race
+from sim.util.wording import count
 
 CROWD = "a crowd for one point"
 _ESCAPE = 0.05

@@ -10,9 +10,9 @@ from urllib.parse import urlsplit
 import aiohttp
 
 from sim.errors import TargetError
-from sim.outside.http import TCP
-from sim.outside.processes import START_S, answers
-from sim.wording import listed
+from sim.studies.outside.http import TCP
+from sim.studies.outside.processes import START_S, answers
+from sim.util.wording import listed
 from sim.worlds.containers.docker import LOCAL_HOSTS, Container, docker
 from sim.worlds.containers.running_project import RunningProject
 

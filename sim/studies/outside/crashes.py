@@ -9,15 +9,15 @@ import time
 from itertools import cycle, islice
 
 from sim.errors import TargetError
-from sim.outside.containers import ContainerServer
-from sim.outside.holding import check_holding
-from sim.outside.processes import Process
-from sim.outside.races import Racer
-from sim.outside.record import Call, Kind, Point, Race, Reading, letter
-from sim.outside.recount import recount_stops
-from sim.outside.servers import together
-from sim.outside.trial import Bench
-from sim.outside.trips import TripRacer
+from sim.studies.outside.containers import ContainerServer
+from sim.studies.outside.holding import check_holding
+from sim.studies.outside.processes import Process
+from sim.studies.outside.races import Racer
+from sim.studies.outside.record import Call, Kind, Point, Race, Reading, letter
+from sim.studies.outside.recount import recount_stops
+from sim.studies.outside.servers import together
+from sim.studies.outside.trial import Bench
+from sim.studies.outside.trips import TripRacer
 
 BOOKINGS = 24
 """Number of bookings around one kill. Each booking has separate points, so that the lists show the booking's fate."""

@@ -3,10 +3,10 @@
 import re
 from dataclasses import replace
 
-from sim.outside.checks import Check, Violation
-from sim.outside.record import Call, Point
 from sim.report.diagram import BookedWindow, Diagram, Draft, Lane, Step
-from sim.wording import count
+from sim.studies.outside.checks import Check, Violation
+from sim.studies.outside.record import Call, Point
+from sim.util.wording import count
 
 _CALLS_MAX = 8
 """Maximum number of calls in a diagram: more lanes don't fit a phone. A point with many places has more holders."""

@@ -4,10 +4,10 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from functools import partial
 
-from sim.outside.races import Play, Racer
-from sim.outside.record import Call, Kind, Race
-from sim.outside.reuse import ReusedPoints
-from sim.outside.trial import Bench
+from sim.studies.outside.races import Play, Racer
+from sim.studies.outside.record import Call, Kind, Race
+from sim.studies.outside.reuse import ReusedPoints
+from sim.studies.outside.trial import Bench
 
 CROWDS_PER_SPREAD = 16
 """Number of crowds at one point for each crowd over different points."""

@@ -7,9 +7,9 @@ from http import HTTPStatus
 from math import inf
 
 from sim.measure.columns import Outcome
-from sim.outside.checks import Check, is_decided, tested_by
-from sim.outside.record import Call, Kind, Race
-from sim.outside.trial import Bench
+from sim.studies.outside.checks import Check, is_decided, tested_by
+from sim.studies.outside.record import Call, Kind, Race
+from sim.studies.outside.trial import Bench
 
 _REBOOKING = "booking of a cancelled place"
 

@@ -7,9 +7,9 @@ for ``race.timeout_ms``, or for up to 30 s if the server is slow.
 import asyncio
 
 from sim.measure.columns import Outcome
-from sim.outside.races import Racer
-from sim.outside.record import Call, Kind, Race, letter
-from sim.outside.trial import Bench
+from sim.studies.outside.races import Racer
+from sim.studies.outside.record import Call, Kind, Race, letter
+from sim.studies.outside.trial import Bench
 
 _PATIENCE = 2
 """Number of timeouts that the last booking may take."""

@@ -4,10 +4,10 @@ import asyncio
 import time
 from collections.abc import Sequence
 
-from sim.outside.checks import half_trips
-from sim.outside.record import Point, Race, Reading
-from sim.outside.servers import together
-from sim.outside.trial import Bench
+from sim.studies.outside.checks import half_trips
+from sim.studies.outside.record import Point, Race, Reading
+from sim.studies.outside.servers import together
+from sim.studies.outside.trial import Bench
 
 _POLL_S = 0.5
 

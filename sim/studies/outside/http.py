@@ -16,9 +16,9 @@ import orjson
 from yarl import URL
 
 from sim.errors import TargetError
-from sim.http_sessions import direct_session
-from sim.outside.corking import new_socket
-from sim.outside.hiding import Secrets
+from sim.studies.outside.corking import new_socket
+from sim.studies.outside.hiding import Secrets
+from sim.util.http_sessions import direct_session
 
 BODY_BYTES_MAX = 16_000_000
 """Size limit of a response's body: enough for a list of 50,000 points."""
@@ -118,7 +118,7 @@ class Exchange(Response):
 
 
 class Broker(Protocol):
-    """The MQTT broker as ``Http`` needs it. See ``sim.outside.mqtt``."""
+    """The MQTT broker as ``Http`` needs it. See ``sim.studies.outside.mqtt``."""
 
     def asker(self, exchanges: list[Exchange], timeout_s: float) -> Any:
         """Return the object that adapters know as ``http.mqtt``."""

@@ -3,7 +3,7 @@
 from dataclasses import dataclass, field
 from datetime import UTC, datetime
 
-from sim.outside.windows import Window
+from sim.studies.outside.windows import Window
 
 _ALL_TIME = datetime.min.replace(tzinfo=UTC)
 

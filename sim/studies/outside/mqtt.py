@@ -15,7 +15,7 @@ from nodes.cluster.gossip.broker_address import BrokerAddress
 from nodes.errors import ConfigError
 from nodes.util.tasks import end
 from sim.errors import TargetError
-from sim.outside.http import KEPT_CHARS, Exchange, NoDecision, Response, json_text
+from sim.studies.outside.http import KEPT_CHARS, Exchange, NoDecision, Response, json_text
 
 METHOD = "PUBLISH"
 Match = Callable[[Response], Any]

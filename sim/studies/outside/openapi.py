@@ -4,7 +4,7 @@ from contextlib import suppress
 
 import aiohttp
 
-from sim.outside.http import Http, NoDecision
+from sim.studies.outside.http import Http, NoDecision
 
 _METHODS = ("get", "post", "put", "patch", "delete")
 _TIMEOUT_S = 5

@@ -12,10 +12,10 @@ from pathlib import Path
 
 import aiohttp
 
+from sim.engine.processes.variables import ignored_variables
 from sim.errors import TargetError
-from sim.outside.http import TCP, Http, NoDecision
-from sim.processes.variables import ignored_variables
 from sim.scenario.race import StartedServer
+from sim.studies.outside.http import TCP, Http, NoDecision
 
 START_S = 60.0
 """Time limit for a server to start answering."""

@@ -8,12 +8,12 @@ from http import HTTPStatus
 from itertools import count, cycle, islice
 from math import inf
 
-from sim.outside.holding import check_holding
-from sim.outside.record import Call, Kind, Point, Race, Reading, letter
-from sim.outside.recount import recount_stops
-from sim.outside.servers import together
-from sim.outside.trial import Bench
-from sim.outside.windows import VARIANTS
+from sim.studies.outside.holding import check_holding
+from sim.studies.outside.record import Call, Kind, Point, Race, Reading, letter
+from sim.studies.outside.recount import recount_stops
+from sim.studies.outside.servers import together
+from sim.studies.outside.trial import Bench
+from sim.studies.outside.windows import VARIANTS
 
 _CHURN_POINTS = 3
 _CHURN_CALLS_MAX = 3_000

@@ -16,9 +16,9 @@ from typing import Any
 from urllib.parse import unquote_plus
 
 from sim.measure.columns import Outcome
-from sim.outside.http import Exchange
-from sim.outside.model import Model
-from sim.outside.windows import Window
+from sim.studies.outside.http import Exchange
+from sim.studies.outside.model import Model
+from sim.studies.outside.windows import Window
 
 CANCELLED_TWICE = "one cancellation sent twice"
 

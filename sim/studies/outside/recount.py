@@ -4,8 +4,8 @@ import time
 from collections.abc import Iterable
 from http import HTTPStatus
 
-from sim.outside.record import Call, Point, Reading
-from sim.outside.trial import Bench
+from sim.studies.outside.record import Call, Point, Reading
+from sim.studies.outside.trial import Bench
 
 
 async def recount_stops(trips: Iterable[Call], bench: Bench, within_s: float = 0) -> list[Reading]:

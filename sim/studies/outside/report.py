@@ -10,28 +10,28 @@ from typing import Any
 import orjson
 from markupsafe import Markup
 
-from nodes.redaction import redacted
+from nodes.util.redaction import redacted
 from sim.errors import ReportError
-from sim.experiments.page import page_environment, style_of_pages
-from sim.files import replace_file
 from sim.measure.run_metadata import FAIL, INVALID, NO_DATA, PASS
-from sim.outside.advice import advice_for
-from sim.outside.checks import SAME_ID, Check, is_decided, tested_by, violations_of, warnings_of
-from sim.outside.commands import curl_lines
-from sim.outside.confidence import RaceCount, confidence_words, race_counts
-from sim.outside.evidence import diagram_of
-from sim.outside.gaps import failed_steps, unjudged_checks
-from sim.outside.record import Kind, Race
-from sim.outside.reuse import CREATED_MAX
-from sim.outside.servers import Servers
-from sim.outside.trial import Bench
+from sim.records.files import replace_file
 from sim.report.ci_files import Case, case_table, write_ci_files
 from sim.report.diagram import Diagram
 from sim.report.figures.sequence import sequence_figures
 from sim.report.wording import listed, visible
 from sim.runs.run_folder import RunFolder
 from sim.scenario.race import BUDGET_S_MAX
-from sim.wording import count
+from sim.studies.experiments.page import page_environment, style_of_pages
+from sim.studies.outside.advice import advice_for
+from sim.studies.outside.checks import SAME_ID, Check, is_decided, tested_by, violations_of, warnings_of
+from sim.studies.outside.commands import curl_lines
+from sim.studies.outside.confidence import RaceCount, confidence_words, race_counts
+from sim.studies.outside.evidence import diagram_of
+from sim.studies.outside.gaps import failed_steps, unjudged_checks
+from sim.studies.outside.record import Kind, Race
+from sim.studies.outside.reuse import CREATED_MAX
+from sim.studies.outside.servers import Servers
+from sim.studies.outside.trial import Bench
+from sim.util.wording import count
 
 _NOT_FROM_OUTSIDE = (
     "that a reservation survives a power cut",
@@ -299,7 +299,7 @@ def write_history(servers: Servers, races: Sequence[Race], path: Path) -> None:
 
 def write_report(report: RaceReport, path: Path) -> None:
     """Write ``report.json``, ``report.html`` and the results for CI into a folder. Raises ``ReportError``."""
-    environment = page_environment("sim.outside")
+    environment = page_environment("sim.studies.outside")
     folder = RunFolder(path)
     environment.filters["sequence_figures"] = sequence_figures
     own_style = Markup((files("sim.report") / "assets" / "sequence.css").read_text(encoding="utf-8"))  # noqa: S704 - ours

@@ -3,8 +3,8 @@
 from collections import Counter, defaultdict
 from dataclasses import replace
 
-from sim.outside.record import Point
-from sim.outside.trial import Bench
+from sim.studies.outside.record import Point
+from sim.studies.outside.trial import Bench
 
 CREATED_MAX = 1_000
 """Number of points after which these races create no further point."""

@@ -10,8 +10,8 @@ from functools import cache
 from itertools import product
 from typing import Any, NamedTuple
 
-from sim.outside.adapter import Adapter, adapter_error
-from sim.outside.record import Point
+from sim.studies.outside.adapter import Adapter, adapter_error
+from sim.studies.outside.record import Point
 
 
 class Route(NamedTuple):

@@ -24,22 +24,22 @@ from functools import partial
 from itertools import cycle, islice, product
 from pathlib import Path
 
-from sim.outside.checks import Check, violations_of
-from sim.outside.crashes import play_crash
-from sim.outside.further import CROWDS_PER_SPREAD, FurtherCrowds
-from sim.outside.gaps import Phase, gaps_of
-from sim.outside.hangs import check_alone, stall_after
-from sim.outside.http import NoDecision
-from sim.outside.races import Play, Racer
-from sim.outside.record import Call, Kind
-from sim.outside.report import RaceReport, build_report, write_history
-from sim.outside.sequences.playing import Sequencer
-from sim.outside.sequences.racing import PairRacer
-from sim.outside.servers import together
-from sim.outside.shared_ids import book_after_cancelling, try_accounts
-from sim.outside.trial import Bench, tried_servers
-from sim.outside.trips import POINTS_PER_RACE, TripRacer
 from sim.scenario.schema import Scenario
+from sim.studies.outside.checks import Check, violations_of
+from sim.studies.outside.crashes import play_crash
+from sim.studies.outside.further import CROWDS_PER_SPREAD, FurtherCrowds
+from sim.studies.outside.gaps import Phase, gaps_of
+from sim.studies.outside.hangs import check_alone, stall_after
+from sim.studies.outside.http import NoDecision
+from sim.studies.outside.races import Play, Racer
+from sim.studies.outside.record import Call, Kind
+from sim.studies.outside.report import RaceReport, build_report, write_history
+from sim.studies.outside.sequences.playing import Sequencer
+from sim.studies.outside.sequences.racing import PairRacer
+from sim.studies.outside.servers import together
+from sim.studies.outside.shared_ids import book_after_cancelling, try_accounts
+from sim.studies.outside.trial import Bench, tried_servers
+from sim.studies.outside.trips import POINTS_PER_RACE, TripRacer
 from sim.worlds.containers.running_project import RunningProject
 
 _RACES_UNTIL_S = 40.0

@@ -4,7 +4,7 @@ The seed API is the three routes of the older charging systems: ``POST /`` creat
 and ``POST /reservar`` reserves a point (docs/tutorials/test_your_server.md).
 
 The API's description leaves open the place of the parameters (JSON body or query) and the value of ``server_id``. This
-module makes guesses, and the trial finds the guesses that work. The trial (``sim.outside.trial``) is the check before
+module makes guesses, and the trial finds the guesses that work. The trial (``sim.studies.outside.trial``) is the check before
 any load: it reserves one point for each pair of owner and asked server.
 """
 
@@ -14,9 +14,9 @@ from contextlib import suppress
 from typing import Any
 
 from sim.errors import TargetError
-from sim.outside.adapter import Adapter
-from sim.outside.http import KEPT_CHARS, Http, NoDecision, Response, open_session
-from sim.outside.openapi import routes_of
+from sim.studies.outside.adapter import Adapter
+from sim.studies.outside.http import KEPT_CHARS, Http, NoDecision, Response, open_session
+from sim.studies.outside.openapi import routes_of
 
 ADVICE = "for other routes or fields, write an adapter: recarga init --from adapter"
 _RESERVE = "/reservar"

@@ -22,12 +22,12 @@ import aiohttp
 
 from sim.errors import TargetError
 from sim.measure.columns import Outcome
-from sim.outside.adapter import Adapter, Driver, adapter_error, takes_window
-from sim.outside.corking import CORK, Cork
-from sim.outside.hiding import HIDDEN, Secrets
-from sim.outside.http import OPTIONS, OWN_PROTOCOL, Broker, Exchange, Http, NoDecision
-from sim.outside.record import Call, Point, Reading, letter
 from sim.scenario.race import RaceSettings
+from sim.studies.outside.adapter import Adapter, Driver, adapter_error, takes_window
+from sim.studies.outside.corking import CORK, Cork
+from sim.studies.outside.hiding import HIDDEN, Secrets
+from sim.studies.outside.http import OPTIONS, OWN_PROTOCOL, Broker, Exchange, Http, NoDecision
+from sim.studies.outside.record import Call, Point, Reading, letter
 
 T = TypeVar("T")
 _REQUESTS_PER_CALL = 3

@@ -11,11 +11,11 @@ import time
 from contextlib import suppress
 
 from sim.errors import TargetError
-from sim.outside.races import Racer
-from sim.outside.record import Call, Kind, Race, letter
-from sim.outside.sequences.booking_ids import plain_reservations, sharing_an_id
-from sim.outside.trial import Bench
-from sim.wording import count
+from sim.studies.outside.races import Racer
+from sim.studies.outside.record import Call, Kind, Race, letter
+from sim.studies.outside.sequences.booking_ids import plain_reservations, sharing_an_id
+from sim.studies.outside.trial import Bench
+from sim.util.wording import count
 
 
 async def book_after_cancelling(racer: Racer, bench: Bench, owner: str) -> None:

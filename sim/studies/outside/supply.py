@@ -10,8 +10,8 @@ from math import inf
 from typing import Any
 
 from sim.errors import TargetError
-from sim.outside.record import Call, Point, Reading
-from sim.outside.servers import Servers
+from sim.studies.outside.record import Call, Point, Reading
+from sim.studies.outside.servers import Servers
 
 PLACES_MAX = 100
 """Maximum number of places of a usable point: each race has to fill the point."""

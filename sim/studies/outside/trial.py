@@ -14,20 +14,20 @@ from typing import Any
 
 import aiohttp
 
-from nodes.redaction import is_http_url
 from nodes.util.process import allow_open_files
+from nodes.util.redaction import is_http_url
 from sim.errors import TargetError
 from sim.measure.columns import Outcome
-from sim.outside import mqtt
-from sim.outside.adapter import load_adapter
-from sim.outside.containers import ContainerServer, container_servers
-from sim.outside.http import NoDecision, open_session
-from sim.outside.processes import Process
-from sim.outside.record import Call, Point, letter
-from sim.outside.seed import ADVICE, Seed
-from sim.outside.servers import Servers, together
-from sim.outside.supply import PLACES_MAX, Supply
 from sim.scenario.race import RaceSettings
+from sim.studies.outside import mqtt
+from sim.studies.outside.adapter import load_adapter
+from sim.studies.outside.containers import ContainerServer, container_servers
+from sim.studies.outside.http import NoDecision, open_session
+from sim.studies.outside.processes import Process
+from sim.studies.outside.record import Call, Point, letter
+from sim.studies.outside.seed import ADVICE, Seed
+from sim.studies.outside.servers import Servers, together
+from sim.studies.outside.supply import PLACES_MAX, Supply
 from sim.worlds.containers.running_project import RunningProject
 from sim.worlds.real_use import read_real_use, refuse_real_use, register_load_test
 

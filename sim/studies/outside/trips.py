@@ -7,11 +7,11 @@ that the server has kept a stop only if the stop was free before the run.
 import time
 from itertools import cycle, islice, product
 
-from sim.outside.checks import Check, tested_by
-from sim.outside.races import Racer
-from sim.outside.record import Call, Kind, Point, Race, letter
-from sim.outside.routes import Route, Routes
-from sim.outside.trial import Bench
+from sim.studies.outside.checks import Check, tested_by
+from sim.studies.outside.races import Racer
+from sim.studies.outside.record import Call, Kind, Point, Race, letter
+from sim.studies.outside.routes import Route, Routes
+from sim.studies.outside.trial import Bench
 
 _TRIP_CROWD = 4
 POINTS_PER_RACE = _TRIP_CROWD + 1

@@ -4,7 +4,7 @@
 function that is called in place of a function of ``nodes`` (see ``planting``).
 """
 
-from sim.planted_bugs import (
+from sim.studies.planted_bugs import (
     billing,
     cells,
     cluster,
@@ -24,7 +24,7 @@ from sim.planted_bugs import (
     waiting,
     wallboxes,
 )
-from sim.planted_bugs.planting import SLO, Change, PlantedBug, PlantingError, UnknownBug, plant
+from sim.studies.planted_bugs.planting import SLO, Change, PlantedBug, PlantingError, UnknownBug, plant
 
 CATALOGUE: tuple[PlantedBug, ...] = tuple(
     value

@@ -7,10 +7,9 @@ from dataclasses import replace
 from fractions import Fraction
 from typing import TYPE_CHECKING, Any
 
-from sim.planted_bugs.planting import planted_bug
+from sim.studies.planted_bugs.planting import planted_bug
 
 if TYPE_CHECKING:
-    from nodes.billing.issuer import BillIssuer
     from nodes.domain.billing.bill import Bill
     from nodes.domain.point import Point
     from nodes.domain.reservation import Reservation
@@ -18,6 +17,7 @@ if TYPE_CHECKING:
     from nodes.domain.tariffs.pricing import Period, Priced, Tariff, Usage
     from nodes.domain.tariffs.pricing.calculator import Amount, Item
     from nodes.domain.tariffs.rules import Offer
+    from nodes.features.billing.issuer import BillIssuer
 
 _CALCULATOR = "nodes.domain.tariffs.pricing.calculator"
 
@@ -63,9 +63,9 @@ def _no_shift(_original: Any, _dating: Any) -> bool:
 
 
 @planted_bug(
-    "nodes.stations.clock:StationClock.adjusted",
+    "nodes.features.stations.clock:StationClock.adjusted",
     "P9",
-    also={"nodes.stations.dating:Dating._trusts_node": _no_shift},
+    also={"nodes.features.stations.dating:Dating._trusts_node": _no_shift},
     budget_seeds=20,
     needs_tariffs=True,
     settings={
@@ -102,7 +102,7 @@ def skipped_weekend_billed(original: Callable[..., None], actor: Any, by_ms: int
 
 
 @planted_bug(
-    "nodes.alerts.monitor:AlertMonitor.name_misdated",
+    "nodes.features.alerts.monitor:AlertMonitor.name_misdated",
     "P9",
     budget_seeds=10,
     needs_tariffs=True,
@@ -134,7 +134,9 @@ def group_ignored(original: Callable[..., Offer], catalog: Any, spec: Any, _driv
     return original(catalog, spec, None, *more)
 
 
-@planted_bug("nodes.billing.issuer:BillIssuer.__init__", "P9", budget_seeds=10, needs_tariffs=True, scenario=("crash",))
+@planted_bug(
+    "nodes.features.billing.issuer:BillIssuer.__init__", "P9", budget_seeds=10, needs_tariffs=True, scenario=("crash",)
+)
 def gap_after_crash(original: Callable[..., None], issuer: BillIssuer, *args: Any, **kwargs: Any) -> None:
     """After a restart a bill number is skipped, in case the number was already used. Reported as ``bill-gap``."""
     original(issuer, *args, **kwargs)
@@ -147,7 +149,7 @@ def late_energy_not_billed(original: Callable[..., bool], draft: Bill, bill: Bil
     return draft.corrections != bill.corrections and original(draft, bill)
 
 
-@planted_bug("nodes.billing.lists:bill_json", "P9", budget_seeds=5, needs_tariffs=True)
+@planted_bug("nodes.features.billing.lists:bill_json", "P9", budget_seeds=5, needs_tariffs=True)
 def final_bill_changes(original: Callable[..., Any], bill: Bill, replaced_by: str | None = None) -> Any:
     """A replaced bill is shown with totals of 0, although a credit already cancels the bill.
 

@@ -5,18 +5,18 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Any
 
-from sim.planted_bugs.planting import planted_bug
+from sim.studies.planted_bugs.planting import planted_bug
 
 if TYPE_CHECKING:
-    from nodes.cells.placement import Placement
-    from nodes.cells.results import Results
-    from nodes.cells.search import NetworkSearch
     from nodes.domain.cells import Area
+    from nodes.features.cells.placement import Placement
+    from nodes.features.cells.results import Results
+    from nodes.features.cells.search import NetworkSearch
 
 _LARGE: dict[str, Any] = {"limits": {"small_network_nodes": 2}}
 
 
-@planted_bug("nodes.cells.placement:Placement.area_of", "P7", budget_seeds=10, settings={"virtual": _LARGE})
+@planted_bug("nodes.features.cells.placement:Placement.area_of", "P7", budget_seeds=10, settings={"virtual": _LARGE})
 def cell_without_holder(_original: Callable[..., Area], placement: Placement, node_id: str) -> Area:
     """No node loads the smallest cell of the placement. Reported as ``area-missing``."""
     from nodes.domain.cells import Area
@@ -26,7 +26,7 @@ def cell_without_holder(_original: Callable[..., Area], placement: Placement, no
 
 
 @planted_bug(
-    "nodes.cells.results:Results._key_of",
+    "nodes.features.cells.results:Results._key_of",
     "P7",
     budget_seeds=100,
     scenario=("gossip_loss",),
@@ -42,7 +42,11 @@ def moved_point_twice(_original: Callable[..., object], _results: Results, item:
 
 
 @planted_bug(
-    "nodes.cells.search:NetworkSearch._is_rival", "P7", budget_seeds=10, needs_companies=True, lies=("searches",)
+    "nodes.features.cells.search:NetworkSearch._is_rival",
+    "P7",
+    budget_seeds=10,
+    needs_companies=True,
+    lies=("searches",),
 )
 def rival_holder_trusted(_original: Callable[..., bool], _search: NetworkSearch, node_id: str) -> bool:
     """A search relies on a competitor that holds a cell, and doesn't ask the own company's nodes.

@@ -6,10 +6,10 @@ from collections.abc import Callable, Coroutine, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
-from sim.history import Json
-from sim.planted_bugs.durability import CRASHES_AT_SLOW_COMMITS
-from sim.planted_bugs.planting import planted_bug
+from sim.records.history import Json
 from sim.scenario.random_faults import RandomFaults
+from sim.studies.planted_bugs.durability import CRASHES_AT_SLOW_COMMITS
+from sim.studies.planted_bugs.planting import planted_bug
 
 if TYPE_CHECKING:
     from sqlalchemy import Connection
@@ -29,8 +29,8 @@ if TYPE_CHECKING:
     from nodes.cluster.peers.fencing import Fence, FencedPeers
     from nodes.cluster.rivals import Rivals
     from nodes.config import Limits
-    from nodes.dispatcher import Dispatcher
-    from nodes.drivers.directory.index import MarkIndex
+    from nodes.core.dispatcher import Dispatcher
+    from nodes.features.drivers.directory.index import MarkIndex
     from nodes.ports import Clock, Peers
     from nodes.requests.request import Claim, Request
     from nodes.responses.answer import Answer, Witness
@@ -55,7 +55,7 @@ end.
 """
 
 
-@planted_bug("nodes.dispatcher:Dispatcher._forward", "P6", budget_seeds=20, scenario=("crash",))
+@planted_bug("nodes.core.dispatcher:Dispatcher._forward", "P6", budget_seeds=20, scenario=("crash",))
 async def dead_owner_taken_over(
     original: Callable[..., Coroutine[Any, Any, Answer]],
     dispatcher: Dispatcher,
@@ -426,7 +426,7 @@ def breaker_never_tries(original: Callable[..., float], breaker: Breaker, now_s:
 
 
 @planted_bug(
-    "nodes.drivers.directory.index:MarkIndex.add",
+    "nodes.features.drivers.directory.index:MarkIndex.add",
     "P2",
     budget_seeds=10,
     scenario=("small_network_nodes",),

@@ -7,8 +7,8 @@ from contextlib import suppress
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
-from sim.history import Json
-from sim.planted_bugs.planting import planted_bug
+from sim.records.history import Json
+from sim.studies.planted_bugs.planting import planted_bug
 
 if TYPE_CHECKING:
     from nodes.actors.idempotency_cache import CacheEntry, IdempotencyCache

@@ -3,7 +3,7 @@
 from collections.abc import Callable
 from contextlib import AbstractAsyncContextManager, nullcontext
 
-from sim.planted_bugs.planting import SLO, planted_bug
+from sim.studies.planted_bugs.planting import SLO, planted_bug
 
 
 @planted_bug("nodes.util.fair_queue:FairQueue.turn", SLO, budget_seeds=1)

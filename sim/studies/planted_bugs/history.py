@@ -5,19 +5,23 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable
 from typing import TYPE_CHECKING
 
-from sim.history import Json
-from sim.planted_bugs.planting import planted_bug
+from sim.records.history import Json
+from sim.studies.planted_bugs.planting import planted_bug
 
 if TYPE_CHECKING:
     from nodes.domain.history.retention import Period
-    from nodes.history.archive_folder import ArchiveFolder
-    from nodes.history.archiver import Archiver
+    from nodes.features.history.archive_folder import ArchiveFolder
+    from nodes.features.history.archiver import Archiver
 
 _TRIMMING: dict[str, Json] = {"network": {"keep_history_s": 120}, "virtual": {"archive_fault_share": 0.05}}
 
 
 @planted_bug(
-    "nodes.history.archiver:Archiver._archive", "P2", budget_seeds=5, scenario=("takeover",), settings=_TRIMMING
+    "nodes.features.history.archiver:Archiver._archive",
+    "P2",
+    budget_seeds=5,
+    scenario=("takeover",),
+    settings=_TRIMMING,
 )
 async def removed_before_durable(
     original: Callable[..., Awaitable[None]], self: Archiver, folder: ArchiveFolder, period: Period

@@ -7,16 +7,16 @@ from collections.abc import Awaitable, Callable
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
-from sim.planted_bugs.planting import planted_bug
+from sim.studies.planted_bugs.planting import planted_bug
 
 if TYPE_CHECKING:
     from sqlalchemy import Connection
 
-    from nodes.ocpi.cards import CardPresentation, Decision, PartyCards
-    from nodes.ocpi.client import Client, Reply
-    from nodes.ocpi.location_pushes import LocationPushes
-    from nodes.ocpi.outbox import Outbox
-    from nodes.ocpi.queries import PageQuery, StoredCdr, StoredSession
+    from nodes.features.ocpi.cards import CardPresentation, Decision, PartyCards
+    from nodes.features.ocpi.client import Client, Reply
+    from nodes.features.ocpi.location_pushes import LocationPushes
+    from nodes.features.ocpi.outbox import Outbox
+    from nodes.features.ocpi.queries import PageQuery, StoredCdr, StoredSession
 
 _PARTY = ("party",)
 _MANY_CARDS = {"connectors": 8, "reserve_share": 0, "app_share": 0}
@@ -34,7 +34,9 @@ _OFFLINE_CARDS = _BUSY_CARDS | _LONG_OUTAGES
 _FAILING_PROVIDER = {"fails_one_provider": 120}
 
 
-@planted_bug("nodes.ocpi.outbox:Outbox._post_cdr", "P16", budget_seeds=20, scenario=_PARTY, parties={"providers": 1})
+@planted_bug(
+    "nodes.features.ocpi.outbox:Outbox._post_cdr", "P16", budget_seeds=20, scenario=_PARTY, parties={"providers": 1}
+)
 async def cursor_moved_early(original: Callable[..., Awaitable[Reply]], outbox: Outbox, stored: StoredCdr) -> Reply:
     """The cursor passes a CDR before the party has answered, so a failed CDR is never repeated.
 
@@ -44,7 +46,7 @@ async def cursor_moved_early(original: Callable[..., Awaitable[Reply]], outbox: 
     return await original(outbox, stored)
 
 
-@planted_bug("nodes.ocpi.outbox:Outbox._post_cdr", "P16", budget_seeds=20, scenario=_PARTY)
+@planted_bug("nodes.features.ocpi.outbox:Outbox._post_cdr", "P16", budget_seeds=20, scenario=_PARTY)
 async def new_id_on_retry(original: Callable[..., Awaitable[Reply]], outbox: Outbox, stored: StoredCdr) -> Reply:
     """A repeated CDR gets a new id with the time of the attempt, so the party may pay twice.
 
@@ -56,7 +58,7 @@ async def new_id_on_retry(original: Callable[..., Awaitable[Reply]], outbox: Out
     return await original(outbox, stored)
 
 
-@planted_bug("nodes.ocpi.queries:list_sessions", "P16", budget_seeds=60, scenario=_PARTY)
+@planted_bug("nodes.features.ocpi.queries:list_sessions", "P16", budget_seeds=60, scenario=_PARTY)
 def pages_by_time(
     original: Callable[..., tuple[int, list[StoredSession]]], connection: Connection, asked: PageQuery
 ) -> tuple[int, list[StoredSession]]:
@@ -69,7 +71,7 @@ def pages_by_time(
     return total, found[asked.offset :][: asked.limit]
 
 
-@planted_bug("nodes.ocpi.client:Client.call", "P16", budget_seeds=10, scenario=_PARTY, stations=_MANY_CARDS)
+@planted_bug("nodes.features.ocpi.client:Client.call", "P16", budget_seeds=10, scenario=_PARTY, stations=_MANY_CARDS)
 async def blocked_accepted(original: Callable[..., Awaitable[Reply]], client: Client, *arguments: Any) -> Reply:
     """Any successful response to a real-time authorisation counts as consent. Reported as ``no-consent``."""
     reply = await original(client, *arguments)
@@ -78,7 +80,7 @@ async def blocked_accepted(original: Callable[..., Awaitable[Reply]], client: Cl
 
 
 @planted_bug(
-    "nodes.ocpi.cards:PartyCards._keep",
+    "nodes.features.ocpi.cards:PartyCards._keep",
     "P16",
     budget_seeds=10,
     scenario=(*_PARTY, "crash"),
@@ -105,7 +107,7 @@ async def pass_stored_late(
 
 
 @planted_bug(
-    "nodes.ocpi.late_consent:LateConsent.payer",
+    "nodes.features.ocpi.late_consent:LateConsent.payer",
     "P11",
     budget_seeds=60,
     scenario=_PARTY,
@@ -118,13 +120,13 @@ async def consent_judged_on_arrival(
     """A charge reported after the card was blocked is billed to nobody. Reported as ``wrong-driver``."""
 
 
-@planted_bug("nodes.ocpi.cards:_refusal_in", "P16", budget_seeds=40, scenario=_PARTY, stations=_MANY_CARDS)
+@planted_bug("nodes.features.ocpi.cards:_refusal_in", "P16", budget_seeds=40, scenario=_PARTY, stations=_MANY_CARDS)
 def incomplete_refusal_is_silence(original: Callable[..., object], reply: Reply) -> object:
     """A refusal without the token counts as no answer, so the stored token decides. Reported as ``no-consent``."""
     return None if isinstance(reply.data, dict) and "token" not in reply.data else original(reply)
 
 
-@planted_bug("nodes.ocpi.outbox:Outbox._note_failure", "P16", budget_seeds=15, scenario=_PARTY)
+@planted_bug("nodes.features.ocpi.outbox:Outbox._note_failure", "P16", budget_seeds=15, scenario=_PARTY)
 def one_cdr_holds_up_all(
     _original: Callable[..., Reply], _outbox: Outbox, key: str, stored: StoredCdr, reply: Reply
 ) -> Reply:
@@ -133,7 +135,7 @@ def one_cdr_holds_up_all(
 
 
 @planted_bug(
-    "nodes.ocpi.location_pushes:LocationPushes._send_location",
+    "nodes.features.ocpi.location_pushes:LocationPushes._send_location",
     "P16",
     budget_seeds=40,
     scenario=_PARTY,
@@ -150,7 +152,7 @@ async def providers_share_a_pause(
 
 
 @planted_bug(
-    "nodes.ocpi.outbox:Outbox._send_cdr",
+    "nodes.features.ocpi.outbox:Outbox._send_cdr",
     "P16",
     budget_seeds=60,
     scenario=_PARTY,
@@ -161,8 +163,8 @@ async def providers_share_a_cap(
     original: Callable[..., Awaitable[Reply]], outbox: Outbox, receiver: str | None, key: str
 ) -> Reply:
     """One provider's failed CDRs fill a cap, here of one, and all later CDRs wait. Reported as ``receiver-held-up``."""
-    from nodes.ocpi.client import Reply
-    from nodes.ocpi.outbox import NEXT_CDR
+    from nodes.features.ocpi.client import Reply
+    from nodes.features.ocpi.outbox import NEXT_CDR
 
     if key == NEXT_CDR and outbox._party.set_aside:
         return Reply("too many CDRs are set aside")
@@ -170,7 +172,7 @@ async def providers_share_a_cap(
 
 
 @planted_bug(
-    "nodes.ocpi.tokens:Tokens.note_answer",
+    "nodes.features.ocpi.tokens:Tokens.note_answer",
     "P16",
     budget_seeds=60,
     scenario=_PARTY,
@@ -182,7 +184,7 @@ async def refusal_forgotten(_original: Callable[..., Awaitable[None]], *_argumen
 
 
 @planted_bug(
-    "nodes.ocpi.late_consent:LateConsent.had_refused",
+    "nodes.features.ocpi.late_consent:LateConsent.had_refused",
     "P16",
     budget_seeds=60,
     scenario=_PARTY,

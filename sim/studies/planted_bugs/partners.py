@@ -6,19 +6,19 @@ from collections.abc import Callable
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
-from sim.planted_bugs.planting import planted_bug
+from sim.studies.planted_bugs.planting import planted_bug
 
 if TYPE_CHECKING:
-    from nodes.billing.issuer import BillIssuer
     from nodes.cluster.gossip.rollback_detection import RollbackDetector
     from nodes.cluster.membership.membership import Membership
     from nodes.domain.billing.bill import Bill
     from nodes.domain.partners.bills import PartnerBill
     from nodes.domain.partners.contract import Contract
-    from nodes.partners.books import Books
-    from nodes.partners.messages import Entry
+    from nodes.features.billing.issuer import BillIssuer
+    from nodes.features.partners.books import Books
+    from nodes.features.partners.messages import Entry
 
-_BOOKS = "nodes.partners.books:Books"
+_BOOKS = "nodes.features.partners.books:Books"
 _OBJECTIONS = "nodes.domain.partners.objections"
 
 
@@ -54,7 +54,7 @@ def name_in_partners_key(_original: Any, contract: Contract, key: str) -> str:
     return f"{contract.driver_id}/{key}"
 
 
-@planted_bug("nodes.billing.issuer:BillIssuer.issue", "P14", budget_seeds=2, needs_companies=True)
+@planted_bug("nodes.features.billing.issuer:BillIssuer.issue", "P14", budget_seeds=2, needs_companies=True)
 def partner_invents_a_charge(original: Callable[..., Any], issuer: BillIssuer, draft: Bill, *args: Any) -> Any:
     """An owner bills an extra, invented charge with each charge of a partner's driver.
 
@@ -119,7 +119,11 @@ def authorization_pays_many_bills(original: Callable[..., Any], *args: Any) -> P
 
 
 @planted_bug(
-    "nodes.partners.disputes:Disputes.last_bills", "P14", budget_seeds=3, needs_companies=True, lies=("invents",)
+    "nodes.features.partners.disputes:Disputes.last_bills",
+    "P14",
+    budget_seeds=3,
+    needs_companies=True,
+    lies=("invents",),
 )
 def dispute_without_alert(_original: Any, *_args: Any) -> list[tuple[str, str]]:
     """Refused and disputed bills open no alert. Reported as ``alert-missing``."""

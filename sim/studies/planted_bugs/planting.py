@@ -21,7 +21,7 @@ from inspect import Parameter, getattr_static, isfunction, signature
 from typing import Any
 
 from sim.errors import LaboratoryError
-from sim.history import Json
+from sim.records.history import Json
 
 BUDGET_SEEDS_MAX = 1000
 """Upper bound of every bug's budget."""

@@ -6,7 +6,7 @@ from collections.abc import Callable
 from dataclasses import fields, replace
 from typing import TYPE_CHECKING, Any
 
-from sim.planted_bugs.planting import planted_bug
+from sim.studies.planted_bugs.planting import planted_bug
 
 if TYPE_CHECKING:
     from nodes.cluster.event_stream import StreamItem
@@ -80,7 +80,7 @@ def anybody_reads_a_booking(
     return original(query if subject is None else replace(anybodys, driver_id=None), point, subject, witness, now_ms)
 
 
-@planted_bug("nodes.dispatcher:without_needless_token", "P12", budget_seeds=5)
+@planted_bug("nodes.core.dispatcher:without_needless_token", "P12", budget_seeds=5)
 def token_goes_to_any_node(original: Callable[..., Request], request: Request, owner: str) -> Request:
     """A node forwards a caller's token even to nodes for which the token isn't valid.
 

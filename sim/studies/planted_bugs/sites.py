@@ -6,20 +6,20 @@ from collections.abc import Callable, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
-from sim.planted_bugs.planting import planted_bug
+from sim.studies.planted_bugs.planting import planted_bug
 
 if TYPE_CHECKING:
     from nodes.domain.sites.allotment import Allotment, Grant
     from nodes.domain.sites.site import MeterValue
-    from nodes.sites.controller import SiteController
-    from nodes.sites.limits import SiteLimits
-    from nodes.sites.planning import Plan
-    from nodes.sites.safety import Count, Outcome
-    from nodes.sites.slot import Slot
-    from sim.history import Json
+    from nodes.features.site_power.controller import SiteController
+    from nodes.features.site_power.limits import SiteLimits
+    from nodes.features.site_power.planning import Plan
+    from nodes.features.site_power.safety import Count, Outcome
+    from nodes.features.site_power.slot import Slot
+    from sim.records.history import Json
 
-_SAFETY = "nodes.sites.safety"
-_CONTROLLER = "nodes.sites.controller:SiteController"
+_SAFETY = "nodes.features.site_power.safety"
+_CONTROLLER = "nodes.features.site_power.controller:SiteController"
 _LONG_OUTAGES: dict[str, Json] = {
     "virtual": {"meter_values_per_hour": 30},
     "random_faults": {
@@ -68,7 +68,7 @@ def _plan_without_idle_points(
     "P13",
     budget_seeds=30,
     needs_stations=True,
-    also={"nodes.sites.planning:Plan.__init__": _plan_without_idle_points},
+    also={"nodes.features.site_power.planning:Plan.__init__": _plan_without_idle_points},
     stations={"quirk_share": 0, "offline_per_hour": 0},
 )
 def default_not_counted(original: Callable[..., int], allotment: Allotment, max_w: int) -> int:
@@ -98,7 +98,7 @@ def timeout_taken_as_not_applied(
 
     Reported as ``overload``.
     """
-    from nodes.sites.safety import Outcome
+    from nodes.features.site_power.safety import Outcome
 
     return original(allotment, grant, Outcome.NOT_SENT if outcome is Outcome.UNKNOWN else outcome)
 
@@ -109,7 +109,7 @@ def no_margin_for_clocks(original: Callable[..., int]) -> int:
 
     Reported as ``overload``.
     """
-    from nodes.sites.safety import CLOCK_ERROR_MS
+    from nodes.features.site_power.safety import CLOCK_ERROR_MS
 
     return original() - CLOCK_ERROR_MS
 

@@ -6,18 +6,18 @@ from collections.abc import Callable, Coroutine
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
-from sim.planted_bugs.planting import planted_bug
+from sim.studies.planted_bugs.planting import planted_bug
 
 if TYPE_CHECKING:
     from nodes.domain.commands import Command
     from nodes.domain.decide import Decision
     from nodes.domain.point import Point
     from nodes.domain.trips.trip import TripStatus
+    from nodes.features.trips.coordinator import Coordinator
+    from nodes.features.trips.participant import InDoubtStops
+    from nodes.features.trips.trip_store import ActiveTrip, TripStore
     from nodes.requests.request import ReadDecision, Request
     from nodes.responses.answer import Answer
-    from nodes.trips.coordinator import Coordinator
-    from nodes.trips.participant import InDoubtStops
-    from nodes.trips.trip_store import ActiveTrip, TripStore
 
 
 @planted_bug("nodes.domain.decide:decide", "P3", budget_seeds=100, needs_trips=True)
@@ -37,7 +37,7 @@ def promise_expires_alone(original: Callable[..., Decision], point: Point, comma
 
 
 @planted_bug(
-    "nodes.trips.trip_store:TripStore.durable",
+    "nodes.features.trips.trip_store:TripStore.durable",
     "P3",
     budget_seeds=200,
     scenario=("crash_at_commit_share",),
@@ -55,7 +55,7 @@ async def commit_before_decision_is_durable(
         await original(trip_store, active)
 
 
-@planted_bug("nodes.trips.coordinator:Coordinator.decide", "P3", budget_seeds=300, needs_trips=True)
+@planted_bug("nodes.features.trips.coordinator:Coordinator.decide", "P3", budget_seeds=300, needs_trips=True)
 async def every_stop_belongs(
     original: Callable[..., Coroutine[Any, Any, tuple[TripStatus, bool]]], coordinator: Coordinator, query: ReadDecision
 ) -> tuple[TripStatus, bool]:
@@ -70,14 +70,18 @@ async def every_stop_belongs(
     return status, status is TripStatus.CONFIRMED
 
 
-@planted_bug("nodes.trips.preparation:Preparation._request", "P4", budget_seeds=10, needs_trips=True)
+@planted_bug("nodes.features.trips.preparation:Preparation._request", "P4", budget_seeds=10, needs_trips=True)
 def stops_share_a_key(original: Callable[..., Request], self: Any, at: int, index: int, point_id: str) -> Request:
     """A coordinator prepares all stops of a trip under one idempotency key. Reported as ``two-effects``."""
     return replace(original(self, at, index, point_id), key=original(self, 0, 0, point_id).key)
 
 
 @planted_bug(
-    "nodes.trips.trip_store:TripStore.known", "P4", budget_seeds=100, scenario=("repeat_share",), needs_trips=True
+    "nodes.features.trips.trip_store:TripStore.known",
+    "P4",
+    budget_seeds=100,
+    scenario=("repeat_share",),
+    needs_trips=True,
 )
 async def key_under_way_not_joined(
     original: Callable[..., Coroutine[Any, Any, ActiveTrip | Answer | None]],
@@ -88,14 +92,14 @@ async def key_under_way_not_joined(
     """A repeated idempotency key whose trip is still being decided begins another trip. Reported as ``two-effects``,
     ``two-answers`` and ``refused-and-reserved``.
     """
-    from nodes.trips.trip_store import ActiveTrip
+    from nodes.features.trips.trip_store import ActiveTrip
 
     known = await original(trip_store, key, fingerprint)
     return None if isinstance(known, ActiveTrip) else known
 
 
 @planted_bug(
-    "nodes.trips.participant:InDoubtStops.start", "P8", budget_seeds=200, scenario=("crash",), needs_trips=True
+    "nodes.features.trips.participant:InDoubtStops.start", "P8", budget_seeds=200, scenario=("crash",), needs_trips=True
 )
 def doubts_forgotten_in_a_crash(original: Callable[..., None], in_doubt: InDoubtStops) -> None:
     """After a restart a participant does not ask for the decision on stops prepared before the restart.

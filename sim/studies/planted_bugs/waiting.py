@@ -6,7 +6,7 @@ import asyncio
 from collections.abc import Awaitable, Callable, Iterable, Sequence
 from typing import TYPE_CHECKING, Any
 
-from sim.planted_bugs.planting import planted_bug
+from sim.studies.planted_bugs.planting import planted_bug
 
 if TYPE_CHECKING:
     from nodes.actors.node_actor import NodeActor
@@ -15,10 +15,10 @@ if TYPE_CHECKING:
     from nodes.domain.waiting.duties import SiteDuties
     from nodes.domain.waiting.entry import WaitingEntry
     from nodes.domain.waiting.line import Line
+    from nodes.features.waiting.entries import Entries
     from nodes.requests.request import Request
     from nodes.responses.answer import Answer
     from nodes.store.journal import Journal
-    from nodes.waiting.entries import Entries
 
 _LINE = ("line",)
 
@@ -124,7 +124,7 @@ def failed_point_keeps_reservations(_original: Callable[..., object], *_argument
 
 
 @planted_bug(
-    "nodes.waiting.entries:Entries.on_relocating",
+    "nodes.features.waiting.entries:Entries.on_relocating",
     "P15",
     budget_seeds=30,
     scenario=(*_LINE, "operator_acts_per_hour", "crash_at_commit_share"),
@@ -152,7 +152,7 @@ def repair_ignores_limits(_original: Callable[..., object], _duties: SiteDuties,
 
 
 @planted_bug(
-    "nodes.waiting.entries:Entries._wake_other_points",
+    "nodes.features.waiting.entries:Entries._wake_other_points",
     "P15",
     budget_seeds=20,
     scenario=(*_LINE, "operator_acts_per_hour"),

@@ -5,20 +5,20 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable
 from typing import TYPE_CHECKING, Any
 
-from sim.planted_bugs.planting import PlantedBug, Replacement, planted_bug
+from sim.studies.planted_bugs.planting import PlantedBug, Replacement, planted_bug
 
 if TYPE_CHECKING:
     from nodes.domain.sites.allotment import ProfileForm
-    from nodes.sites.safety import Outcome
-    from nodes.sites.slot import Slot
-    from nodes.sites.station_link import StationLink
-    from nodes.sites.station_watch import StationWatch
-    from nodes.sites.usage import Reading
-    from nodes.stations.profiles import Profiles
+    from nodes.features.site_power.safety import Outcome
+    from nodes.features.site_power.slot import Slot
+    from nodes.features.site_power.station_link import StationLink
+    from nodes.features.site_power.station_watch import StationWatch
+    from nodes.features.site_power.usage import Reading
+    from nodes.features.stations.profiles import Profiles
 
-_PROFILES = "nodes.stations.profiles:Profiles"
-_LINK = "nodes.sites.station_link:StationLink"
-_WATCH = "nodes.sites.station_watch:StationWatch"
+_PROFILES = "nodes.features.stations.profiles:Profiles"
+_LINK = "nodes.features.site_power.station_link:StationLink"
+_WATCH = "nodes.features.site_power.station_watch:StationWatch"
 
 
 def _bug(address: str, *quirks: str, share: float = 1.0, **stations: Any) -> Callable[[Replacement], PlantedBug]:

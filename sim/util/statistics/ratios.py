@@ -4,7 +4,7 @@ from collections.abc import Sequence
 from math import exp, log, sqrt
 from statistics import NormalDist
 
-from sim.statistics.estimate import Estimate, estimate
+from sim.util.statistics.estimate import Estimate, estimate
 
 _LEAST = 1e-9
 """Stands for a value of 0, which has no logarithm."""

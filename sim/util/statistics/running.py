@@ -3,7 +3,7 @@
 from collections.abc import Iterable
 from heapq import heappop, heappush
 
-from sim.statistics.samples import nearest_rank
+from sim.util.statistics.samples import nearest_rank
 
 
 class RunningStatistic:

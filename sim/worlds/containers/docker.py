@@ -14,8 +14,8 @@ from urllib.parse import urlsplit
 
 import orjson
 
+from sim.engine.processes.variables import harmless_environment
 from sim.errors import LaboratoryError
-from sim.processes.variables import harmless_environment
 
 PROJECT_LABEL = "com.docker.compose.project"
 LOCAL_HOSTS = ("localhost", "127.0.0.1", "::1")

@@ -8,7 +8,7 @@ from hashlib import sha256
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-from nodes.version import VERSION
+from nodes.util.version import VERSION
 from sim.worlds.containers.docker import docker, follow
 
 _PACKAGE = Path(__file__).parents[2]

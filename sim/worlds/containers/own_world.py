@@ -9,7 +9,7 @@ from typing import Any
 
 from nodes.util.clocks import ClockRate
 from sim.city.city import City
-from sim.processes.interrupts import ignoring_interrupts
+from sim.engine.processes.interrupts import ignoring_interrupts
 from sim.scenario.faults import Fault
 from sim.scenario.network import Network
 from sim.worlds.containers.docker import (

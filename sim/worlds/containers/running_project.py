@@ -8,7 +8,7 @@ from pathlib import Path
 from urllib.parse import urlsplit
 
 from sim.scenario.quantities import BROKER
-from sim.wording import listed
+from sim.util.wording import listed
 from sim.worlds.containers.docker import (
     PROJECT_LABEL,
     Container,

@@ -5,7 +5,7 @@ from contextlib import AsyncExitStack
 from pathlib import Path
 
 from sim.city.city import City
-from sim.processes.interrupts import ignoring_interrupts
+from sim.engine.processes.interrupts import ignoring_interrupts
 from sim.scenario.faults import Fault
 from sim.worlds.containers.faults import ContainerFaults
 from sim.worlds.containers.ledger import Ledger

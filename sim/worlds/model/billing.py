@@ -11,7 +11,7 @@ from nodes.domain.reservation import Reservation
 from nodes.domain.session import Session
 from nodes.domain.tariffs.catalog import Catalog, GroupVersion, TariffVersion, definition_of
 from sim.city.prices import tariffs_in
-from sim.history import Json
+from sim.records.history import Json
 
 
 def catalog_of(node_id: str, file: Json, now_ms: int) -> Catalog:

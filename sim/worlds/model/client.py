@@ -10,18 +10,18 @@ from simpy.events import Event
 from nodes.domain.session import ChargeState
 from nodes.requests.request import CancelTrip, PlanTrip, Request
 from nodes.responses.answer import Answer
-from sim.client.fleet_client import FleetClient
-from sim.client.request_client import Answered, Identity, ObservedVersion
-from sim.client.request_outcome import RequestOutcome, recorded_answer, trip_of
-from sim.client.target import NotSentError, PointSearch
-from sim.history import Json
+from sim.fleet.client.fleet_client import FleetClient
+from sim.fleet.client.request_client import Answered, Identity, ObservedVersion
+from sim.fleet.client.request_outcome import RequestOutcome, recorded_answer, trip_of
+from sim.fleet.client.target import NotSentError, PointSearch
+from sim.records.history import Json
 from sim.scenario.schema import Scenario
 from sim.worlds.model.points import ModelPoints
 from sim.worlds.model.trips import ModelTrips
 
 if TYPE_CHECKING:
     from sim.city.power_sites import PowerSite
-    from sim.site_power.shared_power import SharedPower
+    from sim.city.site_power.shared_power import SharedPower
 
 _SEARCH: Json = {"what": "points"}
 
@@ -112,7 +112,7 @@ class ModelClient(FleetClient):
     def shared_power(self, site: "PowerSite") -> "SharedPower":
         """Return the model that shares a site's power among the vehicles, created on first use."""
         if site.name not in self._shared:
-            from sim.site_power.shared_power import SharedPower  # runs without a limit don't import the schedulers
+            from sim.city.site_power.shared_power import SharedPower  # runs without a limit don't import the schedulers
 
             self._shared[site.name] = SharedPower(self.environment, site, self.power_log, self.queue)
         return self._shared[site.name]

@@ -7,8 +7,8 @@ from functools import reduce
 from itertools import filterfalse
 from operator import sub
 
+from nodes.core.point_search.places import EARTH_RADIUS_M, on_sphere
 from nodes.domain.point import Point
-from nodes.point_search.places import EARTH_RADIUS_M, on_sphere
 
 _DEGREE_M = math.radians(1) * EARTH_RADIUS_M
 _CELLS_PER_RADIUS = 4

@@ -18,12 +18,12 @@ from nodes.domain.refusals import Refusal, ReservationOver, SessionOver
 from nodes.domain.reservation import Reservation, ReservationStatus
 from nodes.domain.session import Session
 from nodes.domain.tariffs.rules import with_tariff_in_force
-from nodes.points.native import EntryModel
+from nodes.features.points_files.native import EntryModel
 from nodes.requests.request import Request
 from nodes.responses.problems import type_of
-from sim.client.request_outcome import RequestOutcome
-from sim.client.target import PointSearch
-from sim.history import Json
+from sim.fleet.client.request_outcome import RequestOutcome
+from sim.fleet.client.target import PointSearch
+from sim.records.history import Json
 from sim.worlds.model.billing import ModelBills, catalog_of
 from sim.worlds.model.places import Places
 from sim.worlds.model.taken import TakenPoints

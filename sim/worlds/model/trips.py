@@ -12,9 +12,9 @@ from nodes.requests.request import CancelTrip, PlanTrip, StopWish
 from nodes.responses.problem_types import PROBLEM_TYPES, ProblemType
 from nodes.responses.problems import NO_POINT_FITS, STOPS_OVERLAP, TRIP_OVER, type_of
 from nodes.responses.record_json import reservation_json
-from sim.client.request_outcome import RequestOutcome
-from sim.client.target import PointSearch
-from sim.history import Json
+from sim.fleet.client.request_outcome import RequestOutcome
+from sim.fleet.client.target import PointSearch
+from sim.records.history import Json
 from sim.worlds.model.points import ModelPoints
 
 _CANDIDATES_MAX = 10

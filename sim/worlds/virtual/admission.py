@@ -11,7 +11,7 @@ from nodes.requests.request import CancelTrip, FollowPower, LeaveLine, Ping, Req
 from nodes.responses.answer import Answer, Timing
 from nodes.responses.problems import error_answer
 from nodes.util.deadline_queue import AwaitedTurn, left_ms
-from sim.client.target import PointSearch
+from sim.fleet.client.target import PointSearch
 from sim.worlds.virtual.cpu import Cpu, Work
 from sim.worlds.virtual.node_adapter import NodeAdapter
 

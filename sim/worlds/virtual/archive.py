@@ -8,7 +8,7 @@ from collections.abc import Callable
 from pathlib import Path
 from random import Random
 
-from nodes.history.archive_folder import ArchiveFolder, Draft
+from nodes.features.history.archive_folder import ArchiveFolder, Draft
 
 _STEP_S = 0.2
 """Maximum duration of a call to the archive."""

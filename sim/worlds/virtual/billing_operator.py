@@ -19,7 +19,7 @@ from nodes.domain.ids import owner_of
 from nodes.node import Node
 from nodes.responses.answer import Answer
 from sim.city.city import City
-from sim.history import Json
+from sim.records.history import Json
 from sim.scenario.schema import Scenario
 from sim.worlds.virtual.host import Host
 from sim.worlds.virtual.node_adapter import ApiAdapter
@@ -42,7 +42,7 @@ class _Api(ApiAdapter):
 
         from nodes.api import errors
         from nodes.api.request_handler import RequestHandler
-        from nodes.application import api_routes
+        from nodes.runtime.application import api_routes
 
         self.node = node
         self._app = FastAPI(openapi_url=None)

@@ -4,7 +4,7 @@ from collections.abc import Container
 from random import Random
 
 from nodes.domain.ids import owner_of
-from sim.history import Json
+from sim.records.history import Json
 
 
 def falsify_search(reply: Json, search: Json, own_nodes: Container[str], holder: str, rng: Random) -> Json:

@@ -6,7 +6,7 @@ from collections.abc import Callable
 from nodes.errors import StoreFailed
 from nodes.requests.request import Request
 from nodes.responses.answer import Answer
-from sim.client.target import PointSearch
+from sim.fleet.client.target import PointSearch
 from sim.worlds.virtual.disk import VirtualDisk
 from sim.worlds.virtual.node_adapter import NodeAdapter
 

@@ -10,12 +10,12 @@ from shutil import rmtree
 import orjson
 
 from nodes.config import Metering, NodeConfig
-from nodes.documents import parse_document
-from nodes.points.points_file import points_file_of
-from sim.archives import FOLDER
+from nodes.features.points_files.points_file import points_file_of
+from nodes.util.documents import parse_document
 from sim.city.city import City
 from sim.city.power_setup import own_schedulers
 from sim.measure.usage import NodeUsage, Usage, usage_step_s
+from sim.records.archives import FOLDER
 from sim.scenario.faults import ClockJump
 from sim.scenario.quantities import BROKER
 from sim.scenario.schema import Scenario

@@ -13,7 +13,7 @@ from nodes.domain.partners.contract import Contract
 from nodes.node import Node
 from sim.city.companies import Companies
 from sim.engine.randomness import Randomness
-from sim.history import Json
+from sim.records.history import Json
 from sim.scenario.schema import Scenario
 from sim.worlds.virtual.host import Host, until_done
 from sim.worlds.virtual.proxy import Proxy

@@ -9,7 +9,7 @@ from nodes.cluster.peers.in_flight_limit import InFlightLimit
 from nodes.errors import PeerTimeout, PeerUnreachable
 from nodes.requests.request import Ping, Request
 from nodes.responses.answer import Answer
-from sim.client.target import NoAnswerError, NotSentError, PointSearch
+from sim.fleet.client.target import NoAnswerError, NotSentError, PointSearch
 from sim.scenario.quantities import VEHICLES
 from sim.worlds.virtual.connections import BrokenError, Connections, Listener, RefusedError
 from sim.worlds.virtual.network import Chance

@@ -21,12 +21,12 @@ from nodes.domain.ids import owner_of
 from nodes.domain.tariffs.pricing import Tariff, price, read_tariff, write_tariff
 from nodes.domain.tariffs.pricing.tariff import Component, Element
 from nodes.errors import StaleEpoch
-from nodes.partners.messages import PAGE, Entry, Sync
+from nodes.features.partners.messages import PAGE, Entry, Sync
 from nodes.requests.request import AskPartner, ReadConfirmedPosition, Request, SearchHeld
 from nodes.responses.answer import Answer
 from nodes.responses.problems import error_answer
 from sim.engine.randomness import Randomness
-from sim.history import Json
+from sim.records.history import Json
 from sim.scenario.companies import Company
 from sim.worlds.virtual.false_searches import falsify_search
 

@@ -22,7 +22,7 @@ from nodes.domain.billing.bill import BillQuery
 from nodes.domain.billing.charges import ChargeQuery
 from nodes.domain.commands import ClearFault
 from nodes.domain.ids import is_trip_id, point_of
-from nodes.history.personal_data import EXPORTED, export_driver
+from nodes.features.history.personal_data import EXPORTED, export_driver
 from nodes.node import Node
 from nodes.ports import JournalEvent, Message
 from nodes.requests.principal import Caller, Principal, Role
@@ -37,7 +37,7 @@ from nodes.requests.request import (
     Request,
 )
 from nodes.responses.answer import Answer
-from sim.client.request_client import LONG_TIMEOUT_MS
+from sim.fleet.client.request_client import LONG_TIMEOUT_MS
 from sim.worlds.virtual.node_adapter import NodeAdapter
 
 _STRANGER = "stranger"

@@ -22,8 +22,8 @@ from nodes.requests.request import (
     TripAction,
 )
 from nodes.responses.answer import Answer
-from sim.client.target import ALL_NODES, PointSearch
 from sim.errors import LaboratoryError
+from sim.fleet.client.target import ALL_NODES, PointSearch
 from sim.worlds.virtual.node_adapter import NodeAdapter
 
 _LATE_S = 0.5

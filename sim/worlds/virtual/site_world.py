@@ -15,15 +15,15 @@ from nodes.domain.alerts import AlertKind
 from nodes.domain.sites.site import GridLimit, MeterValue
 from nodes.errors import RecargaError
 from nodes.node import Node
-from sim.charger.connector import Connector
-from sim.charger.energy import Conduct
-from sim.charger.station import Station
+from sim.city.charger.connector import Connector
+from sim.city.charger.energy import Conduct
+from sim.city.charger.station import Station
 from sim.city.city import City
 from sim.city.power_sites import PowerSite
-from sim.faults.plan import plan_faults
-from sim.power_log import PowerLog
+from sim.records.power_log import PowerLog
 from sim.scenario.faults import ClockDrift, ClockJump
 from sim.scenario.quirks import Quirk
+from sim.scenario.schedules.plan import plan_faults
 from sim.scenario.schema import Scenario
 from sim.worlds.station_meters import NODE_CLOCK_ERROR_MS
 from sim.worlds.virtual.host import Host

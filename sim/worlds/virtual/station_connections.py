@@ -6,9 +6,9 @@ from random import Random
 from typing import Any
 
 from nodes.errors import NodeBusy
-from nodes.ocpp.connection import Connection
+from nodes.features.stations.ocpp.connection import Connection
 from nodes.util.backoff import backoff
-from sim.charger.station import ABNORMAL_CLOSURE, Station
+from sim.city.charger.station import ABNORMAL_CLOSURE, Station
 from sim.scenario.quantities import VEHICLES
 from sim.worlds.virtual.connections import Stream
 from sim.worlds.virtual.host import Host

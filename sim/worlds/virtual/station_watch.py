@@ -9,12 +9,12 @@ from collections import deque
 from collections.abc import Mapping
 from dataclasses import dataclass
 
-from sim.charger.connector import Connector, Status
-from sim.charger.firmware import BROKEN_JSON
-from sim.charger.memory import Charge
-from sim.charger.station import Station
+from sim.city.charger.connector import Connector, Status
+from sim.city.charger.firmware import BROKEN_JSON
+from sim.city.charger.memory import Charge
+from sim.city.charger.station import Station
 from sim.city.city import CityStation
-from sim.history import Json
+from sim.records.history import Json
 from sim.worlds.virtual.host import Host
 from sim.worlds.virtual.station_connections import StationConnection, StationConnections
 

@@ -10,18 +10,18 @@ from itertools import count
 from random import Random
 
 from nodes.domain.stations.station import Card, CardStatus, Registration
+from nodes.features.stations.operator import StationOperator
 from nodes.node import Node
 from nodes.ports import Clock
-from nodes.stations.operator import StationOperator
-from sim.background.station_drivers import StationDriver
-from sim.charger.measuring import MessageLog
-from sim.charger.station import Station
+from sim.city.charger.measuring import MessageLog
+from sim.city.charger.station import Station
 from sim.city.city import CityStation
 from sim.city.companies import Companies
 from sim.city.power_sites import PowerSite
-from sim.client.fleet_client import FleetClient
 from sim.engine.loop import VirtualLoop
-from sim.history import Json
+from sim.fleet.background.station_drivers import StationDriver
+from sim.fleet.client.fleet_client import FleetClient
+from sim.records.history import Json
 from sim.scenario.quirks import Quirk
 from sim.scenario.schema import Scenario
 from sim.worlds.stations import StationAccount, StationFleet, account_of

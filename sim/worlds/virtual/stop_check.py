@@ -7,7 +7,7 @@ import asyncio
 
 from nodes.node import Node
 from sim.errors import LaboratoryError
-from sim.wording import numeral
+from sim.util.wording import numeral
 from sim.worlds.virtual.connections import Connections
 
 _SENDING_S = 0.001

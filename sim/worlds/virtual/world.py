@@ -17,8 +17,8 @@ from nodes.node import Node
 from sim.city.city import City
 from sim.engine.loop import VirtualLoop
 from sim.engine.randomness import Randomness
-from sim.faults.plan import plan_faults
 from sim.scenario.faults import Fault, Move
+from sim.scenario.schedules.plan import plan_faults
 from sim.scenario.schema import Scenario
 from sim.worlds.virtual.attempts import Attempts
 from sim.worlds.virtual.broker import VirtualBroker

@@ -7,8 +7,8 @@ from typing import Any
 
 import pytest
 
-from nodes.documents import DocumentError
-from nodes.points import read_points_file
+from nodes.features.points_files import read_points_file
+from nodes.util.documents import DocumentError
 from tests.nodes.brokers import new_broker
 from tests.nodes.running import CENTRO, Client, ok, running_node
 from tests.support.waiting import until

@@ -11,9 +11,9 @@ import orjson
 import pytest
 from starlette.types import ASGIApp, Receive, Scope, Send
 
-from nodes import application as api
 from nodes.api.middleware.direct_calls import DirectCalls
 from nodes.config import NodeConfig
+from nodes.runtime import application as api
 from nodes.runtime.assembly import Settings
 from nodes.runtime.process import running
 from nodes.util.clocks import ClockRate

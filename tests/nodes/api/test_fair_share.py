@@ -9,13 +9,13 @@ from nodes.api import costs
 from nodes.api.costs import trip_cost_ms
 from nodes.api.middleware.caller import SCOPE_KEY, CallerIdentity
 from nodes.api.middleware.fair_share import FairShare, flow_of
-from nodes.application import create_app
 from nodes.cluster.rivals import Rivals
 from nodes.config import Limits
 from nodes.requests.principal import Principal, Role
+from nodes.runtime.application import create_app
 from nodes.util import fair_queue
 from nodes.util.fair_queue import ANONYMOUS, CHEAP_MS, CallerClass, Flow
-from tests.nodes.drivers.companies import companies
+from tests.nodes.features.drivers.companies import companies
 
 OURS = frozenset({"a1", "a2"})
 THEIRS = frozenset({"b1", "b2"})

@@ -5,11 +5,11 @@ import asyncio
 import orjson
 import pytest
 
-from nodes.application import create_app
 from nodes.domain.stations.station import Card
 from nodes.errors import NodeBusy
-from tests.nodes.billing.charges import bills
-from tests.nodes.stations.virtual_site import POINT, VERSIONS, charging, play
+from nodes.runtime.application import create_app
+from tests.nodes.features.billing.charges import bills
+from tests.nodes.features.stations.virtual_site import POINT, VERSIONS, charging, play
 from tests.support.waiting import until
 
 

@@ -8,7 +8,7 @@ import pytest
 
 from nodes.cluster.peers.http_encoding import timing_from
 from nodes.domain.point import Location, PointSpec
-from nodes.points.points_file import digest_of
+from nodes.features.points_files.points_file import digest_of
 from tests.nodes.running import MINUTE, POINT, Client
 
 

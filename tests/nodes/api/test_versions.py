@@ -8,7 +8,7 @@ import pytest_asyncio
 
 from nodes.clients.commands import bills, driver_accounts
 from sim.cli import app
-from tests.nodes.billing.charges import charge
+from tests.nodes.features.billing.charges import charge
 from tests.nodes.running import Client, running_node
 from tests.support.cli_runner import CliRunner
 

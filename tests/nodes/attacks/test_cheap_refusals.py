@@ -18,12 +18,12 @@ from nodes.api.schemas.requests import PingBody, ReservationBody
 from nodes.cluster.gossip.messages import read_message
 from nodes.cluster.gossip.replication_responses import read_journal_page, read_snapshot_page
 from nodes.cluster.peers.http_peers import HttpPeers
-from nodes.documents import DocumentError, parse_document
 from nodes.errors import InvalidReplicationResponse, PeerTimeout
+from nodes.features.stations.schemas import StationBody
+from nodes.features.trips.schemas import TripBody
 from nodes.requests.principal import Role
 from nodes.requests.request import ReadSnapshot, Request
-from nodes.stations.schemas import StationBody
-from nodes.trips.schemas import TripBody
+from nodes.util.documents import DocumentError, parse_document
 from sim.scenario import keys
 from sim.scenario.load import load_scenario
 from sim.worlds.process import free_port

@@ -6,7 +6,7 @@ import pytest_asyncio
 from nodes.api.middleware.caller import is_tls
 from nodes.auth.permissions import LegacyApi
 from nodes.domain.partners.contract import contract_id
-from nodes.partners.contracts import CONTRACT_TOKEN
+from nodes.features.partners.contracts import CONTRACT_TOKEN
 from tests.nodes.attacks.network import network
 from tests.nodes.running import running_node
 

@@ -6,8 +6,8 @@ from websockets.sync.client import connect
 from tests.nodes.charging_station import call
 from tests.nodes.clients.command_runner import CommandRunner
 from tests.nodes.clients.processes import NodeProcess
-from tests.nodes.stations.signed_records import BOTH, KEY, OTHER_KEY
-from tests.nodes.stations.stations import ago
+from tests.nodes.features.stations.signed_records import BOTH, KEY, OTHER_KEY
+from tests.nodes.features.stations.stations import ago
 from tests.nodes.web.network import ask
 
 pytestmark = [pytest.mark.system, pytest.mark.long]

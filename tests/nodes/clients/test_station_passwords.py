@@ -12,7 +12,7 @@ from nodes.clients.terminal.forms import ConfirmScreen, FormScreen
 from nodes.requests.principal import Role
 from tests.nodes.clients.protected_node import ProtectedNode
 from tests.nodes.clients.terminal.running_app import running_app
-from tests.nodes.stations.stations import Station16, Station201, basic, connected
+from tests.nodes.features.stations.stations import Station16, Station201, basic, connected
 
 pytestmark = pytest.mark.system
 

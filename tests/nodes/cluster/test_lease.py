@@ -15,8 +15,8 @@ from nodes.config import Limits, NodeConfig
 from nodes.domain.commands import ReportFault
 from nodes.domain.point import Location, PointSpec
 from nodes.errors import Draining, PeerUnreachable, StoreError, StoreFailed
+from nodes.features.stations.ocpp.schemas import Version
 from nodes.node import Node
-from nodes.ocpp.schemas import Version
 from nodes.ports import BusListener, Message
 from nodes.requests.request import ReadPoint, Request
 from nodes.responses.answer import Answer

@@ -3,7 +3,7 @@
 import pytest
 
 from nodes.cluster.fan_out import read_tolerantly
-from nodes.history.schemas import NodeErasure
+from nodes.features.history.schemas import NodeErasure
 
 
 def test_only_unknown_values_and_members_are_tolerated():

@@ -6,8 +6,6 @@ from pathlib import Path
 
 import pytest
 
-from nodes.billing.queries import list_bills, read_figures, sum_bills
-from nodes.billing.queries import load as load_billing
 from nodes.domain.billing.bill import Bill, BillKind, BillQuery, BillTotals, DueBill, Place
 from nodes.domain.commands import (
     BeginTransaction,
@@ -27,11 +25,13 @@ from nodes.domain.sites.site import CurveStep, GridLimit, Phase, Price, Site, Si
 from nodes.domain.sites.site import Meter as SiteMeter
 from nodes.domain.stations.station import Card, CardDeletion, ConnectorPoint, Registration, Station
 from nodes.errors import StoreError, StoreFull, StoreHeld
+from nodes.features.billing.queries import list_bills, read_figures, sum_bills
+from nodes.features.billing.queries import load as load_billing
+from nodes.features.site_power.queries import load as load_sites
+from nodes.features.stations.queries import load as load_stations
 from nodes.node import LOADERS
 from nodes.ports import Batch
 from nodes.responses.answer import Answer, CachedResponse, Redating
-from nodes.sites.queries import load as load_sites
-from nodes.stations.queries import load as load_stations
 from nodes.store.queries import find_answer, find_reservation, find_session, in_force, journal_after, price_at
 from tests.nodes.contracts.author import NOW, SPEC, Author, numbered_batch
 from tests.nodes.contracts.playing import played

@@ -7,9 +7,9 @@ import pytest
 
 from nodes.domain.commands import CreatePoint, Reserve
 from nodes.domain.drivers import DEVICE_S, DriverNotice, Invitation
-from nodes.drivers.queries import load as load_drivers
-from nodes.drivers.queries import look_up, sorted_names
-from nodes.history.personal_data import export_driver
+from nodes.features.drivers.queries import load as load_drivers
+from nodes.features.drivers.queries import look_up, sorted_names
+from nodes.features.history.personal_data import export_driver
 from nodes.node import LOADERS
 from nodes.ports import Batch
 from tests.nodes.contracts.author import NOW, SPEC, Author

@@ -7,9 +7,9 @@ import pytest
 
 from nodes.domain.stations.history import EVENTS_KEPT, EventKind, EventQuery, NodeRun, OnlineSpan, StationEvent
 from nodes.domain.stations.station import Station
+from nodes.features.stations.queries import find_online_times, list_station_events
 from nodes.node import LOADERS
 from nodes.ports import Batch, Registered
-from nodes.stations.queries import find_online_times, list_station_events
 from tests.nodes.contracts.author import NOW
 from tests.nodes.contracts.playing import played
 from tests.nodes.contracts.store_worlds import StoreWorld, store_world

@@ -10,11 +10,11 @@ from nodes.domain.reservation import Reservation, ReservationStatus
 from nodes.domain.session import Session
 from nodes.domain.trips.trip import TripEvent
 from nodes.errors import StoreError
+from nodes.features.trips.queries import find_stops, find_trip
+from nodes.features.trips.queries import load as load_trips
 from nodes.node import LOADERS
 from nodes.ports import Batch
 from nodes.store.queries import find_session, journal_after
-from nodes.trips.queries import find_stops, find_trip
-from nodes.trips.queries import load as load_trips
 from tests.nodes.contracts.author import NOW, SPEC, Author
 from tests.nodes.contracts.playing import played
 from tests.nodes.contracts.store_worlds import StoreWorld, store_world

@@ -8,7 +8,7 @@ import pytest
 import nodes.web
 from nodes.domain import amounts
 from nodes.domain.amounts import minor_digits
-from nodes.points.draft import minor_units
+from nodes.features.points_files.draft import minor_units
 
 
 @pytest.mark.parametrize(("code", "digits"), [("BRL", 2), ("JPY", 0), ("KWD", 3), ("OMR", 3), ("IQD", 3), ("XYZ", 2)])

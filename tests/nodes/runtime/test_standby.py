@@ -16,11 +16,11 @@ from sqlalchemy import make_url
 
 from bench.postgres import Postgres, Unavailable
 from nodes.config import Limits, NodeConfig
-from nodes.documents import DocumentError
 from nodes.errors import ConfigError, NotServing
 from nodes.runtime.assembly import Settings
 from nodes.runtime.process import running
 from nodes.store.postgres.url import parameters
+from nodes.util.documents import DocumentError
 from sim.worlds.postgres import replicated
 from sim.worlds.process import free_port
 from tests.nodes.node_process import started

@@ -11,7 +11,7 @@ from sqlalchemy import make_url
 
 from nodes.cluster.lease import Lease
 from nodes.config import NodeConfig
-from nodes.points import PointsFile
+from nodes.features.points_files import PointsFile
 from nodes.runtime.assembly import Settings
 from nodes.runtime.standby import Standby
 from nodes.store.postgres.election import Election

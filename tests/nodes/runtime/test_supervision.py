@@ -16,9 +16,9 @@ from nodes.runtime.assembly import Settings
 from nodes.runtime.process import running
 from nodes.runtime.smtp_mailer import read_mailer
 from sim.worlds.process import free_port
-from tests.nodes.alerts.alerting import SECRET
 from tests.nodes.brokers import new_broker
-from tests.nodes.ocpi.party import Platform
+from tests.nodes.features.alerts.alerting import SECRET
+from tests.nodes.features.ocpi.party import Platform
 from tests.nodes.running import Client, ok
 from tests.support.metrics import metrics
 from tests.support.smtp import serving

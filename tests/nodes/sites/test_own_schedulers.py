@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 from typer.testing import CliRunner
 
-from nodes.cli import app
+from nodes.runtime.cli import app
 from nodes.sites.decision import Decider, decide
 from nodes.sites.own_schedulers import SchedulerError, check_name, load_scheduler, load_schedulers
 from nodes.sites.schedulers import SCHEDULERS, fair, first_come

@@ -10,7 +10,7 @@ from nodes.sites.decision import decide
 from nodes.sites.optimum import Stay, optimum
 from nodes.sites.schedulers import SCHEDULERS, cheapest, equal_share, fair
 from nodes.sites.situation import Car, Headroom, Situation, Visit
-from sim.battery import Battery, linear_taper, typical_curve
+from sim.city.battery import Battery, linear_taper, typical_curve
 
 HOUR = 3_600
 DAY = 86_400

@@ -6,9 +6,9 @@ from pathlib import Path
 import pytest
 from sqlalchemy import make_url, text
 
-from nodes.billing.queries import list_charges
 from nodes.domain.billing.bill import Bill, BillQuery, Place
 from nodes.domain.billing.charges import ChargeQuery, ChargeStatus
+from nodes.features.billing.queries import list_charges
 from nodes.node import LOADERS
 from nodes.ports import Batch
 from nodes.store.sql_store import SqlStore

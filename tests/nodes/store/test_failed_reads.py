@@ -17,11 +17,11 @@ from nodes.config import Limits, NodeConfig
 from nodes.domain.commands import ClearFault, ReportFault
 from nodes.errors import StoreCorrupt
 from nodes.store.postgres.url import parameters
-from tests.nodes.billing.charges import DAY_S, bills, unreported
-from tests.nodes.history.erasures import columns_with, erase, progress
+from tests.nodes.features.billing.charges import DAY_S, bills, unreported
+from tests.nodes.features.history.erasures import columns_with, erase, progress
+from tests.nodes.features.stations import virtual_site
+from tests.nodes.features.stations.virtual_site import VirtualSite, play
 from tests.nodes.running import running_node
-from tests.nodes.stations import virtual_site
-from tests.nodes.stations.virtual_site import VirtualSite, play
 from tests.support.waiting import until
 
 _READS = ("/v1/bills", "/v1/charges", "/v1/journal?after_ver=0", "/v1/export/journal")

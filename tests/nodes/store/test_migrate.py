@@ -12,15 +12,15 @@ from sqlalchemy import Engine, event
 
 from nodes.domain.commands import AbortStop, CommitStop, PrepareStop
 from nodes.domain.reservation import Reservation, ReservationStatus
+from nodes.features.stations.queries import load as load_stations
+from nodes.features.trips.queries import find_stops, find_trip
+from nodes.features.trips.queries import load as load_trips
 from nodes.node import LOADERS
 from nodes.ports import Batch
-from nodes.stations.queries import load as load_stations
 from nodes.store.queries import find_answer, find_session, journal_after
 from nodes.store.schema_version import SCHEMA_VERSION
 from nodes.store.sql_store import SqlStore
 from nodes.store.sqlite import file as sqlite_file
-from nodes.trips.queries import find_stops, find_trip
-from nodes.trips.queries import load as load_trips
 from tests.nodes.contracts.author import NOW, Author
 from tests.nodes.contracts.trip_author import HOUR, OVER, UNDER_WAY, TripAuthor
 

@@ -16,10 +16,10 @@ from nodes.errors import (
     StoreReadOnly,
     StoreTooNew,
 )
+from nodes.features.stations.queries import load as load_stations
 from nodes.node import LOADERS
 from nodes.ports import Batch
 from nodes.responses.answer import Answer, CachedResponse
-from nodes.stations.queries import load as load_stations
 from nodes.store.postgres.schema import PostgresSchema
 from nodes.store.queries import find_answer, journal_after
 from nodes.util.supervisor import Supervisor

@@ -6,8 +6,8 @@ from datetime import UTC, datetime
 
 import pytest
 
-from nodes.broker_acl.files import AccessFolder
-from nodes.history.archive_folder import Draft
+from nodes.features.history.archive_folder import Draft
+from nodes.runtime.broker_acl.files import AccessFolder
 from nodes.store.backup import back_up, restore
 from tests.nodes.running import running_node
 

@@ -8,8 +8,8 @@ import typer
 
 from nodes.auth.commands import _seconds
 from nodes.clients.times import parse_duration_s
-from nodes.command_line import seconds_parser
-from nodes.history.archiver import parse_keep_history
+from nodes.features.history.archiver import parse_keep_history
+from nodes.util.command_line import seconds_parser
 from nodes.util.durations import seconds_of
 from sim.scenario.durations import with_plain_durations
 from sim.scenario.limits import parse_limit

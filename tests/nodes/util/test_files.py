@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from nodes.files import read_secret, replacing, write_whole
+from nodes.util.files import read_secret, replacing, write_whole
 
 
 def test_it_takes_the_place_of_the_one_before_with_its_own_mode(tmp_path: Path) -> None:

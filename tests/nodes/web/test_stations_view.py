@@ -8,7 +8,7 @@ import pytest
 from websockets.sync.client import connect
 
 from tests.nodes.charging_station import accept_call, call, charge_without_a_point, charging_station, send_call
-from tests.nodes.stations.stations import ago
+from tests.nodes.features.stations.stations import ago
 from tests.nodes.web.browser_user import BrowserUser, press_and_confirm, wait_until
 from tests.nodes.web.network import WebNetwork, ask
 from tests.nodes.web.network import point as point_entry

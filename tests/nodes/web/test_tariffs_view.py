@@ -8,8 +8,8 @@ import pytest
 from websockets.sync.client import connect
 
 from tests.nodes.charging_station import call, charge_without_a_point
-from tests.nodes.stations.signed_records import BOTH, KEY
-from tests.nodes.stations.stations import ago
+from tests.nodes.features.stations.signed_records import BOTH, KEY
+from tests.nodes.features.stations.stations import ago
 from tests.nodes.web.browser_user import BrowserUser, assert_accessible
 from tests.nodes.web.network import Process, done, node, point
 

@@ -8,7 +8,7 @@ from typing import Any
 
 from nodes.domain.fields import MS_MAX
 from nodes.domain.history.erasure import Erasure, name_digest
-from nodes.history.personal_data import find_person, next_rewrite
+from nodes.features.history.personal_data import find_person, next_rewrite
 from nodes.ports import Batch
 from nodes.store.models.history_writes import REWRITTEN
 from nodes.store.sqlite.file import FLEETING, open_engine

@@ -11,7 +11,7 @@ from pathlib import Path
 
 from sim.audit.audit_input import AuditInput
 from sim.audit.history import TOLD, Operation
-from sim.history import Json
+from sim.records.history import Json
 from tests.sim.audit.changed_runs import execute
 
 _SHIFT_MS = 3_000

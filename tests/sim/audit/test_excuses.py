@@ -8,7 +8,7 @@ from typing import get_args
 import pytest
 from rich.console import Console
 
-from nodes.drivers.directory.ring import Ring, mark_of
+from nodes.features.drivers.directory.ring import Ring, mark_of
 from sim.audit import audit, verdicts
 from sim.audit.verdicts import Excuse
 from sim.report.terminal import print_promises

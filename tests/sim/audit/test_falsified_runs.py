@@ -17,7 +17,7 @@ from sim.audit import AuditError, audit
 from sim.audit.audit_input import read_audit_input
 from sim.audit.history import Operation
 from sim.audit.verdicts import Verdict
-from sim.history import FUNCTIONS, read_history
+from sim.records.history import FUNCTIONS, read_history
 from sim.runs.run_folder import RunFolder
 from sim.runs.virtual_run import VirtualRun
 from sim.scenario.load import load_scenario

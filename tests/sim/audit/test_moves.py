@@ -9,10 +9,10 @@ from sim.audit import audit
 from sim.audit.audit_input import read_audit_input
 from sim.audit.point_model import PointLog
 from sim.audit.rows import Event
-from sim.planted_bugs import find
 from sim.runs.run_folder import RunFolder
 from sim.runs.virtual_run import VirtualRun
 from sim.scenario.load import load_scenario
+from sim.studies.planted_bugs import find
 
 MINUTE_MS = 60_000
 PRICE = {"price_per_kwh_minor": 100, "currency": "BRL"}

@@ -7,13 +7,13 @@ from pathlib import Path
 import pytest
 
 from sim.audit import audit
-from sim.explore.task import Task
-from sim.explore.workers import Interpreter, Workers
-from sim.planted_bugs import find
 from sim.report.audited import audit_and_report
 from sim.runs.run_folder import RunFolder
 from sim.runs.virtual_run import VirtualRun
 from sim.scenario.load import load_scenario
+from sim.studies.explore.task import Task
+from sim.studies.explore.workers import Interpreter, Workers
+from sim.studies.planted_bugs import find
 from tests.sim.audit.changed_runs import execute
 
 pytestmark = pytest.mark.slow

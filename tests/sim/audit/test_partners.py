@@ -9,13 +9,13 @@ import pytest
 
 from sim.audit import audit
 from sim.audit.audit_input import read_audit_input
-from sim.explore.one_seed import play
-from sim.explore.task import Task
 from sim.report.audited import audit_and_report
 from sim.report.challenges import challenge_words
 from sim.runs.run_folder import RunFolder
 from sim.runs.virtual_run import VirtualRun
 from sim.scenario.load import load_scenario
+from sim.studies.explore.one_seed import play
+from sim.studies.explore.task import Task
 from tests.sim.audit.changed_runs import SCENARIO, change_record, companies_of, erase_all_who_pay, execute, violations
 
 pytestmark = pytest.mark.slow

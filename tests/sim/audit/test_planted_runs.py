@@ -5,13 +5,13 @@ from pathlib import Path
 import pytest
 
 from sim.audit import audit
-from sim.explore.task import Task
-from sim.explore.workers import Interpreter, Workers
-from sim.planted_bugs import find
 from sim.scenario.load import load_scenario
+from sim.studies.explore.task import Task
+from sim.studies.explore.workers import Interpreter, Workers
+from sim.studies.planted_bugs import find
 from tests.sim.audit.in_parts import audited_both_ways
 from tests.sim.audit.late_faults import LATE_FAULTS, late_fault
-from tests.sim.explore.scenarios import TINY
+from tests.sim.studies.explore.scenarios import TINY
 
 pytestmark = [pytest.mark.slow, pytest.mark.system]
 

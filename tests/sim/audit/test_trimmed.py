@@ -16,7 +16,7 @@ from sim.report.verdict import promises_from
 from sim.runs.run_folder import RunFolder
 from sim.runs.virtual_run import VirtualRun
 from sim.scenario.load import load_scenario
-from tests.sim.explore.scenarios import TINY
+from tests.sim.studies.explore.scenarios import TINY
 
 
 @pytest.fixture(scope="module")

@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from nodes.documents import DocumentError
+from nodes.util.documents import DocumentError
 from sim.audit import audit
 from sim.audit.audit_input import read_audit_input
 from sim.audit.p15_limits import _check_site
@@ -13,14 +13,14 @@ from sim.audit.p15_waiting import _Replay
 from sim.audit.point_model import PointState
 from sim.audit.run_metadata import Fault
 from sim.audit.verdicts import Findings
-from sim.explore.task import Task
-from sim.explore.workers import Interpreter, Workers
-from sim.planted_bugs import find
 from sim.report.audited import audit_and_report
 from sim.runs.model_run import ModelRun
 from sim.runs.run_folder import RunFolder
 from sim.runs.virtual_run import VirtualRun
 from sim.scenario.load import load_scenario
+from sim.studies.explore.task import Task
+from sim.studies.explore.workers import Interpreter, Workers
+from sim.studies.planted_bugs import find
 from tests.sim.audit.changed_runs import execute, violations
 
 pytestmark = pytest.mark.slow

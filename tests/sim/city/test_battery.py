@@ -11,12 +11,12 @@ from hypothesis import strategies as st
 
 import recarga
 from nodes.domain.point import Connector
-from sim.background import station_drivers
-from sim.battery import Battery, linear_taper, typical_curve
-from sim.charger.connector import Status
-from sim.charger.energy import Vehicle
-from sim.charger.station import Model
-from tests.sim.charger.central import play
+from sim.city.battery import Battery, linear_taper, typical_curve
+from sim.city.charger.connector import Status
+from sim.city.charger.energy import Vehicle
+from sim.city.charger.station import Model
+from sim.fleet.background import station_drivers
+from tests.sim.city.charger.central import play
 
 AC = typical_curve(Connector.IEC_62196_T2, 22_000)
 DC = typical_curve(Connector.IEC_62196_T2_COMBO, 150_000)

@@ -7,8 +7,8 @@ from random import Random
 
 import pytest
 
-from nodes.documents import DocumentError
-from nodes.points import read_points
+from nodes.features.points_files import read_points
+from nodes.util.documents import DocumentError
 from sim.city.generated_points import place_in
 from sim.engine.randomness import Randomness
 from sim.scenario.schema import Area

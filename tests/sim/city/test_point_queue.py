@@ -10,7 +10,7 @@ from simpy.events import Event
 from nodes.domain.commands import PlugIn
 from nodes.responses.answer import Answer
 from sim.city.point_queue import PointQueue, QueuePosition
-from sim.client.target import PointSearch
+from sim.fleet.client.target import PointSearch
 from tests.sim.fleet.scripted_city import Reply, ScriptedCity, problem
 
 A = "server1.p1"

@@ -5,8 +5,8 @@ from zoneinfo import ZoneInfo
 
 import pytest
 
-from nodes.documents import DocumentError
 from nodes.sites.optimum import value_at
+from nodes.util.documents import DocumentError
 from sim.fleet.fleet import Fleet
 from sim.scenario.load import load_scenario
 from tests.sim.measure.planning import scenario

@@ -16,8 +16,8 @@ import recarga as package
 from nodes.auth.key_file import write_key_file
 from nodes.auth.keys import Algorithm, new_key
 from nodes.domain import amounts
-from sim.outside.seed import is_seed_server
 from sim.runs.run_folder import RunRecord
+from sim.studies.outside.seed import is_seed_server
 from sim.worlds.process import free_port
 from tests.sim.cli.commands import command, free_ports, recarga
 from tests.sim.report.chromium import Window, visit
@@ -142,8 +142,8 @@ def test_a_step_with_a_lost_worker_proves_nothing(tmp_path: Path, monkeypatch: p
 def test_a_search_that_runs_out_of_time_names_the_range_that_is_left(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("sim.capacity.search._is_hurried", lambda _: True)
-    monkeypatch.setattr("sim.capacity.search._NARROWING_UNTIL_S", 0)
+    monkeypatch.setattr("sim.studies.capacity.search._is_hurried", lambda _: True)
+    monkeypatch.setattr("sim.studies.capacity.search._NARROWING_UNTIL_S", 0)
     few = ("--set", "slo=[offered < 80]")
     result = recarga("capacity", *SMALL, *few, "--out", tmp_path / "out", "--json").events[-1]
     assert [(step["vehicles_per_s"], step["held"]) for step in result["steps"]] == [(10, True), (40, False)]

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from sim.processes.child import Child
+from sim.engine.processes.child import Child
 from sim.runs.virtual_run import VirtualRun
 from sim.worlds.virtual.unserialised import Unserialised
 from tests.sim.cli.commands import recarga

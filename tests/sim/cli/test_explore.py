@@ -9,13 +9,13 @@ from pathlib import Path
 import pytest
 
 from sim.errors import WorkerDied
-from sim.explore.exploration import Plan, explore_seeds
-from sim.explore.outcome import SeedOutcome
-from sim.explore.task import parse_seeds
-from sim.explore.workers import Workers
-from sim.planted_bugs import find
+from sim.studies.explore.exploration import Plan, explore_seeds
+from sim.studies.explore.outcome import SeedOutcome
+from sim.studies.explore.task import parse_seeds
+from sim.studies.explore.workers import Workers
+from sim.studies.planted_bugs import find
 from tests.sim.cli.commands import command, recarga, running
-from tests.sim.explore.scenarios import TINY
+from tests.sim.studies.explore.scenarios import TINY
 from tests.support.waiting import wait_until
 
 pytestmark = pytest.mark.system

@@ -11,7 +11,7 @@ import pytest
 from sim.fleet.fleet import Fleet
 from sim.scenario.load import load_scenario
 from tests.sim.cli.commands import recarga
-from tests.sim.experiments.made import scenario_file
+from tests.sim.studies.experiments.made import scenario_file
 
 FAILING = """\
 name: failing

@@ -5,11 +5,11 @@ from pathlib import Path
 
 import pytest
 
-from nodes.version import VERSION
-from sim.explore.failing_run import keep_run
-from sim.explore.workers import Workers
+from nodes.util.version import VERSION
+from sim.studies.explore.failing_run import keep_run
+from sim.studies.explore.workers import Workers
 from tests.sim.cli.commands import recarga
-from tests.sim.explore.scenarios import TINY
+from tests.sim.studies.explore.scenarios import TINY
 
 pytestmark = pytest.mark.system
 

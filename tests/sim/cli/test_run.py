@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from sim.history import read_history
+from sim.records.history import read_history
 from sim.scenario.load import load_scenario
 from tests.sim.cli.commands import Said, recarga
 from tests.sim.cli.conftest import SMOKE, FinishedRun

@@ -10,10 +10,10 @@ from pathlib import Path
 import pytest
 
 from nodes.node import Node
-from sim.explore.replay import read_recorded
 from sim.measure.recording import read_recording
 from sim.report.files import read_report
-from sim.wording import duration
+from sim.studies.explore.replay import read_recorded
+from sim.util.wording import duration
 from tests.sim.cli.commands import QUICK, command, recarga
 from tests.support.waiting import wait_until
 

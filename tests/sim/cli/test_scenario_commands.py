@@ -6,8 +6,8 @@ from pathlib import Path
 
 import pytest
 
-from nodes.documents import parse_document
-from nodes.version import VERSION
+from nodes.util.documents import parse_document
+from nodes.util.version import VERSION
 from sim.scenario.load import load_scenario
 from tests.sim.cli.commands import QUICK, recarga
 

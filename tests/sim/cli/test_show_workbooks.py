@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 from openpyxl import Workbook
 
-from nodes.points import files_of, read_points
+from nodes.features.points_files import files_of, read_points
 from tests.sim.cli.commands import recarga
 
 ZONE = ("--set", "fleet.replay.time_zone=UTC")

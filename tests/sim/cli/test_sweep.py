@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from tests.sim.cli.commands import PATIENCE_S, Said, command, recarga, running
-from tests.sim.experiments.made import QUICK, scenario_file
+from tests.sim.studies.experiments.made import QUICK, scenario_file
 from tests.support.waiting import wait_until
 
 pytestmark = pytest.mark.slow

@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from tests.sim.cli.commands import command, recarga
-from tests.sim.experiments.made import scenario_file
+from tests.sim.studies.experiments.made import scenario_file
 from tests.support import refusing
 from tests.support.dask_cluster import cluster
 

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from sim.history import Json, read_history
+from sim.records.history import Json, read_history
 from tests.sim.cli.commands import Command, command, recarga, running, words_of
 from tests.sim.runs.split_scenario import SCENARIO
 from tests.support.dask_cluster import cluster
@@ -110,10 +110,10 @@ def test_a_cluster_plays_a_seed_twice(folder: Path) -> None:
 @pytest.mark.long
 def test_an_exploration_ends_when_the_cluster_is_gone(folder: Path) -> None:
     from sim.errors import ExploreError
-    from sim.explore.cluster import cluster_workers
-    from sim.explore.exploration import Plan, explore_seeds
-    from sim.explore.workers import Interpreter
     from sim.scenario.load import load_scenario
+    from sim.studies.explore.cluster import cluster_workers
+    from sim.studies.explore.exploration import Plan, explore_seeds
+    from sim.studies.explore.workers import Interpreter
 
     plan = Plan(load_scenario(Path("smoke")).resolved, range(1, 2))
     with cluster(folder) as address, cluster_workers(f"dask://{address}", 1) as (new_workers, _):

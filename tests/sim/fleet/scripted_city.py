@@ -15,12 +15,12 @@ from simpy.events import Event
 from nodes.domain.commands import Cancel, Meter, PlugIn, Reserve, ReserveNow, StartReservation, Stop
 from nodes.requests.request import CancelTrip, PlanTrip, ReadTrip, Request
 from nodes.responses.answer import Answer
-from sim.client.fleet_client import FleetClient
-from sim.client.target import PointSearch
 from sim.engine.randomness import Randomness
+from sim.fleet.client.fleet_client import FleetClient
+from sim.fleet.client.target import PointSearch
 from sim.fleet.plan import Plan, draw_plan
 from sim.fleet.vehicle import Vehicle
-from sim.history import HistoryWriter
+from sim.records.history import HistoryWriter
 from sim.scenario.schema import Scenario
 from tests.sim.fleet.examples import city_of, scenario
 

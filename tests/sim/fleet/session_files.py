@@ -4,9 +4,9 @@ from pathlib import Path
 
 import pytest
 
-from nodes.documents import DocumentError
+from nodes.util.documents import DocumentError
+from sim.city.recordings.session_file import RecordedSession, read_session_file
 from sim.fleet.recorded_sessions import read_sessions
-from sim.recordings.session_file import RecordedSession, read_session_file
 from sim.scenario.schema import Replay
 
 

@@ -1,6 +1,6 @@
 """Which vehicles of a scenario take part."""
 
-from nodes.documents import check
+from nodes.util.documents import check
 from sim.fleet.fleet import Fleet
 from sim.scenario.schema import Scenario
 

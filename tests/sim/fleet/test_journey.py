@@ -10,7 +10,7 @@ from nodes.domain.commands import Cancel, Meter, StartReservation, Stop
 from nodes.domain.ids import owner_of
 from nodes.requests.request import CancelTrip, PlanTrip, ReadTrip, Request, StopWish, coordinator_of
 from nodes.responses.answer import Answer
-from sim.client.target import NoAnswerError
+from sim.fleet.client.target import NoAnswerError
 from tests.sim.fleet.examples import scenario
 from tests.sim.fleet.scripted_city import Reply, Script, ScriptedCity, problem, trip
 

@@ -9,10 +9,10 @@ from zoneinfo import ZoneInfo
 
 import pytest
 
-from nodes.documents import DocumentError
+from nodes.util.documents import DocumentError
 from sim.fleet.fleet import Fleet
 from sim.fleet.plan import Plan
-from sim.history import read_history
+from sim.records.history import read_history
 from sim.runs.model_run import ModelRun
 from sim.runs.run_folder import RunFolder
 from sim.runs.virtual_run import VirtualRun

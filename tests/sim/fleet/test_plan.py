@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 
-from nodes.trips.schemas import STOPS_MAX
+from nodes.features.trips.schemas import STOPS_MAX
 from sim.engine.randomness import Randomness
 from sim.fleet.plan import Plan, draw_plan
 from sim.scenario.distribution import TRIP_STOPS_MAX

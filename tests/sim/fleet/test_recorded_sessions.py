@@ -7,11 +7,11 @@ from pathlib import Path
 
 import pytest
 
-from nodes.documents import DocumentError
+from nodes.util.documents import DocumentError
 from sim.fleet.fleet import Fleet
 from sim.fleet.plan import Plan
 from sim.fleet.recorded_sessions import read_sessions, replay_plans
-from sim.history import read_history
+from sim.records.history import read_history
 from sim.runs.model_run import ModelRun
 from sim.runs.run_folder import RunFolder
 from sim.scenario.load import scenario_from_data

@@ -7,12 +7,12 @@ from typing import Any
 
 import pytest
 
-from nodes.documents import DocumentError
-from sim.battery import Battery, typical_curve
-from sim.charger.connector import Connector
-from sim.charger.energy import Vehicle
+from nodes.util.documents import DocumentError
+from sim.city.battery import Battery, typical_curve
+from sim.city.charger.connector import Connector
+from sim.city.charger.energy import Vehicle
 from sim.fleet.station_stay import _cut, wait_for_bay
-from sim.history import read_history
+from sim.records.history import read_history
 from sim.runs.model_run import ModelRun
 from sim.runs.run_folder import RunFolder
 from sim.runs.virtual_run import VirtualRun

@@ -5,7 +5,7 @@ import pytest
 
 import recarga
 from sim.audit.audit import audit
-from sim.history import read_history
+from sim.records.history import read_history
 from sim.runs.run_folder import RunFolder
 
 pytestmark = pytest.mark.slow

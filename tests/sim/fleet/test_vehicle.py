@@ -13,12 +13,12 @@ from simpy import Environment
 from nodes.domain.commands import Cancel, Meter, PlugIn, Reserve, StartReservation, Stop
 from nodes.requests.request import Request
 from nodes.util.clocks import ClockRate
-from sim.client.fleet_client import FleetClient
-from sim.client.target import NoAnswerError, NotSentError
 from sim.engine.pacing import Pacer
 from sim.engine.randomness import Randomness
+from sim.fleet.client.fleet_client import FleetClient
+from sim.fleet.client.target import NoAnswerError, NotSentError
 from sim.fleet.fleet import Fleet
-from sim.history import HistoryWriter, read_history
+from sim.records.history import HistoryWriter, read_history
 from sim.worlds.http_target import HttpTarget
 from tests.nodes.running import running_node
 from tests.sim.fleet.examples import scenario

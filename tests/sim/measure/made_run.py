@@ -10,7 +10,7 @@ import yaml
 from nodes.store import models
 from nodes.store.schema_version import SCHEMA_VERSION
 from nodes.store.sqlite.file import open_engine
-from sim.history import HistoryWriter
+from sim.records.history import HistoryWriter
 from sim.runs.run_folder import RunFolder
 from tests.support.databases import empty_database
 

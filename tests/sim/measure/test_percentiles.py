@@ -3,7 +3,7 @@ from math import inf, log10
 from hypothesis import given
 from hypothesis import strategies as st
 
-from sim.statistics.samples import curve, percentile
+from sim.util.statistics.samples import curve, percentile
 
 VALUES = st.lists(st.integers(0, 10**9), min_size=1, max_size=300).map(sorted)
 

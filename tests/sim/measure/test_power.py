@@ -5,7 +5,7 @@ from typing import Any
 import pytest
 
 from sim.measure.power import SitePower, over_sites, sites_power
-from sim.power_log import PowerLog
+from sim.records.power_log import PowerLog
 from sim.scenario.load import scenario_from_data
 
 HOUR = 3_600

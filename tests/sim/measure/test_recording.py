@@ -4,9 +4,9 @@ from pathlib import Path
 import pytest
 
 from sim.errors import MeasureError
-from sim.history import read_history
 from sim.measure.columns import NO_COMPLETION, Outcome, outcome_of
 from sim.measure.recording import SharedReading, read_recording
+from sim.records.history import read_history
 from tests.sim.measure.made_run import MadeRun
 
 

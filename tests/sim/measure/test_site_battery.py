@@ -7,7 +7,7 @@ import pytest
 
 from sim.measure.balance import battery, figures, storage
 from sim.measure.power import sites_power
-from sim.power_log import read_power_log
+from sim.records.power_log import read_power_log
 from sim.report.balance import figure_rows, sentences, table
 from tests.sim.measure.planning import CAR, play, report_of, scenario
 

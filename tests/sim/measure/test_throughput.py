@@ -8,14 +8,14 @@ from random import Random
 
 import pytest
 
-from sim.experiments.comparison import compare
-from sim.experiments.figures import format_value
-from sim.experiments.measuring import measure, records_of
 from sim.measure.limits import Measured, judge_limit
 from sim.measure.recording import read_recording
 from sim.report.build import build_report
 from sim.report.run_files import read_run_files
 from sim.scenario.limits import Limit
+from sim.studies.experiments.comparison import compare
+from sim.studies.experiments.figures import format_value
+from sim.studies.experiments.measuring import measure, records_of
 from tests.sim.cli.commands import recarga
 from tests.sim.measure.made_run import MadeRun
 

@@ -9,12 +9,12 @@ import warnings
 import pytest
 
 import recarga
-from sim.experiments.comparison import compare
 from sim.measure.limits import Measured, judge_limit
 from sim.measure.recording import read_recording
 from sim.report.files import read_report
 from sim.scenario.limits import Limit
 from sim.scenario.load import scenario_from_data
+from sim.studies.experiments.comparison import compare
 
 pytestmark = pytest.mark.slow
 

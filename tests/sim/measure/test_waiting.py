@@ -2,7 +2,7 @@
 
 from pathlib import Path
 
-from sim.client.request_client import SingleUseIdentities
+from sim.fleet.client.request_client import SingleUseIdentities
 from sim.measure.recording import read_recording
 from sim.measure.waiting import Waiting
 from tests.sim.measure.made_run import MadeRun

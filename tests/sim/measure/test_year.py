@@ -7,7 +7,7 @@ from random import Random
 
 import pytest
 
-from nodes.documents import DocumentError
+from nodes.util.documents import DocumentError
 from sim.measure.power import over_sites, site_logs
 from sim.measure.year import seasonal_inputs, year_of
 from sim.report.run_files import read_run_files

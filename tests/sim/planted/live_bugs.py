@@ -5,7 +5,7 @@ from collections.abc import Awaitable, Callable
 from dataclasses import replace
 from typing import Any
 
-from sim.planted_bugs import Change, PlantedBug, find
+from sim.studies.planted_bugs import Change, PlantedBug, find
 
 
 async def _append_slowly(original: Callable[..., Awaitable[None]], store: Any, batch: Any) -> None:

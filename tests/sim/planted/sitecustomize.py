@@ -11,6 +11,6 @@ _planted = os.environ.get("PLANTED_BUG")
 if _planted and sys.orig_argv[1:5] == ["-P", "-m", "nodes", "node"]:
     from live_bugs import live_bug
 
-    from sim.planted_bugs import plant
+    from sim.studies.planted_bugs import plant
 
     plant(live_bug(_planted))

@@ -15,7 +15,7 @@ import pytest
 
 from sim.runs.model_run import ModelRun
 from sim.runs.virtual_run import VirtualRun
-from sim.statistics.estimate import Estimate, estimate
+from sim.util.statistics.estimate import Estimate, estimate
 from tests.sim.queueing import formulas
 from tests.sim.queueing.walk_ins import HALF_AND_HALF, SERVICE_S, UNIFORM, Site, Visit, play, scenario
 

@@ -5,7 +5,7 @@ from pathlib import Path
 from typing import Any
 
 from sim.fleet.fleet import Fleet
-from sim.history import read_history
+from sim.records.history import read_history
 from sim.runs.model_run import ModelRun
 from sim.runs.run_folder import RunFolder
 from sim.runs.virtual_run import VirtualRun

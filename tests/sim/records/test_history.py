@@ -7,7 +7,7 @@ from pathlib import Path
 import orjson
 import pytest
 
-from sim.history import BufferedHistoryWriter, HistoryError, HistoryWriter, read_history
+from sim.records.history import BufferedHistoryWriter, HistoryError, HistoryWriter, read_history
 
 
 def written(path: Path) -> HistoryWriter:

@@ -6,7 +6,7 @@ from random import Random
 import sqlalchemy
 
 from nodes.store import models
-from sim.history import HistoryWriter
+from sim.records.history import HistoryWriter
 from sim.runs.run_folder import RunFolder
 from tests.sim.measure.made_run import START_MS, MadeRun, _whole
 

@@ -15,7 +15,7 @@ from markdown_it import MarkdownIt
 from sim.report.ci_files import Case, case_table, write_ci_files
 from sim.scenario.load import load_scenario
 from sim.scenario.report_kind import report_kind
-from sim.wording import figure, milliseconds, share
+from sim.util.wording import figure, milliseconds, share
 from tests.sim.cli.commands import recarga
 from tests.sim.report.load_tests import cases_of, history, percentile, plain, play, recount
 

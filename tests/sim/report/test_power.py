@@ -11,16 +11,10 @@ from typing import Any
 import pytest
 from rich.console import Console
 
-from nodes.documents import DocumentError
+from nodes.util.documents import DocumentError
 from recarga import Run
 from sim.audit import audit
 from sim.errors import ReportError
-from sim.experiments.figures import format_interval
-from sim.experiments.limits_answer import axis_title, limits_answer
-from sim.experiments.measuring import MEASURES
-from sim.experiments.model import AxisRow, CellRow, Interval, RunRow
-from sim.experiments.one_replication import play
-from sim.experiments.replication import Task
 from sim.report.build import build_report
 from sim.report.files import read_report, write_report
 from sim.report.model import Report
@@ -28,6 +22,12 @@ from sim.report.terminal import print_report
 from sim.runs.model_run import ModelRun
 from sim.runs.run_folder import RunFolder
 from sim.scenario.load import scenario_from_data
+from sim.studies.experiments.figures import format_interval
+from sim.studies.experiments.limits_answer import axis_title, limits_answer
+from sim.studies.experiments.measuring import MEASURES
+from sim.studies.experiments.model import AxisRow, CellRow, Interval, RunRow
+from sim.studies.experiments.one_replication import play
+from sim.studies.experiments.replication import Task
 from tests.sim.report.chromium import Window, open_sections, opened
 
 NAME = "North <b>Depot"

@@ -6,8 +6,8 @@ from typing import Any
 
 import pytest
 
-from sim.history import read_history
 from sim.measure.exchanges import lines_between
+from sim.records.history import read_history
 from sim.report.audited import audit_and_report
 from sim.report.build import build_report
 from sim.report.diagram import Diagram

@@ -13,7 +13,7 @@ from tests.sim.report.load_tests import cases_of, history, plain, play
 LEAK = """\
 import sys
 if "nodes" in sys.orig_argv:
-    from nodes.metrics import _Answers
+    from nodes.core.metrics import _Answers
     kept = []
     add = _Answers.add
     _Answers.add = lambda *arguments: (kept.append(b"x" * 300_000), add(*arguments))

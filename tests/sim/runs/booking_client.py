@@ -7,10 +7,10 @@ from random import Random
 
 from nodes.domain.commands import Cancel, Command, Reserve
 from nodes.requests.request import Request
-from sim.client.fleet_client import FleetClient
-from sim.client.request_client import Identity
-from sim.client.request_outcome import RequestOutcome
-from sim.history import Json
+from sim.fleet.client.fleet_client import FleetClient
+from sim.fleet.client.request_client import Identity
+from sim.fleet.client.request_outcome import RequestOutcome
+from sim.records.history import Json
 
 NODE = "server1"
 POINTS = tuple(f"{NODE}.p{number}" for number in range(1, 9))

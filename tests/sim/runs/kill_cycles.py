@@ -16,10 +16,10 @@ from simpy.events import Event
 
 from nodes.requests.request import ReadReservation, Request
 from sim.city.city import build_city
-from sim.client.fleet_client import FleetClient
-from sim.client.request_outcome import read_answer
 from sim.engine.randomness import Randomness
-from sim.history import HistoryWriter
+from sim.fleet.client.fleet_client import FleetClient
+from sim.fleet.client.request_outcome import read_answer
+from sim.records.history import HistoryWriter
 from sim.scenario.schema import Scenario
 from sim.worlds.http_target import HttpTarget
 from sim.worlds.process import Child, free_port

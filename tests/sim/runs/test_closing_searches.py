@@ -2,7 +2,7 @@
 
 import pytest
 
-from sim.history import read_history
+from sim.records.history import read_history
 from sim.runs.run_folder import RunFolder
 from sim.runs.virtual_run import VirtualRun
 from sim.scenario.load import scenario_from_data

@@ -12,15 +12,15 @@ from nodes.domain.ids import owner_of
 from nodes.requests.request import PlanTrip, ReadPoint, Request, StopWish
 from sim.audit import Verdict, audit
 from sim.audit.audit_input import read_audit_input
-from sim.client.request_client import Identity
-from sim.client.target import NoAnswerError
 from sim.engine.loop import VirtualLoop
+from sim.fleet.client.request_client import Identity
+from sim.fleet.client.target import NoAnswerError
 from sim.runs.liveness_phase import TRIES, LivenessPhase
 from sim.runs.run_folder import RunFolder
 from sim.runs.virtual_run import VirtualRun
 from sim.scenario.load import scenario_from_data
-from tests.sim.explore.scenarios import TINY
 from tests.sim.fleet.scripted_city import Reply, Script, ScriptedCity, problem, trip
+from tests.sim.studies.explore.scenarios import TINY
 
 REQUEST = Request("server1.p1", Reserve("ana", 1_000, 2_000), "k1")
 LOST: Reply = NoAnswerError("timeout")

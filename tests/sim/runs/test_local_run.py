@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from sim.audit.history import Pairing
-from sim.client.target import NoAnswerError
+from sim.fleet.client.target import NoAnswerError
 from sim.runs.final_reads import read_final_points
 from sim.runs.local_run import LocalRun
 from sim.runs.run_folder import RunFolder

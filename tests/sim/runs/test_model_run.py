@@ -9,8 +9,7 @@ from rich.console import Console
 
 from bench.compare_worlds import SCENARIOS, figures
 from sim.audit import audit
-from sim.experiments.measuring import records_of
-from sim.history import read_history
+from sim.records.history import read_history
 from sim.report.build import build_report
 from sim.report.html import render
 from sim.report.model import Report
@@ -21,6 +20,7 @@ from sim.runs.model_run import ModelRun
 from sim.runs.run_folder import RunFolder
 from sim.runs.virtual_run import VirtualRun
 from sim.scenario.load import scenario_from_data
+from sim.studies.experiments.measuring import records_of
 
 pytestmark = pytest.mark.slow
 

@@ -9,12 +9,12 @@ import pytest
 
 from nodes.actors.admission import Admission
 from sim.audit import audit
-from sim.history import read_history
-from sim.planted_bugs import find
+from sim.records.history import read_history
 from sim.runs.run_folder import RunFolder
 from sim.runs.virtual_run import VirtualRun
 from sim.scenario.cpu import default_profile
 from sim.scenario.load import scenario_from_data
+from sim.studies.planted_bugs import find
 from sim.worlds.virtual.cpu import REFUSAL_SHARE
 
 pytestmark = pytest.mark.slow

@@ -3,7 +3,7 @@
 import pytest
 
 from sim.audit import audit
-from sim.power_log import read_power_log
+from sim.records.power_log import read_power_log
 from sim.report.build import build_report
 from sim.runs.model_run import ModelRun
 from sim.runs.run_folder import RunFolder

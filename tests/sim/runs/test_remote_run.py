@@ -16,16 +16,16 @@ import pytest_asyncio
 
 from nodes.auth.key_file import write_key_file
 from nodes.auth.keys import Algorithm, new_key
-from nodes.documents import DocumentError
 from nodes.requests.principal import Role
+from nodes.util.documents import DocumentError
 from sim.audit import audit
 from sim.audit.verdicts import Verdict
-from sim.capacity import CapacityPlan, live_steps
 from sim.fleet.fleet import Fleet
 from sim.report.build import build_report
 from sim.runs.remote_run import RemoteRun, read_token
 from sim.runs.run_folder import RunFolder
 from sim.scenario.load import load_scenario
+from sim.studies.capacity import CapacityPlan, live_steps
 from sim.worlds.credentials import Credentials, token_issuer
 from sim.worlds.local import LocalWorld
 from sim.worlds.pseudonyms import Pseudonyms

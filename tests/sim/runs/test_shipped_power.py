@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from sim.history import read_history
+from sim.records.history import read_history
 from sim.runs.model_run import ModelRun
 from sim.runs.run_folder import RunFolder
 from sim.scenario.load import load_scenario, load_sweep

@@ -6,12 +6,12 @@ from typing import Any
 
 import pytest
 
-from nodes.documents import DocumentError
+from nodes.util.documents import DocumentError
 from sim.audit import Verdict, audit
+from sim.engine.processes.child import Child
 from sim.errors import WorkerError
 from sim.fleet.fleet import Fleet
-from sim.history import select_history
-from sim.processes.child import Child
+from sim.records.history import select_history
 from sim.runs import workers as workers_module
 from sim.runs.fleet_part import Assignment
 from sim.runs.local_run import LocalRun

@@ -16,10 +16,10 @@ from ocpp import exceptions, v16
 
 from nodes.auth.key_file import write_key_file
 from nodes.auth.keys import Algorithm, new_key
-from nodes.documents import DocumentError
+from nodes.util.documents import DocumentError
 from sim.audit import audit
 from sim.audit.verdicts import Verdict
-from sim.charger.client import ConnectError
+from sim.city.charger.client import ConnectError
 from sim.cli import app
 from sim.errors import LaboratoryError
 from sim.fleet.fleet import Fleet

@@ -13,7 +13,7 @@ from tempfile import TemporaryDirectory
 
 import pytest
 
-from nodes.documents import DocumentError
+from nodes.util.documents import DocumentError
 from sim.runs.local_run import LocalRun
 from sim.runs.run_folder import RunFolder
 from sim.scenario.load import load_scenario

@@ -11,10 +11,9 @@ from typing import Any, Literal
 import pytest
 
 import recarga
-from sim.experiments.measuring import REVENUE, measure, records_of
-from sim.history import select_history
 from sim.measure.databases import NodeDatabase
 from sim.measure.revenue import sales_of
+from sim.records.history import select_history
 from sim.report.build import report_of
 from sim.report.files import read_report
 from sim.report.row_tables import _sessions
@@ -22,6 +21,7 @@ from sim.report.run_files import read_run_files
 from sim.runs.model_run import ModelRun
 from sim.runs.run_folder import RunFolder
 from sim.scenario.load import scenario_from_data
+from sim.studies.experiments.measuring import REVENUE, measure, records_of
 
 pytestmark = pytest.mark.slow
 

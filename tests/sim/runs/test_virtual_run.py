@@ -9,10 +9,10 @@ import orjson
 import pytest
 
 from sim.audit import Verdict, audit
-from sim.faults.swarm import swarm
 from sim.runs.run_folder import RunFolder
 from sim.runs.virtual_run import VirtualRun
 from sim.scenario.load import load_scenario
+from sim.scenario.schedules.swarm import swarm
 
 pytestmark = pytest.mark.slow
 

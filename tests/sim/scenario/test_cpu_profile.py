@@ -6,14 +6,14 @@ from pathlib import Path
 
 import pytest
 
-from nodes.documents import DocumentError
-from sim.explore.replay import read_recorded, replay
+from nodes.util.documents import DocumentError
 from sim.report.audited import audit_and_report
 from sim.runs.run_folder import RunFolder
 from sim.runs.virtual_run import VirtualRun
 from sim.scenario.cpu import default_profile
 from sim.scenario.distribution import Distribution
 from sim.scenario.load import load_scenario
+from sim.studies.explore.replay import read_recorded, replay
 from tests.sim.cli.commands import QUICK, recarga
 
 

@@ -2,9 +2,9 @@
 
 import pytest
 
-from sim.experiments.grid import axes_of
-from sim.faults.swarm import swarm
 from sim.scenario.load import load_scenario, scenario_from_data
+from sim.scenario.schedules.swarm import swarm
+from sim.studies.experiments.grid import axes_of
 from tests.sim.scenario.scenario_files import SMALLEST, write
 
 SECTIONS = ("fleet", "virtual")

@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from nodes.documents import DocumentError
+from nodes.util.documents import DocumentError
 from sim.scenario.load import load_scenario
 
 CRASH = "{kind: crash, node: server1, at_s: %d, for_s: %d}"

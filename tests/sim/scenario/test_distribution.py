@@ -7,7 +7,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from nodes.documents import DocumentError, parse_document
+from nodes.util.documents import DocumentError, parse_document
 from sim.scenario.distribution import VALUE_MAX, Distribution
 
 

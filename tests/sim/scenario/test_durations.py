@@ -3,12 +3,12 @@
 import jsonschema_rs
 import pytest
 
-from nodes.documents import parse_document
-from sim.experiments.grid import read_axis
+from nodes.util.documents import parse_document
 from sim.scenario.durations import unit_of_key, with_plain_durations
 from sim.scenario.json_schema import scenario_json_schema
 from sim.scenario.keys import sections
 from sim.scenario.load import load_scenario, load_sweep, scenario_from_data
+from sim.studies.experiments.grid import read_axis
 from tests.sim.scenario.scenario_files import SMALLEST, refusal_of, write
 
 WITH_UNITS = """

@@ -7,7 +7,7 @@ import pytest
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
-from nodes.documents import DocumentError
+from nodes.util.documents import DocumentError
 from sim.scenario.load import load_scenario
 from tests.sim.scenario.scenario_files import SMALLEST, refusal, refusal_of, write
 

@@ -9,7 +9,7 @@ from typing import Any
 import jsonschema_rs
 import pytest
 
-from nodes.documents import DocumentError, parse_document
+from nodes.util.documents import DocumentError, parse_document
 from sim.fleet.fleet import Fleet
 from sim.scenario.json_schema import scenario_json_schema
 from sim.scenario.load import load_scenario

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from nodes.documents import read_document
+from nodes.util.documents import read_document
 from sim.scenario import keys
 from sim.scenario.keys import Key, sections, yaml_flow
 from sim.scenario.schema import Scenario

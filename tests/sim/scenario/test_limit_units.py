@@ -2,7 +2,7 @@
 
 import pytest
 
-from nodes.documents import DocumentError
+from nodes.util.documents import DocumentError
 from sim.scenario.limit_terms import COUNTS, DISTRIBUTIONS, OF_STATIONS, SCALARS, Figure
 from sim.scenario.limit_units import unit_of
 from sim.scenario.limits import parse_limit

@@ -8,8 +8,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from nodes.documents import DocumentError
-from sim.history import FUNCTIONS
+from nodes.util.documents import DocumentError
+from sim.records.history import FUNCTIONS
 from sim.scenario.limit_terms import COUNTS, DISTRIBUTIONS, KINDS, SCALARS, Comparison, Figure, Number, Term
 from sim.scenario.limits import parse_limit
 from sim.scenario.load import load_scenario

@@ -6,7 +6,7 @@ import pytest
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
-from nodes.documents import parse_document
+from nodes.util.documents import parse_document
 from sim.fleet.fleet import Fleet
 from sim.runs.run_folder import RunFolder
 from sim.scenario.load import load_scenario

@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from nodes.documents import DocumentError
+from nodes.util.documents import DocumentError
 from sim.scenario.keys import QUANTITY, SERIES, sections
 from sim.scenario.load import load_scenario, scenario_from_data
 from sim.scenario.modes import _PLAYED_IN, check_local, check_remote, ignored_keys

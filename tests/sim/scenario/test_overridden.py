@@ -4,12 +4,12 @@ from pathlib import Path
 
 import pytest
 
-from sim.experiments.measuring import measure, records_of
 from sim.report.run_files import read_run_files
 from sim.runs.model_run import ModelRun
 from sim.runs.run_folder import RunFolder
 from sim.scenario.load import load_scenario
 from sim.scenario.overridden import overriding
+from sim.studies.experiments.measuring import measure, records_of
 from tests.sim.scenario.scenario_files import write
 
 HEAD = "name: x\ntime: {start: 2026-03-02T08:00:00+00:00, duration_s: 14400}\n"

@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from nodes.documents import DocumentError
+from nodes.util.documents import DocumentError
 from sim.scenario.load import load_sweep
 from tests.sim.scenario.scenario_files import SMALLEST, refusal_of, scenario_of
 

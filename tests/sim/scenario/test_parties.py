@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from nodes.documents import DocumentError
+from nodes.util.documents import DocumentError
 from sim.scenario.load import load_scenario
 from sim.scenario.modes import check_local, check_remote
 

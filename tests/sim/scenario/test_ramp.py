@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from nodes.documents import DocumentError
+from nodes.util.documents import DocumentError
 from sim.engine.randomness import Randomness
 from sim.fleet.arrivals import arrival_times
 from sim.scenario.load import load_scenario

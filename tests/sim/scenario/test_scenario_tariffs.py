@@ -4,8 +4,8 @@ from pathlib import Path
 
 import pytest
 
-from nodes.documents import DocumentError
 from nodes.domain.tariffs.pricing import price_now_minor
+from nodes.util.documents import DocumentError
 from sim.fleet.fleet import Fleet
 from sim.scenario.load import LoadedScenario, load_scenario, scenario_from_data
 from sim.scenario.modes import check_remote

@@ -2,7 +2,7 @@
 
 import pytest
 
-from nodes.documents import DocumentError
+from nodes.util.documents import DocumentError
 from sim.fleet.fleet import Fleet
 from sim.scenario.load import scenario_from_data
 from sim.scenario.size import check_size

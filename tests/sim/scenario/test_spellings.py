@@ -2,7 +2,7 @@
 
 import pytest
 
-from nodes.documents import DocumentError
+from nodes.util.documents import DocumentError
 from sim.scenario.load import scenario_from_data
 from sim.scenario.schema import Scenario
 

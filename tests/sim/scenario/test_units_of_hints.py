@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from nodes.documents import DocumentError
+from nodes.util.documents import DocumentError
 from sim.scenario.keys import all_paths
 from sim.scenario.limits import parse_limit
 from sim.scenario.load import load_scenario

@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from sim.wording import count, flow_text, numeral, percent
+from sim.util.wording import count, flow_text, numeral, percent
 
 
 @pytest.mark.parametrize(
@@ -47,7 +47,7 @@ def test_one_is_singular() -> None:
 
 def test_no_other_module_formats_a_number_in_a_way_that_has_exponents() -> None:
     """``f"{1000.0:.3g}"`` is ``1e+03``."""
-    root = Path(__file__).parents[2]
+    root = Path(__file__).parents[3]
     files = [
         path
         for package in ("sim", "recarga")

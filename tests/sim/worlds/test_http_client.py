@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from sim.client.target import NoAnswerError, NotSentError
+from sim.fleet.client.target import NoAnswerError, NotSentError
 from sim.worlds import http_client
 from sim.worlds.http_client import HttpClient, Response
 from tests.nodes.cluster.peers.strange_owner import Behaviour, StrangeOwner, answers, drop, hang, says, strange_owner

@@ -4,7 +4,7 @@ import pytest
 
 from nodes.domain.commands import Cancel
 from nodes.requests.request import Request
-from sim.client.target import NoAnswerError
+from sim.fleet.client.target import NoAnswerError
 from sim.worlds.http_target import HttpTarget
 from tests.nodes.cluster.peers.strange_owner import answers, drop, strange_owner
 

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from nodes.http_server.uvicorn_server import listen
+from nodes.api.server.uvicorn_server import listen
 from sim.city.city import build_city
 from sim.engine.randomness import Randomness
 from sim.scenario.schema import Network

@@ -3,9 +3,9 @@
 from collections.abc import Awaitable, Iterable
 from typing import TYPE_CHECKING
 
-from nodes.core import Core
-from nodes.drivers.directory.service import BOOKINGS, BookingDirectory
-from nodes.feature import Feature
+from nodes.core.core import Core
+from nodes.features.drivers.directory.service import BOOKINGS, BookingDirectory
+from nodes.features.feature import Feature
 from nodes.requests.request import AskDirectory, Request
 
 if TYPE_CHECKING:
@@ -34,7 +34,7 @@ class DirectoryFeature(BookingDirectory, Feature):
 
     def routers(self, handler: "RequestHandler") -> "Iterable[APIRouter]":
         """Return the routes for the messages of the booking directory."""
-        from nodes.drivers.directory.routes import directory_router
+        from nodes.features.drivers.directory.routes import directory_router
 
         return [directory_router(handler)]
 

@@ -8,8 +8,8 @@ handover are part of every answer, so a gap in the index only causes extra reque
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 
-from nodes.drivers.directory.calls import Calls
-from nodes.drivers.directory.ring import Network, Ring
+from nodes.features.drivers.directory.calls import Calls
+from nodes.features.drivers.directory.ring import Network, Ring
 from nodes.ports import Clock
 from nodes.requests.request import MARKS_MAX, AskDirectory
 

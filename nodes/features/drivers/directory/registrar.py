@@ -25,9 +25,9 @@ from sqlalchemy import Connection
 
 from nodes.actors.node_actor import NodeActor
 from nodes.cluster.roaming import Roaming
-from nodes.drivers.directory.calls import Calls, DirectoryReply
-from nodes.drivers.directory.ring import Network, Ring, mark_of
-from nodes.drivers.queries import driver_names
+from nodes.features.drivers.directory.calls import Calls, DirectoryReply
+from nodes.features.drivers.directory.ring import Network, Ring, mark_of
+from nodes.features.drivers.queries import driver_names
 from nodes.ports import Store
 from nodes.requests.request import MARKS_MAX, AskDirectory
 from nodes.store.models import BillRow, ReservationRow, SessionRow, TripRow, WaitingEntryRow

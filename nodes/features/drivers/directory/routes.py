@@ -6,7 +6,7 @@ from fastapi import Request as HttpRequest
 from nodes.api.middleware.caller import check_node
 from nodes.api.operations import NODES, Operations
 from nodes.api.request_handler import RequestHandler
-from nodes.drivers.directory.calls import DirectoryReply
+from nodes.features.drivers.directory.calls import DirectoryReply
 from nodes.requests.request import AskDirectory
 
 

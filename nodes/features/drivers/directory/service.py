@@ -14,10 +14,10 @@ from nodes.cluster.membership.members import MembershipDigest
 from nodes.cluster.roaming import Roaming
 from nodes.domain.commands import PlugIn, PrepareStop, Reserve, ReserveAny, ReserveNow, StartReservation
 from nodes.domain.history.erasure import Erasure
-from nodes.drivers.directory.calls import Calls, DirectoryReply
-from nodes.drivers.directory.index import MarkIndex
-from nodes.drivers.directory.registrar import REVOCATION, Registrar
-from nodes.drivers.directory.ring import Network, mark_in, mark_of
+from nodes.features.drivers.directory.calls import Calls, DirectoryReply
+from nodes.features.drivers.directory.index import MarkIndex
+from nodes.features.drivers.directory.registrar import REVOCATION, Registrar
+from nodes.features.drivers.directory.ring import Network, mark_in, mark_of
 from nodes.ports import Clock, Store
 from nodes.requests.principal import Caller
 from nodes.requests.request import Ask, AskDirectory, PlanTrip, Request, ReserveWeekly

@@ -16,16 +16,17 @@ from nodes.api.request_handler import RequestHandler, ok, read_headers
 from nodes.api.schemas.fields import DriverId, NodeId
 from nodes.auth.grants import Authority
 from nodes.cluster.fan_out import Question, api_get
-from nodes.core import Core
+from nodes.core.core import Core
 from nodes.domain.drivers import DriverQuery, Invitation
 from nodes.domain.ids import is_node_id
 from nodes.domain.json_object import Json
-from nodes.drivers.blocks import NOTICES_PATH, Blocks, device_subject, driver_subject
-from nodes.drivers.invitations import Invitations
-from nodes.drivers.notices import NoticePage, Notices
-from nodes.drivers.roster import Roster
-from nodes.drivers.routes.sign_in import with_cookie
-from nodes.drivers.schemas import (
+from nodes.errors import InvitationInvalid
+from nodes.features.drivers.blocks import NOTICES_PATH, Blocks, device_subject, driver_subject
+from nodes.features.drivers.invitations import Invitations
+from nodes.features.drivers.notices import NoticePage, Notices
+from nodes.features.drivers.roster import Roster
+from nodes.features.drivers.routes.sign_in import with_cookie
+from nodes.features.drivers.schemas import (
     BlockBody,
     DriverList,
     InvitationAnswer,
@@ -36,7 +37,6 @@ from nodes.drivers.schemas import (
     OpeningAnswer,
     OpeningBody,
 )
-from nodes.errors import InvitationInvalid
 from nodes.requests.principal import Caller
 from nodes.requests.request import CallApi, Request
 from nodes.responses.answer import Answer

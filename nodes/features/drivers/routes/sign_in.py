@@ -15,9 +15,9 @@ from nodes.api.schemas.fields import Body, Millis
 from nodes.api.schemas.responses import AnswerModel
 from nodes.auth.tokens import TOKEN_BYTES_MAX
 from nodes.config import Metering
-from nodes.drivers.blocks import Blocks, device_subject
-from nodes.drivers.notices import Notices
 from nodes.errors import Forbidden, Unauthenticated
+from nodes.features.drivers.blocks import Blocks, device_subject
+from nodes.features.drivers.notices import Notices
 from nodes.requests.principal import Principal, Role
 from nodes.responses.answer import Answer
 

@@ -10,17 +10,17 @@ from fastapi import Request as HttpRequest
 from nodes.api.operations import OPERATORS, Operations
 from nodes.api.parameters import AskedNode, invalid
 from nodes.api.request_handler import RequestHandler, ok
-from nodes.core import Core
+from nodes.core.core import Core
 from nodes.domain.ids import NODE_ID_PATTERN
 from nodes.domain.json_object import Json
 from nodes.domain.ocpi import VERSIONS, Party
-from nodes.ocpi.messages import Refused
-from nodes.ocpi.schemas import ConnectionAnswer, ConnectionBody, HubClientsBody
-from nodes.ocpi.service import Ocpi
-from nodes.partners.routes.partners import put_in_group, unknown_partner
-from nodes.partners.schemas import PartyAnswer
+from nodes.features.ocpi.messages import Refused
+from nodes.features.ocpi.schemas import ConnectionAnswer, ConnectionBody, HubClientsBody
+from nodes.features.ocpi.service import Ocpi
+from nodes.features.partners.routes.partners import put_in_group, unknown_partner
+from nodes.features.partners.schemas import PartyAnswer
+from nodes.features.tariffs.routes.tariffs import at_owner, operator
 from nodes.responses.answer import Answer
-from nodes.tariffs.routes.tariffs import at_owner, operator
 
 _PartyPath = Annotated[str, Path(alias="id", pattern=NODE_ID_PATTERN, examples=["north"])]
 

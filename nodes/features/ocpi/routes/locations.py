@@ -11,18 +11,18 @@ from fastapi import Request as HttpRequest
 from nodes.api.operations import OPERATORS, Operations
 from nodes.api.parameters import AskedNode, invalid_body
 from nodes.api.request_handler import RequestHandler, ok
-from nodes.billing.cdr_export import ocpi_id
-from nodes.core import Core
-from nodes.documents import Finding
+from nodes.core.core import Core
 from nodes.domain.json_object import Json
 from nodes.domain.ocpi import VERSIONS, Evse
-from nodes.ocpi.messages import ID_PATTERN
-from nodes.ocpi.publication import Publication, names_of
-from nodes.ocpi.schemas import EVSES_MAX, EvseBody, LocationPage, OcpiLocationAnswer, OcpiLocationBody
+from nodes.features.billing.cdr_export import ocpi_id
+from nodes.features.ocpi.messages import ID_PATTERN
+from nodes.features.ocpi.publication import Publication, names_of
+from nodes.features.ocpi.schemas import EVSES_MAX, EvseBody, LocationPage, OcpiLocationAnswer, OcpiLocationBody
+from nodes.features.tariffs.routes.tariffs import at_owner
 from nodes.responses.answer import Answer
 from nodes.responses.problem_types import PROBLEM_TYPES
 from nodes.responses.problems import problem
-from nodes.tariffs.routes.tariffs import at_owner
+from nodes.util.documents import Finding
 
 _LocationPath = Annotated[str, Path(alias="id", pattern=ID_PATTERN, examples=["centro"])]
 _PAGE_MAX = 100

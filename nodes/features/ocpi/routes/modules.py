@@ -13,16 +13,16 @@ from starlette.exceptions import HTTPException
 
 from nodes.api.middleware.body_limit import BodyLimit
 from nodes.api.operations import CostlyRoute
-from nodes.core import Core
+from nodes.core.core import Core
 from nodes.domain.json_object import Json
 from nodes.domain.ocpi import VERSIONS, PartyState
-from nodes.ocpi import queries
-from nodes.ocpi.commands import response
-from nodes.ocpi.handshake import OWN_ROLES
-from nodes.ocpi.messages import ID_PATTERN, Credentials, Refused, StartSession, Status, StopSession, read
-from nodes.ocpi.prices import Price
-from nodes.ocpi.routes.transport import Call, Transport
-from nodes.ocpi.service import Ocpi
+from nodes.features.ocpi import queries
+from nodes.features.ocpi.commands import response
+from nodes.features.ocpi.handshake import OWN_ROLES
+from nodes.features.ocpi.messages import ID_PATTERN, Credentials, Refused, StartSession, Status, StopSession, read
+from nodes.features.ocpi.prices import Price
+from nodes.features.ocpi.routes.transport import Call, Transport
+from nodes.features.ocpi.service import Ocpi
 
 _CONNECTED = (PartyState.CONNECTED,)
 _REGISTERED = (*_CONNECTED, PartyState.ENDED)

@@ -12,16 +12,16 @@ from fastapi import Request as HttpRequest
 from fastapi import Response
 
 from nodes.auth.rate_limits import RateLimit, RateLimiter, address_name
-from nodes.core import Core
+from nodes.core.core import Core
 from nodes.domain.fields import MS_MAX
 from nodes.domain.json_object import Json
 from nodes.domain.ocpi import VERSIONS, Party, PartyState
 from nodes.errors import RecargaError
-from nodes.ocpi.client import REQUEST_IDS
-from nodes.ocpi.messages import Refused, Status, time_ms, time_text
-from nodes.ocpi.parties import digest_of
-from nodes.ocpi.queries import PageQuery
-from nodes.ocpi.service import Ocpi
+from nodes.features.ocpi.client import REQUEST_IDS
+from nodes.features.ocpi.messages import Refused, Status, time_ms, time_text
+from nodes.features.ocpi.parties import digest_of
+from nodes.features.ocpi.queries import PageQuery
+from nodes.features.ocpi.service import Ocpi
 
 T = TypeVar("T")
 PAGE_MAX = 100

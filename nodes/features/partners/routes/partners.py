@@ -10,18 +10,18 @@ from nodes.api.middleware.caller import caller_of
 from nodes.api.operations import ANY_TOKEN, NODES, OPERATORS, Operations
 from nodes.api.parameters import AskedNode, invalid
 from nodes.api.request_handler import RequestHandler, ok
-from nodes.core import Core
+from nodes.core.core import Core
 from nodes.domain.ids import NODE_ID_PATTERN
 from nodes.domain.json_object import Json
-from nodes.partners.notes import notes_json
-from nodes.partners.schemas import MessageBody, PartnerAnswer, PartnerBody, PartnerList, RoamingAnswer
-from nodes.partners.service import Partners
+from nodes.features.partners.notes import notes_json
+from nodes.features.partners.schemas import MessageBody, PartnerAnswer, PartnerBody, PartnerList, RoamingAnswer
+from nodes.features.partners.service import Partners
+from nodes.features.tariffs.catalog import TariffCatalog
+from nodes.features.tariffs.routes.tariffs import at_owner, operator
 from nodes.requests.request import AskPartner
 from nodes.responses.answer import Answer
 from nodes.responses.problem_types import PROBLEM_TYPES
 from nodes.responses.problems import problem
-from nodes.tariffs.catalog import TariffCatalog
-from nodes.tariffs.routes.tariffs import at_owner, operator
 
 _PartnerPath = Annotated[str, Path(alias="id", pattern=NODE_ID_PATTERN, examples=["server2"])]
 
@@ -145,7 +145,7 @@ def _add_roaming(api: Operations, handler: RequestHandler, partners: Partners) -
     async def take_message(
         http: HttpRequest, kind: Annotated[str, Path(max_length=40, examples=["Sync"])], body: MessageBody
     ) -> Response:
-        """Handles a message from a partner's node. `nodes/partners/messages.py` describes the messages."""
+        """Handles a message from a partner's node. `nodes/features/partners/messages.py` describes the messages."""
         return await handler.send(http, node.id, AskPartner(kind, body.message))
 
 

@@ -16,22 +16,22 @@ from nodes.api.operations import DRIVERS, OPERATORS, Operations
 from nodes.api.parameters import AskedNode, invalid
 from nodes.api.request_handler import RequestHandler, ok
 from nodes.api.routes.driver_bookings import linked
-from nodes.billing.csv_export import CsvFormat
-from nodes.billing.lists import BillLists
-from nodes.billing.routes import BillPath, export_format
-from nodes.billing.schemas import CdrAnswer
 from nodes.cluster.fan_out import Question, api_get
-from nodes.core import Core
+from nodes.core.core import Core
 from nodes.domain.billing.bill import BillQuery
 from nodes.domain.fields import MS_MAX
 from nodes.domain.json_object import Json
 from nodes.domain.tariffs.pricing import money_text
 from nodes.errors import Forbidden
-from nodes.partners.notes import Note, NoteCode, notes_json
-from nodes.partners.publications import tariff_from
-from nodes.partners.queries import Side
-from nodes.partners.routes.partners import unknown_partner
-from nodes.partners.schemas import (
+from nodes.features.billing.csv_export import CsvFormat
+from nodes.features.billing.lists import BillLists
+from nodes.features.billing.routes import BillPath, export_format
+from nodes.features.billing.schemas import CdrAnswer
+from nodes.features.partners.notes import Note, NoteCode, notes_json
+from nodes.features.partners.publications import tariff_from
+from nodes.features.partners.queries import Side
+from nodes.features.partners.routes.partners import unknown_partner
+from nodes.features.partners.schemas import (
     DisputeBody,
     StatementAnswer,
     StatementBill,
@@ -39,12 +39,12 @@ from nodes.partners.schemas import (
     StatementBillsParameters,
     StatementParameters,
 )
-from nodes.partners.service import Partners
+from nodes.features.partners.service import Partners
+from nodes.features.tariffs.routes.tariffs import at_owner
 from nodes.requests.principal import Caller
 from nodes.responses.answer import Answer
 from nodes.responses.problem_types import PROBLEM_TYPES
 from nodes.responses.problems import problem
-from nodes.tariffs.routes.tariffs import at_owner
 
 _IssuedMs = Annotated[
     int | None,

@@ -3,13 +3,13 @@
 Otherwise ``reader`` refuses the file. All doubts are collected first, so that the user can settle all by pasting a single line.
 """
 
-from nodes.documents.problems import DocumentError
-from nodes.documents.tables import Row
-from nodes.series.columns import MISSING
-from nodes.series.layouts import LOAD, PRICE, SOLAR
-from nodes.series.recognition import parts, selection, timing, unit, values
-from nodes.series.recognition.draft import Draft
-from nodes.series.times import TIME, time_text
+from nodes.features.series.columns import MISSING
+from nodes.features.series.layouts import LOAD, PRICE, SOLAR
+from nodes.features.series.recognition import parts, selection, timing, unit, values
+from nodes.features.series.recognition.draft import Draft
+from nodes.features.series.times import TIME, time_text
+from nodes.util.documents.problems import DocumentError
+from nodes.util.documents.tables import Row
 
 _ONLY_OF = {"fees": PRICE, "vat": PRICE, "kwp": SOLAR, "file_kwp": SOLAR, "negative": SOLAR, "signed": LOAD}
 

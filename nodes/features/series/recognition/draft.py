@@ -6,16 +6,16 @@ from datetime import tzinfo
 from math import isnan
 from typing import Any, NamedTuple
 
-from nodes.documents.problems import DocumentError, found
-from nodes.documents.table_cells import is_value
-from nodes.documents.tables import Row, Table
-from nodes.series.columns import Candidates, Numbers, index_of, indices_of, layout_of
-from nodes.series.layouts import PRICE, Quantity
-from nodes.series.series_file import Column, SeriesFile
-from nodes.series.sources import rows_of
-from nodes.series.spellings import split_units, with_dates, with_usual_spellings
-from nodes.series.times import TIME
-from nodes.series.units import Unit, given_unit, is_unit
+from nodes.features.series.columns import Candidates, Numbers, index_of, indices_of, layout_of
+from nodes.features.series.layouts import PRICE, Quantity
+from nodes.features.series.series_file import Column, SeriesFile
+from nodes.features.series.sources import rows_of
+from nodes.features.series.spellings import split_units, with_dates, with_usual_spellings
+from nodes.features.series.times import TIME
+from nodes.features.series.units import Unit, given_unit, is_unit
+from nodes.util.documents.problems import DocumentError, found
+from nodes.util.documents.table_cells import is_value
+from nodes.util.documents.tables import Row, Table
 
 
 class Doubt(NamedTuple):

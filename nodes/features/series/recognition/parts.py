@@ -4,10 +4,10 @@ import re
 from collections.abc import Sequence
 from math import fsum, isclose
 
-from nodes.documents.tables import Table
-from nodes.series.layouts import PART_WORDS, SOLAR
-from nodes.series.recognition.draft import Draft
-from nodes.series.units import words_of
+from nodes.features.series.layouts import PART_WORDS, SOLAR
+from nodes.features.series.recognition.draft import Draft
+from nodes.features.series.units import words_of
+from nodes.util.documents.tables import Table
 
 _OBIS_QUANTITY = re.compile(r"\b[1-4]\.\d+\.(?=\d)")
 """Matches ``1.8.`` of a meter's code ``1.8.2``, whose last number is the rate."""

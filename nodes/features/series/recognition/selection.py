@@ -3,13 +3,13 @@
 import re
 from itertools import chain, takewhile
 
-from nodes.documents.problems import DocumentError, found
-from nodes.series.columns import index_of, indices_of, narrowed
-from nodes.series.labels import rival_tables, telling_labels, without_other_tables
-from nodes.series.layouts import AREAS, OTHER_MEDIA
-from nodes.series.recognition.draft import Draft
-from nodes.series.recognition.parts import parts_with
-from nodes.series.times import TIME, time_text
+from nodes.features.series.columns import index_of, indices_of, narrowed
+from nodes.features.series.labels import rival_tables, telling_labels, without_other_tables
+from nodes.features.series.layouts import AREAS, OTHER_MEDIA
+from nodes.features.series.recognition.draft import Draft
+from nodes.features.series.recognition.parts import parts_with
+from nodes.features.series.times import TIME, time_text
+from nodes.util.documents.problems import DocumentError, found
 
 
 def choose_value_column(draft: Draft, currency: str) -> int:

@@ -11,13 +11,13 @@ from contextlib import suppress
 from datetime import datetime, time, timedelta, timezone, tzinfo
 from itertools import pairwise
 
-from nodes.documents.problems import found
-from nodes.documents.table_cells import date_order
-from nodes.documents.tables import DateOrder, Row, time_zone
-from nodes.series.columns import MISSING
-from nodes.series.recognition.draft import Draft
-from nodes.series.time_formats import fitting_formats
-from nodes.series.times import TIME, Times, consecutive_order, time_text, zone_in
+from nodes.features.series.columns import MISSING
+from nodes.features.series.recognition.draft import Draft
+from nodes.features.series.time_formats import fitting_formats
+from nodes.features.series.times import TIME, Times, consecutive_order, time_text, zone_in
+from nodes.util.documents.problems import found
+from nodes.util.documents.table_cells import date_order
+from nodes.util.documents.tables import DateOrder, Row, time_zone
 
 _HOUR = timedelta(hours=1)
 _ROWS_TIMED = 100

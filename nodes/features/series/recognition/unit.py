@@ -4,12 +4,12 @@ import re
 from itertools import pairwise
 from statistics import median
 
-from nodes.documents.problems import found
-from nodes.series.columns import MISSING
-from nodes.series.layouts import LOAD, OTHER_MEDIA, POWER_WORDS, PRICE, SOLAR, SUM_WORDS
-from nodes.series.recognition.draft import Draft
-from nodes.series.registers import only_rises
-from nodes.series.units import Stated, Unit, is_unit, stated_unit, words_of
+from nodes.features.series.columns import MISSING
+from nodes.features.series.layouts import LOAD, OTHER_MEDIA, POWER_WORDS, PRICE, SOLAR, SUM_WORDS
+from nodes.features.series.recognition.draft import Draft
+from nodes.features.series.registers import only_rises
+from nodes.features.series.units import Stated, Unit, is_unit, stated_unit, words_of
+from nodes.util.documents.problems import found
 
 _PER_KWH_MAX = 10.0
 """Highest typical price that a column just called ``price`` is taken to have per kWh, in a currency of low value.

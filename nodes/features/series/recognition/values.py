@@ -3,12 +3,12 @@
 import re
 from itertools import pairwise
 
-from nodes.documents.problems import found
-from nodes.series.columns import MISSING
-from nodes.series.layouts import PLANT_SIZE, REGISTER_WORDS
-from nodes.series.recognition.draft import Draft, has_no_values
-from nodes.series.registers import only_rises
-from nodes.series.units import words_of
+from nodes.features.series.columns import MISSING
+from nodes.features.series.layouts import PLANT_SIZE, REGISTER_WORDS
+from nodes.features.series.recognition.draft import Draft, has_no_values
+from nodes.features.series.registers import only_rises
+from nodes.features.series.units import words_of
+from nodes.util.documents.problems import found
 
 _STANDBY_SHARE_MAX = 0.02
 """Share of a solar plant's peak up to which values below 0 are the inverter's own use without a question."""

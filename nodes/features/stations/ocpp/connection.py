@@ -13,13 +13,11 @@ from typing import Any, NamedTuple, Protocol
 import orjson
 
 from nodes.domain.json_object import Json
-from nodes.ocpp.frames import ID_CHARS_MAX, LARGE_BYTES, head_of, parse_interruptibly, read_frame
-from nodes.ocpp.schemas import CallFailed, ErrorCode, Version, check, error_code
+from nodes.features.stations.ocpp.frames import ID_CHARS_MAX, LARGE_BYTES, head_of, parse_interruptibly, read_frame
+from nodes.features.stations.ocpp.schemas import CallFailed, ErrorCode, Version, check, error_code
 from nodes.util.long_work import in_thread, let_others_run
 from nodes.util.supervisor import Supervisor
 
-CALL_TIMEOUT_S = 30.0
-"""How long a node waits for the response to a call. Stations answer within seconds, even over a bad mobile network."""
 _CALL = 2
 _RESULT = 3
 _ERROR = 4

@@ -6,7 +6,7 @@ from collections.abc import Callable
 
 import orjson
 
-from nodes.ocpp.schemas import CallFailed, ErrorCode
+from nodes.features.stations.ocpp.schemas import CallFailed, ErrorCode
 
 ID_CHARS_MAX = 36
 """Maximum length of a message id."""

@@ -1,6 +1,6 @@
 """Stations' messages in a form independent of the OCPP version.
 
-``nodes.ocpp.v16`` and ``nodes.ocpp.v201`` translate.
+``nodes.features.stations.ocpp.v16`` and ``nodes.features.stations.ocpp.v201`` translate.
 """
 
 import hashlib
@@ -14,8 +14,8 @@ from nodes.domain.json_object import Json
 from nodes.domain.stations.ocmf import SignedValue
 from nodes.domain.stations.readings import Reading
 from nodes.domain.stations.station import Card, CardStatus, Registration
-from nodes.ocpp.schemas import Version
-from nodes.ocpp.times import time_text
+from nodes.features.stations.ocpp.schemas import Version
+from nodes.features.stations.ocpp.times import time_text
 
 Call = tuple[str, Json]
 """Action and payload."""

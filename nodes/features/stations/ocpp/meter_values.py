@@ -5,7 +5,7 @@ from decimal import Decimal, InvalidOperation
 
 from nodes.domain.json_object import Json
 from nodes.domain.stations.ocmf import ocmf_text, registers_in
-from nodes.ocpp.times import read_time
+from nodes.features.stations.ocpp.times import read_time
 
 _REGISTER = "Energy.Active.Import.Register"
 _UNITS = {"Wh": Decimal(1), "kWh": Decimal(1000)}

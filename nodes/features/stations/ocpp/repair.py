@@ -12,8 +12,8 @@ from contextlib import suppress
 from typing import Any, NamedTuple
 
 from nodes.domain.json_object import Json
-from nodes.ocpp.schemas import Version, request_schema, response_schema
-from nodes.ocpp.times import UnreadableTime, read_time
+from nodes.features.stations.ocpp.schemas import Version, request_schema, response_schema
+from nodes.features.stations.ocpp.times import UnreadableTime, read_time
 
 _TEXT_CHARS = 100
 """Texts are cut to their limit, but not to less than this, so that serial numbers stay whole."""

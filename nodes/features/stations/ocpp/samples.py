@@ -10,8 +10,8 @@ from nodes.domain.json_object import Json
 from nodes.domain.session import Session
 from nodes.domain.stations.ocmf import SignedValue
 from nodes.domain.stations.readings import Reading
-from nodes.ocpp.messages import TransactionReport
-from nodes.ocpp.times import UnreadableTime, read_time
+from nodes.features.stations.ocpp.messages import TransactionReport
+from nodes.features.stations.ocpp.times import UnreadableTime, read_time
 
 _MEASURANDS: dict[str, tuple[int, dict[str | None, int], int]] = {
     "Power.Active.Import": (0, {None: 1, "W": 1, "kW": 1000}, 10_000_000),

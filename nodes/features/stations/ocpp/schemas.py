@@ -80,7 +80,7 @@ _CODES = {
 def check(version: Version, action: str, payload: object, *, is_response: bool = False) -> None:
     """Check a payload against its schema. Raises ``CallFailed`` with the place of the first error.
 
-    Formats of times aren't checked here: many stations leave out the time zone (``nodes.ocpp.times``).
+    Formats of times aren't checked here: many stations leave out the time zone (``nodes.features.stations.ocpp.times``).
     """
     validator = _validator(version, _name_of(version, action, is_response=is_response))
     if validator is None:

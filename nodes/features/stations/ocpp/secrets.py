@@ -9,7 +9,7 @@ from typing import Any
 
 import orjson
 
-from nodes.redaction import redacted_url
+from nodes.util.redaction import redacted_url
 
 HIDDEN = "***"
 _WORDS = r"passw|passphrase|pwd|secret|credential|psk|bearer|keycode|(?:auth\w{0,9}|api|private|shared)[_ -]?key"

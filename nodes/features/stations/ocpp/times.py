@@ -3,7 +3,7 @@
 import re
 from datetime import UTC, datetime, timedelta
 
-from nodes.ocpp.schemas import CallFailed, ErrorCode
+from nodes.features.stations.ocpp.schemas import CallFailed, ErrorCode
 from nodes.util.iso_time import iso_time
 
 NEVER_SET_MS = 366 * 86_400_000

@@ -1,11 +1,11 @@
-"""Translates between OCPP 1.6 and the version-independent ``nodes.ocpp.messages``."""
+"""Translates between OCPP 1.6 and the version-independent ``nodes.features.stations.ocpp.messages``."""
 
 import hashlib
 from contextlib import suppress
 
 from nodes.domain.json_object import Json
 from nodes.domain.stations.station import Card, CardStatus
-from nodes.ocpp.messages import (
+from nodes.features.stations.ocpp.messages import (
     Authorize,
     Boot,
     Call,
@@ -21,11 +21,11 @@ from nodes.ocpp.messages import (
     TransactionAnswer,
     TransactionReport,
 )
-from nodes.ocpp.meter_values import reading_at, registers
-from nodes.ocpp.passwords import in_hexadecimal
-from nodes.ocpp.samples import samples_of
-from nodes.ocpp.schemas import CallFailed, ErrorCode, Version
-from nodes.ocpp.times import UnreadableTime, read_time, time_text
+from nodes.features.stations.ocpp.meter_values import reading_at, registers
+from nodes.features.stations.ocpp.passwords import in_hexadecimal
+from nodes.features.stations.ocpp.samples import samples_of
+from nodes.features.stations.ocpp.schemas import CallFailed, ErrorCode, Version
+from nodes.features.stations.ocpp.times import UnreadableTime, read_time, time_text
 
 CARD_STATUS = {
     CardStatus.ACCEPTED: "Accepted",

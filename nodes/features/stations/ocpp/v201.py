@@ -1,4 +1,4 @@
-"""Translates between OCPP 2.0.1 or 2.1 and the version-independent ``nodes.ocpp.messages``.
+"""Translates between OCPP 2.0.1 or 2.1 and the version-independent ``nodes.features.stations.ocpp.messages``.
 
 A connector's number is the number of its EVSE.
 """
@@ -9,7 +9,7 @@ from functools import partial
 from nodes.domain.amounts import minor_digits
 from nodes.domain.json_object import Json
 from nodes.domain.stations.station import Card
-from nodes.ocpp.messages import (
+from nodes.features.stations.ocpp.messages import (
     Authorize,
     Boot,
     Call,
@@ -27,11 +27,11 @@ from nodes.ocpp.messages import (
     TransactionAnswer,
     TransactionReport,
 )
-from nodes.ocpp.meter_values import registers
-from nodes.ocpp.samples import samples_of
-from nodes.ocpp.schemas import CallFailed, ErrorCode, Version
-from nodes.ocpp.times import UnreadableTime, read_time, time_text
-from nodes.ocpp.v16 import CARD_STATUS, status_time
+from nodes.features.stations.ocpp.meter_values import registers
+from nodes.features.stations.ocpp.samples import samples_of
+from nodes.features.stations.ocpp.schemas import CallFailed, ErrorCode, Version
+from nodes.features.stations.ocpp.times import UnreadableTime, read_time, time_text
+from nodes.features.stations.ocpp.v16 import CARD_STATUS, status_time
 
 _BATTERY_MAX_WH = 2_000_000
 _CARD_USES = {"Authorized": CardUse.SHOWN, "RemoteStart": CardUse.REMOTE, "StopAuthorized": CardUse.STOPS}

@@ -15,16 +15,16 @@ from nodes.api.parameters import AskedNode, IfVersion, check_version
 from nodes.api.request_handler import RequestHandler, ok
 from nodes.api.schemas.fields import DriverId
 from nodes.domain.stations.station import ID_TAG_PATTERN, Card, CardStatus, canonical_tag
-from nodes.drivers.blocks import Blocks
-from nodes.drivers.notices import Notices
-from nodes.drivers.routes.accounts import authority_of
 from nodes.errors import Forbidden
+from nodes.features.drivers.blocks import Blocks
+from nodes.features.drivers.notices import Notices
+from nodes.features.drivers.routes.accounts import authority_of
+from nodes.features.stations.card_notices import CardNotices, card_subject, state_of
+from nodes.features.stations.gateway import StationGateway
+from nodes.features.stations.operator import StationOperator
+from nodes.features.stations.schemas import CardAnswer, CardBody, CardPage
 from nodes.responses.answer import Answer
 from nodes.responses.record_json import record_json
-from nodes.stations.card_notices import CardNotices, card_subject, state_of
-from nodes.stations.gateway import StationGateway
-from nodes.stations.operator import StationOperator
-from nodes.stations.schemas import CardAnswer, CardBody, CardPage
 
 _log = logging.getLogger(__name__)
 

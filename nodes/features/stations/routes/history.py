@@ -15,14 +15,14 @@ from nodes.api.schemas.responses import AnswerModel
 from nodes.domain.json_object import Json
 from nodes.domain.stations.history import EventKind, Uptime
 from nodes.domain.stations.station import STATION_ID_PATTERN
+from nodes.features.stations.configuration import Configuration
+from nodes.features.stations.gateway import StationGateway
+from nodes.features.stations.operator import StationOperator
+from nodes.features.stations.recorder import event_json
+from nodes.features.stations.schemas import StationEventAnswer
 from nodes.responses.answer import Answer
 from nodes.responses.record_json import record_json
 from nodes.responses.record_models import ModelOf
-from nodes.stations.configuration import Configuration
-from nodes.stations.gateway import StationGateway
-from nodes.stations.operator import StationOperator
-from nodes.stations.recorder import event_json
-from nodes.stations.schemas import StationEventAnswer
 
 _StationPath = Annotated[str, Path(alias="id", pattern=STATION_ID_PATTERN, examples=["CP1"])]
 _Kinds = Annotated[

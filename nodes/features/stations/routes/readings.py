@@ -18,13 +18,13 @@ from nodes.domain.ids import owner_of, point_of
 from nodes.domain.refusals import UnknownSession
 from nodes.domain.session import Session
 from nodes.domain.stations.readings import Reading, with_energies
+from nodes.features.stations.gateway import StationGateway
+from nodes.features.stations.queries import find_archived_readings
+from nodes.features.stations.schemas import ReadingsAnswer, SignedValuesAnswer
+from nodes.features.stations.signatures import checked, transparency_xml
 from nodes.requests.request import CallApi, Request
 from nodes.responses.answer import Answer
 from nodes.responses.problems import refusal_answer
-from nodes.stations.gateway import StationGateway
-from nodes.stations.queries import find_archived_readings
-from nodes.stations.schemas import ReadingsAnswer, SignedValuesAnswer
-from nodes.stations.signatures import checked, transparency_xml
 from nodes.store.queries import find_readings, find_session, find_signed_values
 from nodes.util.long_work import in_thread
 

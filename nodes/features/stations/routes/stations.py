@@ -9,17 +9,17 @@ from nodes.api.operations import OPERATORS, Operations
 from nodes.api.parameters import AskedNode, IfVersion, check_version
 from nodes.api.request_handler import RequestHandler, ok
 from nodes.domain.stations.station import STATION_ID_PATTERN
-from nodes.responses.answer import Answer
-from nodes.stations.gateway import StationGateway
-from nodes.stations.operator import StationOperator
-from nodes.stations.routes.history import station_history_router
-from nodes.stations.schemas import (
+from nodes.features.stations.gateway import StationGateway
+from nodes.features.stations.operator import StationOperator
+from nodes.features.stations.routes.history import station_history_router
+from nodes.features.stations.schemas import (
     CommandAnswer,
     CommandBody,
     StationAnswer,
     StationBody,
     StationList,
 )
+from nodes.responses.answer import Answer
 
 StationPath = Annotated[str, Path(alias="id", pattern=STATION_ID_PATTERN, examples=["CP1"])]
 

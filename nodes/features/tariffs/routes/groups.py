@@ -11,19 +11,19 @@ from nodes.api.operations import OPERATORS, Operations
 from nodes.api.parameters import AskedNode, IfVersion, check_version, invalid
 from nodes.api.request_handler import RequestHandler, ok
 from nodes.api.schemas.fields import DriverId
-from nodes.core import Core
-from nodes.documents.problems import suggestion
+from nodes.core.core import Core
 from nodes.domain.tariffs.catalog import MAX_GROUP_DRIVERS, MAX_TARIFFS, GroupVersion
-from nodes.responses.answer import Answer
-from nodes.responses.problem_types import PROBLEM_TYPES
-from nodes.responses.problems import problem
-from nodes.tariffs.catalog import TariffCatalog
-from nodes.tariffs.routes.tariffs import NAME_HELP, NAME_PATTERN, at_owner, operator
-from nodes.tariffs.schemas import (
+from nodes.features.tariffs.catalog import TariffCatalog
+from nodes.features.tariffs.routes.tariffs import NAME_HELP, NAME_PATTERN, at_owner, operator
+from nodes.features.tariffs.schemas import (
     GroupAnswer,
     GroupBody,
     GroupList,
 )
+from nodes.responses.answer import Answer
+from nodes.responses.problem_types import PROBLEM_TYPES
+from nodes.responses.problems import problem
+from nodes.util.documents.problems import suggestion
 from nodes.util.names import named
 
 _GroupPath = Annotated[str, Path(pattern=NAME_PATTERN, description=NAME_HELP, examples=["staff"])]

@@ -29,10 +29,10 @@ from nodes.domain.tariffs.pricing import (
 )
 from nodes.domain.tariffs.rules import Offer, offer
 from nodes.errors import Forbidden
+from nodes.features.tariffs.schemas import QuoteAnswer
 from nodes.requests.principal import Role
 from nodes.responses.answer import Answer
 from nodes.responses.problems import refusal_answer
-from nodes.tariffs.schemas import QuoteAnswer
 from nodes.util.fair_queue import CHEAP_MS
 from nodes.util.long_work import Calculations
 

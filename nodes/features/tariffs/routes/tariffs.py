@@ -20,22 +20,16 @@ from nodes.api.operations import ANY_TOKEN, OPERATORS, Operations
 from nodes.api.parameters import AskedNode, IfVersion, check_version, invalid, invalid_body
 from nodes.api.request_handler import RequestHandler, ok
 from nodes.api.schemas.fields import TimeZone
-from nodes.core import Core
-from nodes.documents import Finding
-from nodes.documents.problems import suggestion
+from nodes.core.core import Core
 from nodes.domain.ids import NODE_ID_PATTERN, SLUG_PATTERN
 from nodes.domain.tariffs.catalog import TariffVersion, name_in
 from nodes.domain.tariffs.pricing import write_tariff
 from nodes.domain.tariffs.pricing.tariff_output import NO_PARTY, party_members
-from nodes.requests.principal import Role
-from nodes.responses.answer import Answer
-from nodes.responses.problem_types import PROBLEM_TYPES
-from nodes.responses.problems import problem
-from nodes.tariffs import queries
-from nodes.tariffs.catalog import TariffCatalog
-from nodes.tariffs.entries import TariffEntry, read_entry, untaxed_groups
-from nodes.tariffs.routes.quotes import described, typical_charges
-from nodes.tariffs.schemas import (
+from nodes.features.tariffs import queries
+from nodes.features.tariffs.catalog import TariffCatalog
+from nodes.features.tariffs.entries import TariffEntry, read_entry, untaxed_groups
+from nodes.features.tariffs.routes.quotes import described, typical_charges
+from nodes.features.tariffs.schemas import (
     CompanyAnswer,
     CompanyBody,
     PreviewAnswer,
@@ -43,6 +37,12 @@ from nodes.tariffs.schemas import (
     TariffBody,
     TariffList,
 )
+from nodes.requests.principal import Role
+from nodes.responses.answer import Answer
+from nodes.responses.problem_types import PROBLEM_TYPES
+from nodes.responses.problems import problem
+from nodes.util.documents import Finding
+from nodes.util.documents.problems import suggestion
 from nodes.util.long_work import in_thread
 from nodes.util.names import named
 

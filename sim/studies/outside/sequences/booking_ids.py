@@ -11,7 +11,7 @@ from itertools import pairwise
 from operator import attrgetter
 from typing import Any
 
-from sim.outside.record import Call, Kind, Point, Race
+from sim.studies.outside.record import Call, Kind, Point, Race
 
 _WORD = re.compile(r"[\w-]+")
 _SMALL_NUMBER = re.compile(r"\d{1,6}")

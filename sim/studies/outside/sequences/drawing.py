@@ -13,7 +13,7 @@ from enum import StrEnum
 from random import Random
 from typing import NamedTuple
 
-from sim.outside.windows import DAY, FREE_WINDOWS, HOUR, NIGHTS, Calendar, Window
+from sim.studies.outside.windows import DAY, FREE_WINDOWS, HOUR, NIGHTS, Calendar, Window
 
 _LEAD = timedelta(seconds=1.5)
 """Longest time until a window begins that is booked just before its start."""

@@ -7,11 +7,11 @@ from contextlib import suppress
 from itertools import permutations
 
 from sim.errors import TargetError
-from sim.outside.model import Model
-from sim.outside.record import Call
-from sim.outside.sequences.drawing import Action, Span, Step
-from sim.outside.sequences.pairs import Plan
-from sim.outside.sequences.playback import Playback
+from sim.studies.outside.model import Model
+from sim.studies.outside.record import Call
+from sim.studies.outside.sequences.drawing import Action, Span, Step
+from sim.studies.outside.sequences.pairs import Plan
+from sim.studies.outside.sequences.playback import Playback
 
 
 class PairPlayback(Playback):

@@ -10,7 +10,7 @@ from enum import Enum, auto
 from itertools import combinations_with_replacement
 from typing import NamedTuple
 
-from sim.outside.sequences.drawing import Action, Drawer, Span, Step, WindowKind
+from sim.studies.outside.sequences.drawing import Action, Drawer, Span, Step, WindowKind
 
 _CONTESTED = Span(0, 2)
 _ASIDES = (_CONTESTED.after(2), _CONTESTED.after(4))

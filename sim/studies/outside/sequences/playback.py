@@ -8,12 +8,12 @@ from datetime import date, datetime, timedelta
 from itertools import count
 
 from sim.errors import TargetError
-from sim.outside.model import Model
-from sim.outside.record import Call, Race, letter
-from sim.outside.sequences.booking_ids import certainly_names, may_name
-from sim.outside.sequences.drawing import Action, Span, Step, WindowKind, origin_of, window_of
-from sim.outside.servers import Servers
-from sim.outside.windows import Window
+from sim.studies.outside.model import Model
+from sim.studies.outside.record import Call, Race, letter
+from sim.studies.outside.sequences.booking_ids import certainly_names, may_name
+from sim.studies.outside.sequences.drawing import Action, Span, Step, WindowKind, origin_of, window_of
+from sim.studies.outside.servers import Servers
+from sim.studies.outside.windows import Window
 
 _SEQUENCE_TIME_MAX = timedelta(minutes=5)
 """Windows that end within this time may be over before their sequence is, and so prove nothing."""

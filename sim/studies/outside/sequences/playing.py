@@ -3,7 +3,7 @@
 The only violation is that more drivers hold a point at one moment than it has places, which also shows a lost booking.
 A repeated booking may be refused, return the first booking, or take a second place. These cases count as not tested:
 
-- A kind of window that the server has refused, or that the adapter may have changed (``sim.outside.windows``).
+- A kind of window that the server has refused, or that the adapter may have changed (``sim.studies.outside.windows``).
 - A repeated cancellation whose request names only the point, and so rightly ends the next driver's booking. If a server
   reuses ids, as SQLite does, an id is repeated only until it is issued again.
 - All sequences, if the server chooses the points, or if the adapter has neither ``create``, ``cancel`` nor windows.
@@ -16,14 +16,14 @@ from datetime import date
 from functools import partial
 from random import Random
 
-from sim.outside.races import Racer
-from sim.outside.record import Call, Kind, Point, Race
-from sim.outside.sequences.booking_ids import cancellations_name_bookings
-from sim.outside.sequences.drawing import Action, Drawer, Step, WindowKind, kinds_for
-from sim.outside.sequences.playback import Playback
-from sim.outside.sequences.shrinking import shrink
-from sim.outside.trial import Bench
-from sim.outside.windows import HOUR, NIGHTS
+from sim.studies.outside.races import Racer
+from sim.studies.outside.record import Call, Kind, Point, Race
+from sim.studies.outside.sequences.booking_ids import cancellations_name_bookings
+from sim.studies.outside.sequences.drawing import Action, Drawer, Step, WindowKind, kinds_for
+from sim.studies.outside.sequences.playback import Playback
+from sim.studies.outside.sequences.shrinking import shrink
+from sim.studies.outside.trial import Bench
+from sim.studies.outside.windows import HOUR, NIGHTS
 
 _SHRINK_S = 10.0
 

@@ -5,14 +5,14 @@ from dataclasses import replace
 from functools import partial
 from random import Random
 
-from sim.outside.races import Play, Racer
-from sim.outside.record import Kind, Point, Race
-from sim.outside.reuse import ReusedPoints
-from sim.outside.sequences.drawing import Action
-from sim.outside.sequences.pair_playback import PairPlayback
-from sim.outside.sequences.pairs import PairDrawer, Pairing, Plan, pairings
-from sim.outside.sequences.playing import Sequencer
-from sim.outside.trial import Bench
+from sim.studies.outside.races import Play, Racer
+from sim.studies.outside.record import Kind, Point, Race
+from sim.studies.outside.reuse import ReusedPoints
+from sim.studies.outside.sequences.drawing import Action
+from sim.studies.outside.sequences.pair_playback import PairPlayback
+from sim.studies.outside.sequences.pairs import PairDrawer, Pairing, Plan, pairings
+from sim.studies.outside.sequences.playing import Sequencer
+from sim.studies.outside.trial import Bench
 
 
 class PairRacer:

@@ -8,13 +8,13 @@ from urllib.parse import urlsplit
 
 import orjson
 
-from nodes.billing.cdr_export import ocpi_id
 from nodes.cluster.peers.http_encoding import HttpRequest
 from nodes.domain.commands import PlugIn, Stop
-from nodes.ocpi.messages import time_ms, time_text
-from sim.background.station_drivers import StationDriver
-from sim.client.request_outcome import RequestOutcome
-from sim.history import Json
+from nodes.features.billing.cdr_export import ocpi_id
+from nodes.features.ocpi.messages import time_ms, time_text
+from sim.fleet.background.station_drivers import StationDriver
+from sim.fleet.client.request_outcome import RequestOutcome
+from sim.records.history import Json
 from sim.scenario.parties import Party
 from sim.worlds.virtual.host import Host
 from sim.worlds.virtual.node_adapter import call_application

@@ -9,7 +9,7 @@ from urllib.parse import parse_qsl, unquote, urlsplit
 import orjson
 
 from nodes.ports import WebRequest, WebResponse
-from sim.history import Json
+from sim.records.history import Json
 from sim.scenario.parties import Party, PartyFault
 
 _MODULES = dict.fromkeys(("locations", "tariffs", "sessions", "cdrs"), "RECEIVER") | {"tokens": "SENDER"}

@@ -9,14 +9,14 @@ from functools import partial
 
 import orjson
 
-from nodes.billing.cdr_export import ocpi_id
 from nodes.domain.ocpi import ANY_CLIENT, Evse, origin_of
+from nodes.features.billing.cdr_export import ocpi_id
 from nodes.node import Node
 from nodes.ports import WebRequest, WebResponse
-from sim.background.station_drivers import StationDriver
 from sim.city.city import City, CityStation
 from sim.engine.randomness import Randomness
-from sim.history import Json
+from sim.fleet.background.station_drivers import StationDriver
+from sim.records.history import Json
 from sim.scenario.schema import Scenario
 from sim.worlds.virtual.host import Host, until_done
 from sim.worlds.virtual.parties.client import PartyClient

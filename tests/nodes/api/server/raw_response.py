@@ -4,8 +4,8 @@ import asyncio
 
 from starlette.types import ASGIApp
 
+from nodes.api.server.uvicorn_server import HttpServer, listen, uvicorn_config
 from nodes.config import Limits
-from nodes.http_server.uvicorn_server import HttpServer, listen, uvicorn_config
 from nodes.util.supervisor import Supervisor
 
 

@@ -10,9 +10,9 @@ from pathlib import Path
 
 import pytest
 
+from nodes.api.server import connection_counter, http_protocol
+from nodes.api.server.forwarded import parse_proxies
 from nodes.config import Limits
-from nodes.http_server import connection_counter, http_protocol
-from nodes.http_server.forwarded import parse_proxies
 from nodes.util.process import allow_connections
 from nodes.util.tasks import end
 from nodes.web import station_tunnel

@@ -2,9 +2,9 @@
 
 import pytest
 
+from nodes.api.server.cross_origin import parse_origins
 from nodes.config import Limits
 from nodes.errors import ConfigError
-from nodes.http_server.cross_origin import parse_origins
 from tests.nodes.running import POINT, running_node
 
 APP = "https://app.example.org"

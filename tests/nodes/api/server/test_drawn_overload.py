@@ -12,12 +12,12 @@ import aiohttp
 import pytest
 
 from bench import proxies
+from nodes.api.server.admitting_protocol import AdmittingHttpProtocol
 from nodes.auth.algorithm import Algorithm
 from nodes.auth.key_file import signing_key, write_key_file
 from nodes.auth.keys import new_key
 from nodes.auth.tokens import Grant, sign
 from nodes.config import Limits
-from nodes.http_server.admitting_protocol import AdmittingHttpProtocol
 from nodes.requests.principal import Role
 from sim.worlds.process import free_port
 from tests.nodes.forked import Forked

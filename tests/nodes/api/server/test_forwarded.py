@@ -2,8 +2,8 @@
 
 import pytest
 
+from nodes.api.server.forwarded import caller_of, parse_proxies
 from nodes.errors import ConfigError
-from nodes.http_server.forwarded import caller_of, parse_proxies
 
 PROXIES = parse_proxies(["10.0.0.0/24, fd00::/64", "127.0.0.1 ::ffff:10.1.0.1", ""])
 

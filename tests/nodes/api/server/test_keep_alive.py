@@ -5,8 +5,8 @@ import asyncio
 import uvicorn
 from uvicorn.server import ServerState
 
+from nodes.api.server.http_protocol import LimitedHttpProtocol
 from nodes.config import Limits
-from nodes.http_server.http_protocol import LimitedHttpProtocol
 
 
 async def test_an_idle_connection_is_closed_but_not_one_that_waits_for_its_response() -> None:

@@ -2,7 +2,7 @@
 
 import pytest
 
-from nodes.http_server.locality import forwarded_for, is_direct_to_localhost, is_from_elsewhere
+from nodes.api.server.locality import forwarded_for, is_direct_to_localhost, is_from_elsewhere
 
 
 def headers(text):

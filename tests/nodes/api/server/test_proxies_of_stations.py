@@ -12,8 +12,8 @@ import aiohttp
 import pytest
 
 from bench import proxies
+from nodes.api.server.uvicorn_server import listen
 from nodes.config import Limits
-from nodes.http_server.uvicorn_server import listen
 from sim.worlds.process import free_port
 from tests.nodes.forked import Forked
 from tests.nodes.running import running_node
@@ -56,7 +56,7 @@ async def test_the_shipped_haproxy_keeps_the_names_of_the_handshake_on_ipv4_and_
     port = free_port()
     with suppress(OSError), socket.create_server(("::1", 0), family=socket.AF_INET6):
         hosts.append("::1")
-    text = (Path(__file__).parents[3] / "docker/haproxy/common.cfg").read_text().replace("maxconn 8000", "maxconn 50")
+    text = (Path(__file__).parents[4] / "docker/haproxy/common.cfg").read_text().replace("maxconn 8000", "maxconn 50")
     text = text.replace("bind :9000", f"bind 127.0.0.1:{port}").replace(":::9000", f"::1:{port}")
     async with running_node(tmp_path) as client, AsyncExitStack() as stack:
         (tmp_path / "cfg").write_text(f"{text}\nbackend node\n  server one {client.url.removeprefix('http://')}\n")

@@ -2,7 +2,7 @@
 
 from nodes.api.request_handler import respond
 from nodes.responses.answer import Answer
-from tests.nodes.http_server.raw_response import response_of
+from tests.nodes.api.server.raw_response import response_of
 
 
 async def test_a_header_with_a_line_break_is_refused() -> None:

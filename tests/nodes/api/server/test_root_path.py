@@ -4,8 +4,8 @@ from pathlib import Path
 
 import pytest
 
+from nodes.api.server.root_path import parse_root_path
 from nodes.errors import ConfigError
-from nodes.http_server.root_path import parse_root_path
 from tests.nodes.running import Client, running_node
 
 HEADERS = {"Idempotency-Key": "k"}

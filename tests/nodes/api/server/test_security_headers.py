@@ -5,8 +5,8 @@ from pathlib import Path
 import pytest
 from starlette.types import ASGIApp, Message, Receive, Scope, Send
 
+from nodes.api.server.uvicorn_server import uvicorn_config
 from nodes.config import Limits
-from nodes.http_server.uvicorn_server import uvicorn_config
 
 TLS = (Path("chain.pem"), Path("key.pem"))
 

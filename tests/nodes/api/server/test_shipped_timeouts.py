@@ -6,13 +6,13 @@ from pathlib import Path
 
 import aiohttp
 
+from nodes.api.server.uvicorn_server import uvicorn_config
 from nodes.cluster.peers.http_peers import open_session
 from nodes.config import Limits
-from nodes.http_server.uvicorn_server import uvicorn_config
 from nodes.runtime import http_web
 from sim.worlds import http_client
 
-ROOT = Path(__file__).parents[3]
+ROOT = Path(__file__).parents[4]
 MARGIN_S = 10
 
 

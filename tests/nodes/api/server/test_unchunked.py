@@ -4,7 +4,7 @@ import pytest
 from starlette.responses import StreamingResponse
 
 from nodes.api.errors import UnexpectedErrors
-from tests.nodes.http_server.raw_response import response_of
+from tests.nodes.api.server.raw_response import response_of
 
 PART = b"0123456789" * 10_000
 

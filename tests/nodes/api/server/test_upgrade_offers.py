@@ -7,8 +7,8 @@ import pytest
 import uvicorn
 from uvicorn.server import ServerState
 
+from nodes.api.server.http_protocol import LimitedHttpProtocol
 from nodes.config import Limits
-from nodes.http_server.http_protocol import LimitedHttpProtocol
 
 H2C = b"Connection: Upgrade, HTTP2-Settings\r\nUpgrade: h2c\r\nHTTP2-Settings: AAMAAABkAAQCAAAAAAIAAAAA\r\n"
 OFFERS = [H2C, b"connection: upgrade\r\nupgrade: TLS/1.2\r\n", b"Connection: Upgrade\r\nUpgrade: websocket\r\n"]

@@ -13,13 +13,13 @@ from fastapi import Request
 
 from nodes.actors.admission import Admission, Source
 from nodes.api.request_handler import read_headers
-from nodes.application import create_app
+from nodes.api.server.admitting_protocol import Reception
+from nodes.api.server.refusals import Refusals
+from nodes.api.server.route_table import RouteTable
+from nodes.api.server.uvicorn_server import HttpServer, listen, uvicorn_config
+from nodes.api.server.waiting_request import enqueue
 from nodes.config import Limits, NodeConfig
-from nodes.http_server.admitting_protocol import Reception
-from nodes.http_server.refusals import Refusals
-from nodes.http_server.route_table import RouteTable
-from nodes.http_server.uvicorn_server import HttpServer, listen, uvicorn_config
-from nodes.http_server.waiting_request import enqueue
+from nodes.runtime.application import create_app
 from nodes.util.clocks import LiveClock
 from nodes.util.hooks import ExtensionPoint
 from nodes.util.supervisor import Supervisor

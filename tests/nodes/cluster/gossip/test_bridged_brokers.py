@@ -9,8 +9,8 @@ import aiomqtt
 import orjson
 import pytest
 
-from nodes.broker_acl.files import acl_text
 from nodes.config import Limits
+from nodes.runtime.broker_acl.files import acl_text
 from tests.nodes.brokers import new_broker
 from tests.nodes.cluster.gossip.views import sees
 from tests.nodes.running import running_node

@@ -15,8 +15,8 @@ from nodes.actors.node_actor import NodeActor
 from nodes.cluster.gossip.replication_responses import PointsHash
 from nodes.cluster.gossip.view import View
 from nodes.config import NodeConfig
+from nodes.core.point_search.index import Filters, PointIndex
 from nodes.domain.cluster import NodeState
-from nodes.point_search.index import Filters, PointIndex
 from nodes.ports import Message
 from nodes.util.supervisor import Supervisor
 from nodes.util.trusted_clock import TrustedClock

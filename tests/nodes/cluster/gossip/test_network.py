@@ -14,8 +14,8 @@ import pytest
 from nodes.config import Limits
 from tests.nodes.brokers import new_broker
 from tests.nodes.cluster.gossip.views import sees
+from tests.nodes.features.stations.stations import connected
 from tests.nodes.running import Client, running_node
-from tests.nodes.stations.stations import connected
 from tests.support.running_nodes import RunningNodes
 from tests.support.waiting import until
 

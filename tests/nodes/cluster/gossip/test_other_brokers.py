@@ -7,7 +7,6 @@ from dataclasses import replace
 
 import pytest
 
-from nodes.alerts.broker import BrokerConditions
 from nodes.auth.dev_ca import dev_ca
 from nodes.cluster.gossip import broker_check, mqtt
 from nodes.cluster.gossip.broker_address import BrokerAddress, read_addresses
@@ -16,7 +15,8 @@ from nodes.cluster.gossip.broker_survey import Outcome, survey
 from nodes.cluster.gossip.topics import check_topics
 from nodes.config import Limits
 from nodes.errors import ConfigError
-from sim.processes.python import module_command
+from nodes.features.alerts.broker import BrokerConditions
+from sim.engine.processes.python import module_command
 from sim.worlds.process import free_port
 from tests.nodes.brokers import new_broker
 from tests.nodes.cluster.gossip.broker_gate import (

@@ -92,7 +92,7 @@ async def test_every_kind_of_request_is_covered() -> None:
         CallApi,
         AskPartner,
         AskDirectory,
-        SearchHeld,  # tests/nodes/cells
+        SearchHeld,  # tests/nodes/features/cells
         BeginTransaction,
         ReportTransaction,
         DropSession,

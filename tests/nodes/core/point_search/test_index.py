@@ -11,11 +11,11 @@ from hypothesis import strategies as st
 from nodes.actors.node_actor import NodeActor
 from nodes.cluster.gossip.view import View
 from nodes.config import Limits, NodeConfig
+from nodes.core.point_search.index import Filters, Near, PointIndex
 from nodes.domain.calendar import Window
 from nodes.domain.cluster import NodeState
 from nodes.domain.commands import ChangePoint, CreatePoint, PlugIn, ReportFault, Reserve
 from nodes.domain.point import Connector, Location, PointSpec
-from nodes.point_search.index import Filters, Near, PointIndex
 from nodes.requests.request import Request
 from nodes.util.supervisor import Supervisor
 from nodes.util.trusted_clock import TrustedClock

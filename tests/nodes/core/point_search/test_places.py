@@ -7,8 +7,8 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from nodes.point_search import places
-from nodes.point_search.places import Near, Places
+from nodes.core.point_search import places
+from nodes.core.point_search.places import Near, Places
 
 LATS = st.floats(-90, 90) | st.sampled_from([-90.0, -8.0, 0.0, 89.999, 90.0])
 LONS = st.floats(-180, 180) | st.sampled_from([-180.0, -34.9, 0.0, 179.999, 180.0])

@@ -4,7 +4,7 @@ import asyncio
 from base64 import b64encode
 from typing import Any
 
-from tests.nodes.stations.virtual_site import VirtualSite
+from tests.nodes.features.stations.virtual_site import VirtualSite
 
 SECRET, NEXT_SECRET = (f"whsec_{b64encode(bytes([n]) * 32).decode()}" for n in (1, 2))
 

@@ -5,10 +5,10 @@ import asyncio
 import pytest
 
 from nodes.domain.commands import Meter, PlugIn, Stop
-from nodes.ocpp.schemas import Version
-from tests.nodes.billing.charges import bills
-from tests.nodes.stations.idle_cars import assign_tariff
-from tests.nodes.stations.virtual_site import charging, play
+from nodes.features.stations.ocpp.schemas import Version
+from tests.nodes.features.billing.charges import bills
+from tests.nodes.features.stations.idle_cars import assign_tariff
+from tests.nodes.features.stations.virtual_site import charging, play
 
 pytestmark = pytest.mark.slow
 

@@ -8,13 +8,13 @@ import pytest
 from nodes.domain.billing import rules
 from nodes.domain.commands import Reserve
 from nodes.domain.tariffs.pricing import read_tariff
-from nodes.ocpp.schemas import Version
-from nodes.tariffs.entries import TariffEntry
-from tests.nodes.alerts.alerting import alerts
-from tests.nodes.billing.charges import bills, correct, with_tariff
+from nodes.features.stations.ocpp.schemas import Version
+from nodes.features.tariffs.entries import TariffEntry
 from tests.nodes.domain.tariffs.pricing.tariffs import element
-from tests.nodes.stations.stations import POINTS, site
-from tests.nodes.stations.virtual_site import VirtualSite, charging, play
+from tests.nodes.features.alerts.alerting import alerts
+from tests.nodes.features.billing.charges import bills, correct, with_tariff
+from tests.nodes.features.stations.stations import POINTS, site
+from tests.nodes.features.stations.virtual_site import VirtualSite, charging, play
 from tests.support.task_failures import tolerate
 
 

@@ -16,7 +16,7 @@ from standardwebhooks import Webhook
 from nodes.config import Limits
 from nodes.errors import ConfigError
 from nodes.runtime.webhook_receivers import read_receivers
-from tests.nodes.alerts.alerting import NEXT_SECRET, SECRET
+from tests.nodes.features.alerts.alerting import NEXT_SECRET, SECRET
 from tests.nodes.running import running_node
 
 QUICK = Limits(alert_check_s=0.02, alert_pause_s=0, webhook_retry_s=(0.02, 0.02), alert_disk_bytes=0)

@@ -6,11 +6,11 @@ from pathlib import Path
 import pytest
 from sqlalchemy import make_url
 
-from nodes.alerts.conditions import Disk
 from nodes.config import NodeConfig
+from nodes.features.alerts.conditions import Disk
 from nodes.runtime.assembly import Settings
 from nodes.runtime.process import running
-from tests.nodes.stations.virtual_site import VirtualSite, play
+from tests.nodes.features.stations.virtual_site import VirtualSite, play
 from tests.support.waiting import until
 
 

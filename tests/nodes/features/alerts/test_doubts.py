@@ -7,10 +7,10 @@ from pathlib import Path
 import pytest
 
 from nodes.domain.stations.readings import Reading
-from nodes.stations.doubts import PowerTotal
-from tests.nodes.alerts.alerting import alerts
-from tests.nodes.billing.charges import bills, correct
-from tests.nodes.stations.virtual_site import VERSIONS, Box, VirtualSite, charging, play
+from nodes.features.stations.doubts import PowerTotal
+from tests.nodes.features.alerts.alerting import alerts
+from tests.nodes.features.billing.charges import bills, correct
+from tests.nodes.features.stations.virtual_site import VERSIONS, Box, VirtualSite, charging, play
 
 pytestmark = pytest.mark.slow
 

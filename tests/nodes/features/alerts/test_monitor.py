@@ -8,15 +8,15 @@ from typing import Any
 import orjson
 import pytest
 
-from nodes.alerts import conditions, monitor
-from nodes.alerts.conditions import Disk
 from nodes.domain.commands import ChangePoint, ClearFault, ReportFault
 from nodes.domain.stations.station import Registration, Station
-from nodes.ocpp.schemas import Version
+from nodes.features.alerts import conditions, monitor
+from nodes.features.alerts.conditions import Disk
+from nodes.features.stations.ocpp.schemas import Version
 from nodes.ports import Outcome
-from tests.nodes.sites.garage import SITE, Garage, forget_profiles, two_cars
-from tests.nodes.sites.garage import play as play_in_garage
-from tests.nodes.stations.virtual_site import ELSEWHERE, POINT, VirtualSite, charging, play
+from tests.nodes.features.site_power.garage import SITE, Garage, forget_profiles, two_cars
+from tests.nodes.features.site_power.garage import play as play_in_garage
+from tests.nodes.features.stations.virtual_site import ELSEWHERE, POINT, VirtualSite, charging, play
 
 _DELIVERED = Outcome(204)
 _DOWN = Outcome(None, "no connection")

@@ -5,17 +5,17 @@ from types import SimpleNamespace
 
 import pytest
 
-from nodes.alerts.monitor import AlertMonitor
 from nodes.config import NodeConfig
 from nodes.domain.alerts import Alert, AlertDetails, AlertKind, Condition
 from nodes.domain.billing.bill import BillCause, BillKind, Corrections
 from nodes.domain.history.erasure import UNKNOWN_DRIVER
-from nodes.stations.pending import STANDBY_WH
+from nodes.features.alerts.monitor import AlertMonitor
+from nodes.features.stations.pending import STANDBY_WH
 from nodes.util.supervisor import Supervisor
 from nodes.util.trusted_clock import TrustedClock
+from tests.nodes.features.partners.examples import PLACE, bill_of
+from tests.nodes.features.partners.rig import Disk
 from tests.nodes.manual_clock import ManualClock
-from tests.nodes.partners.examples import PLACE, bill_of
-from tests.nodes.partners.rig import Disk
 
 UNPAID = bill_of(place=replace(PLACE, station_id="CP1"), id_tag="CARD", driver_id=f"{UNKNOWN_DRIVER}CARD")
 
@@ -99,7 +99,7 @@ def test_a_new_doubt_reopens_a_dismissed_alert_without_the_former_reason(rig):
 
 
 def test_beyond_the_limit_of_all_alerts_a_stations_doubts_share_an_alert(rig, monkeypatch):
-    monkeypatch.setattr("nodes.alerts.monitor._ALERTS_MAX", 1)
+    monkeypatch.setattr("nodes.features.alerts.monitor._ALERTS_MAX", 1)
     for subject in ("first", "second", "third"):
         rig.doubt(subject, "too high")
     assert list(rig.reasons()) == ["first", "CP1"]

@@ -15,7 +15,7 @@ from nodes.ports import Outcome
 from nodes.runtime.http_web import proxy_for
 from nodes.runtime.webhook_receivers import read_receivers
 from nodes.util.http_headers import retry_after_s
-from tests.nodes.alerts.alerting import SECRET
+from tests.nodes.features.alerts.alerting import SECRET
 from tests.support import refusing
 
 ELSEWHERE = "http://hooks.invalid/hook"

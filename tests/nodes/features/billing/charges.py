@@ -3,15 +3,15 @@
 import asyncio
 from typing import Any
 
-from nodes.billing.queries import list_bills
 from nodes.domain.billing.bill import BillQuery, Correction
 from nodes.domain.commands import ChangePoint, Stop
 from nodes.domain.tariffs.pricing import read_tariff
-from nodes.ocpp.schemas import Version
+from nodes.features.billing.queries import list_bills
+from nodes.features.stations.ocpp.schemas import Version
+from nodes.features.tariffs.entries import TariffEntry
 from nodes.responses.answer import Answer
-from nodes.tariffs.entries import TariffEntry
+from tests.nodes.features.stations.virtual_site import VirtualSite, charging
 from tests.nodes.running import Client
-from tests.nodes.stations.virtual_site import VirtualSite, charging
 
 DAY_S = 86_400
 

@@ -8,10 +8,10 @@ from typing import Any
 
 import pytest
 
-from nodes.billing import lists
-from nodes.billing.csv_export import _as_text
+from nodes.features.billing import lists
+from nodes.features.billing.csv_export import _as_text
 from sim.worlds.process import free_port
-from tests.nodes.billing.charges import charge
+from tests.nodes.features.billing.charges import charge
 from tests.nodes.running import Client, running_node
 
 

@@ -8,14 +8,14 @@ from typing import Any
 import orjson
 import pytest
 
-from nodes.billing.cdr_export import CdrFormat
-from nodes.billing.lists import bill_json
 from nodes.domain.billing import rules
 from nodes.domain.billing.bill import Bill, Corrections
 from nodes.domain.point import Location, Point, PointSpec
 from nodes.domain.reservation import Reservation, ReservationStatus
 from nodes.domain.session import ChargeState, Session, SessionStatus
 from nodes.domain.tariffs.pricing import price_cdr, price_usage, read_tariff, simple_tariff, simple_usage
+from nodes.features.billing.cdr_export import CdrFormat
+from nodes.features.billing.lists import bill_json
 from tests.nodes.domain.tariffs.pricing.tariffs import element
 
 pytestmark = pytest.mark.slow

@@ -8,7 +8,7 @@ import pytest
 
 from nodes.util.names import folded
 from sim.worlds.process import free_port
-from tests.nodes.billing.charges import charge
+from tests.nodes.features.billing.charges import charge
 from tests.nodes.running import Client, running_node
 
 

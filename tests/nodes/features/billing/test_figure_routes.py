@@ -10,7 +10,7 @@ import pytest
 
 from nodes.domain.billing.bill import Bill, BillKind, Place
 from sim.worlds.process import free_port
-from tests.nodes.billing.charges import charge
+from tests.nodes.features.billing.charges import charge
 from tests.nodes.running import Client, running_node
 
 pytestmark = pytest.mark.slow
@@ -177,7 +177,7 @@ async def test_totals_add_up_nodes_and_corrections_but_no_currencies(
     assert await totals(by="point", driver_id="rui") == ([("server2.centro-01", "BRL", 1, 4_000, 800)], False)
     assert await totals(from_ms=wrong["ended_ms"] + 1) == ([], False)
     for most in (1, 2):  # the rows that remain are still complete
-        monkeypatch.setattr("nodes.billing.totals.MAX_TOTALS", most)
+        monkeypatch.setattr("nodes.features.billing.totals.MAX_TOTALS", most)
         assert await totals() == (of_drivers[:most], True)
         assert (await first.get("/v1/totals?format=csv")).status == 422
     await of_second.aclose()

@@ -4,13 +4,13 @@ import asyncio
 
 import pytest
 
-from nodes.billing.corrections import Assignment
 from nodes.domain.billing.bill import Correction
 from nodes.domain.commands import Meter, PlugIn, Reserve, Stop
-from nodes.ocpp.schemas import Version
+from nodes.features.billing.corrections import Assignment
+from nodes.features.stations.ocpp.schemas import Version
 from sim.worlds.virtual.disk import VirtualDisk
-from tests.nodes.billing.charges import DAY_S, bills, correct, unreported, with_tariff
-from tests.nodes.stations.virtual_site import ELSEWHERE, POINT, SECOND, charging, play
+from tests.nodes.features.billing.charges import DAY_S, bills, correct, unreported, with_tariff
+from tests.nodes.features.stations.virtual_site import ELSEWHERE, POINT, SECOND, charging, play
 from tests.support.task_failures import tolerate
 
 

@@ -7,12 +7,12 @@ from typing import Any
 import orjson
 import pytest
 
-from nodes.billing.corrections import Assignment
 from nodes.domain.commands import Cancel, Meter, PlugIn, ReportFault, Reserve, Stop
-from nodes.ocpp.schemas import Version
+from nodes.features.billing.corrections import Assignment
+from nodes.features.stations.ocpp.schemas import Version
 from nodes.ports import Batch
-from tests.nodes.billing.charges import DAY_S, bills, correct, unreported, with_tariff
-from tests.nodes.stations.virtual_site import POINT, VERSIONS, VirtualSite, charging, play
+from tests.nodes.features.billing.charges import DAY_S, bills, correct, unreported, with_tariff
+from tests.nodes.features.stations.virtual_site import POINT, VERSIONS, VirtualSite, charging, play
 from tests.support.task_failures import tolerate
 
 pytestmark = pytest.mark.slow

@@ -6,7 +6,7 @@ from zoneinfo import ZoneInfo
 
 import pytest
 
-from nodes.billing.periods import PeriodKind, compared_periods
+from nodes.features.billing.periods import PeriodKind, compared_periods
 
 DAY, MONTH = PeriodKind
 BERLIN = ZoneInfo("Europe/Berlin")

@@ -6,20 +6,20 @@ from types import SimpleNamespace
 import orjson
 import pytest
 
-from nodes.cells import feeds
-from nodes.cells.holding import Holding
-from nodes.cells.placement import Placement
-from nodes.cells.results import HELD_SEARCH, HeldSearch, Results
-from nodes.cells.search import NetworkSearch
 from nodes.cluster.gossip.messages import encode_event
 from nodes.cluster.membership.reason import Reason, ReasonCode
+from nodes.core.point_search.index import Filters
+from nodes.core.point_search.places import Near
 from nodes.domain.cells import NOWHERE, WORLD, Area, Sample, cell_at
 from nodes.domain.cluster import NodeState
-from nodes.point_search.index import Filters
-from nodes.point_search.places import Near
+from nodes.features.cells import feeds
+from nodes.features.cells.holding import Holding
+from nodes.features.cells.placement import Placement
+from nodes.features.cells.results import HELD_SEARCH, HeldSearch, Results
+from nodes.features.cells.search import NetworkSearch
 from nodes.requests.request import ReadPoint, SearchHeld
 from nodes.responses.answer import Answer
-from tests.nodes.cells.played_node import DOWN, LIMITS, ME, SAMPLE, Actor, alive, found_point, view_of
+from tests.nodes.features.cells.played_node import DOWN, LIMITS, ME, SAMPLE, Actor, alive, found_point, view_of
 from tests.nodes.manual_clock import ManualClock, run_ready_tasks
 
 EAST = Area.of([3])

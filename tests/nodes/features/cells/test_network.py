@@ -8,11 +8,11 @@ from random import Random
 import pytest
 import pytest_asyncio
 
-from nodes.cells import holding
 from nodes.config import Limits
+from nodes.core.point_search.places import Near
 from nodes.domain.cells import cell_at
 from nodes.domain.ids import owner_of
-from nodes.point_search.places import Near
+from nodes.features.cells import holding
 from tests.nodes.brokers import new_broker
 from tests.nodes.running import Client, running_node
 from tests.support.waiting import until

@@ -4,9 +4,9 @@ from random import Random
 
 import pytest
 
-from nodes.cells.placement import Placement
+from nodes.core.point_search.places import Near
 from nodes.domain.cells import NOWHERE, WORLD, Area, Sample, box_of, cell_at, nearest_places
-from nodes.point_search.places import Near
+from nodes.features.cells.placement import Placement
 
 CITIES = [(52.37, 4.9, 0.05), (48.86, 2.35, 0.1), (60.0, 15.0, 4.0), (-17.0, 179.5, 0.3)]
 

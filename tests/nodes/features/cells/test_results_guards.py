@@ -3,10 +3,10 @@
 import orjson
 import pytest
 
-from nodes.cells.replies import read_reply
-from nodes.cells.results import HeldSearch, Results
-from nodes.point_search.index import Filters
-from tests.nodes.cells.played_node import ME, found_point
+from nodes.core.point_search.index import Filters
+from nodes.features.cells.replies import read_reply
+from nodes.features.cells.results import HeldSearch, Results
+from tests.nodes.features.cells.played_node import ME, found_point
 
 
 def ids_of(points):

@@ -5,15 +5,15 @@ from types import SimpleNamespace
 import orjson
 import pytest
 
-from nodes.cells.replies import read_reply
-from nodes.cells.results import HELD_SEARCH, HeldSearch
-from nodes.cells.search import NetworkSearch
+from nodes.core.point_search.index import Filters, Near
 from nodes.domain.cells import NOWHERE
-from nodes.point_search.index import Filters, Near
+from nodes.features.cells.replies import read_reply
+from nodes.features.cells.results import HELD_SEARCH, HeldSearch
+from nodes.features.cells.search import NetworkSearch
+from nodes.features.trips.preparation import locate_stops
 from nodes.requests.request import PlanTrip, StopWish
 from nodes.responses.answer import Answer
-from nodes.trips.preparation import locate_stops
-from tests.nodes.cells.played_node import DOWN, Actor, alive, found_point, view_of
+from tests.nodes.features.cells.played_node import DOWN, Actor, alive, found_point, view_of
 from tests.nodes.manual_clock import ManualClock
 
 HERE = Filters(near=Near(10, 10, 5_000))

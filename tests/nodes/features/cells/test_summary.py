@@ -8,12 +8,12 @@ from types import SimpleNamespace
 import orjson
 import pytest
 
-from nodes.cells.summary import Summaries
 from nodes.cluster.fan_out import FanOut
 from nodes.domain.events import PointChanged
 from nodes.domain.point import Connector, Location, PointSpec
+from nodes.features.cells.summary import Summaries
 from nodes.responses.answer import Answer
-from tests.nodes.cells.played_node import DOWN, ME, Actor, alive, view_of
+from tests.nodes.features.cells.played_node import DOWN, ME, Actor, alive, view_of
 from tests.nodes.manual_clock import ManualClock
 
 SPEC = PointSpec("Quay", Location(10, 10), 22_000, Connector.CHADEMO, 100, company="Volt")

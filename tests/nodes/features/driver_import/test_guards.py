@@ -5,8 +5,8 @@ import zipfile
 
 import pytest
 
-from nodes.driver_import.plan import KnownDrivers, plan_import
-from nodes.driver_import.table import parse_drivers
+from nodes.features.driver_import.plan import KnownDrivers, plan_import
+from nodes.features.driver_import.table import parse_drivers
 from tests.nodes.running import running_node
 
 

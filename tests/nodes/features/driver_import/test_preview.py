@@ -6,8 +6,8 @@ from unittest.mock import Mock
 import openpyxl
 import pytest
 
-from nodes.drivers import queries
-from tests.nodes.drivers.companies import companies
+from nodes.features.drivers import queries
+from tests.nodes.features.drivers.companies import companies
 from tests.nodes.running import ok, running_node
 
 pytestmark = pytest.mark.slow

@@ -5,8 +5,8 @@ import zipfile
 import openpyxl
 import pytest
 
-from nodes.documents import DocumentError
-from nodes.driver_import.table import DriverRow, read_drivers
+from nodes.features.driver_import.table import DriverRow, read_drivers
+from nodes.util.documents import DocumentError
 
 
 @pytest.mark.parametrize(

@@ -14,12 +14,12 @@ from nodes.auth.grants import operator_token
 from nodes.auth.key_file import signing_key, write_key_file
 from nodes.auth.keys import new_key
 from nodes.auth.tokens import Grant, sign
-from nodes.broker_acl.files import AccessFolder
-from nodes.broker_acl.sync import NodeKeys
 from nodes.config import NodeConfig
 from nodes.node import Node
 from nodes.requests.principal import Role
 from nodes.runtime.assembly import Settings
+from nodes.runtime.broker_acl.files import AccessFolder
+from nodes.runtime.broker_acl.sync import NodeKeys
 from nodes.runtime.process import running
 from nodes.util.clocks import MachineTime
 from sim.worlds.process import free_port

@@ -3,7 +3,7 @@
 from nodes.auth.grants import Authority, Secret, operator_token
 from nodes.auth.key_file import signing_key
 from nodes.auth.tokens import Grant, sign, unverified_claims
-from nodes.drivers.notices import _Statement
+from nodes.features.drivers.notices import _Statement
 from nodes.requests.principal import Role
 
 HOUR_MS = 3_600_000

@@ -3,8 +3,8 @@
 from pathlib import Path
 
 from tests.nodes.attacks.network import network
-from tests.nodes.drivers.companies import OPEN, token_of
-from tests.nodes.stations.stations import site_with_cards, strict
+from tests.nodes.features.drivers.companies import OPEN, token_of
+from tests.nodes.features.stations.stations import site_with_cards, strict
 
 
 async def test_a_blocked_drivers_card_is_refused_until_the_block_ends(tmp_path: Path) -> None:

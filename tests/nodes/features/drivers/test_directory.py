@@ -13,13 +13,13 @@ import pytest
 from nodes.auth.key_file import write_key_file
 from nodes.auth.keys import Algorithm, new_key
 from nodes.config import Limits, NodeConfig
-from nodes.drivers.directory import index, registrar
-from nodes.drivers.directory.ring import Ring, mark_of
+from nodes.features.drivers.directory import index, registrar
+from nodes.features.drivers.directory.ring import Ring, mark_of
 from nodes.requests.principal import Role
 from nodes.requests.request import AskDirectory, CallApi, ReadBookings, Request
 from nodes.responses.answer import Answer
-from tests.nodes.drivers import companies as fixture
-from tests.nodes.drivers.companies import Companies, companies
+from tests.nodes.features.drivers import companies as fixture
+from tests.nodes.features.drivers.companies import Companies, companies
 from tests.support.waiting import until
 
 pytestmark = pytest.mark.slow

@@ -12,9 +12,9 @@ from nodes.cluster.roaming import NoRoaming
 from nodes.config import Limits
 from nodes.domain.cluster import NodeState
 from nodes.domain.commands import PlugIn
-from nodes.drivers.directory.calls import DirectoryReply
-from nodes.drivers.directory.ring import mark_of
-from nodes.drivers.directory.service import BookingDirectory
+from nodes.features.drivers.directory.calls import DirectoryReply
+from nodes.features.drivers.directory.ring import mark_of
+from nodes.features.drivers.directory.service import BookingDirectory
 from nodes.requests.principal import Caller, Principal, Role
 from nodes.requests.request import AskDirectory, ReadPoint, Request
 from nodes.responses.answer import Answer
@@ -280,7 +280,7 @@ async def test_a_read_doesnt_wait_for_a_revocation(rig):
 
 
 async def test_a_forwarded_read_does_not_displace_the_owner_of_a_forwarded_booking(rig, monkeypatch):
-    monkeypatch.setattr("nodes.drivers.directory.service._FORWARDED_MAX", 1)
+    monkeypatch.setattr("nodes.features.drivers.directory.service._FORWARDED_MAX", 1)
     rig.directory.on_forwarded(Request("a.p", PlugIn("ana")), A)
     rig.directory.on_forwarded(Request("b.p", ReadPoint()), B)
     assert await rig.directory.locate("ana", None) == {ME, A}

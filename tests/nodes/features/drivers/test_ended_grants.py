@@ -11,13 +11,13 @@ import pytest_asyncio
 from nodes.auth.grants import Authority, Secret, new_grant, new_seal, read_chain, token_with
 from nodes.auth.keys import read_keys
 from nodes.auth.tokens import Grant, sign, unverified_claims
-from nodes.drivers.blocks import device_subject, driver_subject, erasure_subject
-from nodes.drivers.notices import _notice, _Statement
+from nodes.features.drivers.blocks import device_subject, driver_subject, erasure_subject
+from nodes.features.drivers.notices import _notice, _Statement
 from nodes.requests.principal import Role
 from nodes.util.clocks import MachineTime
 from sim.cli import app
-from tests.nodes.drivers.companies import Companies, companies, cookie_of, kind_of, token_of
-from tests.nodes.drivers.grants import HOUR_MS, authority_of, is_taken, node_key, now_ms, token_from
+from tests.nodes.features.drivers.companies import Companies, companies, cookie_of, kind_of, token_of
+from tests.nodes.features.drivers.grants import HOUR_MS, authority_of, is_taken, node_key, now_ms, token_from
 from tests.support.cli_runner import CliRunner
 from tests.support.waiting import until
 

@@ -6,12 +6,12 @@ import pytest
 import pytest_asyncio
 
 from nodes.domain.history.erasure import name_digest
-from nodes.drivers.blocks import driver_subject, erasure_subject
 from nodes.errors import NodeBusy
+from nodes.features.drivers.blocks import driver_subject, erasure_subject
 from nodes.requests.principal import Role
 from nodes.util.hooks import Observers
-from tests.nodes.drivers.companies import OPEN, companies, kind_of, token_of
-from tests.nodes.drivers.grants import HOUR_MS, authority_of, is_taken, node_key, now_ms, token_from
+from tests.nodes.features.drivers.companies import OPEN, companies, kind_of, token_of
+from tests.nodes.features.drivers.grants import HOUR_MS, authority_of, is_taken, node_key, now_ms, token_from
 from tests.nodes.running import running_node
 from tests.support.waiting import until
 
@@ -95,7 +95,7 @@ async def test_after_its_token_has_expired_a_block_still_arrives_and_its_end_for
 async def test_a_node_that_is_full_of_notices_takes_only_those_that_replace_one_or_lift_a_block(net, monkeypatch):
     for name, blocked in (("fabio", True), ("gil", False)):
         await net.block(name, blocked=blocked)
-    monkeypatch.setattr("nodes.drivers.blocks._NOTICES_MAX", 0)
+    monkeypatch.setattr("nodes.features.drivers.blocks._NOTICES_MAX", 0)
     local = net.operator("server1")
     assert kind_of(await local.send("POST", "/v1/blocks", {"driver_id": "gil", "blocked": False})) == "node-busy"
     await net.block("fabio", local, blocked=False)
@@ -106,7 +106,7 @@ async def test_a_node_that_is_full_of_notices_takes_only_those_that_replace_one_
 async def test_invitations_are_limited_in_length_and_number(net, monkeypatch):
     of_many_nodes = net.operator("server1", *(f"a-long-name-of-node-{number}" for number in range(25)))
     assert "too many nodes" in (await invite(of_many_nodes, "hugo")).body["detail"]
-    monkeypatch.setattr("nodes.drivers.invitations._INVITATIONS_MAX", 0)
+    monkeypatch.setattr("nodes.features.drivers.invitations._INVITATIONS_MAX", 0)
     assert kind_of(await invite(net.operator(), "hugo")) == "node-busy"
 
 
@@ -158,7 +158,7 @@ async def test_a_block_is_sent_again_to_a_node_that_was_too_busy_for_it(tmp_path
             await take(notices)
 
         monkeypatch.setattr(blocks, "take", take_at_last)
-        monkeypatch.setattr("nodes.drivers.blocks._RETRY_S", 0.01)
+        monkeypatch.setattr("nodes.features.drivers.blocks._RETRY_S", 0.01)
         await net.block("joana")
         await until(lambda: blocks.is_blocked("joana"))
         assert await net.statuses(net.token(Role.DRIVER, "joana")) == [403, 403]

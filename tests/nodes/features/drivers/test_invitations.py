@@ -13,12 +13,12 @@ from nodes.auth.key_file import signing_key
 from nodes.auth.keys import Key, read_keys
 from nodes.auth.tokens import Grant, sign, unverified_claims
 from nodes.domain.drivers import DEVICE_S, LINK_S
-from nodes.drivers.blocks import driver_subject
-from nodes.drivers.notices import _Statement
-from nodes.drivers.queries import load as load_drivers
+from nodes.features.drivers.blocks import driver_subject
+from nodes.features.drivers.notices import _Statement
+from nodes.features.drivers.queries import load as load_drivers
 from nodes.requests.principal import Role
 from sim.cli import app
-from tests.nodes.drivers.companies import NODES, OPEN, Companies, companies, cookie_of, kind_of, token_of
+from tests.nodes.features.drivers.companies import NODES, OPEN, Companies, companies, cookie_of, kind_of, token_of
 from tests.support.cli_runner import CliRunner
 from tests.support.waiting import until
 

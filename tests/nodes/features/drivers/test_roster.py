@@ -6,8 +6,8 @@ from unittest.mock import Mock
 
 import pytest
 
-from nodes.drivers import queries, roster
-from nodes.history.personal_data import EXPORTED, export_driver
+from nodes.features.drivers import queries, roster
+from nodes.features.history.personal_data import EXPORTED, export_driver
 from nodes.util.names import folded
 from tests.nodes.running import ok
 

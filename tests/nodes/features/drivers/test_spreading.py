@@ -4,8 +4,8 @@ from collections import Counter
 
 import pytest
 
-from nodes.drivers.blocks import Blocks
-from tests.nodes.drivers.companies import companies
+from nodes.features.drivers.blocks import Blocks
+from tests.nodes.features.drivers.companies import companies
 from tests.support.waiting import until
 
 pytestmark = pytest.mark.slow

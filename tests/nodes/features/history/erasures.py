@@ -6,11 +6,11 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
-from nodes.drivers.blocks import erasure_subject
-from nodes.drivers.notices import Notices
+from nodes.features.drivers.blocks import erasure_subject
+from nodes.features.drivers.notices import Notices
 from nodes.store.queries import find_session
-from tests.nodes.stations.stations import Site
-from tests.nodes.stations.virtual_site import VirtualSite
+from tests.nodes.features.stations.stations import Site
+from tests.nodes.features.stations.virtual_site import VirtualSite
 from tests.nodes.store.older_databases import Place, all_rows
 
 

@@ -12,13 +12,13 @@ import pytest
 from nodes.config import Limits, NodeConfig
 from nodes.domain.commands import ChangePoint, ClearFault, ReportFault
 from nodes.errors import StoreFailed
-from nodes.history.archive_folder import ArchiveFolder
-from nodes.ocpp.schemas import Version
-from nodes.stations.queries import find_transaction
+from nodes.features.history.archive_folder import ArchiveFolder
+from nodes.features.stations.ocpp.schemas import Version
+from nodes.features.stations.queries import find_transaction
 from nodes.store.queries import find_readings
-from tests.nodes.history.old_history import DAY_MS, files_in, in_archive
-from tests.nodes.stations import virtual_site
-from tests.nodes.stations.virtual_site import ELSEWHERE, SECOND, VirtualSite, charging, play
+from tests.nodes.features.history.old_history import DAY_MS, files_in, in_archive
+from tests.nodes.features.stations import virtual_site
+from tests.nodes.features.stations.virtual_site import ELSEWHERE, SECOND, VirtualSite, charging, play
 
 _YEARS_MS = 3_000 * DAY_MS
 

@@ -19,9 +19,9 @@ from nodes.config import Limits
 from nodes.store.models import Row
 from nodes.store.models.history_writes import REWRITTEN
 from nodes.store.sqlite.writer_program import Checkpoints
-from tests.nodes.history.erasures import columns_with, erased, files_with
+from tests.nodes.features.history.erasures import columns_with, erased, files_with
+from tests.nodes.features.stations.stations import POINTS, Site, ago, connected, site
 from tests.nodes.running import MINUTE, running_node
-from tests.nodes.stations.stations import POINTS, Site, ago, connected, site
 from tests.nodes.store.older_databases import DUMPS, Place, all_rows
 
 NAME = 'Zuléika "Zu" 100%'
@@ -90,7 +90,7 @@ webhook_message: id receiver
 
 @pytest.fixture(autouse=True)
 def _clear_caches_at_once(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("nodes.stations.withdrawals.QUIET_S", 0)
+    monkeypatch.setattr("nodes.features.stations.withdrawals.QUIET_S", 0)
 
 
 def test_every_column_of_text_is_erased_or_known_to_be_impersonal() -> None:

@@ -15,15 +15,15 @@ import pytest
 from sqlalchemy import URL
 from typer.testing import CliRunner
 
-from nodes.cli import app
 from nodes.config import Limits, NodeConfig
-from nodes.history.archiver import parse_keep_history
+from nodes.features.history.archiver import parse_keep_history
 from nodes.runtime.assembly import Settings
+from nodes.runtime.cli import app
 from nodes.runtime.process import running
 from nodes.store.backup import back_up, restore
 from nodes.store.postgres.url import parse_database_url
 from nodes.store.queries import price_at
-from tests.nodes.history.old_history import assert_each_row_once, files_in, in_archive, in_lines, write_history
+from tests.nodes.features.history.old_history import assert_each_row_once, files_in, in_archive, in_lines, write_history
 from tests.nodes.node_process import started
 from tests.nodes.running import Client
 from tests.support.waiting import until

@@ -8,16 +8,16 @@ from typing import Any
 
 import pytest
 
-from nodes.drivers.blocks import NOTICES_PATH, erasure_subject
-from nodes.drivers.notices import Notices
+from nodes.features.drivers.blocks import NOTICES_PATH, erasure_subject
+from nodes.features.drivers.notices import Notices
 from nodes.requests.principal import Role
 from nodes.requests.request import CallApi, Request
 from nodes.store.backup import restore
 from tests.nodes.attacks.network import Caller
-from tests.nodes.drivers.companies import NODES, companies, kind_of
-from tests.nodes.history.erasures import erased, files_with
+from tests.nodes.features.drivers.companies import NODES, companies, kind_of
+from tests.nodes.features.history.erasures import erased, files_with
+from tests.nodes.features.stations.stations import Site
 from tests.nodes.running import running_node
-from tests.nodes.stations.stations import Site
 
 NAME = "zuleika"
 WHO = {"driver_id": NAME}

@@ -6,21 +6,21 @@ from typing import Any
 
 import pytest
 
-from nodes.billing.queries import list_bills
 from nodes.domain.billing.bill import BillQuery
 from nodes.domain.commands import PlugIn, PrepareStop, ReportFault, Reserve, Stop
 from nodes.domain.stations.station import Card
 from nodes.errors import DriverBlocked, StoreFailed
-from nodes.ocpp.schemas import Version
-from nodes.ocpp.times import time_text
-from nodes.points.tariff_entries import CatalogEntries
+from nodes.features.billing.queries import list_bills
+from nodes.features.points_files.tariff_entries import CatalogEntries
+from nodes.features.stations.delivery import QUIET_S
+from nodes.features.stations.ocpp.schemas import Version
+from nodes.features.stations.ocpp.times import time_text
+from nodes.features.stations.queries import find_transaction
 from nodes.ports import Batch, Outcome
 from nodes.requests.request import Request
-from nodes.stations.delivery import QUIET_S
-from nodes.stations.queries import find_transaction
 from nodes.store.queries import find_reservation, journal_after
-from tests.nodes.history.erasures import a_minute_later, columns_with, erase, progress
-from tests.nodes.stations.virtual_site import ELSEWHERE, POINT, SECOND, VERSIONS, VirtualSite, play
+from tests.nodes.features.history.erasures import a_minute_later, columns_with, erase, progress
+from tests.nodes.features.stations.virtual_site import ELSEWHERE, POINT, SECOND, VERSIONS, VirtualSite, play
 
 pytestmark = pytest.mark.slow
 

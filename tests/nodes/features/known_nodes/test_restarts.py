@@ -5,9 +5,9 @@ from contextlib import closing
 
 import pytest
 
-from nodes.cells import holding
 from nodes.config import Limits
 from nodes.domain.cells import NOWHERE
+from nodes.features.cells import holding
 from tests.nodes.brokers import new_broker
 from tests.nodes.cluster.gossip.views import sees
 from tests.nodes.running import running_node

@@ -2,9 +2,9 @@
 
 import pytest
 
-from tests.nodes.mail.mailing import FakeMailer
-from tests.nodes.sites.garage import Garage
-from tests.nodes.stations.virtual_site import VirtualSite
+from tests.nodes.features.mail.mailing import FakeMailer
+from tests.nodes.features.site_power.garage import Garage
+from tests.nodes.features.stations.virtual_site import VirtualSite
 
 
 @pytest.fixture

@@ -7,10 +7,10 @@ from typing import Any
 
 from nodes.domain.commands import Cancel, ChangePoint, Reserve, ReserveAny
 from nodes.domain.tariffs.pricing import read_tariff
+from nodes.features.tariffs.entries import TariffEntry
 from nodes.ports import Letter, MailFailure
-from nodes.tariffs.entries import TariffEntry
-from tests.nodes.stations import virtual_site
-from tests.nodes.stations.virtual_site import POINT, VirtualSite
+from tests.nodes.features.stations import virtual_site
+from tests.nodes.features.stations.virtual_site import POINT, VirtualSite
 
 HOUR_MS = 3_600_000
 

@@ -19,12 +19,12 @@ from nodes.domain.commands import (
 )
 from nodes.ports import ContentRefused, MailFailure
 from nodes.requests.request import LeaveLine, PlanTrip, Request, ReserveWeekly, StopWish
-from tests.nodes.history.erasures import erase, progress
-from tests.nodes.mail.mailing import HOUR_MS, give_address, play
-from tests.nodes.sites import garage as sites
-from tests.nodes.sites.garage import SITE, Garage
-from tests.nodes.stations import virtual_site
-from tests.nodes.stations.virtual_site import POINT, START_MS, VERSIONS, charging
+from tests.nodes.features.history.erasures import erase, progress
+from tests.nodes.features.mail.mailing import HOUR_MS, give_address, play
+from tests.nodes.features.site_power import garage as sites
+from tests.nodes.features.site_power.garage import SITE, Garage
+from tests.nodes.features.stations import virtual_site
+from tests.nodes.features.stations.virtual_site import POINT, START_MS, VERSIONS, charging
 
 pytestmark = pytest.mark.slow
 

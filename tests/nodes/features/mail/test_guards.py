@@ -9,12 +9,12 @@ from nodes.domain.mail import MailKind, mails_of, news_of
 from nodes.domain.reservation import ReservationStatus
 from nodes.domain.waiting.entry import EntryStatus, WaitingEntry
 from nodes.ports import MailFailure
-from tests.nodes.alerts.alerting import alerts
 from tests.nodes.domain.examples import at
 from tests.nodes.domain.waiting.two_bays import held, two_bays
-from tests.nodes.mail.mailing import booked_from_line, give_address, play
-from tests.nodes.ocpi.quay import at_quay
-from tests.nodes.stations.virtual_site import POINT
+from tests.nodes.features.alerts.alerting import alerts
+from tests.nodes.features.mail.mailing import booked_from_line, give_address, play
+from tests.nodes.features.ocpi.quay import at_quay
+from tests.nodes.features.stations.virtual_site import POINT
 
 
 @pytest.mark.parametrize(

@@ -8,10 +8,10 @@ import pytest
 from nodes.domain.commands import Cancel, Meter, PlugIn, ReportFault, Reserve, ReserveNow, Stop
 from nodes.requests.request import FollowPower
 from sim.scenario.quirks import Quirk
-from tests.nodes.mail.mailing import HOUR_MS, booked_from_line, give_address, give_tariff, play
-from tests.nodes.sites import garage as sites
-from tests.nodes.stations import virtual_site
-from tests.nodes.stations.virtual_site import START_MS, VERSIONS, charging
+from tests.nodes.features.mail.mailing import HOUR_MS, booked_from_line, give_address, give_tariff, play
+from tests.nodes.features.site_power import garage as sites
+from tests.nodes.features.stations import virtual_site
+from tests.nodes.features.stations.virtual_site import START_MS, VERSIONS, charging
 
 pytestmark = pytest.mark.slow
 

@@ -5,8 +5,8 @@ import asyncio
 import pytest
 
 from nodes.domain.commands import Reserve
-from tests.nodes.mail.mailing import HOUR_MS, give_address, play
-from tests.nodes.stations.virtual_site import START_MS
+from tests.nodes.features.mail.mailing import HOUR_MS, give_address, play
+from tests.nodes.features.stations.virtual_site import START_MS
 
 
 @pytest.mark.parametrize("leap_min", [30, 108, 540, 500_000, -500_000])

@@ -6,7 +6,7 @@ import pytest
 
 from nodes.requests.principal import Role
 from tests.nodes.attacks.network import network
-from tests.nodes.ocpi.quay import at_quay
+from tests.nodes.features.ocpi.quay import at_quay
 from tests.nodes.running import ok, running_node
 
 ANA = "/v1/contacts/ana"

@@ -7,15 +7,15 @@ import pytest
 
 from nodes.domain.commands import Cancel, ChangePoint, Meter, PlugIn, Reserve, ReserveAny, ReserveNow
 from nodes.errors import DriverBlocked
-from nodes.history.personal_data import export_driver
-from nodes.mail import sender
+from nodes.features.history.personal_data import export_driver
+from nodes.features.mail import sender
 from nodes.ports import MailFailure
-from tests.nodes.alerts.alerting import alerts
-from tests.nodes.history.erasures import columns_with, erase, progress
-from tests.nodes.mail.mailing import HOUR_MS, booked_from_line, give_address, play
-from tests.nodes.sites import garage as sites
-from tests.nodes.stations import virtual_site
-from tests.nodes.stations.virtual_site import POINT, START_MS
+from tests.nodes.features.alerts.alerting import alerts
+from tests.nodes.features.history.erasures import columns_with, erase, progress
+from tests.nodes.features.mail.mailing import HOUR_MS, booked_from_line, give_address, play
+from tests.nodes.features.site_power import garage as sites
+from tests.nodes.features.stations import virtual_site
+from tests.nodes.features.stations.virtual_site import POINT, START_MS
 from tests.support.task_failures import tolerate
 
 pytestmark = pytest.mark.slow

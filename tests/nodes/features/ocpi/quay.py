@@ -9,11 +9,11 @@ from urllib.parse import unquote, urlsplit
 import orjson
 import pytest
 
-from nodes.application import create_app
 from nodes.ports import WebResponse
-from tests.nodes.ocpi.party import Platform, authorization
-from tests.nodes.stations import virtual_site
-from tests.nodes.stations.virtual_site import POINT, VirtualSite
+from nodes.runtime.application import create_app
+from tests.nodes.features.ocpi.party import Platform, authorization
+from tests.nodes.features.stations import virtual_site
+from tests.nodes.features.stations.virtual_site import POINT, VirtualSite
 
 QUAY = {
     "address": "Wilgenkade 3",

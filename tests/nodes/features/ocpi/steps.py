@@ -2,7 +2,7 @@
 
 import asyncio
 
-from nodes.ocpi.messages import time_text
+from nodes.features.ocpi.messages import time_text
 from nodes.ports import WebResponse
 
 LATER = "2026-05-04T08:00:00Z"

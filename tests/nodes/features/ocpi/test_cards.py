@@ -4,12 +4,12 @@ import asyncio
 
 import pytest
 
-from nodes.ocpp.schemas import Version
+from nodes.features.stations.ocpp.schemas import Version
 from nodes.util.logs import logged_path
-from tests.nodes.ocpi.party import Platform
-from tests.nodes.ocpi.quay import at_quay
-from tests.nodes.ocpi.steps import DOWN, is_accepted
-from tests.nodes.stations.virtual_site import VERSIONS
+from tests.nodes.features.ocpi.party import Platform
+from tests.nodes.features.ocpi.quay import at_quay
+from tests.nodes.features.ocpi.steps import DOWN, is_accepted
+from tests.nodes.features.stations.virtual_site import VERSIONS
 
 pytestmark = pytest.mark.slow
 

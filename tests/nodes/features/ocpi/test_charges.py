@@ -6,10 +6,10 @@ import pytest
 
 from nodes.domain.partners.contract import contract_id
 from nodes.ports import WebResponse
-from tests.nodes.ocpi.party import envelope
-from tests.nodes.ocpi.quay import QUAY, at_quay
-from tests.nodes.ocpi.steps import start, with_card
-from tests.nodes.stations.virtual_site import VERSIONS
+from tests.nodes.features.ocpi.party import envelope
+from tests.nodes.features.ocpi.quay import QUAY, at_quay
+from tests.nodes.features.ocpi.steps import start, with_card
+from tests.nodes.features.stations.virtual_site import VERSIONS
 
 pytestmark = pytest.mark.slow
 

@@ -10,10 +10,10 @@ from nodes.domain.partners.contract import contract_id
 from nodes.errors import NoAgreement
 from nodes.ports import WebResponse
 from nodes.requests.request import AskPartner, Request
-from tests.nodes.ocpi.party import Platform, authorization, envelope
-from tests.nodes.ocpi.quay import at_quay
-from tests.nodes.ocpi.steps import invited
-from tests.nodes.stations.virtual_site import POINT, START_MS
+from tests.nodes.features.ocpi.party import Platform, authorization, envelope
+from tests.nodes.features.ocpi.quay import at_quay
+from tests.nodes.features.ocpi.steps import invited
+from tests.nodes.features.stations.virtual_site import POINT, START_MS
 
 pytestmark = pytest.mark.slow
 

@@ -4,12 +4,12 @@ import asyncio
 
 import pytest
 
-from nodes.ocpi import cards
-from nodes.ocpi.messages import Token
-from tests.nodes.ocpi.party import Platform, envelope
-from tests.nodes.ocpi.quay import at_quay
-from tests.nodes.ocpi.steps import invited, is_accepted
-from tests.nodes.stations.virtual_site import POINT
+from nodes.features.ocpi import cards
+from nodes.features.ocpi.messages import Token
+from tests.nodes.features.ocpi.party import Platform, envelope
+from tests.nodes.features.ocpi.quay import at_quay
+from tests.nodes.features.ocpi.steps import invited, is_accepted
+from tests.nodes.features.stations.virtual_site import POINT
 
 
 @pytest.mark.parametrize(("token_type", "tag"), [("RFID", "OTHER"), ("APP_USER", "CARD")])

@@ -4,12 +4,12 @@ import asyncio
 
 import pytest
 
-from nodes.ocpi import outbox
+from nodes.features.ocpi import outbox
 from nodes.ports import WebResponse
-from tests.nodes.ocpi.party import envelope
-from tests.nodes.ocpi.quay import at_quay
-from tests.nodes.ocpi.steps import with_card
-from tests.nodes.stations.virtual_site import POINT
+from tests.nodes.features.ocpi.party import envelope
+from tests.nodes.features.ocpi.quay import at_quay
+from tests.nodes.features.ocpi.steps import with_card
+from tests.nodes.features.stations.virtual_site import POINT
 
 
 async def pulled(quay, *pages):

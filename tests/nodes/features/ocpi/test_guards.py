@@ -5,11 +5,11 @@ import asyncio
 import pytest
 
 from nodes.domain.commands import ChangePoint, ReportFault
-from nodes.ocpi import tokens
-from tests.nodes.ocpi.party import Platform, authorization, envelope
-from tests.nodes.ocpi.quay import QUAY, at_quay
-from tests.nodes.ocpi.steps import DOWN, invited, is_accepted, start, statuses, with_card
-from tests.nodes.stations.virtual_site import POINT
+from nodes.features.ocpi import tokens
+from tests.nodes.features.ocpi.party import Platform, authorization, envelope
+from tests.nodes.features.ocpi.quay import QUAY, at_quay
+from tests.nodes.features.ocpi.steps import DOWN, invited, is_accepted, start, statuses, with_card
+from tests.nodes.features.stations.virtual_site import POINT
 
 STRANGER = "https://else.example/results"
 

@@ -7,7 +7,7 @@ import orjson
 import pytest
 
 from nodes.ports import WebResponse
-from tests.nodes.ocpi.quay import at_quay
+from tests.nodes.features.ocpi.quay import at_quay
 
 ODD = (
     *(

@@ -5,10 +5,10 @@ import asyncio
 import pytest
 
 from nodes.ports import WebResponse
-from tests.nodes.ocpi.party import Platform, envelope
-from tests.nodes.ocpi.quay import QUAY, at_quay
-from tests.nodes.ocpi.steps import DOWN, LATER, is_accepted, report_offline_charge, start, statuses, with_card
-from tests.nodes.stations.virtual_site import POINT, SECOND
+from tests.nodes.features.ocpi.party import Platform, envelope
+from tests.nodes.features.ocpi.quay import QUAY, at_quay
+from tests.nodes.features.ocpi.steps import DOWN, LATER, is_accepted, report_offline_charge, start, statuses, with_card
+from tests.nodes.features.stations.virtual_site import POINT, SECOND
 
 pytestmark = pytest.mark.slow
 

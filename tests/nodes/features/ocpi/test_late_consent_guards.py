@@ -4,10 +4,10 @@ import asyncio
 from dataclasses import replace
 
 from nodes.domain.partners.contract import contract_id, home_of
-from nodes.ocpi.messages import Token
-from nodes.ocpi.tokens import LATE_REPORT_MS
-from tests.nodes.ocpi.quay import at_quay
-from tests.nodes.stations.virtual_site import POINT, SECOND
+from nodes.features.ocpi.messages import Token
+from nodes.features.ocpi.tokens import LATE_REPORT_MS
+from tests.nodes.features.ocpi.quay import at_quay
+from tests.nodes.features.stations.virtual_site import POINT, SECOND
 
 
 async def payer(quay, point_id=POINT, ago_ms=0):

@@ -5,9 +5,9 @@ import asyncio
 import pytest
 
 from nodes.ports import WebResponse
-from tests.nodes.ocpi.quay import QUAY, at_quay
-from tests.nodes.ocpi.steps import hold
-from tests.nodes.stations.virtual_site import POINT
+from tests.nodes.features.ocpi.quay import QUAY, at_quay
+from tests.nodes.features.ocpi.steps import hold
+from tests.nodes.features.stations.virtual_site import POINT
 
 
 async def set_price(quay, price_minor):

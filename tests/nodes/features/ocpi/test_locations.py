@@ -4,10 +4,10 @@ import asyncio
 
 from nodes.domain.commands import ChangePoint, ReportFault
 from nodes.ports import WebResponse
-from tests.nodes.ocpi.party import envelope
-from tests.nodes.ocpi.quay import QUAY, at_quay
-from tests.nodes.ocpi.steps import statuses
-from tests.nodes.stations.virtual_site import ELSEWHERE, POINT, SECOND
+from tests.nodes.features.ocpi.party import envelope
+from tests.nodes.features.ocpi.quay import QUAY, at_quay
+from tests.nodes.features.ocpi.steps import statuses
+from tests.nodes.features.stations.virtual_site import ELSEWHERE, POINT, SECOND
 
 IDLE = {"currency": "BRL", "energy": 0.5, "idle": {"per_min": 0.1, "after_min": 10}, "vat": 10, "tax_included": True}
 

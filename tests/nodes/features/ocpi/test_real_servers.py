@@ -14,9 +14,9 @@ from nodes.auth.dev_ca import dev_ca
 from nodes.ports import WebRequest
 from nodes.runtime.http_web import HttpWeb
 from sim.worlds.process import free_port
+from tests.nodes.features.ocpi.party import NOW, Platform, authorization
+from tests.nodes.features.ocpi.quay import QUAY
 from tests.nodes.node_process import started
-from tests.nodes.ocpi.party import NOW, Platform, authorization
-from tests.nodes.ocpi.quay import QUAY
 from tests.nodes.running import POINT
 from tests.support.waiting import PROCESS_PATIENCE_S, until
 

@@ -5,13 +5,13 @@ import asyncio
 import pytest
 
 from nodes.domain.ocpi import Consent, PushedToken
-from nodes.ocpi import outbox
-from nodes.ocpi.consent_history import consent_at
-from nodes.ocpi.messages import Token
+from nodes.features.ocpi import outbox
+from nodes.features.ocpi.consent_history import consent_at
+from nodes.features.ocpi.messages import Token
 from nodes.ports import WebResponse
-from tests.nodes.ocpi.party import Platform, envelope
-from tests.nodes.ocpi.quay import QUAY, at_quay
-from tests.nodes.ocpi.steps import DOWN, LATER, hold, is_accepted, report_offline_charge
+from tests.nodes.features.ocpi.party import Platform, envelope
+from tests.nodes.features.ocpi.quay import QUAY, at_quay
+from tests.nodes.features.ocpi.steps import DOWN, LATER, hold, is_accepted, report_offline_charge
 
 pytestmark = pytest.mark.slow
 

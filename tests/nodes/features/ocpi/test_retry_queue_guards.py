@@ -4,8 +4,8 @@ import asyncio
 
 import pytest
 
-from nodes.ocpi.client import Reply
-from nodes.ocpi.retry_queue import DONE, RetryQueue
+from nodes.features.ocpi.client import Reply
+from nodes.features.ocpi.retry_queue import DONE, RetryQueue
 from nodes.util.supervisor import Supervisor
 from tests.nodes.manual_clock import ManualClock
 

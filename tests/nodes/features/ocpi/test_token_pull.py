@@ -4,11 +4,11 @@ import asyncio
 
 import pytest
 
-from nodes.ocpi import token_pull
-from nodes.ocpi.messages import time_ms
+from nodes.features.ocpi import token_pull
+from nodes.features.ocpi.messages import time_ms
 from nodes.ports import WebResponse
-from tests.nodes.ocpi.party import Platform, envelope
-from tests.nodes.ocpi.quay import at_quay
+from tests.nodes.features.ocpi.party import Platform, envelope
+from tests.nodes.features.ocpi.quay import at_quay
 
 pytestmark = pytest.mark.slow
 

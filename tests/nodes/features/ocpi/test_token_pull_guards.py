@@ -6,11 +6,11 @@ from types import SimpleNamespace
 import pytest
 
 from nodes.domain.ocpi import EMSP, Party, PartyState
-from nodes.ocpi.client import Reply
-from nodes.ocpi.token_pull import TokenPull
+from nodes.features.ocpi.client import Reply
+from nodes.features.ocpi.token_pull import TokenPull
 from nodes.util.supervisor import Supervisor
+from tests.nodes.features.ocpi.party import Platform
 from tests.nodes.manual_clock import ManualClock, run_ready_tasks
-from tests.nodes.ocpi.party import Platform
 
 NORTH = Platform("north", "DE-NOR")
 LIST_URL = f"{NORTH.base}/tokens"

@@ -4,10 +4,10 @@ import asyncio
 
 import pytest
 
-from nodes.ocpi import unlisted_cards
+from nodes.features.ocpi import unlisted_cards
 from nodes.ports import WebResponse
-from tests.nodes.ocpi.quay import at_quay
-from tests.nodes.ocpi.steps import DOWN, LATER, is_accepted, report_offline_charge
+from tests.nodes.features.ocpi.quay import at_quay
+from tests.nodes.features.ocpi.steps import DOWN, LATER, is_accepted, report_offline_charge
 
 
 async def show_card(quay, allowed):

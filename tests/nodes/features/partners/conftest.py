@@ -1,7 +1,7 @@
 import pytest
 
-from tests.nodes.drivers.companies import companies
-from tests.nodes.partners.rivals import A, B, C, agree, charge, driver, last_bill
+from tests.nodes.features.drivers.companies import companies
+from tests.nodes.features.partners.rivals import A, B, C, agree, charge, driver, last_bill
 
 
 @pytest.fixture
@@ -28,4 +28,4 @@ async def bill(net):
 @pytest.fixture
 def one_running_month(monkeypatch):
     """Keep a test the same on a month's last day, when nodes otherwise accept that the next month has begun somewhere."""
-    monkeypatch.setattr("nodes.partners.agreements._DAY_MS", 0)
+    monkeypatch.setattr("nodes.features.partners.agreements._DAY_MS", 0)

@@ -5,7 +5,7 @@ from dataclasses import replace
 from nodes.cluster.rivals import Rivals
 from nodes.domain.billing.bill import Bill, BillKind, Place
 from nodes.domain.partners.contract import Authorization, PublishedPoint, contract_id
-from nodes.partners.messages import Sync
+from nodes.features.partners.messages import Sync
 
 HOME = "home2"
 OWNER = "owner"

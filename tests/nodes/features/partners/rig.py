@@ -13,9 +13,9 @@ from nodes.domain.partners.agreement import Partner, Terms
 from nodes.domain.partners.bills import PartnerBill
 from nodes.domain.partners.contract import Authorization, Contract
 from nodes.errors import DriverBlocked, PeerUnreachable
-from nodes.partners.messages import Entry
-from nodes.partners.queries import Loaded
-from nodes.partners.service import Partners
+from nodes.features.partners.messages import Entry
+from nodes.features.partners.queries import Loaded
+from nodes.features.partners.service import Partners
 from nodes.requests.request import AskPartner, ReadPoint
 from nodes.responses.answer import Answer
 from nodes.responses.problems import NOT_FOUND, error_answer, problem
@@ -23,8 +23,8 @@ from nodes.store.journal import Journal
 from nodes.util.hooks import ExtensionPoint
 from nodes.util.supervisor import Supervisor
 from nodes.util.trusted_clock import TrustedClock
+from tests.nodes.features.partners.examples import CONTRACT, HOME, MONTH, NOW_MS, OWNER, PUBLISHED, THIRD
 from tests.nodes.manual_clock import ManualClock
-from tests.nodes.partners.examples import CONTRACT, HOME, MONTH, NOW_MS, OWNER, PUBLISHED, THIRD
 
 BOTH_WAYS = Terms(accept_drivers=True, send_drivers=True)
 ANAS = Contract(id=CONTRACT, partner=OWNER, driver_id="ana", secret="secret", created_ms=0)

@@ -9,10 +9,10 @@ from itertools import count
 
 from websockets.asyncio.client import connect
 
-from nodes.billing import queries
 from nodes.domain.billing.bill import BillCause, BillQuery
+from nodes.features.billing import queries
 from nodes.requests.principal import Role
-from tests.nodes.drivers.companies import Companies
+from tests.nodes.features.drivers.companies import Companies
 from tests.nodes.running import POINT
 from tests.support.waiting import until
 

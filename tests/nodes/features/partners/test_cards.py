@@ -7,10 +7,10 @@ import pytest
 
 from nodes.cluster.peers.http_peers import HttpPeers
 from nodes.errors import Forbidden, TooManyRequests
-from nodes.partners import cards
-from nodes.partners.card_search import Blinding
-from nodes.partners.messages import CardsFound, VouchCard
-from tests.nodes.partners.rivals import (
+from nodes.features.partners import cards
+from nodes.features.partners.card_search import Blinding
+from nodes.features.partners.messages import CardsFound, VouchCard
+from tests.nodes.features.partners.rivals import (
     NOT_VOUCHED,
     A,
     B,

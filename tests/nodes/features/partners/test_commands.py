@@ -7,7 +7,7 @@ import pytest
 
 from nodes.requests.principal import Role
 from sim.cli import app
-from tests.nodes.partners.rivals import A, B, charge, driver
+from tests.nodes.features.partners.rivals import A, B, charge, driver
 from tests.support.cli_runner import CliRunner
 
 pytestmark = pytest.mark.slow

@@ -15,13 +15,13 @@ from nodes.domain.partners.contract import CLOCK_ERROR_MS
 from nodes.domain.partners.objections import Knowledge
 from nodes.domain.trips.trip import TripStatus
 from nodes.errors import PeerTimeout
-from nodes.partners import disputes, publications, queries
-from nodes.partners.messages import Entry, VouchCard
-from nodes.partners.publications import tariff_from
-from nodes.partners.schemas import StatementParameters
+from nodes.features.partners import disputes, publications, queries
+from nodes.features.partners.messages import Entry, VouchCard
+from nodes.features.partners.publications import tariff_from
+from nodes.features.partners.schemas import StatementParameters
+from nodes.features.trips.replies import checked_preparation
 from nodes.responses.answer import Answer
-from nodes.trips.replies import checked_preparation
-from tests.nodes.partners.examples import (
+from tests.nodes.features.partners.examples import (
     BOOKED,
     CONTRACT,
     HOME,
@@ -39,7 +39,7 @@ from tests.nodes.partners.examples import (
     rivals_of,
     sync_of,
 )
-from tests.nodes.partners.rivals import NOT_VOUCHED
+from tests.nodes.features.partners.rivals import NOT_VOUCHED
 
 AT_STATION = replace(PLACE, station_id="CP1")
 TARIFF = {"currency": "BRL", "energy": 0.5}

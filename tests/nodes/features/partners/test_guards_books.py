@@ -10,15 +10,15 @@ from nodes.domain.cluster import NodeState
 from nodes.domain.partners.agreement import Terms
 from nodes.domain.partners.bills import PartnerBill
 from nodes.errors import Forbidden, NodeBusy, PeerTimeout
-from nodes.partners import agreements, disputes
-from nodes.partners.messages import MonthTotals, Totals
-from nodes.partners.publications import Publications
+from nodes.features.partners import agreements, disputes
+from nodes.features.partners.messages import MonthTotals, Totals
+from nodes.features.partners.publications import Publications
 from nodes.requests.request import AskPartner
 from nodes.responses.answer import Answer
+from tests.nodes.features.partners.examples import BOOKED, MONTH, OWNER, POINT, THIRD, bill_of, credit_of, sync_of
+from tests.nodes.features.partners.rig import ANAS, BOTH_WAYS, DOWN, MISSING, Rig, answer_of, entry_of
+from tests.nodes.features.partners.rivals import NOT_VOUCHED
 from tests.nodes.manual_clock import run_ready_tasks
-from tests.nodes.partners.examples import BOOKED, MONTH, OWNER, POINT, THIRD, bill_of, credit_of, sync_of
-from tests.nodes.partners.rig import ANAS, BOTH_WAYS, DOWN, MISSING, Rig, answer_of, entry_of
-from tests.nodes.partners.rivals import NOT_VOUCHED
 
 
 @pytest.fixture

@@ -5,12 +5,12 @@ import pytest
 from nodes.domain.partners.agreement import Terms
 from nodes.domain.partners.contract import contract_id
 from nodes.errors import Forked, NoAgreement
-from nodes.partners.contracts import CONTRACT_TOKEN
-from nodes.partners.roaming import PartnerRoaming
+from nodes.features.partners.contracts import CONTRACT_TOKEN
+from nodes.features.partners.roaming import PartnerRoaming
 from nodes.requests.principal import Caller, Principal, Role
 from nodes.requests.request import AskPartner, ReadReservation, Request
-from tests.nodes.partners.examples import BOOKED, HOME, OWNER
-from tests.nodes.partners.rig import Rig
+from tests.nodes.features.partners.examples import BOOKED, HOME, OWNER
+from tests.nodes.features.partners.rig import Rig
 
 ANA = Caller(Principal(Role.DRIVER, "ana", nodes=frozenset([HOME])), "token")
 REQUEST = Request(OWNER, ReadReservation(BOOKED.id, "ana"), caller=ANA)

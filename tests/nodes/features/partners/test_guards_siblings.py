@@ -6,12 +6,12 @@ import pytest
 
 from nodes.domain.commands import Cancel, Reserve
 from nodes.errors import NodeBusy, PeerTimeout
-from nodes.partners.vouching import Vouching, _may_know_better, _most_cautious
+from nodes.features.partners.vouching import Vouching, _may_know_better, _most_cautious
 from nodes.requests.principal import Role
 from nodes.requests.request import Request
 from nodes.responses.answer import Answer
 from nodes.responses.problems import NO_AGREEMENT, NOT_FOUND, UNKNOWN_NODE, error_answer, problem
-from tests.nodes.partners.rivals import A, agree
+from tests.nodes.features.partners.rivals import A, agree
 
 BUSY = error_answer(NodeBusy("full"))
 LOST = error_answer(PeerTimeout("b1", "lost"))
@@ -39,7 +39,7 @@ def test_a_driver_is_not_told_more_than_is_certain(own, siblings, told):
 async def test_a_booking_passes_over_an_unknown_node_of_its_company_only_long_after_the_start(
     net, monkeypatch, meeting_s, status
 ):
-    monkeypatch.setattr("nodes.partners.vouching._MEETING_S", meeting_s)
+    monkeypatch.setattr("nodes.features.partners.vouching._MEETING_S", meeting_s)
     await agree(net)
     ana = net.caller(net.token(Role.DRIVER, "ana", "server0", A), A)
     assert (await ana.reserve("server2.a")).status == status

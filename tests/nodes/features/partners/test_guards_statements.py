@@ -5,15 +5,15 @@ from types import SimpleNamespace
 
 import pytest
 
-from nodes.billing.lists import BillQuery
 from nodes.domain.partners.bills import PartnerBill
 from nodes.domain.partners.contract import contract_id
-from nodes.partners.driver_items import PartnerItems
-from nodes.partners.routes.statements import _of_driver
-from nodes.partners.schemas import StatementParameters
-from tests.nodes.partners.examples import HOME, MONTH, NOW_MS, OWNER, bill_of
-from tests.nodes.partners.rig import DOWN, Rig
-from tests.nodes.partners.rivals import A, B, driver, ok, operator, put, settled
+from nodes.features.billing.lists import BillQuery
+from nodes.features.partners.driver_items import PartnerItems
+from nodes.features.partners.routes.statements import _of_driver
+from nodes.features.partners.schemas import StatementParameters
+from tests.nodes.features.partners.examples import HOME, MONTH, NOW_MS, OWNER, bill_of
+from tests.nodes.features.partners.rig import DOWN, Rig
+from tests.nodes.features.partners.rivals import A, B, driver, ok, operator, put, settled
 
 
 def make_outside(agreements, name):

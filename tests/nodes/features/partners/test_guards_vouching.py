@@ -11,13 +11,23 @@ from nodes.domain.partners.agreement import Terms
 from nodes.domain.partners.contract import Authorization, Contract, contract_id
 from nodes.domain.stations.station import Card, CardStatus
 from nodes.errors import Forbidden, NoAgreement
-from nodes.partners.card_search import Blinding
-from nodes.partners.messages import FindCard, VouchCard
+from nodes.features.partners.card_search import Blinding
+from nodes.features.partners.messages import FindCard, VouchCard
 from nodes.requests.principal import Caller, Principal, Role
 from nodes.requests.request import CallApi, PlanTrip, ReadPoint, ReadReservation, ReadTrip, Request, StopWish
 from nodes.responses.problems import MISDIRECTED, NO_AGREEMENT, is_problem, problem
-from tests.nodes.partners.examples import BOOKED, CONTRACT, HOME, HOUR_MS, NOW_MS, OWNER, POINT, THIRD, rivals_of
-from tests.nodes.partners.rig import BOTH_WAYS, DOWN, MISSING, Rig, answer_of
+from tests.nodes.features.partners.examples import (
+    BOOKED,
+    CONTRACT,
+    HOME,
+    HOUR_MS,
+    NOW_MS,
+    OWNER,
+    POINT,
+    THIRD,
+    rivals_of,
+)
+from tests.nodes.features.partners.rig import BOTH_WAYS, DOWN, MISSING, Rig, answer_of
 
 SIBLING = "home1"
 """The first node of the home's company."""

@@ -5,11 +5,11 @@ from nodes.domain.partners.bills import LAPSE_MS, PartnerBill
 from nodes.domain.partners.contract import Authorization
 from nodes.domain.stations.station import Card
 from nodes.domain.timekeeping import StartTime
-from nodes.partners.messages import VouchCard
+from nodes.features.partners.messages import VouchCard
 from nodes.util.trusted_clock import TrustedClock
+from tests.nodes.features.partners.examples import BOOKED, HOUR_MS, NOW_MS, POINT, bill_of
+from tests.nodes.features.partners.rig import ANAS, Rig
 from tests.nodes.manual_clock import ManualClock
-from tests.nodes.partners.examples import BOOKED, HOUR_MS, NOW_MS, POINT, bill_of
-from tests.nodes.partners.rig import ANAS, Rig
 
 
 def home_after_leap(by_ms=2 * LAPSE_MS):

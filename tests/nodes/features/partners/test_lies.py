@@ -13,10 +13,10 @@ from nodes.cluster.rivals import Rivals
 from nodes.domain.billing.bill import BillCause
 from nodes.domain.billing.rules import credit_of
 from nodes.errors import StaleEpoch
-from nodes.partners import disputes, queries
-from nodes.partners.messages import Entry, Sync
+from nodes.features.partners import disputes, queries
+from nodes.features.partners.messages import Entry, Sync
 from nodes.responses.answer import Answer
-from tests.nodes.partners.rivals import (
+from tests.nodes.features.partners.rivals import (
     A,
     B,
     agree,
@@ -154,7 +154,7 @@ async def test_a_repeated_entry_ends_the_exchange(net, bill, monkeypatch):
         return await answer(sender, message.model_copy(update={"received": 0}))
 
     monkeypatch.setattr(exchange, "answer", from_the_first)
-    monkeypatch.setattr("nodes.partners.exchange._IDLE_ROUNDS_MAX", 3)
+    monkeypatch.setattr("nodes.features.partners.exchange._IDLE_ROUNDS_MAX", 3)
     found = await statement(net, A, B)
     assert (found["payable"], "it repeats bills" in found["notes"][0]) == (brl(bill.incl_minor, 1), True)
 

@@ -6,9 +6,9 @@ from pathlib import Path
 
 import pytest
 
-from nodes.partners.notes import TEXTS, NoteCode
+from nodes.features.partners.notes import TEXTS, NoteCode
 
-ROOT = Path(__file__).parents[3]
+ROOT = Path(__file__).parents[4]
 
 
 def placeholders(text: str) -> set[str]:

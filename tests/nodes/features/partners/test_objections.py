@@ -9,10 +9,10 @@ from nodes.domain.billing.bill import BillPeriod, Corrections
 from nodes.domain.partners.bills import entry_of, in_force
 from nodes.domain.partners.objections import Knowledge, impossible_time
 from nodes.errors import PeerTimeout
-from nodes.partners import queries
-from nodes.partners.publications import Publications, digest_of
+from nodes.features.partners import queries
+from nodes.features.partners.publications import Publications, digest_of
 from nodes.responses.problems import error_answer
-from tests.nodes.partners.rivals import (
+from tests.nodes.features.partners.rivals import (
     NOT_VOUCHED,
     A,
     B,

@@ -23,8 +23,10 @@ from nodes.domain.cluster import NodeState
 from nodes.domain.commands import Cancel, CommitStop, PrepareStop, Reserve
 from nodes.domain.partners.contract import contract_id
 from nodes.errors import PeerUnreachable
-from nodes.partners.contracts import CONTRACT_TOKEN
-from nodes.partners.messages import Entry
+from nodes.features.partners.contracts import CONTRACT_TOKEN
+from nodes.features.partners.messages import Entry
+from nodes.features.trips.answers import is_unknown
+from nodes.features.trips.replies import checked_preparation
 from nodes.ports import Message
 from nodes.requests.principal import Role
 from nodes.requests.request import (
@@ -38,12 +40,10 @@ from nodes.requests.request import (
 )
 from nodes.responses.answer import Answer
 from nodes.responses.problems import STALE_EPOCH, problem
-from nodes.trips.answers import is_unknown
-from nodes.trips.replies import checked_preparation
 from nodes.util.clocks import MachineTime
 from tests.nodes.attacks.network import Caller
-from tests.nodes.drivers.companies import Companies, companies
-from tests.nodes.partners.rivals import (
+from tests.nodes.features.drivers.companies import Companies, companies
+from tests.nodes.features.partners.rivals import (
     A,
     B,
     C,

@@ -8,9 +8,9 @@ import pytest
 from nodes.domain.billing.bill import BillCause
 from nodes.domain.billing.rules import credit_of
 from nodes.errors import PointBusy
-from nodes.partners import exchange
-from nodes.partners.messages import Entry
-from tests.nodes.partners.rivals import (
+from nodes.features.partners import exchange
+from nodes.features.partners.messages import Entry
+from tests.nodes.features.partners.rivals import (
     A,
     B,
     agree,

@@ -7,8 +7,8 @@ from typing import Any
 
 import pytest
 
-from nodes.documents import DocumentError
-from nodes.points import PointEntry, read_points
+from nodes.features.points_files import PointEntry, read_points
+from nodes.util.documents import DocumentError
 
 DATA = Path(__file__).parent / "data"
 POINT: dict[str, Any] = {

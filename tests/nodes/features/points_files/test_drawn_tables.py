@@ -5,10 +5,10 @@ from random import Random
 
 import pytest
 
-from nodes.documents import DocumentError
-from nodes.points import read_points
-from nodes.series.layouts import LOAD, PRICE
-from nodes.series.reader import Reader, read_series
+from nodes.features.points_files import read_points
+from nodes.features.series.layouts import LOAD, PRICE
+from nodes.features.series.reader import Reader, read_series
+from nodes.util.documents import DocumentError
 
 NAMES = ["Depot", "Depot 2", "depot-2", "Depot 2 2", "Depot 3", "車庫", "A long name " * 6]
 DEFAULTS = "defaults: {connector: Tesla, price_per_kwh_minor: 30, currency: USD}"

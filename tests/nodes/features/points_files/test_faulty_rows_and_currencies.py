@@ -5,9 +5,9 @@ from pathlib import Path
 
 import pytest
 
-from nodes.documents import DocumentError
-from nodes.points import PointsFile, read_points_file
-from tests.nodes.points.points_files import OPEN_CHARGE_MAP, POINT
+from nodes.features.points_files import PointsFile, read_points_file
+from nodes.util.documents import DocumentError
+from tests.nodes.features.points_files.points_files import OPEN_CHARGE_MAP, POINT
 
 IRVE = "id_pdc_itinerance,nom_station,coordonneesXY,puissance_nominale,prise_type_2,gratuit\n"
 ROW = '{},Mairie,"[2.35, 48.85]",22,true,true\n'

@@ -5,11 +5,11 @@ from dataclasses import replace
 
 import pytest
 
-from nodes.documents import DocumentError
-from nodes.documents.table_json import read_records
-from nodes.points import read_points, read_points_file
-from nodes.points.importer import _edited
-from nodes.points.points_file import digest_of
+from nodes.features.points_files import read_points, read_points_file
+from nodes.features.points_files.importer import _edited
+from nodes.features.points_files.points_file import digest_of
+from nodes.util.documents import DocumentError
+from nodes.util.documents.table_json import read_records
 
 HEADER = "name;lat;lon;connector;power_kw;price (€/kWh)\n"
 

@@ -8,8 +8,8 @@ from typing import Any
 import pytest
 
 from nodes.domain.point import Connector, Location, Terms
-from nodes.points import read_points, read_points_file
-from tests.nodes.points.points_files import DATA, File, evse, feature
+from nodes.features.points_files import read_points, read_points_file
+from tests.nodes.features.points_files.points_files import DATA, File, evse, feature
 
 
 @pytest.fixture

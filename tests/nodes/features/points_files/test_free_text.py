@@ -5,7 +5,7 @@ from random import Random
 
 import pytest
 
-from nodes.points.free_text import degrees_in, is_no_value, power_in, price_in
+from nodes.features.points_files.free_text import degrees_in, is_no_value, power_in, price_in
 
 
 def spellings(amount: Decimal) -> list[str]:

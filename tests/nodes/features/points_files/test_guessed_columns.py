@@ -5,8 +5,8 @@ from random import Random
 
 import pytest
 
-from nodes.documents import DocumentError
-from nodes.points import read_points_file
+from nodes.features.points_files import read_points_file
+from nodes.util.documents import DocumentError
 
 DEFAULTS = {"connector": "Type 2", "max_power_w": 11_000, "price_per_kwh_minor": 200, "currency": "BRL"}
 PLACES = {"Name": ["Quay", "Hall", "Mill"], "Latitude": ["48.1", "48.2", "48.3"], "Longitude": ["11.1", "11.2", "11.3"]}

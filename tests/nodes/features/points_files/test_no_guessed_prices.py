@@ -5,11 +5,11 @@ from dataclasses import replace
 
 import pytest
 
-from nodes.documents import DocumentError
 from nodes.domain.point import Point
 from nodes.domain.tariffs.catalog import Catalog
-from nodes.points import read_points_file
-from nodes.points.currencies import with_currencies
+from nodes.features.points_files import read_points_file
+from nodes.features.points_files.currencies import with_currencies
+from nodes.util.documents import DocumentError
 
 MUNICH = {"lat": 48.1, "lon": 11.5}
 RECIFE = {"lat": -8.06, "lon": -34.9}

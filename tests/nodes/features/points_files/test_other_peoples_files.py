@@ -5,8 +5,8 @@ import re
 
 import pytest
 
-from nodes.documents import DocumentError
-from nodes.points import read_points_file
+from nodes.features.points_files import read_points_file
+from nodes.util.documents import DocumentError
 
 DEFAULTS = {"connector": "Type 2", "max_power_w": 11_000, "price_per_kwh_minor": 200, "currency": "BRL"}
 HEADER = "id,lat,lon,connector,power_kw,price,currency,quantity\n"

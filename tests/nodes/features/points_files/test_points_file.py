@@ -10,11 +10,11 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from nodes.documents import DocumentError, parse_document
 from nodes.domain.ids import is_slug
 from nodes.domain.point import Connector, Location, PointSpec, Terms
-from nodes.points import PointEntry, points_file, points_of, power_warning, read_points
-from tests.nodes.points.points_files import (
+from nodes.features.points_files import PointEntry, points_file, points_of, power_warning, read_points
+from nodes.util.documents import DocumentError, parse_document
+from tests.nodes.features.points_files.points_files import (
     DATA,
     FEATURES,
     LOCATIONS,

@@ -4,8 +4,8 @@ from pathlib import Path
 
 import pytest
 
-from nodes.documents import DocumentError
-from nodes.points import read_points_file
+from nodes.features.points_files import read_points_file
+from nodes.util.documents import DocumentError
 from tests.nodes.running import running_node
 
 POINTS = """defaults: {connector: Type 2, max_power_w: 11000, price_per_kwh_minor: 100}

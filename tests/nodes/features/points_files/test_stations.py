@@ -6,13 +6,13 @@ from typing import Any
 
 import pytest
 
-from nodes.documents import DocumentError
-from nodes.documents.tables import read_table
 from nodes.domain.point import Connector
-from nodes.points import PointsFile, files_of, read_points, read_points_file
-from nodes.points.columns import columns_of
-from nodes.points.free_text import connectors_in, power_in, price_in
-from tests.nodes.points.points_files import OPEN_CHARGE_MAP, openstreetmap
+from nodes.features.points_files import PointsFile, files_of, read_points, read_points_file
+from nodes.features.points_files.columns import columns_of
+from nodes.features.points_files.free_text import connectors_in, power_in, price_in
+from nodes.util.documents import DocumentError
+from nodes.util.documents.tables import read_table
+from tests.nodes.features.points_files.points_files import OPEN_CHARGE_MAP, openstreetmap
 
 T2 = Connector.IEC_62196_T2
 CCS2 = Connector.IEC_62196_T2_COMBO

@@ -8,10 +8,10 @@ from typing import Any
 
 import pytest
 
-from nodes.documents import DocumentError
-from nodes.points import read_points_file
-from nodes.points.points_file import digest_of
-from tests.nodes.points.points_files import LOCATIONS
+from nodes.features.points_files import read_points_file
+from nodes.features.points_files.points_file import digest_of
+from nodes.util.documents import DocumentError
+from tests.nodes.features.points_files.points_files import LOCATIONS
 from tests.nodes.running import Client, running_node
 
 POINT = "location: {lat: 1, lon: 2}, name: P"

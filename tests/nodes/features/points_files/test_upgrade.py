@@ -7,10 +7,10 @@ from typing import Any
 import pytest
 
 from nodes.domain.point import PointSpec
-from nodes.points import PointEntry, read_points
-from nodes.points.importer import _edited
-from nodes.points.points_file import digest_of
-from tests.nodes.points.points_files import DATA, File, evse, native
+from nodes.features.points_files import PointEntry, read_points
+from nodes.features.points_files.importer import _edited
+from nodes.features.points_files.points_file import digest_of
+from tests.nodes.features.points_files.points_files import DATA, File, evse, native
 
 RELEASED = {
     "points.geojson": {"node-123": "174d5dc86950733d", "barra-1": "0c0ac90ee9b737b0"},

@@ -2,12 +2,12 @@
 
 import pytest
 
-from nodes.documents import parse_document
-from nodes.series.layouts import LOAD
-from nodes.series.reader import read_series
-from nodes.series.recognition import UncertainFileError
-from nodes.series.series_file import SeriesFile
-from tests.nodes.series.exports import BERLIN
+from nodes.features.series.layouts import LOAD
+from nodes.features.series.reader import read_series
+from nodes.features.series.recognition import UncertainFileError
+from nodes.features.series.series_file import SeriesFile
+from nodes.util.documents import parse_document
+from tests.nodes.features.series.exports import BERLIN
 
 
 @pytest.fixture

@@ -2,11 +2,11 @@
 
 import pytest
 
-from nodes.documents import DocumentError
-from nodes.series import reader
-from nodes.series.layouts import LOAD, PRICE, SOLAR
-from nodes.series.recognition import UncertainFileError
-from tests.nodes.series.exports import export, total_and_peak_hour
+from nodes.features.series import reader
+from nodes.features.series.layouts import LOAD, PRICE, SOLAR
+from nodes.features.series.recognition import UncertainFileError
+from nodes.util.documents import DocumentError
+from tests.nodes.features.series.exports import export, total_and_peak_hour
 
 pytestmark = pytest.mark.slow
 

@@ -2,9 +2,9 @@
 
 import pytest
 
-from nodes.documents import DocumentError
-from nodes.series.layouts import LOAD, PRICE, SOLAR
-from tests.nodes.series.exports import QUARTERS, export, quarters, spans_of, total_and_peak_hour, values_of
+from nodes.features.series.layouts import LOAD, PRICE, SOLAR
+from nodes.util.documents import DocumentError
+from tests.nodes.features.series.exports import QUARTERS, export, quarters, spans_of, total_and_peak_hour, values_of
 
 
 def test_no_advice_drops_a_controlled_load(choose):

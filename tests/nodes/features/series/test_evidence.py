@@ -4,10 +4,10 @@ from datetime import timedelta
 
 import pytest
 
-from nodes.series.layouts import LOAD, SOLAR
-from nodes.series.reader import Reader
-from nodes.series.recognition import UncertainFileError
-from tests.nodes.series.exports import BERLIN, START, quarters, values_of
+from nodes.features.series.layouts import LOAD, SOLAR
+from nodes.features.series.reader import Reader
+from nodes.features.series.recognition import UncertainFileError
+from tests.nodes.features.series.exports import BERLIN, START, quarters, values_of
 
 DAY = [2] * 96
 
@@ -66,7 +66,7 @@ def test_thousands_are_read_in_every_unit_and_always_named(read, unit, values, w
 
 @pytest.mark.slow
 def test_the_other_readings_of_a_large_file_come_from_a_sample_and_the_likeliest_from_all_rows(read, monkeypatch):
-    monkeypatch.setattr("nodes.series.reader._SAMPLED_ROWS_MIN", 10_000)
+    monkeypatch.setattr("nodes.features.series.reader._SAMPLED_ROWS_MIN", 10_000)
     rows = (f"{START + n * timedelta(minutes=15)},2" for n in range(10_000))
     with pytest.raises(UncertainFileError) as refusal:
         read("\n".join(rows))

@@ -3,12 +3,12 @@
 import pytest
 from openpyxl import Workbook
 
-from nodes.documents import DocumentError
-from nodes.series.layouts import LOAD, PRICE, SOLAR
-from nodes.series.reader import read_series
-from nodes.series.recognition import UncertainFileError
-from nodes.series.series_file import SeriesFile
-from tests.nodes.series.exports import BERLIN, QUARTERS, START, quarters, spans_of, values_of
+from nodes.features.series.layouts import LOAD, PRICE, SOLAR
+from nodes.features.series.reader import read_series
+from nodes.features.series.recognition import UncertainFileError
+from nodes.features.series.series_file import SeriesFile
+from nodes.util.documents import DocumentError
+from tests.nodes.features.series.exports import BERLIN, QUARTERS, START, quarters, spans_of, values_of
 
 
 @pytest.mark.parametrize(

@@ -4,10 +4,10 @@ import json
 
 import pytest
 
-from nodes.documents import DocumentError
-from nodes.series.layouts import LOAD, SOLAR
-from nodes.series.meter_formats import FRONIUS_ENERGY
-from tests.nodes.series.exports import QUARTERS, START, export, quarters, spans_of, total_and_peak_hour
+from nodes.features.series.layouts import LOAD, SOLAR
+from nodes.features.series.meter_formats import FRONIUS_ENERGY
+from nodes.util.documents import DocumentError
+from tests.nodes.features.series.exports import QUARTERS, START, export, quarters, spans_of, total_and_peak_hour
 
 
 def test_an_archive_counts_seconds_from_its_start(read):

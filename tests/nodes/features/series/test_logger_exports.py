@@ -3,11 +3,19 @@
 import pytest
 from openpyxl import Workbook
 
-from nodes.documents import DocumentError
-from nodes.series.layouts import LOAD, SOLAR
-from nodes.series.reader import read_series
-from nodes.series.series_file import SeriesFile
-from tests.nodes.series.exports import BERLIN, QUARTERS, export, quarters, spans_of, total_and_peak_hour, values_of
+from nodes.features.series.layouts import LOAD, SOLAR
+from nodes.features.series.reader import read_series
+from nodes.features.series.series_file import SeriesFile
+from nodes.util.documents import DocumentError
+from tests.nodes.features.series.exports import (
+    BERLIN,
+    QUARTERS,
+    export,
+    quarters,
+    spans_of,
+    total_and_peak_hour,
+    values_of,
+)
 
 
 @pytest.mark.parametrize(

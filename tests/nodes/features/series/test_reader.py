@@ -4,11 +4,11 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 
-from nodes.documents import DocumentError
-from nodes.series.layouts import LOAD, PRICE, SOLAR
-from nodes.series.reader import Reader
-from nodes.series.series_file import SeriesFile
-from tests.nodes.series.exports import BERLIN, quarters, values_of
+from nodes.features.series.layouts import LOAD, PRICE, SOLAR
+from nodes.features.series.reader import Reader
+from nodes.features.series.series_file import SeriesFile
+from nodes.util.documents import DocumentError
+from tests.nodes.features.series.exports import BERLIN, quarters, values_of
 
 EVENING = "28.000 kWh, with a peak of 5.000 kW at 18:00"
 

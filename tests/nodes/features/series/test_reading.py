@@ -7,10 +7,10 @@ from zoneinfo import ZoneInfo
 
 import pytest
 
-from nodes.documents.problems import DocumentError
-from nodes.documents.table_cells import written_time
-from nodes.series.layouts import LOAD, PRICE, SOLAR
-from nodes.series.reader import read_series
+from nodes.features.series.layouts import LOAD, PRICE, SOLAR
+from nodes.features.series.reader import read_series
+from nodes.util.documents.problems import DocumentError
+from nodes.util.documents.table_cells import written_time
 from nodes.util.iso_time import iso_time
 
 BERLIN = ZoneInfo("Europe/Berlin")

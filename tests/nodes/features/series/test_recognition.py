@@ -5,11 +5,11 @@ from zoneinfo import ZoneInfo
 
 import pytest
 
-from nodes.documents import DocumentError
-from nodes.series import sources
-from nodes.series.layouts import LOAD, PRICE, SOLAR
-from nodes.series.recognition import UncertainFileError
-from tests.nodes.series.exports import BERLIN, QUARTERS, START, quarters, spans_of, values_of
+from nodes.features.series import sources
+from nodes.features.series.layouts import LOAD, PRICE, SOLAR
+from nodes.features.series.recognition import UncertainFileError
+from nodes.util.documents import DocumentError
+from tests.nodes.features.series.exports import BERLIN, QUARTERS, START, quarters, spans_of, values_of
 
 
 @pytest.mark.parametrize(

@@ -5,8 +5,8 @@ from math import inf
 
 import pytest
 
-from nodes.series.entries import Entry
-from nodes.series.registers import differences, only_rises
+from nodes.features.series.entries import Entry
+from nodes.features.series.registers import differences, only_rises
 
 
 @pytest.mark.parametrize(

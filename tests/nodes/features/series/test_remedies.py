@@ -6,12 +6,20 @@ from datetime import timedelta
 import pytest
 from openpyxl import Workbook
 
-from nodes.documents import DocumentError
-from nodes.series.layouts import LOAD, SOLAR
-from nodes.series.reader import read_series
-from nodes.series.recognition import UncertainFileError
-from nodes.series.time_formats import fitting_formats
-from tests.nodes.series.exports import BERLIN, START, export, quarters, spans_of, total_and_peak_hour, values_of
+from nodes.features.series.layouts import LOAD, SOLAR
+from nodes.features.series.reader import read_series
+from nodes.features.series.recognition import UncertainFileError
+from nodes.features.series.time_formats import fitting_formats
+from nodes.util.documents import DocumentError
+from tests.nodes.features.series.exports import (
+    BERLIN,
+    START,
+    export,
+    quarters,
+    spans_of,
+    total_and_peak_hour,
+    values_of,
+)
 
 pytestmark = pytest.mark.slow
 

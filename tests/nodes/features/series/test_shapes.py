@@ -8,11 +8,11 @@ from zoneinfo import ZoneInfo
 import pytest
 import yaml
 
-from nodes.documents import DocumentError
-from nodes.series.layouts import LOAD, PRICE
-from nodes.series.reader import read_series
-from nodes.series.recognition import UncertainFileError
-from nodes.series.series_file import SeriesFile
+from nodes.features.series.layouts import LOAD, PRICE
+from nodes.features.series.reader import read_series
+from nodes.features.series.recognition import UncertainFileError
+from nodes.features.series.series_file import SeriesFile
+from nodes.util.documents import DocumentError
 
 FIRST = datetime(2026, 6, 1)  # noqa: DTZ001 - by the site's clocks
 LISBON = ZoneInfo("Europe/Lisbon")

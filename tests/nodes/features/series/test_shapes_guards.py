@@ -4,14 +4,14 @@ import json
 
 import pytest
 
-from nodes.documents import DocumentError
-from nodes.documents.tables import Row
-from nodes.series.labels import telling_labels
-from nodes.series.layouts import SOLAR
-from nodes.series.series_file import SeriesFile
-from nodes.series.shapes import numbered_header
-from nodes.series.sources import table_of
-from tests.nodes.series.exports import QUARTERS, quarters, spans_of, values_of
+from nodes.features.series.labels import telling_labels
+from nodes.features.series.layouts import SOLAR
+from nodes.features.series.series_file import SeriesFile
+from nodes.features.series.shapes import numbered_header
+from nodes.features.series.sources import table_of
+from nodes.util.documents import DocumentError
+from nodes.util.documents.tables import Row
+from tests.nodes.features.series.exports import QUARTERS, quarters, spans_of, values_of
 
 
 @pytest.fixture

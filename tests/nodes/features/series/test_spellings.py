@@ -5,11 +5,11 @@ from datetime import datetime, timedelta
 
 import pytest
 
-from nodes.documents import DocumentError
-from nodes.documents.tables import Row, parse_table
-from nodes.series.columns import Candidates
-from nodes.series.spellings import with_dates
-from tests.nodes.series.exports import BERLIN, export, spans_of, total_and_peak_hour
+from nodes.features.series.columns import Candidates
+from nodes.features.series.spellings import with_dates
+from nodes.util.documents import DocumentError
+from nodes.util.documents.tables import Row, parse_table
+from tests.nodes.features.series.exports import BERLIN, export, spans_of, total_and_peak_hour
 
 
 @pytest.mark.parametrize(

@@ -4,12 +4,12 @@ from datetime import datetime, timedelta
 
 import pytest
 
-from nodes.documents import DocumentError
-from nodes.series.layouts import LOAD, PRICE, SOLAR
-from nodes.series.reader import Reader
-from nodes.series.recognition import UncertainFileError
-from nodes.series.units import stated_unit
-from tests.nodes.series.exports import BERLIN, export, total_and_peak_hour
+from nodes.features.series.layouts import LOAD, PRICE, SOLAR
+from nodes.features.series.reader import Reader
+from nodes.features.series.recognition import UncertainFileError
+from nodes.features.series.units import stated_unit
+from nodes.util.documents import DocumentError
+from tests.nodes.features.series.exports import BERLIN, export, total_and_peak_hour
 
 
 @pytest.mark.parametrize(

@@ -2,12 +2,12 @@
 
 import pytest
 
-from nodes.documents import DocumentError
-from nodes.series.layouts import LOAD
-from nodes.series.reader import Reader
-from nodes.series.recognition import UncertainFileError
-from nodes.series.series_file import SeriesFile
-from tests.nodes.series.exports import BERLIN, QUARTERS, quarters, spans_of, values_of
+from nodes.features.series.layouts import LOAD
+from nodes.features.series.reader import Reader
+from nodes.features.series.recognition import UncertainFileError
+from nodes.features.series.series_file import SeriesFile
+from nodes.util.documents import DocumentError
+from tests.nodes.features.series.exports import BERLIN, QUARTERS, quarters, spans_of, values_of
 
 TWO_RATES = quarters("time;Import T1 kWh;Import T2 kWh", "{a};{v};1")
 

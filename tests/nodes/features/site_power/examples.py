@@ -3,7 +3,7 @@
 from typing import Any
 
 from nodes.domain.sites.site import Site
-from nodes.sites.definition import site_from
+from nodes.features.site_power.definition import site_from
 
 
 def site(**keys: Any) -> Site:

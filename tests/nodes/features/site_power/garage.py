@@ -15,25 +15,25 @@ from nodes.config import NodeConfig
 from nodes.domain.point import Location, PointSpec
 from nodes.domain.sites.site import Site
 from nodes.domain.stations.station import Card, Registration
+from nodes.features.site_power.definition import site_from
+from nodes.features.stations.ocpp.connection import Connection
+from nodes.features.stations.ocpp.schemas import Version
+from nodes.features.stations.operator import StationOperator
 from nodes.node import Node
-from nodes.ocpp.connection import Connection
-from nodes.ocpp.schemas import Version
 from nodes.ports import Mailer
 from nodes.requests.request import Request
-from nodes.sites.definition import site_from
-from nodes.stations.operator import StationOperator
 from nodes.util.supervisor import Supervisor
 from nodes.util.trusted_clock import TrustedClock
-from sim.charger.energy import Vehicle
-from sim.charger.station import Model, Station
-from sim.charger.v16 import Dialect16
-from sim.charger.v201 import Dialect201
+from sim.city.charger.energy import Vehicle
+from sim.city.charger.station import Model, Station
+from sim.city.charger.v16 import Dialect16
+from sim.city.charger.v201 import Dialect201
 from sim.engine.loop import VirtualLoop
 from sim.scenario.virtual import Virtual
 from sim.worlds.virtual.clock import VirtualClock
 from sim.worlds.virtual.disk import VirtualDisk
 from sim.worlds.virtual.store import VirtualStore
-from tests.nodes.stations.virtual_site import START_MS, _NoPeers
+from tests.nodes.features.stations.virtual_site import START_MS, _NoPeers
 
 SITE = "server1.garage"
 MAX_W = 11_040

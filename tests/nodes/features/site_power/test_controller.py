@@ -11,16 +11,16 @@ import pytest
 from nodes.domain.commands import Meter, PlugIn, StateNeeds, Stop
 from nodes.domain.sites.site import GridLimit, MeterValue
 from nodes.domain.stations.station import Card
-from nodes.ocpp.schemas import Version
-from nodes.ocpp.times import time_text
+from nodes.features.site_power.queries import load as load_sites
+from nodes.features.site_power.safety import OVERLOAD_MS, Outcome
+from nodes.features.stations.ocpp.schemas import Version
+from nodes.features.stations.ocpp.times import time_text
 from nodes.requests.request import FollowPower, ReadSession
-from nodes.sites.queries import load as load_sites
-from nodes.sites.safety import OVERLOAD_MS, Outcome
-from sim.battery import linear_taper
-from sim.charger.energy import Vehicle
+from sim.city.battery import linear_taper
+from sim.city.charger.energy import Vehicle
 from sim.scenario.quirks import Quirk
-from tests.nodes.sites.garage import LIMIT_W, MAX_W, SITE, Garage, forget_profiles, play, two_cars
-from tests.nodes.stations.virtual_site import VERSIONS
+from tests.nodes.features.site_power.garage import LIMIT_W, MAX_W, SITE, Garage, forget_profiles, play, two_cars
+from tests.nodes.features.stations.virtual_site import VERSIONS
 
 pytestmark = pytest.mark.slow
 
@@ -49,7 +49,7 @@ def test_cars_share_the_limit_and_one_is_lowered_before_the_other_starts(tmp_pat
 
 
 def test_a_site_that_pauses_between_its_steps_keeps_its_limit(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("nodes.sites.controller._POINTS_AT_ONCE", 0)
+    monkeypatch.setattr("nodes.features.site_power.controller._POINTS_AT_ONCE", 0)
 
     async def story(garage: Garage) -> None:
         first, _ = await two_cars(garage, Version.V1_6)

@@ -6,10 +6,10 @@ from typing import Any
 
 import pytest
 
-from nodes.documents import parse_document
-from nodes.documents.problems import dotted
 from nodes.domain.sites.site import Site
-from nodes.sites.definition import site_from
+from nodes.features.site_power.definition import site_from
+from nodes.util.documents import parse_document
+from nodes.util.documents.problems import dotted
 
 ON_L2 = [{"point_id": slug, "circuit": "hall", "phases": ["L2"], "reserved_w": 2_300} for slug in "ab"]
 RESERVED = [{"point_id": "a", "reserved_w": 6_000}]
@@ -58,7 +58,7 @@ def test_a_mistake_is_named_with_its_place(keys: dict[str, Any], place: str, wor
 
 
 def test_the_manuals_site_is_valid() -> None:
-    page = (Path(__file__).parents[3] / "docs/guides/share_a_grid_connection.md").read_text(encoding="utf-8")
+    page = (Path(__file__).parents[4] / "docs/guides/share_a_grid_connection.md").read_text(encoding="utf-8")
     data: Any = parse_document("".join(re.findall(r"```yaml\n(.*?)```", page, re.DOTALL)), "page.yaml").data
     site = site_from(data["sites"][0], "server1.depot", ())
     assert isinstance(site, Site) and site.meter is not None and len(site.points) == 3

@@ -5,7 +5,7 @@ from typing import Any
 
 from nodes.domain.commands import Meter, PlugIn
 from nodes.requests.request import FollowPower
-from tests.nodes.sites.garage import MAX_W, Garage, play
+from tests.nodes.features.site_power.garage import MAX_W, Garage, play
 
 
 def test_a_meter_that_stands_still_frees_its_power_for_the_others(tmp_path: Path) -> None:

@@ -9,12 +9,12 @@ import pytest
 from nodes.domain.commands import ChangePoint, Meter, PlugIn, Stop
 from nodes.domain.sites.site import GridLimit, MeterValue
 from nodes.domain.tariffs.pricing import read_tariff
+from nodes.features.site_power.limits import SiteLimits
+from nodes.features.tariffs.entries import TariffEntry
 from nodes.requests.request import FollowPower
-from nodes.sites.limits import SiteLimits
-from nodes.tariffs.entries import TariffEntry
 from sim.scenario.quirks import Quirk
-from tests.nodes.sites.examples import site
-from tests.nodes.sites.garage import MAX_W, SITE, play
+from tests.nodes.features.site_power.examples import site
+from tests.nodes.features.site_power.garage import MAX_W, SITE, play
 
 LIMIT_W = 13_800
 HALF_W = 6_900

@@ -2,8 +2,8 @@
 
 import pytest
 
-from tests.nodes.sites.garage import LIMIT_W, play, two_cars
-from tests.nodes.stations.virtual_site import VERSIONS
+from tests.nodes.features.site_power.garage import LIMIT_W, play, two_cars
+from tests.nodes.features.stations.virtual_site import VERSIONS
 from tests.support.pairs import all_pairs
 
 pytestmark = pytest.mark.slow

@@ -10,8 +10,8 @@ from typing import Any
 import pytest
 
 from nodes.domain.sites.site import GridLimit, MeterValue
-from nodes.sites.limits import SiteLimits
-from tests.nodes.sites.examples import site
+from nodes.features.site_power.limits import SiteLimits
+from tests.nodes.features.site_power.examples import site
 
 HOUR = 3_600
 DAYS = ["mon", "tue", "wed", "thu", "fri", "sat", "sun"]

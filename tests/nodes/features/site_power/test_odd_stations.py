@@ -7,12 +7,12 @@ from typing import Any
 import pytest
 
 from nodes.domain.commands import PlugIn
-from nodes.ocpp.schemas import CallFailed, ErrorCode, Version
+from nodes.features.site_power.safety import OVERLOAD_MS
+from nodes.features.stations.ocpp.schemas import CallFailed, ErrorCode, Version
 from nodes.requests.request import FollowPower
-from nodes.sites.safety import OVERLOAD_MS
 from sim.scenario.quirks import Quirk
-from tests.nodes.sites.garage import MAX_W, SITE, Charger, Garage, play
-from tests.nodes.stations.virtual_site import VERSIONS
+from tests.nodes.features.site_power.garage import MAX_W, SITE, Charger, Garage, play
+from tests.nodes.features.stations.virtual_site import VERSIONS
 
 pytestmark = pytest.mark.slow
 

@@ -5,7 +5,7 @@ from unittest.mock import Mock
 import pytest
 
 from nodes.api.schemas.responses import FollowAnswer
-from nodes.sites.schemas import SitePowerAnswer
+from nodes.features.site_power.schemas import SitePowerAnswer
 from tests.nodes.running import Client
 
 

@@ -6,8 +6,8 @@ from math import inf
 
 import pytest
 
-from nodes.documents.problems import DocumentError
-from nodes.sites.prices import read_prices
+from nodes.features.site_power.prices import read_prices
+from nodes.util.documents.problems import DocumentError
 
 HOUR = 3_600
 START = datetime.fromisoformat("2026-03-02T00:00+01:00").timestamp()

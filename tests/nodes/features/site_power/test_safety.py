@@ -8,8 +8,8 @@ from typing import Any
 import pytest
 
 from nodes.domain.sites.allotment import Allotment, Grant
-from nodes.sites import safety
-from nodes.sites.safety import CLOCK_ERROR_MS, REACTION_MS, Count, Outcome
+from nodes.features.site_power import safety
+from nodes.features.site_power.safety import CLOCK_ERROR_MS, REACTION_MS, Count, Outcome
 
 MAX_W = 16
 LOADS = (((0, 1.0),), ((0, 1.0), (1, 1.0)), ((0, 1.0), (1, 1.0)))

@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.nodes.sites.garage import MAX_W, Garage, play
+from tests.nodes.features.site_power.garage import MAX_W, Garage, play
 
 
 def test_a_new_stations_reserved_share_is_shown_before_it_is_trusted(tmp_path: Path) -> None:

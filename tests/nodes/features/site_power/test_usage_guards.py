@@ -2,7 +2,7 @@
 
 import pytest
 
-from nodes.sites.usage import Reading, Usage, Verdict
+from nodes.features.site_power.usage import Reading, Usage, Verdict
 
 LIMIT_W = 6_000
 

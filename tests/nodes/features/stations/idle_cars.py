@@ -4,11 +4,11 @@ from typing import Any
 
 from nodes.domain.commands import ChangePoint
 from nodes.domain.tariffs.pricing import read_tariff
+from nodes.features.stations.ocpp.schemas import Version
+from nodes.features.tariffs.entries import TariffEntry
 from nodes.node import Node
-from nodes.ocpp.schemas import Version
 from nodes.requests.request import Request
-from nodes.tariffs.entries import TariffEntry
-from tests.nodes.stations.virtual_site import Box, VirtualSite, charging
+from tests.nodes.features.stations.virtual_site import Box, VirtualSite, charging
 
 
 async def assign_tariff(node: Node) -> None:

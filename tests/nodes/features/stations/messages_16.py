@@ -2,7 +2,7 @@
 
 from ocpp.v16 import call
 
-from tests.nodes.stations.stations import Station16, ago
+from tests.nodes.features.stations.stations import Station16, ago
 
 IN_AN_HOUR = "2099-01-01T00:00:00Z"
 RESERVE = {"connectorId": 1, "expiryDate": IN_AN_HOUR, "idTag": "TAG1", "reservationId": 7}

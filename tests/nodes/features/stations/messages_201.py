@@ -4,7 +4,7 @@ from itertools import count
 
 from ocpp.v201 import call
 
-from tests.nodes.stations.stations import Station201, ago
+from tests.nodes.features.stations.stations import Station201, ago
 
 TOKEN = {"id_token": "TAG1", "type": "ISO14443"}
 

@@ -5,7 +5,7 @@ from typing import Any
 
 import websockets
 
-from tests.nodes.stations.stations import Site
+from tests.nodes.features.stations.stations import Site
 
 
 def raw(place: Site, name: str = "CP1", protocol: str | None = "ocpp1.6") -> Any:

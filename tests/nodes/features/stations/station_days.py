@@ -11,10 +11,10 @@ from random import Random
 
 from nodes.domain.commands import ChangePoint
 from nodes.domain.stations.station import Card
-from nodes.ocpp.schemas import Version
-from nodes.ocpp.times import time_text
-from tests.nodes.billing.charges import bills, with_tariff
-from tests.nodes.stations.virtual_site import SECOND, START_MS, Box, play
+from nodes.features.stations.ocpp.schemas import Version
+from nodes.features.stations.ocpp.times import time_text
+from tests.nodes.features.billing.charges import bills, with_tariff
+from tests.nodes.features.stations.virtual_site import SECOND, START_MS, Box, play
 
 RIGHT = "right"
 NAMED = "named"

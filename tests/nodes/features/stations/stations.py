@@ -20,8 +20,8 @@ from ocpp.v201 import call_result as result201
 from websockets.exceptions import InvalidStatus
 
 from nodes.domain.point import Location, PointSpec
-from nodes.ocpp.v16 import Dialect16
-from nodes.ocpp.v201 import Dialect201
+from nodes.features.stations.ocpp.v16 import Dialect16
+from nodes.features.stations.ocpp.v201 import Dialect201
 from tests.nodes.running import Client, running_node
 
 POINTS = ("server1.centro-01", "server1.centro-02")

@@ -11,9 +11,18 @@ import pytest
 
 from nodes.domain.commands import Cancel, PlugIn, Reserve, ReserveNow, StartReservation, Stop
 from nodes.domain.stations.station import Card
-from nodes.ocpp.schemas import Version
-from nodes.stations.queries import find_transaction
-from tests.nodes.stations.virtual_site import ELSEWHERE, POINT, SECOND, START_MS, VERSIONS, Box, VirtualSite, play
+from nodes.features.stations.ocpp.schemas import Version
+from nodes.features.stations.queries import find_transaction
+from tests.nodes.features.stations.virtual_site import (
+    ELSEWHERE,
+    POINT,
+    SECOND,
+    START_MS,
+    VERSIONS,
+    Box,
+    VirtualSite,
+    play,
+)
 
 pytestmark = pytest.mark.slow
 

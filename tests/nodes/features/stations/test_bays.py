@@ -8,11 +8,11 @@ import pytest
 
 from nodes.domain.commands import Cancel, ChangePoint, Meter, ReportChargeState, Reserve, StartReservation, Stop
 from nodes.domain.session import ChargeState
-from nodes.ocpp.schemas import Version
+from nodes.features.stations.ocpp.schemas import Version
 from nodes.requests.request import ReadReservation
-from tests.nodes.billing.charges import DAY_S, bills, correct, with_tariff
-from tests.nodes.stations.idle_cars import assign_tariff, cost, full_car, says
-from tests.nodes.stations.virtual_site import VERSIONS, Box, VirtualSite, charging, play
+from tests.nodes.features.billing.charges import DAY_S, bills, correct, with_tariff
+from tests.nodes.features.stations.idle_cars import assign_tariff, cost, full_car, says
+from tests.nodes.features.stations.virtual_site import VERSIONS, Box, VirtualSite, charging, play
 
 pytestmark = pytest.mark.slow
 

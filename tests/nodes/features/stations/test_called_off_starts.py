@@ -5,7 +5,7 @@ from asyncio import sleep
 import pytest
 
 from nodes.domain.commands import PlugIn, Stop
-from tests.nodes.stations.virtual_site import play
+from tests.nodes.features.stations.virtual_site import play
 
 
 @pytest.mark.parametrize(("shown", "payer"), [("ANA1", "ana"), ("OTHER", "card:ANA1")])

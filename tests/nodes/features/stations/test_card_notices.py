@@ -6,10 +6,10 @@ from typing import Any
 import orjson
 import pytest
 
-from nodes.drivers import blocks
+from nodes.features.drivers import blocks
+from nodes.features.stations.card_notices import card_subject
 from nodes.responses.answer import Answer
-from nodes.stations.card_notices import card_subject
-from tests.nodes.drivers.companies import NODES, Companies, companies
+from tests.nodes.features.drivers.companies import NODES, Companies, companies
 from tests.support.waiting import until
 
 pytestmark = pytest.mark.slow

@@ -12,8 +12,17 @@ import websockets
 from ocpp.v16 import call
 from websockets.exceptions import InvalidStatus
 
-from tests.nodes.stations.messages_16 import ACCEPTED, IN_AN_HOUR, PERIODS, PROFILE, RESERVE
-from tests.nodes.stations.stations import POINTS, Site, Station16, ago, command, connected, site_with_cards, strict
+from tests.nodes.features.stations.messages_16 import ACCEPTED, IN_AN_HOUR, PERIODS, PROFILE, RESERVE
+from tests.nodes.features.stations.stations import (
+    POINTS,
+    Site,
+    Station16,
+    ago,
+    command,
+    connected,
+    site_with_cards,
+    strict,
+)
 
 pytestmark = pytest.mark.slow
 

@@ -11,7 +11,7 @@ import pytest
 from ocpp.v201 import call
 from websockets.exceptions import InvalidStatus
 
-from tests.nodes.stations.stations import Site, Station201, ago, command, connected, site_with_cards, strict
+from tests.nodes.features.stations.stations import Site, Station201, ago, command, connected, site_with_cards, strict
 
 pytestmark = pytest.mark.slow
 

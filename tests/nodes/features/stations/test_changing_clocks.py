@@ -11,10 +11,10 @@ import pytest
 
 from nodes.domain.commands import ChangePoint
 from nodes.domain.tariffs.pricing import read_tariff
-from nodes.ocpp.times import time_text
-from nodes.tariffs.entries import TariffEntry
-from tests.nodes.billing.charges import bills
-from tests.nodes.stations.virtual_site import VERSIONS, Box, play
+from nodes.features.stations.ocpp.times import time_text
+from nodes.features.tariffs.entries import TariffEntry
+from tests.nodes.features.billing.charges import bills
+from tests.nodes.features.stations.virtual_site import VERSIONS, Box, play
 
 pytestmark = pytest.mark.slow
 

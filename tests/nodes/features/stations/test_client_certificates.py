@@ -21,8 +21,8 @@ from websockets.exceptions import ConnectionClosed, InvalidMessage, InvalidStatu
 from nodes.auth.dev_ca import dev_ca
 from nodes.errors import ConfigError
 from sim.worlds.process import free_port
+from tests.nodes.features.stations.stations import Site, Station16, Station201, connected, site
 from tests.nodes.running import Client
-from tests.nodes.stations.stations import Site, Station16, Station201, connected, site
 
 PASSWORD = "a-long-password-1"
 BASIC = {"Authorization": f"Basic {b64encode(f'CP1:{PASSWORD}'.encode()).decode()}"}

@@ -10,9 +10,9 @@ import pytest_asyncio
 from ocpp.charge_point import camel_to_snake_case, snake_to_camel_case
 from ocpp.v201 import call
 
-from tests.nodes.stations.messages_16 import ACCEPTED, IN_AN_HOUR, PERIODS, PROFILE, RESERVE
-from tests.nodes.stations.stations import Site, Station16, Station201, ago, command, connected, strict
-from tests.nodes.stations.stations import site as running_site
+from tests.nodes.features.stations.messages_16 import ACCEPTED, IN_AN_HOUR, PERIODS, PROFILE, RESERVE
+from tests.nodes.features.stations.stations import Site, Station16, Station201, ago, command, connected, strict
+from tests.nodes.features.stations.stations import site as running_site
 
 pytestmark = pytest.mark.asyncio(loop_scope="module")
 

@@ -6,10 +6,10 @@ from typing import Any
 
 import orjson
 
-from nodes.ocpp.schemas import Version
+from nodes.features.stations.configuration import Configuration
+from nodes.features.stations.ocpp.schemas import Version
 from nodes.responses.answer import Answer
-from nodes.stations.configuration import Configuration
-from tests.nodes.stations.virtual_site import VirtualSite, play
+from tests.nodes.features.stations.virtual_site import VirtualSite, play
 
 
 def body(answer: Answer, status: int = 200) -> Any:

@@ -10,10 +10,10 @@ import pytest
 from websockets.exceptions import ConnectionClosed
 
 from nodes.domain.alerts import AlertKind
-from nodes.stations import endpoint
+from nodes.features.stations import endpoint
 from tests.nodes.auth.ring import Ring
+from tests.nodes.features.stations.stations import PASSWORD, Site, connected, status_of
 from tests.nodes.running import running_node
-from tests.nodes.stations.stations import PASSWORD, Site, connected, status_of
 
 CP1 = "/v1/stations/CP1"
 

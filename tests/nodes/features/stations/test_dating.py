@@ -6,9 +6,9 @@ from pathlib import Path
 import pytest
 
 from nodes.domain.commands import ChangePoint
-from nodes.ocpp.schemas import Version
-from tests.nodes.billing.charges import bills, with_tariff
-from tests.nodes.stations.virtual_site import VERSIONS, Box, VirtualSite, play
+from nodes.features.stations.ocpp.schemas import Version
+from tests.nodes.features.billing.charges import bills, with_tariff
+from tests.nodes.features.stations.virtual_site import VERSIONS, Box, VirtualSite, play
 
 pytestmark = [pytest.mark.slow, pytest.mark.parametrize("version", VERSIONS)]
 

@@ -11,8 +11,8 @@ from ocpp.v16 import call
 from sqlalchemy import make_url
 from websockets.exceptions import ConnectionClosed
 
-from tests.nodes.stations.messages_201 import TOKEN, event
-from tests.nodes.stations.stations import (
+from tests.nodes.features.stations.messages_201 import TOKEN, event
+from tests.nodes.features.stations.stations import (
     POINTS,
     Site,
     Station16,
@@ -32,7 +32,7 @@ CARD = "/v1/cards/tag1"
 
 @pytest.fixture
 async def place(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> AsyncIterator[Site]:
-    monkeypatch.setattr("nodes.stations.operator.REPORTED_MS", 0)
+    monkeypatch.setattr("nodes.features.stations.operator.REPORTED_MS", 0)
     async with site_with_cards(tmp_path) as running:
         yield running
 
@@ -131,7 +131,7 @@ async def test_a_station_that_may_have_more_to_report_stays(
         assert "connector in use" in await refusal(place, STATION)
         await station.shows("Available")
         station.task.cancel()
-        monkeypatch.setattr("nodes.stations.calls.CALL_TIMEOUT_S", 0.1)
+        monkeypatch.setattr("nodes.features.stations.calls.CALL_TIMEOUT_S", 0.1)
         assert "doesn't respond" in await refusal(place, STATION)
         monkeypatch.undo()
         assert "seconds ago" in await refusal(place, STATION)
@@ -239,7 +239,7 @@ async def test_late_charges_are_billed_to_who_had_the_card_also_after_restarts(
 async def test_a_clock_that_is_behind_does_not_bill_the_former_driver(
     place: Site, kind: Any, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("nodes.stations.authorization.BACKLOG_MS", 0)
+    monkeypatch.setattr("nodes.features.stations.authorization.BACKLOG_MS", 0)
     async with connected(place.url, kind=kind) as station:
         await station.boot()
         await place.ask("DELETE", CARD)

@@ -11,12 +11,12 @@ from hypothesis import given
 from hypothesis import strategies as st
 from websockets.exceptions import InvalidStatus
 
-from nodes.ocpp.repair import repair
-from nodes.ocpp.schemas import Version, check
-from tests.nodes.stations.messages_16 import reading, start, stop
-from tests.nodes.stations.messages_201 import Transaction
-from tests.nodes.stations.raw_station import raw, send, warning
-from tests.nodes.stations.stations import POINTS, Site, Station201, ago, connected, site, site_with_cards
+from nodes.features.stations.ocpp.repair import repair
+from nodes.features.stations.ocpp.schemas import Version, check
+from tests.nodes.features.stations.messages_16 import reading, start, stop
+from tests.nodes.features.stations.messages_201 import Transaction
+from tests.nodes.features.stations.raw_station import raw, send, warning
+from tests.nodes.features.stations.stations import POINTS, Site, Station201, ago, connected, site, site_with_cards
 
 pytestmark = pytest.mark.slow
 
@@ -222,7 +222,7 @@ async def test_refusals_are_logged_now_and_then_and_not_for_strangers(
         async with raw(place, name) as station:
             for _ in range(5):
                 await send(station, "Authorize", {"idTag": ["a\nb"]})
-    (line,) = (each.getMessage() for each in caplog.records if each.name == "nodes.stations.warnings")
+    (line,) = (each.getMessage() for each in caplog.records if each.name == "nodes.features.stations.warnings")
     assert line.startswith("station CP1: Authorize was refused")
     assert "\n" not in line
 

@@ -13,16 +13,16 @@ import websockets
 from ocpp.v16 import call as call16
 from ocpp.v201 import call as call201
 
-from nodes.ocpp.schemas import Version, is_known
-from nodes.ocpp.v16 import Dialect16
-from nodes.ocpp.v201 import Dialect201
+from nodes.features.stations.ocpp.schemas import Version, is_known
+from nodes.features.stations.ocpp.v16 import Dialect16
+from nodes.features.stations.ocpp.v201 import Dialect201
 from nodes.requests.principal import Role
 from tests.nodes.auth.ring import Ring
-from tests.nodes.stations.messages_201 import TOKEN, event
-from tests.nodes.stations.stations import Station201, ago, connected, site, site_with_cards
+from tests.nodes.features.stations.messages_201 import TOKEN, event
+from tests.nodes.features.stations.stations import Station201, ago, connected, site, site_with_cards
 
 ACTIONS = {name for calls in (call16, call201) for name, kind in vars(calls).items() if is_dataclass(kind)}
-PAGE = Path(__file__).parents[3] / "docs/guides/connect_a_station.md"
+PAGE = Path(__file__).parents[4] / "docs/guides/connect_a_station.md"
 REFERENCE = PAGE.parents[1] / "reference/ocpp.md"
 
 

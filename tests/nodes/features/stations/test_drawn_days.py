@@ -15,10 +15,10 @@ import pytest
 from nodes.domain.commands import ChangePoint, PlugIn
 from nodes.domain.stations.station import Card
 from nodes.domain.tariffs.pricing import read_tariff
-from nodes.ocpp.times import time_text
-from nodes.tariffs.entries import TariffEntry
-from tests.nodes.billing.charges import bills
-from tests.nodes.stations.virtual_site import VERSIONS, Box, VirtualSite, play
+from nodes.features.stations.ocpp.times import time_text
+from nodes.features.tariffs.entries import TariffEntry
+from tests.nodes.features.billing.charges import bills
+from tests.nodes.features.stations.virtual_site import VERSIONS, Box, VirtualSite, play
 
 pytestmark = pytest.mark.slow
 

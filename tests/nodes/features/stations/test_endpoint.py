@@ -11,9 +11,9 @@ import websockets
 from ocpp.v16 import call
 from websockets.exceptions import ConnectionClosed, InvalidStatus
 
-from nodes.http_server.websocket_protocol import LimitedWebSocket
-from nodes.stations import registry
-from tests.nodes.stations.stations import PASSWORD, Site, basic, connected, site, status_of, strict
+from nodes.api.server.websocket_protocol import LimitedWebSocket
+from nodes.features.stations import registry
+from tests.nodes.features.stations.stations import PASSWORD, Site, basic, connected, site, status_of, strict
 from tests.support.waiting import until
 
 
@@ -145,7 +145,7 @@ async def test_the_log_says_why_a_station_is_refused_but_not_each_time(
     await place.accept(password=PASSWORD)
     for _ in range(40):
         await status_of(place, "CP1", "wrong")
-    lines = [each.getMessage() for each in caplog.records if each.name == "nodes.stations.endpoint"]
+    lines = [each.getMessage() for each in caplog.records if each.name == "nodes.features.stations.endpoint"]
     assert lines[0] == "connection to '/ocpp/CP1' from 127.0.0.1 refused: wrong password of a station"
     assert len(lines) < 30
 

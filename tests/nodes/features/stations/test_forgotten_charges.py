@@ -6,8 +6,8 @@ from pathlib import Path
 import pytest
 
 from nodes.domain.commands import PlugIn
-from nodes.ocpp.schemas import Version
-from tests.nodes.stations.virtual_site import VERSIONS, VirtualSite, charging, play
+from nodes.features.stations.ocpp.schemas import Version
+from tests.nodes.features.stations.virtual_site import VERSIONS, VirtualSite, charging, play
 
 pytestmark = pytest.mark.slow
 

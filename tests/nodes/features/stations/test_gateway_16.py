@@ -10,9 +10,9 @@ from unittest.mock import AsyncMock
 import pytest
 from ocpp.v16 import call
 
-from nodes.stations import gateway, instructions, operator
-from tests.nodes.stations.messages_16 import reading, start, stop
-from tests.nodes.stations.stations import POINTS, Site, ago, connected, site
+from nodes.features.stations import gateway, instructions, operator
+from tests.nodes.features.stations.messages_16 import reading, start, stop
+from tests.nodes.features.stations.stations import POINTS, Site, ago, connected, site
 from tests.support.waiting import until
 
 pytestmark = pytest.mark.slow
@@ -146,7 +146,7 @@ async def test_a_driver_starts_and_stops_by_app(place: Site) -> None:
 
 async def test_a_start_by_app_that_was_stopped_is_nobodys(place: Site, monkeypatch: pytest.MonkeyPatch) -> None:
     """The station still waits for a car, and the next one is somebody else's; but a driver who shows the card may charge."""
-    monkeypatch.setattr("nodes.stations.authorization._SAME_CAR_MS", 0)  # the next car comes at once here
+    monkeypatch.setattr("nodes.features.stations.authorization._SAME_CAR_MS", 0)  # the next car comes at once here
     await place.accept()
     await place.ask("PUT", "/v1/cards/TAG1", driver_id="ana")
     async with connected(place.url) as station:

@@ -7,8 +7,8 @@ from pathlib import Path
 import pytest
 from ocpp.v201 import call
 
-from tests.nodes.stations.messages_201 import TOKEN, boot, event
-from tests.nodes.stations.stations import POINTS, Site, Station201, ago, connected, site
+from tests.nodes.features.stations.messages_201 import TOKEN, boot, event
+from tests.nodes.features.stations.stations import POINTS, Site, Station201, ago, connected, site
 
 pytestmark = pytest.mark.slow
 

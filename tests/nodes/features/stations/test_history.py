@@ -12,8 +12,8 @@ import pytest
 from nodes.domain.commands import Reserve
 from nodes.domain.stations.history import EVENTS_KEPT, EventKind, NodeRun, OnlineSpan, Uptime, uptime
 from nodes.domain.stations.station import Card, CardStatus, Registration
-from nodes.ocpp.schemas import Version
-from tests.nodes.stations.virtual_site import POINT, VERSIONS, Box, VirtualSite, play
+from nodes.features.stations.ocpp.schemas import Version
+from tests.nodes.features.stations.virtual_site import POINT, VERSIONS, Box, VirtualSite, play
 
 NOW = "2026-05-04T07:00:00Z"
 

@@ -12,13 +12,13 @@ import pytest
 
 from nodes.domain.commands import Meter, PlugIn
 from nodes.domain.sites.site import GridLimit
-from nodes.ocpp.schemas import Version
+from nodes.features.stations.ocpp.schemas import Version
 from nodes.requests.request import FollowPower, ReadSession
 from sim.scenario.quirks import Quirk
-from tests.nodes.sites import garage as at_site
-from tests.nodes.sites.garage import MAX_W, Garage
-from tests.nodes.stations.idle_cars import assign_tariff, cost, full_car, says
-from tests.nodes.stations.virtual_site import VERSIONS, VirtualSite, play
+from tests.nodes.features.site_power import garage as at_site
+from tests.nodes.features.site_power.garage import MAX_W, Garage
+from tests.nodes.features.stations.idle_cars import assign_tariff, cost, full_car, says
+from tests.nodes.features.stations.virtual_site import VERSIONS, VirtualSite, play
 
 pytestmark = pytest.mark.slow
 

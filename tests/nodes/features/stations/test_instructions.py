@@ -7,8 +7,8 @@ import pytest
 
 from nodes.domain.commands import Cancel, ChangePoint, PlugIn, Reserve, ReserveNow, Stop
 from nodes.domain.stations.station import Card, CardStatus
-from nodes.ocpp.schemas import Version
-from tests.nodes.stations.virtual_site import VERSIONS, VirtualSite, charging, play
+from nodes.features.stations.ocpp.schemas import Version
+from tests.nodes.features.stations.virtual_site import VERSIONS, VirtualSite, charging, play
 
 pytestmark = pytest.mark.slow
 

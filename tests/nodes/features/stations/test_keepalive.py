@@ -7,8 +7,8 @@ from pathlib import Path
 import aiohttp
 import pytest
 
-from nodes.http_server import http_protocol, websocket_protocol
-from tests.nodes.stations.stations import site
+from nodes.api.server import http_protocol, websocket_protocol
+from tests.nodes.features.stations.stations import site
 
 Socket = aiohttp.ClientWebSocketResponse
 

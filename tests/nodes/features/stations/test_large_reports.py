@@ -5,9 +5,9 @@ from pathlib import Path
 
 import pytest
 
-from nodes.ocpp.schemas import Version
+from nodes.features.stations.ocpp.schemas import Version
 from nodes.store.queries import find_readings
-from tests.nodes.stations.virtual_site import VirtualSite, charging, play
+from tests.nodes.features.stations.virtual_site import VirtualSite, charging, play
 
 COUNT = 4_000
 

@@ -6,11 +6,11 @@ from typing import Any
 
 import pytest
 
-from nodes.billing.corrections import Assignment
-from nodes.ocpp.connection import TryLater
-from nodes.ocpp.schemas import Version
-from tests.nodes.billing.charges import DAY_S, bills
-from tests.nodes.stations.virtual_site import VERSIONS, Box, VirtualSite, charging, play
+from nodes.features.billing.corrections import Assignment
+from nodes.features.stations.ocpp.connection import TryLater
+from nodes.features.stations.ocpp.schemas import Version
+from tests.nodes.features.billing.charges import DAY_S, bills
+from tests.nodes.features.stations.virtual_site import VERSIONS, Box, VirtualSite, charging, play
 
 pytestmark = pytest.mark.slow
 

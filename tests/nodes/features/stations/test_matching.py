@@ -9,16 +9,16 @@ from pathlib import Path
 
 import pytest
 
+from nodes.core.metrics import NodeMetrics
 from nodes.domain.commands import PlugIn, Stop
 from nodes.domain.stations.station import Card
-from nodes.metrics import NodeMetrics
-from nodes.ocpp.schemas import Version
-from nodes.ocpp.times import time_text
+from nodes.features.stations.ocpp.schemas import Version
+from nodes.features.stations.ocpp.times import time_text
 from nodes.requests.request import BookingKind, ReadBookings
 from nodes.responses.answer import Answer
 from nodes.store.queries import list_bookings
 from sim.worlds.virtual.store import VirtualStore
-from tests.nodes.stations.virtual_site import POINT, SECOND, VERSIONS, play
+from tests.nodes.features.stations.virtual_site import POINT, SECOND, VERSIONS, play
 
 pytestmark = pytest.mark.slow
 
@@ -602,7 +602,8 @@ async def test_starts_with_the_same_hash_get_different_ids_and_their_repetitions
     garage, start_wh, monkeypatch
 ):
     monkeypatch.setattr(
-        "nodes.stations.matching.number_for", lambda text: int(text.split()[5]) + 1 if len(text.split()) > 5 else 1
+        "nodes.features.stations.matching.number_for",
+        lambda text: int(text.split()[5]) + 1 if len(text.split()) > 5 else 1,
     )
     starts = []
     for number in range(3):
@@ -624,7 +625,7 @@ async def test_starts_with_the_same_hash_get_different_ids_and_their_repetitions
 
 def test_a_charge_that_began_before_the_upgrade_keeps_its_id(tmp_path):
     with closing(sqlite3.connect(tmp_path / "server1.db")) as connection:
-        connection.executescript((Path(__file__).parents[1] / "store" / "schema_6.sql").read_text("utf-8"))
+        connection.executescript((Path(__file__).parents[2] / "store" / "schema_6.sql").read_text("utf-8"))
         name, started_ms = connection.execute(
             "select transaction_id, started_ms from session where ended_ms is null"
         ).fetchone()

@@ -5,7 +5,7 @@ from typing import Any
 import orjson
 import pytest
 
-from nodes.stations.message_log import MESSAGE_BYTES_MAX, MESSAGES_MAX, NODE_BYTES_MAX, MessageLog
+from nodes.features.stations.message_log import MESSAGE_BYTES_MAX, MESSAGES_MAX, NODE_BYTES_MAX, MessageLog
 
 SECRET = "hunter2hunter2hunt"
 KEY = {"key": "AuthorizationKey", "value": SECRET}

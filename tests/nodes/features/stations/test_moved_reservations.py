@@ -7,8 +7,8 @@ from pathlib import Path
 import pytest
 
 from nodes.domain.commands import MoveReservation, Reserve
-from nodes.ocpp.schemas import Version
-from tests.nodes.stations.virtual_site import VERSIONS, VirtualSite, play
+from nodes.features.stations.ocpp.schemas import Version
+from tests.nodes.features.stations.virtual_site import VERSIONS, VirtualSite, play
 
 MINUTE_MS = 60_000
 

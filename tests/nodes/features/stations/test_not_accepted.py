@@ -8,8 +8,8 @@ from typing import Any
 
 import pytest
 
-from tests.nodes.stations.raw_station import raw, send, warning
-from tests.nodes.stations.stations import POINTS, Site, ago, site_with_cards
+from tests.nodes.features.stations.raw_station import raw, send, warning
+from tests.nodes.features.stations.stations import POINTS, Site, ago, site_with_cards
 
 REPORT = {"requestId": 1, "generatedAt": "2026-12-18T10:00:00Z", "seqNo": 0}
 

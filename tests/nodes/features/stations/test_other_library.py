@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.nodes.stations.stations import POINTS, site
+from tests.nodes.features.stations.stations import POINTS, site
 
 SCRIPT = Path(__file__).with_name("station.js")
 PASSWORD = "a-long-password-1"

@@ -9,11 +9,11 @@ import pytest
 from nodes.domain.commands import Meter, PlugIn, Stop
 from nodes.domain.stations import readings as _readings
 from nodes.domain.stations.readings import Reading, with_energies
-from nodes.ocpp.samples import samples_of
-from nodes.ocpp.schemas import Version
-from nodes.ocpp.times import time_text
+from nodes.features.stations.ocpp.samples import samples_of
+from nodes.features.stations.ocpp.schemas import Version
+from nodes.features.stations.ocpp.times import time_text
 from nodes.store.queries import find_readings, find_session
-from tests.nodes.stations.virtual_site import ELSEWHERE, START_MS, VERSIONS, Box, VirtualSite, charging, play
+from tests.nodes.features.stations.virtual_site import ELSEWHERE, START_MS, VERSIONS, Box, VirtualSite, charging, play
 
 POWER = "Power.Active.Import"
 CURRENT = "Current.Import"

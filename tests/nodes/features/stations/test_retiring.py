@@ -2,8 +2,8 @@
 
 from pathlib import Path
 
-from tests.nodes.stations.messages_16 import start, stop
-from tests.nodes.stations.stations import POINTS, connected, site
+from tests.nodes.features.stations.messages_16 import start, stop
+from tests.nodes.features.stations.stations import POINTS, connected, site
 
 
 async def test_a_station_stops_and_switches_off_and_its_last_reading_is_billed(tmp_path: Path) -> None:

@@ -7,8 +7,8 @@ from urllib.parse import quote
 import pytest
 from yarl import URL
 
+from tests.nodes.features.stations.stations import PASSWORD, connected, site
 from tests.nodes.running import running_node
-from tests.nodes.stations.stations import PASSWORD, connected, site
 
 pytestmark = pytest.mark.slow
 

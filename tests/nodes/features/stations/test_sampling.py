@@ -6,12 +6,12 @@ from typing import Any
 
 import pytest
 
-from nodes.ocpp.schemas import CallFailed, ErrorCode, Version
-from nodes.stations.delivery import QUIET_S
-from sim.charger.configuration import STARTED_MEASURANDS
+from nodes.features.stations.delivery import QUIET_S
+from nodes.features.stations.ocpp.schemas import CallFailed, ErrorCode, Version
+from sim.city.charger.configuration import STARTED_MEASURANDS
 from sim.scenario.quirks import Quirk
-from tests.nodes.sites.garage import SITE, Charger, Garage, play
-from tests.nodes.stations.virtual_site import VERSIONS
+from tests.nodes.features.site_power.garage import SITE, Charger, Garage, play
+from tests.nodes.features.stations.virtual_site import VERSIONS
 
 REGISTER = "Energy.Active.Import.Register"
 

@@ -17,20 +17,20 @@ from pyocmf import OcmfContainer
 
 from nodes.domain.session import Session, SessionStatus
 from nodes.domain.stations.ocmf import SignedValue, key_in_hex
-from nodes.ocpp.meter_values import register_of
-from nodes.ocpp.schemas import Version
-from nodes.ocpp.times import time_text
-from nodes.stations.signatures import checked, transparency_xml
+from nodes.features.stations.ocpp.meter_values import register_of
+from nodes.features.stations.ocpp.schemas import Version
+from nodes.features.stations.ocpp.times import time_text
+from nodes.features.stations.signatures import checked, transparency_xml
 from nodes.store.queries import find_readings, find_session, find_signed_values
-from sim.charger.energy import Vehicle
-from sim.charger.station import Model, Station
-from sim.charger.v16 import Dialect16
-from sim.charger.v201 import Dialect201
+from sim.city.charger.energy import Vehicle
+from sim.city.charger.station import Model, Station
+from sim.city.charger.v16 import Dialect16
+from sim.city.charger.v201 import Dialect201
 from tests.nodes.attacks.network import network
-from tests.nodes.stations.signed_records import BOTH, DER, KEY, KEY_FORMAT, METER, OTHER_KEY, record
-from tests.nodes.stations.stations import ago, connected, site
-from tests.nodes.stations.virtual_site import VirtualSite, charging, play
-from tests.sim.charger.central import End
+from tests.nodes.features.stations.signed_records import BOTH, DER, KEY, KEY_FORMAT, METER, OTHER_KEY, record
+from tests.nodes.features.stations.stations import ago, connected, site
+from tests.nodes.features.stations.virtual_site import VirtualSite, charging, play
+from tests.sim.city.charger.central import End
 
 SESSION = Session(
     id="server1.a.s1-1",

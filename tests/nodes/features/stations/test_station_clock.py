@@ -7,10 +7,10 @@ import pytest
 
 from nodes.domain.commands import ChangePoint, NoteClock, Stop
 from nodes.domain.events import SessionClockNoted
-from nodes.ocpp.schemas import Version
+from nodes.features.stations.ocpp.schemas import Version
 from nodes.responses.answer import Answer
-from tests.nodes.billing.charges import DAY_S, bills, with_tariff
-from tests.nodes.stations.virtual_site import POINT, START_MS, VERSIONS, Box, VirtualSite, play
+from tests.nodes.features.billing.charges import DAY_S, bills, with_tariff
+from tests.nodes.features.stations.virtual_site import POINT, START_MS, VERSIONS, Box, VirtualSite, play
 from tests.support.pairs import all_pairs
 
 pytestmark = pytest.mark.slow

@@ -8,8 +8,8 @@ import os
 
 import pytest
 
-from nodes.ocpp.schemas import Version
-from tests.nodes.stations.station_days import LIMIT, NAMED, OUTCOMES, RIGHT, Day, drawn_day, played
+from nodes.features.stations.ocpp.schemas import Version
+from tests.nodes.features.stations.station_days import LIMIT, NAMED, OUTCOMES, RIGHT, Day, drawn_day, played
 
 pytestmark = pytest.mark.slow
 

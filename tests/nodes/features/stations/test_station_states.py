@@ -6,11 +6,11 @@ from pathlib import Path
 import orjson
 import pytest
 
+from nodes.core.point_search.index import Filters, Window
 from nodes.domain.commands import ChangePoint, PlugIn, Reserve, Stop
 from nodes.domain.stations.station import Registration
-from nodes.ocpp.schemas import Version
-from nodes.point_search.index import Filters, Window
-from tests.nodes.stations.virtual_site import ELSEWHERE, POINT, SECOND, VERSIONS, VirtualSite, charging, play
+from nodes.features.stations.ocpp.schemas import Version
+from tests.nodes.features.stations.virtual_site import ELSEWHERE, POINT, SECOND, VERSIONS, VirtualSite, charging, play
 
 pytestmark = pytest.mark.slow
 

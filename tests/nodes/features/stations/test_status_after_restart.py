@@ -7,8 +7,8 @@ from typing import Any
 
 import pytest
 
-from nodes.stations import gateway
-from tests.nodes.stations.stations import POINTS, Site, Station16, Station201, connected, site, strict
+from nodes.features.stations import gateway
+from tests.nodes.features.stations.stations import POINTS, Site, Station16, Station201, connected, site, strict
 
 pytestmark = pytest.mark.parametrize("kind", [Station16, Station201])
 

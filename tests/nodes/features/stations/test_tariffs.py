@@ -3,9 +3,9 @@
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
-from tests.nodes.stations.messages_16 import start, stop
-from tests.nodes.stations.messages_201 import TOKEN, boot, event
-from tests.nodes.stations.stations import POINTS, Site, Station201, ago, connected, site
+from tests.nodes.features.stations.messages_16 import start, stop
+from tests.nodes.features.stations.messages_201 import TOKEN, boot, event
+from tests.nodes.features.stations.stations import POINTS, Site, Station201, ago, connected, site
 from tests.support.waiting import until
 
 

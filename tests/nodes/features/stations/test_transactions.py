@@ -8,9 +8,9 @@ import pytest
 from ocpp.v16 import call as call16
 from ocpp.v201 import call
 
-from tests.nodes.stations.messages_16 import reading, start, stop
-from tests.nodes.stations.messages_201 import Transaction
-from tests.nodes.stations.stations import POINTS, Site, Station201, ago, connected, site, site_with_cards
+from tests.nodes.features.stations.messages_16 import reading, start, stop
+from tests.nodes.features.stations.messages_201 import Transaction
+from tests.nodes.features.stations.stations import POINTS, Site, Station201, ago, connected, site, site_with_cards
 from tests.support.waiting import until
 
 pytestmark = pytest.mark.slow
@@ -237,7 +237,7 @@ async def test_a_card_of_the_group_pays_for_its_own_charge(place: Site) -> None:
 
 
 async def test_a_start_by_app_ends_when_the_station_stops_waiting(place: Site, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("nodes.stations.connectors._WAITED_MS", 0)
+    monkeypatch.setattr("nodes.features.stations.connectors._WAITED_MS", 0)
     async with connected(place.url) as station:
         await station.boot()
         await place.ask("POST", f"/v1/points/{POINTS[0]}/start", 201, driver_id="bia")
@@ -275,7 +275,7 @@ async def test_the_end_of_maintenance_reaches_a_station_after_a_restart_of_the_n
 async def test_a_start_that_the_stop_by_app_overtakes_is_the_drivers(
     place: Site, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("nodes.stations.authorization._SAME_CAR_MS", 600_000)  # however slow the machine is
+    monkeypatch.setattr("nodes.features.stations.authorization._SAME_CAR_MS", 600_000)  # however slow the machine is
     async with connected(place.url) as station:
         await station.boot()
         session = await place.ask("POST", f"/v1/points/{POINTS[0]}/start", 201, driver_id="ana")

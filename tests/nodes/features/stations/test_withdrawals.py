@@ -7,18 +7,18 @@ from typing import Any
 import pytest
 
 from nodes.domain.stations.station import Card, CardStatus
-from nodes.ocpp.connection import Connection
-from nodes.ocpp.schemas import Version
-from nodes.stations import withdrawals as _withdrawals
-from nodes.stations.delivery import QUIET_S
-from sim.charger.commands import Commands
-from sim.charger.memory import Authorization
-from sim.charger.station import Model, Station
-from sim.charger.v16 import Dialect16
-from sim.charger.v201 import Dialect201
-from tests.nodes.stations.stations import connected, site_with_cards
-from tests.nodes.stations.virtual_site import VERSIONS, Box, VirtualSite, play
-from tests.sim.charger.central import End
+from nodes.features.stations import withdrawals as _withdrawals
+from nodes.features.stations.delivery import QUIET_S
+from nodes.features.stations.ocpp.connection import Connection
+from nodes.features.stations.ocpp.schemas import Version
+from sim.city.charger.commands import Commands
+from sim.city.charger.memory import Authorization
+from sim.city.charger.station import Model, Station
+from sim.city.charger.v16 import Dialect16
+from sim.city.charger.v201 import Dialect201
+from tests.nodes.features.stations.stations import connected, site_with_cards
+from tests.nodes.features.stations.virtual_site import VERSIONS, Box, VirtualSite, play
+from tests.sim.city.charger.central import End
 
 pytestmark = pytest.mark.slow
 
@@ -245,7 +245,7 @@ async def test_cards_are_searched_and_a_known_one_is_kept_on_request(tmp_path: P
 
 
 async def test_the_cards_of_a_blocked_driver_are_withdrawn(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("nodes.stations.withdrawals._PAUSES_S", (0.0,))
+    monkeypatch.setattr("nodes.features.stations.withdrawals._PAUSES_S", (0.0,))
     async with site_with_cards(tmp_path) as place, connected(place.url) as station:
         station.answers["GetLocalListVersion"] = {"list_version": 3}
         await station.boot()

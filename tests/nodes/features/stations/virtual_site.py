@@ -17,14 +17,14 @@ from nodes.cluster.lease import Lease
 from nodes.config import NodeConfig
 from nodes.domain.point import Location, PointSpec
 from nodes.domain.stations.station import Card, Registration
+from nodes.features.stations.ocpp.connection import Connection
+from nodes.features.stations.ocpp.schemas import Version
+from nodes.features.stations.ocpp.times import time_text
+from nodes.features.stations.operator import StationOperator
 from nodes.node import Node
-from nodes.ocpp.connection import Connection
-from nodes.ocpp.schemas import Version
-from nodes.ocpp.times import time_text
 from nodes.ports import Mailer, Web
 from nodes.requests.request import ReadPoint, ReadSession, Request
 from nodes.responses.answer import Answer
-from nodes.stations.operator import StationOperator
 from nodes.util.supervisor import Supervisor
 from nodes.util.trusted_clock import TrustedClock
 from sim.engine.loop import VirtualLoop

@@ -6,11 +6,11 @@ from random import Random
 from typing import NamedTuple
 
 from nodes.domain.commands import Meter, PlugIn, Stop
-from nodes.ocpp.schemas import Version
+from nodes.features.stations.ocpp.schemas import Version
 from nodes.requests.request import Request
-from tests.nodes.billing.charges import bills
-from tests.nodes.stations.virtual_site import VERSIONS, play
-from tests.nodes.timekeeping.machine import MINUTE_MS, PLAIN, by_the_minute, misdated_alerts, price_minor
+from tests.nodes.features.billing.charges import bills
+from tests.nodes.features.stations.virtual_site import VERSIONS, play
+from tests.nodes.features.timekeeping.machine import MINUTE_MS, PLAIN, by_the_minute, misdated_alerts, price_minor
 
 _DAY = 1_440
 _FIRST_MINUTE = -30

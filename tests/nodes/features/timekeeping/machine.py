@@ -5,9 +5,9 @@ import asyncio
 from nodes.domain.commands import ChangePoint, CreatePoint, Reserve
 from nodes.requests.request import ReadReservation
 from nodes.util.trusted_clock import WAKING_S
-from tests.nodes.billing.charges import with_tariff
 from tests.nodes.domain.tariffs.pricing.tariffs import element
-from tests.nodes.stations.virtual_site import POINT
+from tests.nodes.features.billing.charges import with_tariff
+from tests.nodes.features.stations.virtual_site import POINT
 
 MINUTE_MS = 60_000
 HOUR_MS = 60 * MINUTE_MS

@@ -5,8 +5,8 @@ import pytest
 from nodes.domain.fields import MS_MAX
 from nodes.domain.timekeeping import StartTime
 from nodes.util.trusted_clock import TrustedClock
+from tests.nodes.features.timekeeping.machine import DAY_MS, HOUR_MS, MINUTE_MS
 from tests.nodes.manual_clock import ManualClock
-from tests.nodes.timekeeping.machine import DAY_MS, HOUR_MS, MINUTE_MS
 
 
 class Watch:

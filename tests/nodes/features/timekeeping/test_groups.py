@@ -6,9 +6,9 @@ import pytest
 
 from nodes.domain.commands import ChangePoint
 from nodes.domain.tariffs.pricing import read_tariff
-from nodes.tariffs.entries import TariffEntry
-from tests.nodes.stations.virtual_site import play
-from tests.nodes.timekeeping.machine import HOUR_MS
+from nodes.features.tariffs.entries import TariffEntry
+from tests.nodes.features.stations.virtual_site import play
+from tests.nodes.features.timekeeping.machine import HOUR_MS
 
 pytestmark = pytest.mark.slow
 

@@ -6,9 +6,9 @@ import pytest
 
 from nodes.domain.commands import Meter, PlugIn, Reserve, ReserveAny, ReserveNow, StartReservation, Stop
 from nodes.requests.request import ReadReservation
-from tests.nodes.billing.charges import bills
-from tests.nodes.stations.virtual_site import START_MS, play
-from tests.nodes.timekeeping.machine import HOUR_MS, MINUTE_MS, PLAIN, by_the_minute, price_minor, status_of
+from tests.nodes.features.billing.charges import bills
+from tests.nodes.features.stations.virtual_site import START_MS, play
+from tests.nodes.features.timekeeping.machine import HOUR_MS, MINUTE_MS, PLAIN, by_the_minute, price_minor, status_of
 
 pytestmark = pytest.mark.slow
 

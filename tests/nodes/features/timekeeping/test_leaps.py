@@ -18,11 +18,11 @@ from nodes.domain.commands import (
     Stop,
 )
 from nodes.errors import ClockInDoubt, StoreFailed
+from nodes.features.timekeeping.queries import find_server_time
 from nodes.requests.request import ReadReservation, Request
-from nodes.timekeeping.queries import find_server_time
-from tests.nodes.billing.charges import bills, with_tariff
-from tests.nodes.stations.virtual_site import POINT, SECOND, VERSIONS, charging, play
-from tests.nodes.timekeeping.machine import (
+from tests.nodes.features.billing.charges import bills, with_tariff
+from tests.nodes.features.stations.virtual_site import POINT, SECOND, VERSIONS, charging, play
+from tests.nodes.features.timekeeping.machine import (
     DAY_MS,
     HOUR_MS,
     MINUTE_MS,

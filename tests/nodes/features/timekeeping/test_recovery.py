@@ -11,11 +11,11 @@ from nodes.actors.point_actor import PointActor
 from nodes.domain.commands import Meter, PlugIn, Stop
 from nodes.runtime import assembly
 from nodes.util.clocks import LiveClock, MachineTime
-from tests.nodes.billing.charges import bills
+from tests.nodes.features.billing.charges import bills
+from tests.nodes.features.stations.virtual_site import POINT, START_MS, play
+from tests.nodes.features.timekeeping.machine import HOUR_MS, MINUTE_MS, PLAIN, by_the_minute, note_freeze, price_minor
 from tests.nodes.running import ok, running_node
-from tests.nodes.stations.virtual_site import POINT, START_MS, play
 from tests.nodes.store.older_databases import write_older
-from tests.nodes.timekeeping.machine import HOUR_MS, MINUTE_MS, PLAIN, by_the_minute, note_freeze, price_minor
 
 pytestmark = pytest.mark.slow
 

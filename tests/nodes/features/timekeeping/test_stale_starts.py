@@ -6,8 +6,8 @@ import pytest
 
 from nodes.domain.commands import PlugIn, StartReservation
 from nodes.errors import NodeBusy
-from tests.nodes.stations.virtual_site import play
-from tests.nodes.timekeeping.machine import PLAIN, booked, by_the_minute, note_freeze
+from tests.nodes.features.stations.virtual_site import play
+from tests.nodes.features.timekeeping.machine import PLAIN, booked, by_the_minute, note_freeze
 
 
 def note_pause(place, paused_s):

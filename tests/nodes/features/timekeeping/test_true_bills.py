@@ -5,10 +5,10 @@ from random import Random
 
 import pytest
 
-from nodes.ocpp.schemas import Version
-from tests.nodes.stations.virtual_site import VERSIONS
-from tests.nodes.timekeeping.drawn_charges import Day, Outage, WrongClock, drawn_day, outcome_of, price_minor
-from tests.nodes.timekeeping.machine import by_time_of_day
+from nodes.features.stations.ocpp.schemas import Version
+from tests.nodes.features.stations.virtual_site import VERSIONS
+from tests.nodes.features.timekeeping.drawn_charges import Day, Outage, WrongClock, drawn_day, outcome_of, price_minor
+from tests.nodes.features.timekeeping.machine import by_time_of_day
 
 pytestmark = pytest.mark.slow
 

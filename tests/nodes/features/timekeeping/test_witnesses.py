@@ -15,7 +15,7 @@ from nodes.auth.tokens import Grant, sign
 from nodes.requests.principal import Role
 from nodes.runtime import assembly
 from nodes.util.clocks import LiveClock, MachineTime
-from tests.nodes.drivers.companies import companies
+from tests.nodes.features.drivers.companies import companies
 from tests.nodes.running import running_node
 from tests.support.waiting import until
 

@@ -4,10 +4,10 @@ import asyncio
 from dataclasses import replace
 
 from nodes.domain.trips.trip import Trip
+from nodes.features.trips.queries import find_trip
 from nodes.requests.request import BookingKind, ReadBookings
 from nodes.store.queries import list_bookings
-from nodes.trips.queries import find_trip
-from tests.nodes.trips.trip_world import TripWorld, body, kind, played
+from tests.nodes.features.trips.trip_world import TripWorld, body, kind, played
 
 
 @played()

@@ -9,13 +9,13 @@ from nodes.domain.commands import AbortStop, Cancel, Command, CommitStop, Prepar
 from nodes.domain.reservation import Reservation, ReservationStatus
 from nodes.domain.trips.trip import Known
 from nodes.errors import PeerUnreachable
+from nodes.features.trips.coordinator import DecisionDelivery
+from nodes.features.trips.timing import TripTiming
 from nodes.requests.request import ReadDecision, ReadStop, Request
 from nodes.responses.answer import Answer
 from nodes.responses.problems import UNKNOWN_NODE, error_answer, problem
-from nodes.trips.coordinator import DecisionDelivery
-from nodes.trips.timing import TripTiming
 from sim.scenario.faults import Partition
-from tests.nodes.trips.trip_world import HOUR_MS, TripWorld, body, kind, played
+from tests.nodes.features.trips.trip_world import HOUR_MS, TripWorld, body, kind, played
 
 TRIP = "server2.trip.t1-1"
 POINTS = ("server2.a", "server3.b")

@@ -8,11 +8,11 @@ import pytest
 from nodes.domain.refusals import WindowInPast
 from nodes.domain.trips.trip import HeldStop, TripBegun, WantedStop, begin
 from nodes.errors import NodeBusy
+from nodes.features.trips.preparation import Failure, Preparation
+from nodes.features.trips.timing import TripTiming
 from nodes.requests.request import Request
 from nodes.responses.answer import Answer
 from nodes.responses.problems import error_answer, refusal_answer
-from nodes.trips.preparation import Failure, Preparation
-from nodes.trips.timing import TripTiming
 from nodes.util.clocks import LiveClock
 from nodes.util.tasks import end
 

@@ -3,7 +3,7 @@
 import asyncio
 
 from nodes.requests.request import ReadTrip, Request
-from tests.nodes.trips.trip_world import body, played
+from tests.nodes.features.trips.trip_world import body, played
 
 
 @played("virtual.fsync_ms=100", "virtual.latency_ms=1")

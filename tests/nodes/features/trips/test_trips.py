@@ -6,7 +6,7 @@ import pytest
 
 from nodes.domain.reservation import ReservationStatus
 from sim.scenario.faults import Crash, Partition
-from tests.nodes.trips.trip_world import HOUR_MS, TripWorld, body, kind, played
+from tests.nodes.features.trips.trip_world import HOUR_MS, TripWorld, body, kind, played
 
 pytestmark = pytest.mark.slow
 

@@ -5,12 +5,12 @@ from dataclasses import replace
 import pytest
 
 from nodes.domain.commands import Reserve
+from nodes.features.trips.timing import Part, TripTiming
 from nodes.requests.request import CancelTrip, PlanTrip, ReadTrip, Request
 from nodes.responses.answer import Answer, Timing
-from nodes.trips.timing import Part, TripTiming
 from sim.scenario.faults import Partition
+from tests.nodes.features.trips.trip_world import TripWorld, body, kind, played
 from tests.nodes.manual_clock import ManualClock
-from tests.nodes.trips.trip_world import TripWorld, body, kind, played
 
 pytestmark = pytest.mark.slow
 

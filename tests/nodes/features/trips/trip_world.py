@@ -11,7 +11,7 @@ from nodes.domain.point import Point
 from nodes.domain.reservation import ReservationStatus
 from nodes.requests.request import CancelTrip, PlanTrip, ReadTrip, Request, StopWish
 from nodes.responses.answer import Answer
-from sim.client.target import NoAnswerError, NotSentError
+from sim.fleet.client.target import NoAnswerError, NotSentError
 from sim.worlds.virtual.host import Host
 from tests.sim.worlds.virtual.small_world import SmallWorld
 from tests.support.waiting import until

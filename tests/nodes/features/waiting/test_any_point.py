@@ -4,8 +4,8 @@ import asyncio
 
 from nodes.domain.commands import MoveReservation, PlugIn, PrepareStop, ReportFault
 from nodes.requests.request import ReadPoint
-from tests.nodes.stations.virtual_site import ELSEWHERE, POINT, SECOND
-from tests.nodes.waiting.yard import DAY, HOUR, YARD, hours, in_yard, with_station
+from tests.nodes.features.stations.virtual_site import ELSEWHERE, POINT, SECOND
+from tests.nodes.features.waiting.yard import DAY, HOUR, YARD, hours, in_yard, with_station
 
 
 @in_yard

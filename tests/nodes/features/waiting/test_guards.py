@@ -4,11 +4,11 @@ import asyncio
 
 from nodes.domain.commands import PlugIn, ReserveAny
 from nodes.domain.point import Connector
-from nodes.drivers.blocks import driver_subject
-from nodes.drivers.notices import Notices
+from nodes.features.drivers.blocks import driver_subject
+from nodes.features.drivers.notices import Notices
 from nodes.requests.request import LeaveLine, Request
-from tests.nodes.stations.virtual_site import ELSEWHERE, POINT, SECOND
-from tests.nodes.waiting.yard import DAY, HOUR, MINUTE, YARD, hours, in_yard, with_station
+from tests.nodes.features.stations.virtual_site import ELSEWHERE, POINT, SECOND
+from tests.nodes.features.waiting.yard import DAY, HOUR, MINUTE, YARD, hours, in_yard, with_station
 
 
 @in_yard

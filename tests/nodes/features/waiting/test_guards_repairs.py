@@ -5,8 +5,8 @@ import asyncio
 from nodes.domain.commands import ClearFault, MoveReservation, Relocate, ReportFault, StartReservation, Stop
 from nodes.domain.mail import MailKind, mails_of
 from nodes.requests.request import Request
-from tests.nodes.stations.virtual_site import ELSEWHERE, POINT, SECOND
-from tests.nodes.waiting.yard import DAY, HOUR, hours, in_yard, with_station
+from tests.nodes.features.stations.virtual_site import ELSEWHERE, POINT, SECOND
+from tests.nodes.features.waiting.yard import DAY, HOUR, hours, in_yard, with_station
 
 
 def points_of(yard, driver_id):

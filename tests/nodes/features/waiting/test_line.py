@@ -6,12 +6,12 @@ from unittest.mock import patch
 import pytest
 
 from nodes.domain.commands import AbortStop, ClearFault, CommitStop, MoveReservation, PlugIn, PrepareStop, ReportFault
-from nodes.drivers.blocks import driver_subject
-from nodes.drivers.notices import Notices
+from nodes.features.drivers.blocks import driver_subject
+from nodes.features.drivers.notices import Notices
 from nodes.requests.request import LeaveLine, ReadEntry, Request
-from tests.nodes.history.erasures import erase, progress
-from tests.nodes.stations.virtual_site import ELSEWHERE, POINT, SECOND
-from tests.nodes.waiting.yard import DAY, HOUR, MINUTE, YARD, hours, in_yard, with_station
+from tests.nodes.features.history.erasures import erase, progress
+from tests.nodes.features.stations.virtual_site import ELSEWHERE, POINT, SECOND
+from tests.nodes.features.waiting.yard import DAY, HOUR, MINUTE, YARD, hours, in_yard, with_station
 
 pytestmark = pytest.mark.slow
 
@@ -173,7 +173,7 @@ async def test_nobody_overtakes_an_entry_whose_driver_has_just_come_below_the_li
 @in_yard
 async def test_a_driver_and_a_node_have_a_limit_of_entries(yard):
     await yard.fill()
-    with patch.multiple("nodes.waiting.choice", MAX_DRIVER_ENTRIES=2, MAX_ENTRIES=3):
+    with patch.multiple("nodes.features.waiting.choice", MAX_DRIVER_ENTRIES=2, MAX_ENTRIES=3):
         answers = [await yard.ask(name, wait=True, **hours(at, at + 1)) for at, name in enumerate("aaabc")]
     assert [answer["problem"] for answer in answers] == ["", "", "line-full", "", "line-full"]
 

@@ -5,8 +5,8 @@ import asyncio
 import pytest
 
 from nodes.domain.commands import Meter, PlugIn, ReserveNow, Stop
-from tests.nodes.stations.virtual_site import ELSEWHERE, POINT, SECOND
-from tests.nodes.waiting.yard import HOUR, in_yard
+from tests.nodes.features.stations.virtual_site import ELSEWHERE, POINT, SECOND
+from tests.nodes.features.waiting.yard import HOUR, in_yard
 
 pytestmark = pytest.mark.slow
 

@@ -3,8 +3,8 @@
 import asyncio
 
 from nodes.domain.commands import Cancel, ClearFault, Relocate, ReportFault
-from tests.nodes.stations.virtual_site import ELSEWHERE, POINT, SECOND
-from tests.nodes.waiting.yard import DAY, HOUR, MINUTE, hours, in_yard, with_station
+from tests.nodes.features.stations.virtual_site import ELSEWHERE, POINT, SECOND
+from tests.nodes.features.waiting.yard import DAY, HOUR, MINUTE, hours, in_yard, with_station
 
 
 def points_of(yard, driver_id):

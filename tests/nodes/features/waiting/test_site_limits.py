@@ -5,8 +5,8 @@ import asyncio
 import pytest
 
 from nodes.domain.commands import MoveReservation, PlugIn
-from tests.nodes.stations.virtual_site import ELSEWHERE, POINT, SECOND
-from tests.nodes.waiting.yard import hours, in_yard
+from tests.nodes.features.stations.virtual_site import ELSEWHERE, POINT, SECOND
+from tests.nodes.features.waiting.yard import hours, in_yard
 
 TUESDAY, WEDNESDAY, THURSDAY, NEXT_MONDAY = (hours(24 * day, 24 * day + 2) for day in (0, 1, 2, 6))
 

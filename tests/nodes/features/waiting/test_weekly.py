@@ -7,10 +7,10 @@ from zoneinfo import ZoneInfo
 import pytest
 
 from nodes.errors import NodeBusy
+from nodes.features.waiting.weekly import windows
 from nodes.requests.request import ReserveWeekly
-from nodes.waiting.weekly import windows
-from tests.nodes.stations.virtual_site import POINT, SECOND
-from tests.nodes.waiting.yard import YARD, in_yard
+from tests.nodes.features.stations.virtual_site import POINT, SECOND
+from tests.nodes.features.waiting.yard import YARD, in_yard
 
 WEEK = ReserveWeekly("ana", YARD, None, ("tue", "thu", "fri"), "08:00", "17:00", "2026-05-05", "2026-05-11")
 

@@ -8,8 +8,8 @@ from nodes.domain.ids import point_of
 from nodes.domain.sites.site import Site, SitePoint
 from nodes.requests.request import ReadEntry, ReadReservation, Request
 from nodes.responses.problems import TYPE_PREFIX
-from tests.nodes.stations import virtual_site
-from tests.nodes.stations.virtual_site import POINT, SECOND, START_MS
+from tests.nodes.features.stations import virtual_site
+from tests.nodes.features.stations.virtual_site import POINT, SECOND, START_MS
 
 YARD = "server1.yard"
 MINUTE = 60_000

@@ -11,7 +11,6 @@ from typing import Any
 import orjson
 import pytest
 
-from nodes.api_documents.asyncapi import CHANNELS, asyncapi_document
 from nodes.cluster.gossip.messages import _MODELS
 from nodes.cluster.gossip.topics import Kind
 from nodes.config import NodeConfig
@@ -20,13 +19,14 @@ from nodes.domain.point import Location, PointSpec
 from nodes.node import Node
 from nodes.ports import Message
 from nodes.requests.request import Request
+from nodes.runtime.api_documents.asyncapi import CHANNELS, asyncapi_document
 from nodes.util.supervisor import Supervisor
 from nodes.util.trusted_clock import TrustedClock
 from tests.nodes.cluster.peers.echo import Echo
 from tests.nodes.gated_store import GatedStore
 from tests.nodes.manual_clock import ManualClock
 
-COMMITTED = Path(__file__).parents[3] / "docs" / "asyncapi.json"
+COMMITTED = Path(__file__).parents[4] / "docs" / "asyncapi.json"
 DOCUMENT = orjson.loads(COMMITTED.read_bytes())
 MESSAGES = DOCUMENT["components"]["messages"]
 

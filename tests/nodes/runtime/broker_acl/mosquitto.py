@@ -12,10 +12,10 @@ from pathlib import Path
 import aiomqtt
 import pytest
 
-from nodes.broker_acl.files import PASSWORD
+from nodes.runtime.broker_acl.files import PASSWORD
 from sim.worlds.process import free_port
 
-ROOT = Path(__file__).parents[3]
+ROOT = Path(__file__).parents[4]
 
 
 @dataclass

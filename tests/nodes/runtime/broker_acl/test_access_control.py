@@ -10,10 +10,10 @@ from typing import Any
 import aiomqtt
 import pytest
 
-from nodes.broker_acl.files import AccessFolder
-from nodes.broker_acl.sync import AclSync
-from tests.nodes.broker_acl.mosquitto import Mosquitto, mosquitto
+from nodes.runtime.broker_acl.files import AccessFolder
+from nodes.runtime.broker_acl.sync import AclSync
 from tests.nodes.running import Client, ok, running_node
+from tests.nodes.runtime.broker_acl.mosquitto import Mosquitto, mosquitto
 from tests.support import refusing
 from tests.support.waiting import until
 

@@ -7,9 +7,9 @@ from pathlib import Path
 import aiomqtt
 import pytest
 
-from nodes.broker_acl.files import AccessFolder
-from tests.nodes.broker_acl.mosquitto import Mosquitto, mosquitto
+from nodes.runtime.broker_acl.files import AccessFolder
 from tests.nodes.running import running_node
+from tests.nodes.runtime.broker_acl.mosquitto import Mosquitto, mosquitto
 
 STRANGERS_MAX = 4
 

@@ -12,9 +12,9 @@ from nodes.auth.key_file import KeyFile, read_key_file, signing_key, write_key_f
 from nodes.auth.keys import read_keys
 from nodes.auth.revocations import Revocation
 from nodes.auth.tokens import Grant, sign, verify
-from nodes.broker_acl.secrets import SecretMirror
 from nodes.errors import ConfigError
 from nodes.requests.principal import Role
+from nodes.runtime.broker_acl.secrets import SecretMirror
 from nodes.util.clocks import LiveClock
 from nodes.util.trusted_clock import TrustedClock
 

@@ -7,7 +7,7 @@ import re
 
 import pytest
 
-from nodes.broker_acl.files import AccessFolder
+from nodes.runtime.broker_acl.files import AccessFolder
 
 
 @pytest.fixture

@@ -10,7 +10,7 @@ from contextlib import suppress
 import pytest
 
 from tests.deploy.patience import PATIENCE_S, POLL_S
-from tests.nodes.broker_acl.mosquitto import ROOT
+from tests.nodes.runtime.broker_acl.mosquitto import ROOT
 from tests.support.waiting import until
 
 # The real broker is too quick to be caught in its start. This one is held there until the script has had some turns.

@@ -12,7 +12,8 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from pydantic import BaseModel, ConfigDict, Field, model_validator
 
-from nodes.documents import (
+from nodes.errors import RecargaError
+from nodes.util.documents import (
     MAX_BYTES,
     Document,
     DocumentError,
@@ -23,7 +24,6 @@ from nodes.documents import (
     parsing,
     read_document,
 )
-from nodes.errors import RecargaError
 
 
 def said(content: str | bytes, name: str = "f.yaml") -> str:

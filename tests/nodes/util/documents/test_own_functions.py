@@ -7,7 +7,7 @@ import sys
 
 import pytest
 
-from nodes.documents.own_functions import LoadingError, address_of, copy_with_siblings, load_function
+from nodes.util.documents.own_functions import LoadingError, address_of, copy_with_siblings, load_function
 
 SIBLINGS = {
     "habits.py": "from kit.deep import VALUE",

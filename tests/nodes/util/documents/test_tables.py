@@ -6,8 +6,8 @@ from pathlib import Path
 
 import pytest
 
-from nodes.documents import DocumentError
-from nodes.documents.tables import Table, date_order, decimal_mark, moment, number, read_table, time_zone
+from nodes.util.documents import DocumentError
+from nodes.util.documents.tables import Table, date_order, decimal_mark, moment, number, read_table, time_zone
 
 PLAIN = 'Station ID,Name,Power (kW)\nst-1,São João,22\nst-2,"Praça, 2",7.4\n'
 ROWS = [["st-1", "São João", "22"], ["st-2", "Praça, 2", "7.4"]]

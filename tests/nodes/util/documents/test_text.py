@@ -7,12 +7,12 @@ from pathlib import Path
 
 import pytest
 
-from nodes.documents import DocumentError, parse_document
-from nodes.documents.table_json import parse_json
-from nodes.documents.tables import parse_table, read_table
-from nodes.documents.text import open_text
-from nodes.series.formats import rows_in_format
-from nodes.series.series_file import SeriesFile
+from nodes.features.series.formats import rows_in_format
+from nodes.features.series.series_file import SeriesFile
+from nodes.util.documents import DocumentError, parse_document
+from nodes.util.documents.table_json import parse_json
+from nodes.util.documents.tables import parse_table, read_table
+from nodes.util.documents.text import open_text
 
 
 def parse_series(content: bytes, name: str) -> object:

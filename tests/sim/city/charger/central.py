@@ -7,13 +7,13 @@ from typing import Any
 
 from simpy import Environment
 
-from nodes.ocpp.connection import Connection
-from nodes.ocpp.schemas import CallFailed, ErrorCode
+from nodes.features.stations.ocpp.connection import Connection
+from nodes.features.stations.ocpp.schemas import CallFailed, ErrorCode
 from nodes.util.supervisor import Supervisor
-from sim.charger.dialect import Dialect
-from sim.charger.station import Model, Station
-from sim.charger.times import to_text
-from sim.charger.v16 import Dialect16
+from sim.city.charger.dialect import Dialect
+from sim.city.charger.station import Model, Station
+from sim.city.charger.times import to_text
+from sim.city.charger.v16 import Dialect16
 from sim.engine.loop import VirtualLoop
 from sim.engine.trace import Trace
 from sim.worlds.virtual.clock import VirtualClock

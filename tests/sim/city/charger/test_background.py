@@ -1,6 +1,6 @@
 """Which stations ``recarga up`` starts. That they charge: ``tests/sim/cli/test_up.py``."""
 
-from sim.charger.background import plan_stations
+from sim.city.charger.background import plan_stations
 
 
 def points(node_id: str, count: int) -> list[tuple[str, int]]:

@@ -11,17 +11,17 @@ from typing import Any
 import pytest
 
 from nodes.util.clocks import LiveClock
-from sim.charger.client import Client, ProxyFailed
-from sim.charger.station import Model, Station
-from sim.charger.v16 import Dialect16
+from sim.city.charger.client import Client, ProxyFailed
+from sim.city.charger.station import Model, Station
+from sim.city.charger.v16 import Dialect16
 from sim.cli import app
-from tests.sim.charger.library_central import central_system
+from tests.sim.city.charger.library_central import central_system
 from tests.support import refusing
 from tests.support.cli_runner import CliRunner
 
 pytestmark = pytest.mark.system
 
-ROOT = Path(__file__).parents[3]
+ROOT = Path(__file__).parents[4]
 
 
 async def charger(*options: str, stdin: Any = asyncio.subprocess.DEVNULL) -> asyncio.subprocess.Process:

@@ -2,9 +2,9 @@
 
 import asyncio
 
-from sim.charger.connector import Status
-from sim.charger.console import Console
-from tests.sim.charger.central import play
+from sim.city.charger.connector import Status
+from sim.city.charger.console import Console
+from tests.sim.city.charger.central import play
 
 
 def test_what_is_typed_happens():

@@ -5,7 +5,7 @@ from itertools import pairwise
 from hypothesis import given
 from hypothesis import strategies as st
 
-from sim.charger.energy import MJ_PER_WH, Meter, Vehicle
+from sim.city.charger.energy import MJ_PER_WH, Meter, Vehicle
 
 
 def test_a_vehicle_takes_constant_power_and_then_less_and_less():

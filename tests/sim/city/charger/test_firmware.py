@@ -5,13 +5,13 @@ from pathlib import Path
 
 import pytest
 
-from nodes.ocpp.schemas import CallFailed
-from sim.charger.connector import Status
-from sim.charger.station import Model
-from sim.charger.v16 import Dialect16
-from sim.charger.v201 import Dialect201
+from nodes.features.stations.ocpp.schemas import CallFailed
+from sim.city.charger.connector import Status
+from sim.city.charger.station import Model
+from sim.city.charger.v16 import Dialect16
+from sim.city.charger.v201 import Dialect201
 from sim.scenario.quirks import Quirk
-from tests.sim.charger.central import Central, play
+from tests.sim.city.charger.central import Central, play
 
 BOTH = pytest.mark.parametrize("dialect", [Dialect16, Dialect201])
 START_WH = 50_000

@@ -2,8 +2,8 @@
 
 import pytest
 
-from sim.charger.limits import Charging, add_profile, limit_w, next_change_ms, read_profile, schedule
-from sim.charger.times import to_ms
+from sim.city.charger.limits import Charging, add_profile, limit_w, next_change_ms, read_profile, schedule
+from sim.city.charger.times import to_ms
 
 NOON = to_ms("2026-12-18T12:00:00Z")
 HOUR = 3_600_000

@@ -5,13 +5,13 @@ from random import Random
 
 import pytest
 
-from sim.charger.connector import Status
-from sim.charger.energy import MJ_PER_WH, Vehicle
-from sim.charger.station import Model
-from sim.charger.v16 import Dialect16
-from sim.charger.v201 import Dialect201
+from sim.city.charger.connector import Status
+from sim.city.charger.energy import MJ_PER_WH, Vehicle
+from sim.city.charger.station import Model
+from sim.city.charger.v16 import Dialect16
+from sim.city.charger.v201 import Dialect201
 from sim.engine.trace import Trace
-from tests.sim.charger.central import Central, play
+from tests.sim.city.charger.central import Central, play
 
 pytestmark = pytest.mark.slow
 

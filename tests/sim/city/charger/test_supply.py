@@ -4,14 +4,14 @@ import asyncio
 
 import pytest
 
-from sim.charger.connector import Status
-from sim.charger.energy import Conduct, Vehicle
-from sim.charger.station import Model
-from sim.charger.times import to_text
-from sim.charger.v16 import Dialect16
-from sim.charger.v201 import Dialect201
+from sim.city.charger.connector import Status
+from sim.city.charger.energy import Conduct, Vehicle
+from sim.city.charger.station import Model
+from sim.city.charger.times import to_text
+from sim.city.charger.v16 import Dialect16
+from sim.city.charger.v201 import Dialect201
 from sim.scenario.quirks import Quirk
-from tests.sim.charger.central import START_MS, play
+from tests.sim.city.charger.central import START_MS, play
 
 BOTH = pytest.mark.parametrize("dialect", [Dialect16, Dialect201])
 

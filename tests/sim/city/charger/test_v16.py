@@ -4,11 +4,11 @@ import asyncio
 
 import pytest
 
-from nodes.ocpp.schemas import CallFailed
-from sim.charger.connector import Status
-from sim.charger.station import Model
-from sim.charger.times import to_text
-from tests.sim.charger.central import START_MS, play
+from nodes.features.stations.ocpp.schemas import CallFailed
+from sim.city.charger.connector import Status
+from sim.city.charger.station import Model
+from sim.city.charger.times import to_text
+from tests.sim.city.charger.central import START_MS, play
 
 ACCEPTED = {"status": "Accepted"}
 REJECTED = {"status": "Rejected"}

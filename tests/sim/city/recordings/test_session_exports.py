@@ -6,8 +6,8 @@ from pathlib import Path
 
 import pytest
 
+from sim.city.recordings.session_file import RecordedSession, read_session_file
 from sim.fleet.recorded_sessions import read_sessions, stations_of
-from sim.recordings.session_file import RecordedSession, read_session_file
 from sim.scenario.schema import Replay
 from tests.sim.fleet.session_files import read, refusal, warnings
 

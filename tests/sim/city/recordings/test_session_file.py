@@ -6,9 +6,9 @@ from pathlib import Path
 
 import pytest
 
+from sim.city.recordings.session_file import read_session_file
 from sim.fleet.fleet import Fleet
 from sim.fleet.recorded_sessions import stations_of
-from sim.recordings.session_file import read_session_file
 from sim.scenario.schema import Replay
 from tests.sim.fleet.examples import scenario
 from tests.sim.fleet.session_files import read, refusal, warnings

@@ -2,7 +2,7 @@
 
 import pytest
 
-from nodes.documents import DocumentError
+from nodes.util.documents import DocumentError
 from sim.fleet.fleet import Fleet
 from sim.report import power
 from sim.report.html import render

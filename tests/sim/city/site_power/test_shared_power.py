@@ -8,21 +8,21 @@ from random import Random
 import pytest
 from simpy import Environment
 
-from nodes.documents import DocumentError
+from nodes.util.documents import DocumentError
 from sim.audit import audit
-from sim.battery import Battery, linear_taper, typical_curve
+from sim.city.battery import Battery, linear_taper, typical_curve
 from sim.city.point_queue import PointQueue
-from sim.experiments.file_hashes import file_hashes
+from sim.city.site_power.intake import Intake, ended_at
+from sim.city.site_power.shared_power import SharedPower
 from sim.fleet.fleet import Fleet
-from sim.history import read_history
-from sim.power_log import PowerLog, read_power_log
+from sim.records.history import read_history
+from sim.records.power_log import PowerLog, read_power_log
 from sim.report.build import build_report
 from sim.runs.model_run import ModelRun
 from sim.runs.run_folder import RunFolder
 from sim.scenario.load import load_scenario
 from sim.scenario.modes import check_remote
-from sim.site_power.intake import Intake, ended_at
-from sim.site_power.shared_power import SharedPower
+from sim.studies.experiments.file_hashes import file_hashes
 
 HOUR = 3_600
 TIME = {"start": "2026-05-04T00:00:00-03:00", "duration_s": 24 * HOUR}

@@ -10,15 +10,15 @@ from pathlib import Path
 
 import pytest
 
+from sim.engine.processes.child import Child
 from sim.errors import WorkerError
-from sim.processes.child import Child
 
 PATIENCE_S = 60
 LARGER_THAN_A_BUFFER = 10_000_000
 
 _WORKER = """
 from operator import call
-from sim.processes.child import exit_with_parent, serve
+from sim.engine.processes.child import exit_with_parent, serve
 
 def run_worker():
     exit_with_parent()

@@ -6,8 +6,8 @@ from pathlib import Path
 import pytest
 
 import nodes
-from sim.processes.python import child_environment
-from sim.processes.variables import HARMLESS, ignored_variables, node_variables, variable_warnings
+from sim.engine.processes.python import child_environment
+from sim.engine.processes.variables import HARMLESS, ignored_variables, node_variables, variable_warnings
 from tests.sim.cli.commands import command
 
 NODES_HARMLESS = {"RECARGA_LOG_LEVEL", "RECARGA_LOG_FORMAT", "RECARGA_WEB_TILES", "RECARGA_WEB_TILES_CREDIT"}

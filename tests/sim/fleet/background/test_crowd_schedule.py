@@ -6,9 +6,9 @@ from random import Random
 
 import pytest
 
-from nodes.documents import DocumentError
+from nodes.util.documents import DocumentError
 from sim.audit import audit
-from sim.history import read_history
+from sim.records.history import read_history
 from sim.report.build import build_report
 from sim.report.html import render
 from sim.runs.event_loop import run_loop

@@ -6,7 +6,7 @@ from random import Random
 from simpy.events import Event
 
 from nodes.domain.commands import Cancel, Reserve
-from sim.background.crowds import Crowds
+from sim.fleet.background.crowds import Crowds
 from tests.sim.fleet.scripted_city import ScriptedCity, problem
 
 

@@ -8,12 +8,12 @@ from random import Random
 import orjson
 import pytest
 
-from nodes.dispatcher import KINDS
+from nodes.core.dispatcher import KINDS
 from nodes.domain.commands import Reserve
 from nodes.requests.request import ReadBookings, ReadCalendar
-from sim.background.random_steps import STEPS, Visit, next_page, variations
-from sim.explore.one_seed import play
-from sim.explore.task import Task
+from sim.fleet.background.random_steps import STEPS, Visit, next_page, variations
+from sim.studies.explore.one_seed import play
+from sim.studies.explore.task import Task
 
 WITHOUT_STEP = {
     "the simulated operator sends them": "CreatePoint ChangePoint ReportFault ClearFault Relocate",

@@ -7,8 +7,8 @@ from simpy.events import Event
 
 from nodes.domain.commands import ChangePoint, ClearFault, ReportFault
 from nodes.requests.request import Request
-from sim.background.operator import Operator
-from sim.client.target import NoAnswerError
+from sim.fleet.background.operator import Operator
+from sim.fleet.client.target import NoAnswerError
 from tests.sim.fleet.scripted_city import Reply, ScriptedCity
 
 UNTIL_S = 20_000.0

@@ -4,8 +4,8 @@ from random import Random
 
 from nodes.domain.commands import Reserve
 from nodes.requests.request import ReadPoint, Request
-from sim.background.operator import Watcher
-from sim.client.request_client import Identity
+from sim.fleet.background.operator import Watcher
+from sim.fleet.client.request_client import Identity
 from tests.sim.fleet.scripted_city import ScriptedCity
 
 POINT = "server2.p1"

@@ -6,9 +6,9 @@ import pytest
 from nodes.domain.commands import Reserve
 from nodes.requests.request import Request
 from nodes.responses.answer import Answer
-from sim.client.request_client import Identity
-from sim.client.request_outcome import RequestOutcome, read_answer
-from sim.client.target import NoAnswerError, NotSentError, PointSearch
+from sim.fleet.client.request_client import Identity
+from sim.fleet.client.request_outcome import RequestOutcome, read_answer
+from sim.fleet.client.target import NoAnswerError, NotSentError, PointSearch
 from tests.sim.fleet.scripted_city import Reply, ScriptedCity, problem
 
 POINT = "server1.p1"

@@ -4,7 +4,7 @@ import pytest
 
 import recarga
 from nodes.domain.ids import owner_of
-from sim.history import select_history
+from sim.records.history import select_history
 from sim.runs.run_folder import RunFolder
 
 pytestmark = pytest.mark.slow

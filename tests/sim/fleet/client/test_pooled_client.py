@@ -5,9 +5,9 @@ from dataclasses import fields
 
 from nodes.requests.request import ReadPoint, Request
 from nodes.responses.answer import Answer
-from sim.client.fleet_client import FleetClient
-from sim.client.pooled_client import PooledClient
-from sim.client.request_client import Identity
+from sim.fleet.client.fleet_client import FleetClient
+from sim.fleet.client.pooled_client import PooledClient
+from sim.fleet.client.request_client import Identity
 from tests.sim.fleet.examples import scenario
 from tests.sim.fleet.scripted_city import ScriptedCity
 

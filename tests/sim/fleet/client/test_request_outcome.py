@@ -4,7 +4,7 @@ from typing import Any
 
 import pytest
 
-from sim.client.request_outcome import recorded_answer, trip_of
+from sim.fleet.client.request_outcome import recorded_answer, trip_of
 
 STOP = {"id": "server1.p1.r1-2", "point_id": "server1.p1", "status": "RESERVED", "currency": "BRL", "witness": [1, 2]}
 TRIP: dict[str, Any] = {

@@ -9,11 +9,11 @@ import pytest
 from sim.measure.faults import Faults
 from sim.measure.gossip_counts import GossipCounts
 from sim.measure.point_waits import PointPeriod, PointWaits
+from sim.report.watch.hosts import is_active, state_of
+from sim.report.watch.layout import PLACES_MAX, Layout
+from sim.report.watch.occupancy import Occupancy, Use
+from sim.report.watch.server import create_app
 from sim.runs.spectator import Order
-from sim.watch.hosts import is_active, state_of
-from sim.watch.layout import PLACES_MAX, Layout
-from sim.watch.occupancy import Occupancy, Use
-from sim.watch.server import create_app
 
 
 def test_a_large_network_gets_groups_and_coarser_frames():

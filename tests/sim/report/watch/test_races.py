@@ -4,7 +4,7 @@ import pytest
 
 from sim.measure.columns import Operations, Outcome
 from sim.measure.race_count import Claim
-from sim.watch.races import race_result
+from sim.report.watch.races import race_result
 
 
 @pytest.mark.parametrize(

@@ -8,10 +8,10 @@ from datetime import UTC
 
 import pytest
 
-from sim.databases import open_read_only
-from sim.watch.layout import Layout
-from sim.watch.live_record import LiveRecord
-from sim.watch.occupancy import Use
+from sim.records.databases import open_read_only
+from sim.report.watch.layout import Layout
+from sim.report.watch.live_record import LiveRecord
+from sim.report.watch.occupancy import Use
 from tests.sim.cli.commands import recarga
 from tests.sim.report.chromium import Window, opened
 

@@ -3,10 +3,10 @@
 from dataclasses import fields
 
 from nodes.config import Limits
-from sim.faults.drawn_limits import TINY, TINY_IN_SHORT_SEEDS
+from sim.scenario.schedules.drawn_limits import TINY, TINY_IN_SHORT_SEEDS
 
 DRAWN_ELSEWHERE = "small_network_nodes bill_wait_s history_step_rows archive_events"
-"""Limits that ``sim.faults.swarm`` and ``sim.faults.short_seeds`` draw together with their feature."""
+"""Limits that ``sim.scenario.schedules.swarm`` and ``sim.scenario.schedules.short_seeds`` draw together with their feature."""
 
 EXEMPT = {
     "Simulated nodes have no sockets, and their requests are small.": (
@@ -45,6 +45,6 @@ EXEMPT = {
 
 
 def test_every_limit_is_drawn_or_exempt_for_one_reason():
-    """Enter a new limit in ``sim/faults/drawn_limits.py``. If the audit depends on the limit, add it to ``NodeLimits``."""
+    """Enter a new limit in ``sim/scenario/schedules/drawn_limits.py``. If the audit depends on the limit, add it to ``NodeLimits``."""
     named = [*TINY, *TINY_IN_SHORT_SEEDS, *DRAWN_ELSEWHERE.split(), *" ".join(EXEMPT.values()).split()]
     assert sorted(named) == sorted(field.name for field in fields(Limits))

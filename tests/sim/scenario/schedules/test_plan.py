@@ -5,10 +5,10 @@ from itertools import pairwise
 
 import pytest
 
-from nodes.documents import parse_document
-from sim.faults.plan import draw_faults, plan_faults
+from nodes.util.documents import parse_document
 from sim.scenario.faults import Fault, OneWay, Partition, plain_fault
 from sim.scenario.random_faults import RandomFaults
+from sim.scenario.schedules.plan import draw_faults, plan_faults
 from sim.scenario.schema import Scenario
 
 HOUR = "name: x\ntime: {duration_s: 3600}\n"

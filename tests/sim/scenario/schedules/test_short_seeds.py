@@ -7,14 +7,14 @@ from typing import get_args
 
 import pytest
 
-from sim.explore.exploration import Plan, explore_seeds, explore_twice
-from sim.explore.workers import Interpreter, Workers
-from sim.faults.drawn_limits import TINY, TINY_IN_SHORT_SEEDS
-from sim.faults.swarm import swarm
 from sim.scenario.faults import Moment
 from sim.scenario.load import load_scenario
 from sim.scenario.random_faults import AimedKind
+from sim.scenario.schedules.drawn_limits import TINY, TINY_IN_SHORT_SEEDS
+from sim.scenario.schedules.swarm import swarm
 from sim.scenario.schema import Scenario
+from sim.studies.explore.exploration import Plan, explore_seeds, explore_twice
+from sim.studies.explore.workers import Interpreter, Workers
 
 
 def core(*changes):

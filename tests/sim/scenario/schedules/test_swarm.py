@@ -10,17 +10,17 @@ import pytest
 
 from nodes.config import Limits
 from nodes.util.fault_points import FAULT_POINTS
-from sim.faults.plan import plan_faults
-from sim.faults.swarm import TINY, swarm
 from sim.scenario.companies import Lie
 from sim.scenario.load import load_scenario
 from sim.scenario.random_faults import RandomFaults
+from sim.scenario.schedules.plan import plan_faults
+from sim.scenario.schedules.swarm import TINY, swarm
 from sim.scenario.schema import Scenario
 
 pytestmark = pytest.mark.slow
 
 Json = dict[str, Any]
-EXPLORATION = Path(__file__).parents[3] / "scenarios" / "exploration.yaml"
+EXPLORATION = Path(__file__).parents[4] / "scenarios" / "exploration.yaml"
 SEEDS = range(1, 201)
 
 
@@ -164,7 +164,7 @@ def test_a_scenario_that_sets_lies_gets_no_other_liar() -> None:
 
 def test_a_companys_only_node_never_starts_from_an_old_backup(monkeypatch: pytest.MonkeyPatch) -> None:
     """Nobody would stop it."""
-    monkeypatch.setattr("sim.faults.swarm._OLD_BACKUP_SHARE", 1)
+    monkeypatch.setattr("sim.scenario.schedules.swarm._OLD_BACKUP_SHARE", 1)
     data = load_scenario(Path("companies"), ["time.duration_s=4200"]).resolved
     restored = {fault["node"] for seed in range(1, 13) for fault in swarm(data, seed)["faults"]}
     assert restored == {"brisa-north", "brisa-south"}

@@ -5,8 +5,8 @@ from pathlib import Path
 
 import pytest
 
-from sim.calibration.fit import fit_costs, misfit, scaled_to
 from sim.scenario.cpu import read_profile
+from sim.studies.calibration.fit import fit_costs, misfit, scaled_to
 from tests.sim.cli.commands import recarga
 
 

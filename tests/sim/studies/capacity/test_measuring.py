@@ -4,14 +4,14 @@ from pathlib import Path
 
 import pytest
 
-from sim.capacity.measuring import measure_step
-from sim.capacity.model import Busy, Step
-from sim.capacity.plan import limits_of
 from sim.measure.columns import Outcome, Way
 from sim.measure.recording import Recording
 from sim.measure.run_metadata import RunBegin
 from sim.runs.run_folder import RunFolder
 from sim.scenario.load import load_scenario
+from sim.studies.capacity.measuring import measure_step
+from sim.studies.capacity.model import Busy, Step
+from sim.studies.capacity.plan import limits_of
 
 MS = 1_000_000
 IDLE = Busy(0.2, "server1", 0.0, 0.2)

@@ -6,10 +6,10 @@ from pathlib import Path
 
 import pytest
 
-from sim.capacity.answer import answer_of, step_warnings
-from sim.capacity.model import Busy, Cause, Rates, Step
-from sim.capacity.plan import CapacityPlan
-from sim.capacity.search import Range, next_rate
+from sim.studies.capacity.answer import answer_of, step_warnings
+from sim.studies.capacity.model import Busy, Cause, Rates, Step
+from sim.studies.capacity.plan import CapacityPlan
+from sim.studies.capacity.search import Range, next_rate
 
 RATES = Range(start=25, highest=10_000, precision=0.1)
 

@@ -6,13 +6,13 @@ from itertools import zip_longest
 from random import Random
 from types import SimpleNamespace
 
-from sim.experiments.comparison import compare_sides
-from sim.experiments.comparison_sides import LoadRun, Side
-from sim.experiments.model import RunRow
 from sim.measure.columns import Operations, Outcome
 from sim.measure.faults import Faults
 from sim.measure.load_samples import load_hash, series_of, totals_of
 from sim.scenario.load import scenario_from_data
+from sim.studies.experiments.comparison import compare_sides
+from sim.studies.experiments.comparison_sides import LoadRun, Side
+from sim.studies.experiments.model import RunRow
 
 LOAD_S = 20
 

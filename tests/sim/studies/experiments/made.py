@@ -7,12 +7,12 @@ from dataclasses import replace
 from datetime import UTC, datetime
 from pathlib import Path
 
-from sim.experiments.grid import Axis, Cell, cells_of
-from sim.experiments.model import SweepReport
-from sim.experiments.replication import Result, Task
-from sim.experiments.schedule import Schedule, StoppingRule
-from sim.experiments.summary import SweepOptions, summarise
-from sim.statistics.samples import Histogram
+from sim.studies.experiments.grid import Axis, Cell, cells_of
+from sim.studies.experiments.model import SweepReport
+from sim.studies.experiments.replication import Result, Task
+from sim.studies.experiments.schedule import Schedule, StoppingRule
+from sim.studies.experiments.summary import SweepOptions, summarise
+from sim.util.statistics.samples import Histogram
 
 QUICK = """\
 name: quick

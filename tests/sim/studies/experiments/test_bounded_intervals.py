@@ -5,13 +5,13 @@ from pathlib import Path
 
 import pytest
 
-from sim.experiments.figures import format_difference, format_estimate
-from sim.experiments.measuring import MEASURES
-from sim.experiments.model import Interval
-from sim.experiments.page import read_sweep, write_sweep
-from sim.experiments.replication import Result, Task
-from sim.statistics.estimate import Estimate
-from tests.sim.experiments.made import result_of, summed
+from sim.studies.experiments.figures import format_difference, format_estimate
+from sim.studies.experiments.measuring import MEASURES
+from sim.studies.experiments.model import Interval
+from sim.studies.experiments.page import read_sweep, write_sweep
+from sim.studies.experiments.replication import Result, Task
+from sim.util.statistics.estimate import Estimate
+from tests.sim.studies.experiments.made import result_of, summed
 
 SHARES = {(0, 1): 0.75, (0, 2): 1.0, (1, 1): 1.0, (1, 2): 0.5}
 """Shares by cell and seed. Student's t gives the first cell 87.5 % ± 158.8 %."""

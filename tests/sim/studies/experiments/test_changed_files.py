@@ -7,9 +7,9 @@ from random import Random
 import orjson
 import pytest
 
-from sim.experiments.grid import cells_of
-from sim.experiments.one_replication import play
-from sim.experiments.replication import task_of
+from sim.studies.experiments.grid import cells_of
+from sim.studies.experiments.one_replication import play
+from sim.studies.experiments.replication import task_of
 
 
 def series(column):

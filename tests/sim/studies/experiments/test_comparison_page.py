@@ -4,10 +4,10 @@ import re
 from dataclasses import replace
 from pathlib import Path
 
-from sim.experiments.comparison import BETTER, SAME, UNCLEAR, WORSE, Change, Comparison
-from sim.experiments.comparison_page import Side, difference_words, render, result_words, write_comparison
-from sim.experiments.measuring import MEASURES
-from sim.statistics.estimate import Estimate
+from sim.studies.experiments.comparison import BETTER, SAME, UNCLEAR, WORSE, Change, Comparison
+from sim.studies.experiments.comparison_page import Side, difference_words, render, result_words, write_comparison
+from sim.studies.experiments.measuring import MEASURES
+from sim.util.statistics.estimate import Estimate
 from tests.sim.report.page import read_page
 
 HOSTILE = "<script>alert(1)</script> & \u202e"

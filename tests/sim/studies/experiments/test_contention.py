@@ -7,14 +7,14 @@ from pathlib import Path
 
 import pytest
 
-from sim.experiments.grid import Axis, cells_of
-from sim.experiments.model import AxisRow, Interval, SweepReport
-from sim.experiments.page import render
-from sim.experiments.schedule import Schedule, StoppingRule
-from sim.experiments.strategy_answer import strategy_answer
-from sim.experiments.summary import SweepOptions, summarise
-from sim.statistics.samples import Histogram
-from tests.sim.experiments.made import result_of, rising, scenario_file, summed, task_for
+from sim.studies.experiments.grid import Axis, cells_of
+from sim.studies.experiments.model import AxisRow, Interval, SweepReport
+from sim.studies.experiments.page import render
+from sim.studies.experiments.schedule import Schedule, StoppingRule
+from sim.studies.experiments.strategy_answer import strategy_answer
+from sim.studies.experiments.summary import SweepOptions, summarise
+from sim.util.statistics.samples import Histogram
+from tests.sim.studies.experiments.made import result_of, rising, scenario_file, summed, task_for
 
 RATES = Axis("fleet.rate_per_h", [10, 20])
 USUAL = {"mailbox": (0, 90), "row_lock": (0, 40), "none": (3, 95)}

@@ -8,11 +8,7 @@ import orjson
 import pytest
 
 import recarga
-from nodes.documents import DocumentError
-from sim.experiments.model import AxisRow, CellRow, Interval, Payback, RunRow
-from sim.experiments.page import read_sweep
-from sim.experiments.payback import payback_answer, payback_columns, payback_of
-from sim.experiments.summary import interval_of
+from nodes.util.documents import DocumentError
 from sim.fleet.fleet import Fleet
 from sim.measure.economics import sites_economics
 from sim.report.build import report_of
@@ -24,7 +20,11 @@ from sim.runs.model_run import ModelRun
 from sim.runs.run_folder import RunFolder
 from sim.scenario.load import load_scenario
 from sim.scenario.plausibility import probable_mistakes
-from sim.statistics.estimate import estimate
+from sim.studies.experiments.model import AxisRow, CellRow, Interval, Payback, RunRow
+from sim.studies.experiments.page import read_sweep
+from sim.studies.experiments.payback import payback_answer, payback_columns, payback_of
+from sim.studies.experiments.summary import interval_of
+from sim.util.statistics.estimate import estimate
 
 YARD = """
 name: yard

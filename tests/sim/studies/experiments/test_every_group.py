@@ -11,11 +11,11 @@ from types import SimpleNamespace
 import pytest
 
 import recarga
-from sim.experiments.comparison import compare, compare_sides
-from sim.experiments.load_comparison_page import load_sentences
 from sim.measure.columns import Outcome
 from sim.scenario.limit_terms import KINDS, NAMED_TAGS, ROUTES
-from tests.sim.experiments.drawn_loads import LOAD_S, History, Load, draw, gate, side_of
+from sim.studies.experiments.comparison import compare, compare_sides
+from sim.studies.experiments.load_comparison_page import load_sentences
+from tests.sim.studies.experiments.drawn_loads import LOAD_S, History, Load, draw, gate, side_of
 
 NODES = ("server1", "server2", "server3")
 VALUES = {"class": ("taxi", "van", "bus"), "node": NODES, "owner": NODES}

@@ -4,11 +4,11 @@ from pathlib import Path
 
 import pytest
 
-from nodes.documents import DocumentError
+from nodes.util.documents import DocumentError
 from sim.errors import BadSweep
-from sim.experiments.grid import axes_of, cells_of, read_axis
 from sim.scenario.load import load_scenario
-from tests.sim.experiments.made import QUICK, cells, scenario_file
+from sim.studies.experiments.grid import axes_of, cells_of, read_axis
+from tests.sim.studies.experiments.made import QUICK, cells, scenario_file
 
 
 @pytest.mark.parametrize(

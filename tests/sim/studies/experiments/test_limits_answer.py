@@ -4,9 +4,9 @@ from typing import Any
 
 import pytest
 
-from sim.experiments.limits_answer import axis_title, delay_answer, limits_answer
-from sim.experiments.model import AxisRow, CellRow, Interval, RunRow
 from sim.scenario.schema import Scenario
+from sim.studies.experiments.limits_answer import axis_title, delay_answer, limits_answer
+from sim.studies.experiments.model import AxisRow, CellRow, Interval, RunRow
 
 SERVED = "served_share >= 90 %"
 RUN = RunRow(1, "PASS", "", None, 0.0, True, None, "", {})

@@ -7,9 +7,9 @@ from statistics import fmean, median, quantiles
 
 import pytest
 
-from sim.experiments.comparison import compare_sides
 from sim.measure.columns import Outcome
-from tests.sim.experiments.drawn_loads import LOAD_S, Load, draw, gate, side_of
+from sim.studies.experiments.comparison import compare_sides
+from tests.sim.studies.experiments.drawn_loads import LOAD_S, Load, draw, gate, side_of
 
 PAIRS = int(os.environ.get("GATE_PAIRS", "20"))
 OPEN = Load()

@@ -11,9 +11,9 @@ from pathlib import Path
 
 import pytest
 
-from nodes.documents import DocumentError
-from sim.experiments.engines import LocalEngine
-from tests.sim.experiments.worker_tasks import stop_within_the_result, task_that_calls
+from nodes.util.documents import DocumentError
+from sim.studies.experiments.engines import LocalEngine
+from tests.sim.studies.experiments.worker_tasks import stop_within_the_result, task_that_calls
 
 pytestmark = pytest.mark.long
 
@@ -43,8 +43,8 @@ def test_a_worker_that_is_killed_within_its_result_fails_all_tasks_until_a_resta
 
 _INTERRUPTED = """
 import os, signal
-from sim.experiments.engines import LocalEngine
-from tests.sim.experiments.worker_tasks import stop_within_the_result, task_that_calls
+from sim.studies.experiments.engines import LocalEngine
+from tests.sim.studies.experiments.worker_tasks import stop_within_the_result, task_that_calls
 
 engine = LocalEngine(1)
 try:
@@ -60,7 +60,7 @@ except KeyboardInterrupt:
 def test_ctrl_c_while_a_worker_writes_its_result_ends_the_program() -> None:
     """Its output ends only when the worker has ended, too."""
     words = [sys.executable, "-c", _INTERRUPTED]
-    ended = subprocess.run(words, cwd=Path(__file__).parents[3], capture_output=True, timeout=PATIENCE_S, check=False)
+    ended = subprocess.run(words, cwd=Path(__file__).parents[4], capture_output=True, timeout=PATIENCE_S, check=False)
     assert (ended.returncode, ended.stderr) == (0, b"")
 
 

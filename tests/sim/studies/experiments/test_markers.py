@@ -3,8 +3,8 @@
 import re
 from importlib.resources import files
 
-from sim.experiments.figures import key, marker
-from sim.experiments.page import SERIES_MAX
+from sim.studies.experiments.figures import key, marker
+from sim.studies.experiments.page import SERIES_MAX
 
 
 def test_every_curve_has_a_marker_of_its_own() -> None:
@@ -16,7 +16,7 @@ def test_every_curve_has_a_marker_of_its_own() -> None:
 
 def test_every_curve_but_the_first_is_broken_in_its_own_way() -> None:
     """What lies below shows through the gaps."""
-    style = (files("sim.experiments") / "assets" / "sweep.css").read_text(encoding="utf-8")
+    style = (files("sim.studies.experiments") / "assets" / "sweep.css").read_text(encoding="utf-8")
     dashes = dict(re.findall(r"\.curve\.series-(\d) \{ stroke-dasharray: ([\d ]+);", style))
     assert set(dashes) == {str(at) for at in range(1, SERIES_MAX)}
     assert len(set(dashes.values())) == len(dashes)

@@ -4,16 +4,23 @@ from pathlib import Path
 
 import pytest
 
-from sim.experiments.grid import Axis, cells_of
-from sim.experiments.measuring import SLICES, VehicleRecord, measure, records_of, usual_warm_up, vehicles_present
-from sim.experiments.one_replication import play
-from sim.experiments.replication import Task, task_of
 from sim.report.build import build_report
 from sim.report.run_files import read_run_files
 from sim.runs.run_folder import RunFolder
 from sim.runs.virtual_run import VirtualRun
 from sim.scenario.schema import Scenario
-from tests.sim.experiments.made import QUICK, cells, scenario_file
+from sim.studies.experiments.grid import Axis, cells_of
+from sim.studies.experiments.measuring import (
+    SLICES,
+    VehicleRecord,
+    measure,
+    records_of,
+    usual_warm_up,
+    vehicles_present,
+)
+from sim.studies.experiments.one_replication import play
+from sim.studies.experiments.replication import Task, task_of
+from tests.sim.studies.experiments.made import QUICK, cells, scenario_file
 
 
 def test_the_figures_of_a_run_are_those_of_its_report(tmp_path: Path) -> None:

@@ -4,9 +4,9 @@ from pathlib import Path
 
 import pytest
 
-from sim.experiments.one_replication import play
-from sim.experiments.replication import Task
 from sim.scenario.load import scenario_from_data
+from sim.studies.experiments.one_replication import play
+from sim.studies.experiments.replication import Task
 
 
 def test_a_file_of_sessions_that_changes_is_read_again(tmp_path: Path) -> None:

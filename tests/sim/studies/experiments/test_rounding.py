@@ -6,14 +6,14 @@ from random import Random
 
 import pytest
 
-from sim.experiments.comparison_sides import sides
-from sim.experiments.figures import format_interval
-from sim.experiments.measuring import MEASURES, P99
-from sim.experiments.model import Interval
-from sim.experiments.schedule import estimates_of
-from sim.statistics.samples import Histogram, percentile
-from tests.sim.experiments.made import cells, result_of, task_for
+from sim.studies.experiments.comparison_sides import sides
+from sim.studies.experiments.figures import format_interval
+from sim.studies.experiments.measuring import MEASURES, P99
+from sim.studies.experiments.model import Interval
+from sim.studies.experiments.schedule import estimates_of
+from sim.util.statistics.samples import Histogram, percentile
 from tests.sim.report.load_tests import play
+from tests.sim.studies.experiments.made import cells, result_of, task_for
 
 
 def test_a_replication_has_the_exact_percentile_of_its_report(tmp_path):

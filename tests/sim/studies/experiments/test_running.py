@@ -7,10 +7,10 @@ from pathlib import Path
 import pytest
 
 from sim.errors import ExperimentError
-from sim.experiments.replication import Result, Results, Task
-from sim.experiments.running import LOST_MAX, SweepRunner
-from sim.experiments.schedule import Schedule, StoppingRule
-from tests.sim.experiments.made import MadeEngine, cells, result_of, task_for
+from sim.studies.experiments.replication import Result, Results, Task
+from sim.studies.experiments.running import LOST_MAX, SweepRunner
+from sim.studies.experiments.schedule import Schedule, StoppingRule
+from tests.sim.studies.experiments.made import MadeEngine, cells, result_of, task_for
 
 
 def ignore(_task: Task | None, _result: Result | None) -> None:

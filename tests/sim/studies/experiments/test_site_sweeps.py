@@ -5,7 +5,7 @@ import re
 import pytest
 
 import recarga
-from sim.experiments.page import read_sweep
+from sim.studies.experiments.page import read_sweep
 
 pytestmark = pytest.mark.slow
 

@@ -9,17 +9,17 @@ from pathlib import Path
 import pytest
 
 from sim.errors import ExperimentError
-from sim.experiments.comparison import compare
-from sim.experiments.figures import format_difference, format_range
-from sim.experiments.grid import Axis, cells_of
-from sim.experiments.measuring import MEASURES
-from sim.experiments.model import Interval
-from sim.experiments.page import read_sweep, render, write_sweep
-from sim.experiments.replication import Result, Results, Task
-from sim.experiments.schedule import Schedule, StoppingRule
-from sim.experiments.summary import _untested
 from sim.report.wording import typeset
-from tests.sim.experiments.made import QUICK, result_of, rising, scenario_file, summed, task_for
+from sim.studies.experiments.comparison import compare
+from sim.studies.experiments.figures import format_difference, format_range
+from sim.studies.experiments.grid import Axis, cells_of
+from sim.studies.experiments.measuring import MEASURES
+from sim.studies.experiments.model import Interval
+from sim.studies.experiments.page import read_sweep, render, write_sweep
+from sim.studies.experiments.replication import Result, Results, Task
+from sim.studies.experiments.schedule import Schedule, StoppingRule
+from sim.studies.experiments.summary import _untested
+from tests.sim.studies.experiments.made import QUICK, result_of, rising, scenario_file, summed, task_for
 
 pytestmark = pytest.mark.slow
 

@@ -4,10 +4,10 @@ from pathlib import Path
 
 import pytest
 
-from sim.experiments.page import write_sweep
+from sim.studies.experiments.page import write_sweep
 from tests.sim.cli.commands import recarga
-from tests.sim.experiments.made import rising, summed
 from tests.sim.report.chromium import Window, open_sections, opened, visit
+from tests.sim.studies.experiments.made import rising, summed
 
 
 @pytest.mark.slow

@@ -6,8 +6,8 @@ from typing import Any
 import pytest
 
 import recarga
-from sim.experiments.model import SweepReport
-from sim.experiments.page import read_sweep
+from sim.studies.experiments.model import SweepReport
+from sim.studies.experiments.page import read_sweep
 from tests.sim.runs.yard import DAY_S, yard
 
 pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("sweeps_in_process")]

@@ -5,8 +5,8 @@ import signal
 from collections.abc import Callable
 from typing import Any
 
-from sim.experiments.replication import Task
-from sim.processes.child import Channel
+from sim.engine.processes.child import Channel
+from sim.studies.experiments.replication import Task
 
 
 class InWorker:

@@ -5,7 +5,7 @@ from collections.abc import Sequence
 from hypothesis import given
 from hypothesis import strategies as st
 
-from sim.explore.shrink import ddmin
+from sim.studies.explore.shrink import ddmin
 
 
 class Counting:

@@ -4,11 +4,11 @@ from pathlib import Path
 
 import pytest
 
-from sim.explore.failing_run import keep_run, shrink
-from sim.explore.simplify import faults_of, vehicles_of
-from sim.explore.task import Task
-from sim.explore.workers import Interpreter, Workers
-from tests.sim.explore.scenarios import FAULTS, TINY
+from sim.studies.explore.failing_run import keep_run, shrink
+from sim.studies.explore.simplify import faults_of, vehicles_of
+from sim.studies.explore.task import Task
+from sim.studies.explore.workers import Interpreter, Workers
+from tests.sim.studies.explore.scenarios import FAULTS, TINY
 
 pytestmark = [pytest.mark.system, pytest.mark.long]
 

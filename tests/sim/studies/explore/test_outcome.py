@@ -4,8 +4,8 @@ from dataclasses import replace
 
 import orjson
 
-from sim.explore.exploration import Tally
-from sim.explore.outcome import VIOLATIONS_MAX, Mistake, ReportedViolation, SeedOutcome, select_violations
+from sim.studies.explore.exploration import Tally
+from sim.studies.explore.outcome import VIOLATIONS_MAX, Mistake, ReportedViolation, SeedOutcome, select_violations
 
 BROKEN = ReportedViolation(
     "P1", "overlap", "server1.p1", "two at once", [3, 9], ["P1 overlap: two at once", "  history 3"]

@@ -9,11 +9,11 @@ import orjson
 import pytest
 
 from sim.errors import ReplayError, WorkerDied
-from sim.explore.failing_run import keep_run
-from sim.explore.replay import first_difference, read_recorded, replay
-from sim.explore.task import SEED_CPU_S_MAX, SEED_WALL_S_MAX, Task
-from sim.explore.workers import Workers
-from tests.sim.explore.scenarios import FAULTS, TINY
+from sim.studies.explore.failing_run import keep_run
+from sim.studies.explore.replay import first_difference, read_recorded, replay
+from sim.studies.explore.task import SEED_CPU_S_MAX, SEED_WALL_S_MAX, Task
+from sim.studies.explore.workers import Workers
+from tests.sim.studies.explore.scenarios import FAULTS, TINY
 
 pytestmark = pytest.mark.system
 

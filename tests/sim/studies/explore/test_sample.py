@@ -4,8 +4,8 @@ from pathlib import Path
 
 import pytest
 
-from sim.explore.exploration import Plan, explore_twice
 from sim.scenario.load import load_scenario
+from sim.studies.explore.exploration import Plan, explore_twice
 
 pytestmark = pytest.mark.system
 

@@ -3,7 +3,7 @@
 import pytest
 
 from sim.errors import BadSeeds
-from sim.explore.task import SEEDS_MAX, parse_seeds
+from sim.studies.explore.task import SEEDS_MAX, parse_seeds
 
 
 @pytest.mark.parametrize(

@@ -2,10 +2,10 @@
 
 from collections.abc import Callable, Sequence
 
-from sim.explore import simplify
-from sim.explore.shrink import OutOfTries, Shrinker
-from sim.history import Json
-from tests.sim.explore.scenarios import FAULTS, TINY
+from sim.records.history import Json
+from sim.studies.explore import simplify
+from sim.studies.explore.shrink import OutOfTries, Shrinker
+from tests.sim.studies.explore.scenarios import FAULTS, TINY
 
 LARGE: Json = simplify.with_faults(TINY, FAULTS) | {"fleet": TINY["fleet"] | {"vehicles": 120}}
 

@@ -6,12 +6,12 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from nodes.documents import check
+from nodes.util.documents import check
 from sim.engine.randomness import Randomness
-from sim.explore import simplify
 from sim.fleet.arrivals import arrival_times
 from sim.scenario.schema import Scenario
-from tests.sim.explore.scenarios import FAULTS, TINY
+from sim.studies.explore import simplify
+from tests.sim.studies.explore.scenarios import FAULTS, TINY
 
 DRAWN: dict[str, Any] = TINY | {
     "faults": FAULTS,

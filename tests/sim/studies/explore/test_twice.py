@@ -2,8 +2,8 @@
 
 import pytest
 
-from sim.explore.exploration import Plan, explore_twice
-from tests.sim.explore.scenarios import TINY
+from sim.studies.explore.exploration import Plan, explore_twice
+from tests.sim.studies.explore.scenarios import TINY
 
 pytestmark = pytest.mark.system
 

@@ -9,11 +9,11 @@ from pathlib import Path
 import pytest
 
 from sim.errors import ExploreError, WorkerDied
-from sim.explore.exploration import Plan, explore_seeds
-from sim.explore.task import Task
-from sim.explore.workers import Interpreter, Worker, Workers
+from sim.studies.explore.exploration import Plan, explore_seeds
+from sim.studies.explore.task import Task
+from sim.studies.explore.workers import Interpreter, Worker, Workers
 from tests.sim.cli.commands import running
-from tests.sim.explore.scenarios import FAULTS, TINY
+from tests.sim.studies.explore.scenarios import FAULTS, TINY
 from tests.support.waiting import wait_until
 
 pytestmark = [pytest.mark.system, pytest.mark.long]

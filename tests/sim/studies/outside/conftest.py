@@ -7,9 +7,9 @@ from types import SimpleNamespace
 import aiohttp
 import pytest
 
-from sim.outside import trial
-from sim.outside.run import run_races
 from sim.scenario.schema import Scenario
+from sim.studies.outside import trial
+from sim.studies.outside.run import run_races
 
 
 @pytest.fixture(autouse=True)

@@ -11,7 +11,7 @@ from math import inf
 from pathlib import Path
 from random import Random
 
-from tests.sim.outside.halls import Halls, pause
+from tests.sim.studies.outside.halls import Halls, pause
 
 SWITCHES = {
     "ids": ("rising", "reused", "random", "per-point"),

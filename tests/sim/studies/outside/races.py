@@ -4,7 +4,7 @@ import json
 from pathlib import Path
 
 from tests.sim.cli.commands import Said, recarga
-from tests.sim.outside.servers import serving
+from tests.sim.studies.outside.servers import serving
 
 QUICK = ("--set", "race.points=4", "--set", "race.sync_s=0.8", "--set", "race.churn_s=0.2")
 

@@ -3,13 +3,13 @@
 from itertools import count
 
 from sim.measure.columns import Outcome
-from sim.outside.adapter import Adapter
-from sim.outside.http import Exchange
-from sim.outside.record import Call, Point, Race, Reading
-from sim.outside.servers import Servers
-from sim.outside.supply import Supply
-from sim.outside.trial import Bench
 from sim.scenario.race import RaceSettings
+from sim.studies.outside.adapter import Adapter
+from sim.studies.outside.http import Exchange
+from sim.studies.outside.record import Call, Point, Race, Reading
+from sim.studies.outside.servers import Servers
+from sim.studies.outside.supply import Supply
+from sim.studies.outside.trial import Bench
 
 OWNER = "http://owner.example"
 OTHER = "http://other.example"

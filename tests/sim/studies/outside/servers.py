@@ -16,7 +16,7 @@ from aiohttp import web
 
 from sim.worlds.process import free_port
 
-EXAMPLES = Path(__file__).parents[3] / "examples"
+EXAMPLES = Path(__file__).parents[4] / "examples"
 
 
 @dataclass

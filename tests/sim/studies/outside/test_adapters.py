@@ -12,13 +12,13 @@ import pytest
 from aiohttp import web
 
 from nodes.util.tasks import end
-from sim.outside.checks import Check, is_decided
-from sim.outside.hiding import Secrets
+from sim.studies.outside.checks import Check, is_decided
+from sim.studies.outside.hiding import Secrets
 from tests.nodes.brokers import new_broker
 from tests.sim.cli.commands import Said, recarga
-from tests.sim.outside.bays import PARTS, Bays, write_scenario
-from tests.sim.outside.races import QUICK, race, report, targets, with_verdict
-from tests.sim.outside.servers import SeedServer, serving
+from tests.sim.studies.outside.bays import PARTS, Bays, write_scenario
+from tests.sim.studies.outside.races import QUICK, race, report, targets, with_verdict
+from tests.sim.studies.outside.servers import SeedServer, serving
 
 pytestmark = pytest.mark.slow
 THREE = {"north": 1, "east": 1, "west": 1}
@@ -74,7 +74,7 @@ def test_a_server_without_a_check_is_not_said_to_have_a_race(parts: str, fault: 
 def test_a_crowd_that_is_refused_because_of_a_late_cancellation_is_no_violation(monkeypatch) -> None:
     """The host's speed decides how many crowds come before a cancellation's effect. None of those counts as a race."""
     judged = Mock(wraps=is_decided)
-    monkeypatch.setattr("sim.outside.report.is_decided", judged)
+    monkeypatch.setattr("sim.studies.outside.report.is_decided", judged)
     write_scenario("points reserve cancel")
     with serving(Bays(dict(THREE), fault="cancels-late")) as urls:
         said = recarga(

@@ -2,8 +2,13 @@
 
 import pytest
 
-from sim.outside.sequences.booking_ids import cancellations_name_bookings, certainly_names, may_name, sharing_an_id
-from tests.sim.outside.records import booking, call, cancel, point
+from sim.studies.outside.sequences.booking_ids import (
+    cancellations_name_bookings,
+    certainly_names,
+    may_name,
+    sharing_an_id,
+)
+from tests.sim.studies.outside.records import booking, call, cancel, point
 
 
 def cancellation(bay, result, path):

@@ -2,10 +2,10 @@
 
 import pytest
 
-from sim.outside import checks
-from sim.outside.checks import Check, is_decided, violations_of
-from sim.outside.record import Kind
-from tests.sim.outside.records import OTHER, booking, point, race, reading
+from sim.studies.outside import checks
+from sim.studies.outside.checks import Check, is_decided, violations_of
+from sim.studies.outside.record import Kind
+from tests.sim.studies.outside.records import OTHER, booking, point, race, reading
 
 
 def broken(*races):

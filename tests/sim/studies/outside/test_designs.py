@@ -10,9 +10,9 @@ from random import Random
 import pytest
 
 from sim.errors import TargetError
-from sim.outside.checks import SAME_ID, Check
-from sim.outside.further import CROWDS_PER_SPREAD, FurtherCrowds
-from tests.sim.outside.designs import SWITCHES, Design, DesignedHalls
+from sim.studies.outside.checks import SAME_ID, Check
+from sim.studies.outside.further import CROWDS_PER_SPREAD, FurtherCrowds
+from tests.sim.studies.outside.designs import SWITCHES, Design, DesignedHalls
 
 pytestmark = pytest.mark.slow
 
@@ -119,7 +119,7 @@ async def test_an_id_that_is_shared_once_and_late_in_the_budget_fails(run, monke
         return islice(further_races(further, ways), 2 * (CROWDS_PER_SPREAD + 1))
 
     monkeypatch.setattr(FurtherCrowds, "races", races)
-    monkeypatch.setattr("sim.outside.run._PAIRS_SHARE", 0)
+    monkeypatch.setattr("sim.studies.outside.run._PAIRS_SHARE", 0)
     report = await run(halls, budget_s=30)
     assert verdicts(report)[Check.KEPT] == "FAIL", report.sentence
 

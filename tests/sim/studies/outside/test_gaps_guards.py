@@ -2,11 +2,11 @@
 
 import pytest
 
-from sim.outside.gaps import Phase, gaps_of
-from sim.outside.record import Call, Kind
-from sim.outside.report import build_report
-from tests.sim.outside.halls import Halls, Shape
-from tests.sim.outside.records import bench_of, bench_with, booking, call, point, race, returning
+from sim.studies.outside.gaps import Phase, gaps_of
+from sim.studies.outside.record import Call, Kind
+from sim.studies.outside.report import build_report
+from tests.sim.studies.outside.halls import Halls, Shape
+from tests.sim.studies.outside.records import bench_of, bench_with, booking, call, point, race, returning
 
 
 def crowd(*statuses, apart_s=0):

@@ -8,13 +8,13 @@ from pathlib import Path
 import pytest
 
 from sim.errors import TargetError
-from sim.outside import trial
-from sim.outside.adapter import load_adapter
-from sim.outside.checks import Check
-from sim.outside.run import run_races
 from sim.scenario.schema import Scenario
-from tests.sim.outside.halls import Halls, Shape
-from tests.sim.outside.servers import serving
+from sim.studies.outside import trial
+from sim.studies.outside.adapter import load_adapter
+from sim.studies.outside.checks import Check
+from sim.studies.outside.run import run_races
+from tests.sim.studies.outside.halls import Halls, Shape
+from tests.sim.studies.outside.servers import serving
 from tests.support.pairs import all_pairs
 
 pytestmark = pytest.mark.slow

@@ -5,10 +5,10 @@ from pathlib import Path
 
 import pytest
 
-from sim.outside.checks import Check
+from sim.studies.outside.checks import Check
 from sim.worlds.process import free_port
 from tests.sim.cli.commands import recarga
-from tests.sim.outside.races import report, with_verdict
+from tests.sim.studies.outside.races import report, with_verdict
 
 pytestmark = pytest.mark.system
 
@@ -93,7 +93,7 @@ def test_a_kill_that_finds_no_free_seat_checks_the_earlier_bookings():
 
 
 def test_half_a_trip_after_a_crash_is_found_without_a_list(monkeypatch):
-    monkeypatch.setattr("sim.outside.crashes.random.randint", lambda *_: 1)  # the first grant brings the kill
+    monkeypatch.setattr("sim.studies.outside.crashes.random.randint", lambda *_: 1)  # the first grant brings the kill
     said = run("halves-trips", 30, TRIP)
     assert with_verdict("FAIL") == [Check.WHOLE_AFTER_CRASH], said
 

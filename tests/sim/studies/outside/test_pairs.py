@@ -5,14 +5,14 @@ import socket
 
 import pytest
 
-from sim.outside import reuse
-from sim.outside.checks import Check, violations_of
-from sim.outside.confidence import ruled_out
-from sim.outside.corking import CORK, Cork, new_socket
-from sim.outside.record import Kind
 from sim.scenario.race import RaceSettings
-from tests.sim.outside.halls import Halls, Shape, pause
-from tests.sim.outside.records import booking, cancel, point, race
+from sim.studies.outside import reuse
+from sim.studies.outside.checks import Check, violations_of
+from sim.studies.outside.confidence import ruled_out
+from sim.studies.outside.corking import CORK, Cork, new_socket
+from sim.studies.outside.record import Kind
+from tests.sim.studies.outside.halls import Halls, Shape, pause
+from tests.sim.studies.outside.records import booking, cancel, point, race
 
 pytestmark = pytest.mark.slow
 

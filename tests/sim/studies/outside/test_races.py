@@ -6,11 +6,11 @@ from pathlib import Path
 
 import pytest
 
-from sim.outside.checks import Check
+from sim.studies.outside.checks import Check
 from sim.worlds.process import free_port
 from tests.sim.cli.commands import recarga
-from tests.sim.outside.races import QUICK, race, report, targets, with_verdict
-from tests.sim.outside.servers import Constant, RestServer, SeedServer, example, pair, serving
+from tests.sim.studies.outside.races import QUICK, race, report, targets, with_verdict
+from tests.sim.studies.outside.servers import Constant, RestServer, SeedServer, example, pair, serving
 
 pytestmark = pytest.mark.slow
 

@@ -2,8 +2,8 @@
 
 import pytest
 
-from sim.outside.record import Call, Kind
-from tests.sim.outside.records import OWNER, booking, call, cancel, point, race, reading
+from sim.studies.outside.record import Call, Kind
+from tests.sim.studies.outside.records import OWNER, booking, call, cancel, point, race, reading
 
 
 def test_a_doubtful_point_may_be_full_and_is_never_certain():

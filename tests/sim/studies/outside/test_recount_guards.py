@@ -2,8 +2,8 @@
 
 import pytest
 
-from sim.outside.recount import recount_stops
-from tests.sim.outside.records import bench_with, booking, exchange, point
+from sim.studies.outside.recount import recount_stops
+from tests.sim.studies.outside.records import bench_with, booking, exchange, point
 
 
 async def recounted(*statuses, has_other_holders=False, chooses_points=False):

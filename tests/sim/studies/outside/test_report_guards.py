@@ -2,10 +2,10 @@
 
 from datetime import datetime
 
-from sim.outside.record import Kind
-from sim.outside.report import build_report
-from sim.outside.windows import DAY, Window
-from tests.sim.outside.records import OTHER, bench_of, bench_with, booking, point, race, reading, returning
+from sim.studies.outside.record import Kind
+from sim.studies.outside.report import build_report
+from sim.studies.outside.windows import DAY, Window
+from tests.sim.studies.outside.records import OTHER, bench_of, bench_with, booking, point, race, reading, returning
 
 
 def crowd():

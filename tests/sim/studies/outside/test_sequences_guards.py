@@ -5,10 +5,10 @@ from random import Random
 
 import pytest
 
-from sim.outside.model import Model
-from sim.outside.sequences.drawing import Action, Drawer, WindowKind
-from sim.outside.sequences.shrinking import shrink
-from sim.outside.windows import FREE_WINDOWS, HOUR, NIGHTS, Window
+from sim.studies.outside.model import Model
+from sim.studies.outside.sequences.drawing import Action, Drawer, WindowKind
+from sim.studies.outside.sequences.shrinking import shrink
+from sim.studies.outside.windows import FREE_WINDOWS, HOUR, NIGHTS, Window
 
 MIDNIGHT = datetime(2031, 6, 4).astimezone()
 

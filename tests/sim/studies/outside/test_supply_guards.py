@@ -5,7 +5,16 @@ from math import inf
 import pytest
 
 from sim.errors import TargetError
-from tests.sim.outside.records import OWNER, bench_of, bench_with, booking, call, point, reserve_window, returning
+from tests.sim.studies.outside.records import (
+    OWNER,
+    bench_of,
+    bench_with,
+    booking,
+    call,
+    point,
+    reserve_window,
+    returning,
+)
 
 
 @pytest.mark.parametrize("function", ["create", "cancel"])

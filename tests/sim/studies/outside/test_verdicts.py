@@ -5,10 +5,10 @@ from pathlib import Path
 
 import pytest
 
-from sim.outside.advice import ADVICE
-from sim.outside.checks import Check
-from tests.sim.outside.bays import Bays, write_scenario
-from tests.sim.outside.races import race, report, with_verdict
+from sim.studies.outside.advice import ADVICE
+from sim.studies.outside.checks import Check
+from tests.sim.studies.outside.bays import Bays, write_scenario
+from tests.sim.studies.outside.races import race, report, with_verdict
 
 pytestmark = pytest.mark.slow
 TOWNS = ("Rio", "Lima", "Quito", "La Paz")

@@ -6,14 +6,14 @@ from typing import get_args
 import pytest
 
 from nodes.config import Limits
-from nodes.documents import check
+from nodes.util.documents import check
 from sim.errors import LaboratoryError
-from sim.planted_bugs import CATALOGUE, SLO, PlantedBug, UnknownBug, find
-from sim.planted_bugs.planting import BUDGET_SEEDS_MAX, find_target
 from sim.scenario.faults import Fault
 from sim.scenario.schema import Scenario
 from sim.scenario.virtual import Virtual
-from tests.sim.explore.scenarios import TINY
+from sim.studies.planted_bugs import CATALOGUE, SLO, PlantedBug, UnknownBug, find
+from sim.studies.planted_bugs.planting import BUDGET_SEEDS_MAX, find_target
+from tests.sim.studies.explore.scenarios import TINY
 
 BUGS = pytest.mark.parametrize("bug", CATALOGUE, ids=lambda bug: bug.name)
 

@@ -8,12 +8,12 @@ from typing import Any
 
 import pytest
 
-from sim.planted_bugs import Change, PlantingError
-from sim.planted_bugs.planting import find_target
+from sim.studies.planted_bugs import Change, PlantingError
+from sim.studies.planted_bugs.planting import find_target
 
 pytestmark = pytest.mark.slow
 
-ROOT = Path(__file__).parents[3]
+ROOT = Path(__file__).parents[4]
 
 
 def printed(program: str) -> str:
@@ -24,14 +24,14 @@ def printed(program: str) -> str:
 
 
 def plant(name: str) -> str:
-    return f"from sim.planted_bugs import find, plant\nplant(find({name!r}))\n"
+    return f"from sim.studies.planted_bugs import find, plant\nplant(find({name!r}))\n"
 
 
 def test_importing_the_catalogue_imports_none_of_the_modules_that_bugs_are_in() -> None:
     """An address that no longer exists must not break explorations without planted bugs."""
     program = """
 import sys
-from sim.planted_bugs import CATALOGUE
+from sim.studies.planted_bugs import CATALOGUE
 modules = {change.address.partition(":")[0] for bug in CATALOGUE for change in bug.changes}
 print(len(modules) > 10, sorted(modules & sys.modules.keys()))
 """

@@ -6,7 +6,7 @@ from random import Random
 
 import pytest
 
-from sim.statistics.estimate import Estimate, difference, estimate, paired_difference, pooled
+from sim.util.statistics.estimate import Estimate, difference, estimate, paired_difference, pooled
 
 
 def test_an_interval_by_hand() -> None:

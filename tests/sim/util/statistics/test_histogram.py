@@ -3,7 +3,7 @@
 import pytest
 from hypothesis import given, strategies
 
-from sim.statistics.samples import ACCURACY, Histogram, percentile
+from sim.util.statistics.samples import ACCURACY, Histogram, percentile
 
 VALUES = strategies.lists(strategies.one_of(strategies.just(0.0), strategies.floats(1e-9, 3e7)), min_size=1)
 

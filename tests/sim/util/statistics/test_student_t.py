@@ -5,7 +5,7 @@ from statistics import NormalDist
 
 import pytest
 
-from sim.statistics.estimate import cdf, quantile
+from sim.util.statistics.estimate import cdf, quantile
 
 TABLE = {
     1: (6.3138, 12.7062, 63.6567),

@@ -2,7 +2,7 @@
 
 from random import Random
 
-from sim.statistics.samples import mser5
+from sim.util.statistics.samples import mser5
 
 
 def noise(count: int, seed: int, level: float = 0.0) -> list[float]:

@@ -3,9 +3,9 @@
 from hypothesis import example, given
 from hypothesis import strategies as st
 
+from nodes.core.point_search.places import Near
+from nodes.core.point_search.places import Places as NodesPlaces
 from nodes.domain.point import Connector, Location, Point, PointSpec
-from nodes.point_search.places import Near
-from nodes.point_search.places import Places as NodesPlaces
 from sim.worlds.model.places import Places
 
 LATS = st.floats(-89.9, 89.9)

@@ -6,7 +6,7 @@ import pytest
 
 from nodes.domain.commands import Cancel, PlugIn, Reserve, Stop
 from nodes.requests.request import Request
-from sim.client.target import PointSearch
+from sim.fleet.client.target import PointSearch
 from sim.worlds.model.points import ModelPoints
 
 MINUTE = 60_000

@@ -2,7 +2,7 @@
 
 from pathlib import Path
 
-from sim.history import read_history
+from sim.records.history import read_history
 from sim.runs.model_run import ModelRun
 from sim.runs.run_folder import RunFolder
 from sim.scenario.load import scenario_from_data

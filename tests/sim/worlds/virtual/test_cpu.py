@@ -7,7 +7,7 @@ from pathlib import Path
 
 from nodes.domain.commands import Reserve
 from nodes.requests.request import Action, ReadPoint, Request
-from sim.client.target import NoAnswerError
+from sim.fleet.client.target import NoAnswerError
 from sim.scenario.cpu import LoopCosts
 from tests.sim.worlds.virtual.small_world import SmallWorld
 

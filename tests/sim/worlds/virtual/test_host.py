@@ -11,7 +11,7 @@ import pytest
 from nodes.domain.commands import Reserve
 from nodes.requests.request import Request
 from nodes.store.queries import find_answer
-from sim.client.target import NoAnswerError, NotSentError
+from sim.fleet.client.target import NoAnswerError, NotSentError
 from sim.scenario.faults import (
     BrokerCrash,
     BrokerPause,

@@ -7,7 +7,7 @@ import pytest
 from nodes.domain.reservation import ReservationStatus
 from nodes.domain.trips.trip import TripStatus
 from sim.scenario.faults import BrokerCrash, Crash, DiskSlow, Pause
-from tests.nodes.trips.trip_world import TripWorld, kind, played
+from tests.nodes.features.trips.trip_world import TripWorld, kind, played
 
 
 def aim(world: TripWorld, model, **members) -> asyncio.Task:

@@ -13,12 +13,12 @@ import pytest
 from nodes.domain.commands import CommitStop, PrepareStop, Reserve
 from nodes.domain.reservation import ReservationStatus
 from nodes.errors import RequestError
+from nodes.features.trips.answers import slug_of
+from nodes.features.trips.queries import find_stops
 from nodes.node import Node
 from nodes.requests.request import PlanTrip, Request, StopWish
 from nodes.responses.answer import Answer
-from nodes.trips.answers import slug_of
-from nodes.trips.queries import find_stops
-from sim.client.target import NoAnswerError
+from sim.fleet.client.target import NoAnswerError
 from sim.scenario.faults import Crash, DiskSlow, GossipForge, Move, Pause
 from sim.worlds.virtual.broker import KEEPALIVE_S
 from sim.worlds.virtual.host import Host

@@ -9,13 +9,13 @@ import pytest
 from nodes.cluster.membership.reason import Reason, ReasonCode
 from nodes.domain.cluster import NodeState
 from nodes.domain.commands import Reserve
+from nodes.features.trips.answers import slug_of
 from nodes.node import Node
 from nodes.requests.request import ReadPoint, Request
 from nodes.responses.answer import Answer
-from nodes.trips.answers import slug_of
-from sim.explore.one_seed import play
-from sim.explore.task import Task
 from sim.scenario.faults import Crash, DiskSlow, GossipForge, GossipLoss, Restore
+from sim.studies.explore.one_seed import play
+from sim.studies.explore.task import Task
 from sim.worlds.virtual.host import Host
 from tests.sim.worlds.virtual.small_world import SmallWorld
 from tests.support.waiting import until

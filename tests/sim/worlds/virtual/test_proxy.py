@@ -7,7 +7,7 @@ import orjson
 import pytest
 
 from nodes.domain.billing.bill import Bill, BillKind, BillPeriod, Place
-from nodes.partners.messages import PAGE, Entry, Sync
+from nodes.features.partners.messages import PAGE, Entry, Sync
 from nodes.requests.request import AskPartner, ReadConfirmedPosition, Request
 from nodes.responses.answer import Answer
 from nodes.responses.problems import STALE_EPOCH, is_problem

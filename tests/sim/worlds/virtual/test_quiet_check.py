@@ -7,9 +7,9 @@ import pytest
 from nodes.domain.point import Point
 from nodes.errors import StoreUnreadable
 from nodes.ports import Recovered
-from sim.explore.one_seed import play
-from sim.explore.task import Task
 from sim.runs import virtual_run
+from sim.studies.explore.one_seed import play
+from sim.studies.explore.task import Task
 from sim.worlds.virtual.quiet_check import check_quiet_nodes
 from sim.worlds.virtual.restart_check import MAY_DIFFER
 

@@ -7,12 +7,12 @@ import pytest
 
 from sim.audit import audit
 from sim.audit.verdicts import Verdict
-from sim.faults.swarm import swarm
-from sim.power_log import read_power_log
+from sim.records.power_log import read_power_log
 from sim.runs.local_run import LocalRun
 from sim.runs.run_folder import RunFolder
 from sim.runs.virtual_run import VirtualRun
 from sim.scenario.load import load_scenario
+from sim.scenario.schedules.swarm import swarm
 
 SCENARIO = Path("scenarios/power_exploration.yaml")
 _QUIET = "network.stations.quirks=[]", "network.power.reserved_w=0", "time.duration_s=2400"

@@ -7,7 +7,7 @@ import orjson
 import pytest
 
 from sim.audit import Verdict, audit
-from sim.history import read_history
+from sim.records.history import read_history
 from sim.runs.run_folder import RunFolder
 from sim.runs.virtual_run import VirtualRun
 from sim.scenario.load import load_scenario

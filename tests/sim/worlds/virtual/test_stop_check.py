@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from nodes.dispatcher import Dispatcher
+from nodes.core.dispatcher import Dispatcher
 from nodes.requests.request import Ping, Request
 from sim.engine.errors import UnhandledError
 from sim.scenario.faults import Crash, DiskSlow

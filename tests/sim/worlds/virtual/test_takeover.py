@@ -10,7 +10,7 @@ import pytest
 from nodes.domain.commands import Reserve
 from nodes.requests.request import ReadPoint, Request
 from nodes.responses.answer import Answer
-from sim.client.target import NoAnswerError
+from sim.fleet.client.target import NoAnswerError
 from sim.scenario.faults import Crash, Failover, Takeover
 from tests.sim.worlds.virtual.small_world import SmallWorld
 from tests.support.waiting import until

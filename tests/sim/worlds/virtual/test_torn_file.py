@@ -8,10 +8,10 @@ import pytest
 
 from nodes.domain.point import Location, PointSpec, Terms
 from nodes.domain.stations.station import Card
+from nodes.features.stations.queries import load as load_stations
 from nodes.node import LOADERS
 from nodes.ports import Batch
 from nodes.responses.answer import Answer, CachedResponse
-from nodes.stations.queries import load as load_stations
 from nodes.store.database import SqliteDatabase
 from nodes.store.sqlite.file import FLEETING
 from sim.worlds.virtual.disk import tear

@@ -29,7 +29,7 @@ export const SEARCH_CHARS_MAX = 100;
 
 /**
  * Whether a point's name, address, id, company and connector contain all typed words, regardless of accents and case.
- * The nodes have the same rule in `nodes/point_search/text_search.py`.
+ * The nodes have the same rule in `nodes/core/point_search/text_search.py`.
  */
 export function matches(point, text) {
   const words = folded(

@@ -5,8 +5,8 @@ from pathlib import Path
 
 import pytest
 
-from nodes.documents import parse_document
 from nodes.domain.tariffs.pricing import read_tariff, summary_line, write_tariff
+from nodes.util.documents import parse_document
 from tests.nodes.domain.tariffs.pricing.tariffs import element, tariff_of
 
 

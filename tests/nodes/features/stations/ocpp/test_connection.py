@@ -7,9 +7,9 @@ from typing import Any
 import orjson
 import pytest
 
-from nodes.ocpp.connection import Connection, Disconnected, NotSent, TryLater
-from nodes.ocpp.frames import LARGE_BYTES, parse_interruptibly
-from nodes.ocpp.schemas import CallFailed, ErrorCode, Version
+from nodes.features.stations.ocpp.connection import Connection, Disconnected, NotSent, TryLater
+from nodes.features.stations.ocpp.frames import LARGE_BYTES, parse_interruptibly
+from nodes.features.stations.ocpp.schemas import CallFailed, ErrorCode, Version
 from nodes.util.supervisor import Supervisor
 from tests.support.waiting import until
 
@@ -263,7 +263,7 @@ async def test_other_work_goes_on_while_a_large_message_is_parsed(monkeypatch: p
         assert loop_has_turned.wait(timeout=30)
         return parse_interruptibly(data)
 
-    monkeypatch.setattr("nodes.ocpp.connection.parse_interruptibly", parse_after_a_turn)
+    monkeypatch.setattr("nodes.features.stations.ocpp.connection.parse_interruptibly", parse_after_a_turn)
     connection, wire = connected()
     asyncio.get_running_loop().call_soon(loop_has_turned.set)
     await connection.receive_any_size(HEARTBEAT + " " * LARGE_BYTES)

@@ -4,7 +4,7 @@ from datetime import UTC, datetime
 
 import pytest
 
-from nodes.ocpp.times import UnreadableTime, read_time
+from nodes.features.stations.ocpp.times import UnreadableTime, read_time
 
 MIDNIGHT_MS = round(datetime(2026, 7, 1, tzinfo=UTC).timestamp() * 1000)
 NOW_MS = MIDNIGHT_MS + 86_400_000

@@ -2,8 +2,8 @@
 
 import pytest
 
-from nodes.ocpp.schemas import Version
-from nodes.ocpp.v201 import Dialect201
+from nodes.features.stations.ocpp.schemas import Version
+from nodes.features.stations.ocpp.v201 import Dialect201
 
 
 @pytest.mark.parametrize("name", ["BasicAuthPassword", "basicauthpassword"])

@@ -12,9 +12,9 @@ import pytest
 from websockets.exceptions import ConnectionClosed
 from websockets.frames import Frame, Opcode
 
-from nodes.http_server.websocket_protocol import LimitedWebSocket
-from tests.nodes.stations.raw_station import raw, send, warning
-from tests.nodes.stations.stations import Site, ago, site_with_cards
+from nodes.api.server.websocket_protocol import LimitedWebSocket
+from tests.nodes.features.stations.raw_station import raw, send, warning
+from tests.nodes.features.stations.stations import Site, ago, site_with_cards
 from tests.support.waiting import until
 
 LARGE = {"vendorId": "V", "data": "x" * 1_000_000}

@@ -1,0 +1,1 @@
+"""Shares a site's grid connection among its points, with the schedulers of ``nodes.sites``."""
