@@ -13,9 +13,9 @@ from nodes.domain.alerts import Alert, AlertDetails, AlertKind
 from nodes.domain.drivers import DEVICE_S, LINK_S, DriverNotice, Invitation
 from nodes.domain.ocpi import Evse, PublishedLocation
 from nodes.domain.stations.station import Card, ConnectorPoint, Registration, Station
-from nodes.domain.tariffs.catalog import MAX_GROUP_DRIVERS
+from nodes.domain.tariffs.catalog import GROUP_DRIVERS_MAX
 from nodes.domain.waiting.entry import WaitingEntry
-from nodes.domain.waiting.line import MAX_ENTRIES
+from nodes.domain.waiting.line import ENTRIES_MAX
 from nodes.features.drivers.blocks import _NOTICES_MAX, driver_subject
 from nodes.features.drivers.invitations import _INVITATIONS_MAX
 from nodes.features.ocpi.schemas import EVSES_MAX
@@ -71,7 +71,7 @@ def write(folder: Path, share: float) -> Path:
     ]
     file = folder / "points.json"
     file.write_text(
-        json.dumps({"groups": {"all": [f"driver-{each}" for each in most(MAX_GROUP_DRIVERS)]}, "points": points})
+        json.dumps({"groups": {"all": [f"driver-{each}" for each in most(GROUP_DRIVERS_MAX)]}, "points": points})
     )
     batch = Batch()
     now_ms = time.time_ns() // 1_000_000
@@ -97,7 +97,7 @@ def write(folder: Path, share: float) -> Path:
     for number in most(_NOTICES_MAX):
         subject = driver_subject(f"blocked-{number}")
         batch.register(DriverNotice(id=subject, subject=subject, is_blocked=True, at_ms=now_ms, nodes=(), text=subject))
-    for number in most(MAX_ENTRIES):
+    for number in most(ENTRIES_MAX):
         start_ms = line_start_ms(now_ms) + number * 1_000  # all differ, and overlap nearly all others
         window: dict[str, Any] = {"start_ms": start_ms, "end_ms": start_ms + 9 * _HOUR_MS, "wait_until_ms": start_ms}
         place: dict[str, Any] = {"id": f"server1.waiting.w0-{number}", "epoch": 0, "number": number, "first_ver": 0}

@@ -17,7 +17,7 @@ from nodes.api.server.websocket_protocol import MESSAGE_BYTES_MAX
 from nodes.cluster.gossip.messages import encode_event
 from nodes.cluster.gossip.topics import Kind, node_topic
 from nodes.config import Limits
-from nodes.domain.tariffs.pricing.tariff_input import MAX_ELEMENTS
+from nodes.domain.tariffs.pricing.tariff_input import ELEMENTS_MAX
 
 _HOUR_MS = 3_600_000
 _MONTH_S = 30 * 86_400
@@ -64,7 +64,7 @@ def _minutes() -> Json:
     """Return the tariff with the most changes of price in a day."""
     times = [
         {"from": _clock(2 * at), "until": _clock(2 * at + 1), "energy": (200 + at) / 1000}
-        for at in range(MAX_ELEMENTS - 4)
+        for at in range(ELEMENTS_MAX - 4)
     ]
     return {"currency": "EUR", "energy": 0.1, "times": times}
 

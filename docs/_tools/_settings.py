@@ -44,7 +44,7 @@ _FIXED = {
         "answer_retention_s": "A node keeps the response to a request with an idempotency key for {}.",
         "page_size": "A page of a list has {} items, unless the request names a `limit`.",
         "page_size_max": "A page of a list has at most {} items.",
-        "nodes.features.billing.totals:MAX_TOTALS": "A response of `/v1/totals` has at most {} rows.",
+        "nodes.features.billing.totals:TOTALS_MAX": "A response of `/v1/totals` has at most {} rows.",
         "export_s": "An export of the database may take {}.",
         "stream_backlog": (
             "A node closes an event stream when {} events wait for its reader. The reader can reconnect and resume."
@@ -54,12 +54,12 @@ _FIXED = {
     },
     "What a node stores": {
         "points_max": "A node owns at most {} charging points.",
-        "nodes.domain.waiting.line:MAX_ENTRIES": "A node's waiting lines have at most {} entries in all.",
-        "nodes.domain.waiting.line:MAX_DRIVER_ENTRIES": "A driver has at most {} waiting entries at a node.",
+        "nodes.domain.waiting.line:ENTRIES_MAX": "A node's waiting lines have at most {} entries in all.",
+        "nodes.domain.waiting.line:DRIVER_ENTRIES_MAX": "A driver has at most {} waiting entries at a node.",
         "nodes.features.stations.registry:STATIONS_MAX": "A node stores at most {} stations.",
         "nodes.features.stations.registry:CARDS_MAX": "A node stores at most {} cards.",
-        "nodes.domain.tariffs.catalog:MAX_TARIFFS": "A node has at most {} tariffs, and as many groups of drivers.",
-        "nodes.domain.tariffs.catalog:MAX_GROUP_DRIVERS": "A group has at most {} drivers.",
+        "nodes.domain.tariffs.catalog:TARIFFS_MAX": "A node has at most {} tariffs, and as many groups of drivers.",
+        "nodes.domain.tariffs.catalog:GROUP_DRIVERS_MAX": "A group has at most {} drivers.",
         "nodes.features.partners.agreements:PARTNERS_MAX": "A node has at most {} partners, including unanswered offers.",
         "nodes.features.drivers.invitations:_INVITATIONS_MAX": "A node stores at most {} open invitations and devices in all.",
         "nodes.features.drivers.blocks:_NOTICES_MAX": "A node stores at most {} blocks, sign-outs and erasures in all.",

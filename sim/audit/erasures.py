@@ -65,7 +65,7 @@ def _witnessed(database: Database, history: History, folder: Path) -> Iterator[t
     """Yield ids of bookings and bills, each with the driver that a vehicle, a station or the operator has seen."""
     for operation in history.operations:
         if operation.f in ("reserve", "start", "trip") and (name := operation.asked.get("driver_id")):
-            yield operation.told.get("id") or operation.told.get("entry") or operation.trip, name
+            yield operation.response.get("id") or operation.response.get("entry") or operation.trip, name
     for line in (read_operator_log(folder / FILE) or {"bill": []})["bill"]:
         yield line["bill"]["id"], line["bill"]["driver_id"]
     if (stations := read_stations(folder)) is not None:

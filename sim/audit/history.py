@@ -23,7 +23,7 @@ from sim.audit.sharing import share_members, shared
 from sim.errors import AuditError
 from sim.records.history import FUNCTIONS, HistoryError, Json, read_history
 
-TOLD: dict[str, dict[str, type]] = {
+RESPONSE_MEMBERS: dict[str, dict[str, type]] = {
     "reserve": {"id": str, "driver_id": str, "start_ms": int, "end_ms": int, "price_per_kwh_minor": int},
     "move": {"id": str, "start_ms": int, "end_ms": int, "price_per_kwh_minor": int},
     "cancel": {"id": str, "status": str},
@@ -68,26 +68,26 @@ class Operation:
     """The node that was asked."""
     point: str | None
     key: str | None
+    trip: str | None = None
+    worker: int | None = None
+    """The load generator's worker that sent the request; None: the main process."""
     outcome: str = "info"
     end_index: int | None = None
     """Line of the completion; None: the operation never completed."""
-    end_ns: int | None = None
-    told: Json = field(default_factory=dict)
-    error: str | None = None
-    status: int | None = None
-    witness: Witness | None = None
-    flaw: str | None = None
-    """Description of the member that an ``ok`` completion lacks, if any."""
-    trip: str | None = None
-    retry_after_s: Any = None
-    """``Retry-After`` of the response, unchecked."""
-    worker: int | None = None
-    """The load generator's worker that sent the request; None: the main process."""
     overlaps_until: int = 0
     """Line of the last invocation that is recorded after the completion, but may really have come earlier.
 
     The doubt comes from the uncertainty of workers' clocks.
     """
+    end_ns: int | None = None
+    response: Json = field(default_factory=dict)
+    error: str | None = None
+    status: int | None = None
+    retry_after_s: Any = None
+    """``Retry-After`` of the response, unchecked."""
+    witness: Witness | None = None
+    flaw: str | None = None
+    """Description of the member that an ``ok`` completion lacks, if any."""
     on_disk: OnDisk | None = None
     """The disk's state when the owner sent the response; only in virtual runs."""
 
@@ -256,9 +256,9 @@ class Pairing:
         operation.outcome = shared(kind)
         operation.end_index = line["index"]
         operation.end_ns = line["time_ns"]
-        operation.told = Members(line.get("value"), self._path, line["index"])
+        operation.response = Members(line.get("value"), self._path, line["index"])
         if "site_id" in operation.asked or (f == "move" and kind == "ok"):
-            operation.point = _point_in(operation.told)  # the one that the node has chosen
+            operation.point = _point_in(operation.response)  # the one that the node has chosen
         operation.error = self._text(line, "error")
         operation.witness = self._witness(line)
         if "trip" in line:
@@ -307,10 +307,10 @@ def _point_in(asked: Json) -> str | None:
 
 def _flaw(operation: Operation) -> str | None:
     """Return a description of the first required member that a successful response lacks, or None."""
-    told = operation.told
-    for name, kind in TOLD.get(operation.f, {}).items():
-        if type(told.get(name)) is not kind:
-            return f"{name} is {told.get(name)!r}"
+    response = operation.response
+    for name, kind in RESPONSE_MEMBERS.get(operation.f, {}).items():
+        if type(response.get(name)) is not kind:
+            return f"{name} is {response.get(name)!r}"
     return None
 
 

@@ -55,7 +55,7 @@ def _check_acknowledged(audit_input: AuditInput, findings: Findings) -> None:
     for operation in audit_input.history.operations:
         if operation.error == IN_LINE or (operation.is_ok and "entry" in operation.asked):
             findings.checked += 1
-            name = operation.told["entry"]
+            name = operation.response["entry"]
             entry = entries.get(name)
             if entry is None or operation.asked.get("driver_id") not in (None, entry.driver_id):
                 message = f"the waiting entry {name} was acknowledged, but the database doesn't have it for that driver"
@@ -68,7 +68,7 @@ def _check_acknowledged(audit_input: AuditInput, findings: Findings) -> None:
 def _is_as_acknowledged(entry: EntryRow, operation: Operation) -> bool:
     """Whether an entry has the requested end and the response's status. Every status except ``WAITING`` is final."""
     has_end = operation.asked.get("end_ms") in (None, entry.end_ms)
-    return has_end and operation.told["entry_status"] in ("WAITING", entry.status)
+    return has_end and operation.response["entry_status"] in ("WAITING", entry.status)
 
 
 def _check_requested(audit_input: AuditInput, database: Database, findings: Findings) -> None:

@@ -83,15 +83,15 @@ def _check_contents(connection: Connection, bills: dict[str, BillRow], findings:
 def _check_delivery(connection: Connection, bills: dict[str, BillRow], findings: Findings) -> None:
     pushes = connection.of("received", "cdrs")
     decided = [line for line in pushes if line["is_answered"] and line["outcome"] in ("taken", "refused")]
-    told = {line["body"]["id"] for line in decided}
+    response = {line["body"]["id"] for line in decided}
     pulled = connection.last_pull("cdrs")
     attempts = Counter(line["body"]["id"] for line in pushes if line["outcome"] == "failed_for_ever")
-    told |= {cdr_id for cdr_id, count in attempts.items() if count > 1}
-    told |= {cdr_id for cdr_id, cdr in pulled.items() if cdr.get("credit_reference_id") in attempts}
+    response |= {cdr_id for cdr_id, count in attempts.items() if count > 1}
+    response |= {cdr_id for cdr_id, cdr in pulled.items() if cdr.get("credit_reference_id") in attempts}
     for cdr_id, bill in bills.items():
         findings.checked += 1
         what = f"CDR {cdr_id} of {connection}"
-        if cdr_id not in told:
+        if cdr_id not in response:
             findings.violated("cdr-not-sent", bill.point_id, f"{what} was neither confirmed nor refused")
         if cdr_id not in pulled:
             findings.violated("cdr-not-pulled", bill.point_id, f"{what} is missing from the last pull")

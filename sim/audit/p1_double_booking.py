@@ -198,15 +198,15 @@ def _grants(audit_input: AuditInput) -> dict[str, list[_Grant]]:
         if request.attempts[0].asked.get("retired") is True and request.may_have_acted:
             retirements[request.attempts[0].point].append(request)
     for operation in audit_input.acknowledged("reserve"):
-        if operation.point is None or operation.witness is None or operation.told["id"] in found[operation.point]:
+        if operation.point is None or operation.witness is None or operation.response["id"] in found[operation.point]:
             continue
-        told = operation.told
+        response = operation.response
         point_id = operation.point
-        free_from_ms = min(told["end_ms"], told["start_ms"] + no_show_ms.get(point_id, 0))
+        free_from_ms = min(response["end_ms"], response["start_ms"] + no_show_ms.get(point_id, 0))
         release = min(
             _releasable_index(audit_input, operation), _retired_index(retirements[point_id], operation.witness)
         )
-        grant = _Grant(operation, told["id"], told["start_ms"], told["end_ms"], free_from_ms, release)
+        grant = _Grant(operation, response["id"], response["start_ms"], response["end_ms"], free_from_ms, release)
         found[point_id][grant.id] = grant
     return {
         point_id: sorted(grants.values(), key=lambda grant: grant.operation.witness or (0, 0))
@@ -216,8 +216,8 @@ def _grants(audit_input: AuditInput) -> dict[str, list[_Grant]]:
 
 def _releasable_index(audit_input: AuditInput, operation: Operation) -> float:
     """Return the line of the first request to cancel or move the reservation, or to start (and later end) a session."""
-    name = operation.told["id"]
-    driver_id = operation.told["driver_id"]
+    name = operation.response["id"]
+    driver_id = operation.response["driver_id"]
     assert operation.point is not None
     callers = audit_input.callers
     requests = [*callers.about("cancel", name), *callers.starts_of(name, operation.point, driver_id)]
@@ -230,7 +230,7 @@ def _retired_index(retirements: list[Request], granted: Witness) -> float:
     later = (
         retirement
         for retirement in retirements
-        if all((told.witness or granted) >= granted for told in retirement.decisions)
+        if all((response.witness or granted) >= granted for response in retirement.decisions)
     )
     return min((request.first_index for request in later), default=inf)
 

@@ -10,7 +10,7 @@ from collections import defaultdict
 from collections.abc import Callable
 
 from sim.audit.audit_input import AuditInput
-from sim.audit.history import TOLD, Operation
+from sim.audit.history import RESPONSE_MEMBERS, Operation
 from sim.audit.p2_lists import check_lists
 from sim.audit.p2_on_disk import check_on_disk
 from sim.audit.p2_tables import check_journal_order, check_tables_agree
@@ -32,7 +32,7 @@ def check_durability(audit_input: AuditInput, findings: Findings) -> None:
     check_lists(audit_input, findings)
     kept = _Kept(audit_input, findings)
     for operation in audit_input.history.operations:
-        if operation.outcome == "ok" and operation.f in TOLD:
+        if operation.outcome == "ok" and operation.f in RESPONSE_MEMBERS:
             findings.checked += 1
             kept.check(operation)
         elif operation.outcome == "ok" and operation.f == "operate":
@@ -62,25 +62,27 @@ class _Kept:
 
     def reserved(self, operation: Operation) -> None:
         """Check the reservation's row and its event."""
-        told = operation.told
-        row = self._audit_input.reservations.get(operation.told["id"])
+        response = operation.response
+        row = self._audit_input.reservations.get(operation.response["id"])
         if row is None:
             self._lost(
-                "reservation-lost", operation, f"reservation {told['id']} was acknowledged, but is not in the database"
+                "reservation-lost",
+                operation,
+                f"reservation {response['id']} was acknowledged, but is not in the database",
             )
             return
-        window = {"start_ms": told["start_ms"], "end_ms": told["end_ms"]}
+        window = {"start_ms": response["start_ms"], "end_ms": response["end_ms"]}
         if any(event.type == "reservation.moved" for event in self._about[row.id]):  # the row has a later price
             self._compare("reservation-differs", operation, row, "point_id", "driver_id")
-            window["price_per_kwh_minor"] = told["price_per_kwh_minor"]
+            window["price_per_kwh_minor"] = response["price_per_kwh_minor"]
         else:
             self._compare("reservation-differs", operation, row, "point_id", "driver_id", "price_per_kwh_minor")
-        self._event(operation, "reservation.reserved", told["id"], **window)
+        self._event(operation, "reservation.reserved", response["id"], **window)
 
     def moved(self, operation: Operation) -> None:
         """Check that an event gave the reservation the acknowledged end. The event may be older than the request."""
-        name = operation.told["id"]
-        end_ms = operation.told["end_ms"]
+        name = operation.response["id"]
+        end_ms = operation.response["end_ms"]
         if all(event.data.get("end_ms") != end_ms for event in self._about[name]):
             self._lost(
                 "move-lost", operation, f"the journal has no event that gave {name} the acknowledged end {end_ms}"
@@ -88,10 +90,10 @@ class _Kept:
 
     def canceled(self, operation: Operation) -> None:
         """Check that row and event show the cancellation."""
-        row = self._audit_input.reservations.get(operation.told["id"])
-        if row is None or row.status != "CANCELED" or operation.told["status"] != "CANCELED":
+        row = self._audit_input.reservations.get(operation.response["id"])
+        if row is None or row.status != "CANCELED" or operation.response["status"] != "CANCELED":
             found = "is not in the database" if row is None else f"is {row.status} in the database"
-            text = f"reservation {operation.told['id']} was acknowledged as {operation.told['status']}, but {found}"
+            text = f"reservation {operation.response['id']} was acknowledged as {operation.response['status']}, but {found}"
             self._lost("cancel-lost", operation, text)
             return
         kinds = {event.type for event in self._about[row.id]}
@@ -100,11 +102,11 @@ class _Kept:
 
     def started(self, operation: Operation) -> None:
         """Check the session's row and its event."""
-        told = operation.told
-        row = self._audit_input.sessions.get(operation.told["id"])
+        response = operation.response
+        row = self._audit_input.sessions.get(operation.response["id"])
         if row is None:
             return self._lost(
-                "session-lost", operation, f"session {told['id']} was acknowledged, but is not in the database"
+                "session-lost", operation, f"session {response['id']} was acknowledged, but is not in the database"
             )
         self._compare("session-differs", operation, row, "reservation_id")
         # A station reports the beginning, perhaps an earlier one.
@@ -113,15 +115,15 @@ class _Kept:
         # A repeated start is answered with the session's present beginning.
         moves = (event for event in self._about[row.id] if event.type == "session.moved_back")
         has_later_date = row.station_id is not None or any(
-            told["started_ms"] == move.data["started_ms"] for move in moves
+            response["started_ms"] == move.data["started_ms"] for move in moves
         )
-        start = {} if has_later_date else {"start_ms": told["started_ms"]}
-        return self._event(operation, "session.started", told["id"], **start)
+        start = {} if has_later_date else {"start_ms": response["started_ms"]}
+        return self._event(operation, "session.started", response["id"], **start)
 
     def metered(self, operation: Operation) -> None:
         """Check that the session has at least the acknowledged energy, and that the journal has the reading."""
-        name = operation.told["id"]
-        energy_wh = operation.told["energy_wh"]
+        name = operation.response["id"]
+        energy_wh = operation.response["energy_wh"]
         row = self._audit_input.sessions.get(name)
         is_implausible = any(event.data.get("implausible_wh") for event in self._about[name])
         if row is None or (
@@ -134,26 +136,26 @@ class _Kept:
 
     def stopped(self, operation: Operation) -> None:
         """Check that the session has ended with the acknowledged energy and cost."""
-        told = operation.told
-        row = self._audit_input.sessions.get(operation.told["id"])
+        response = operation.response
+        row = self._audit_input.sessions.get(operation.response["id"])
         if row is None or row.status == "ACTIVE":
             found = "is not in the database" if row is None else "is still active in the database"
-            self._lost("stop-lost", operation, f"session {told['id']} was acknowledged as stopped, but {found}")
+            self._lost("stop-lost", operation, f"session {response['id']} was acknowledged as stopped, but {found}")
             return
         may_change = row.station_id is not None or not self._audit_input.has_final_cost(operation)
         self._compare("stop-differs", operation, row, "energy_wh", "cost_minor", "ended_ms", may_change=may_change)
         if row.station_id is not None:  # which goes on reporting energy
-            if told["energy_wh"] not in {event.data.get("energy_wh", 0) for event in self._about[row.id]}:
+            if response["energy_wh"] not in {event.data.get("energy_wh", 0) for event in self._about[row.id]}:
                 self._lost(
-                    "event-lost", operation, f"the journal has no event for the {told['energy_wh']} Wh of {row.id}"
+                    "event-lost", operation, f"the journal has no event for the {response['energy_wh']} Wh of {row.id}"
                 )
             return
         log = self._audit_input.log_of(operation)
         settled = None if log is None else log.settled.get(row.id)
-        if settled is None or settled.data["energy_wh"] != told["energy_wh"]:
+        if settled is None or settled.data["energy_wh"] != response["energy_wh"]:
             was_held = any(event.data.get("stopped_ms") for event in self._about[row.id])
-            end = {"stopped_ms" if was_held else "end_ms": told["ended_ms"]}
-            self._event(operation, "session.stopped", told["id"], energy_wh=told["energy_wh"], **end)
+            end = {"stopped_ms" if was_held else "end_ms": response["ended_ms"]}
+            self._event(operation, "session.stopped", response["id"], energy_wh=response["energy_wh"], **end)
 
     def operated(self, operation: Operation) -> None:
         """Check that the journal has the version of the point that an operator's change was acknowledged with."""
@@ -176,7 +178,7 @@ class _Kept:
         may_change: bool = False,
     ) -> None:
         """Check that the row has the acknowledged values in ``columns``."""
-        acknowledged = operation.told | {"point_id": operation.point}
+        acknowledged = operation.response | {"point_id": operation.point}
         differences = [
             f"{name} is {getattr(row, name)!r} and should be {acknowledged[name]!r}"
             for name in columns
@@ -200,7 +202,7 @@ class _Kept:
     def _lost(self, check: str, operation: Operation, text: str) -> None:
         """Add a violation with what is left in the database."""
         audit_input = self._audit_input
-        subjects = [str(operation.told.get(name)) for name in ("id", "reservation_id")]
+        subjects = [str(operation.response.get(name)) for name in ("id", "reservation_id")]
         rows = [audit_input.reservations.get(name) or audit_input.sessions.get(name) for name in subjects]
         kind = EVENT_OF[operation.f]
         events = [event for name in subjects for event in self._about.get(name, ()) if event.type == kind]

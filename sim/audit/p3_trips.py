@@ -53,7 +53,7 @@ def check_trips(audit_input: AuditInput, findings: Findings) -> None:
             findings.checked += 1
             _check_answer(audit_input, request, attempt, findings)
     for operation in audit_input.acknowledged("cancel_trip", "read"):
-        if operation.trip is not None and operation.told["status"] in CONFIRMED:
+        if operation.trip is not None and operation.response["status"] in CONFIRMED:
             _check_acknowledged(audit_input, operation, findings)
     audit_input.report_anomalies(findings, {"unilateral": "unilateral-end"})  # only the trip's decision ends a stop
 
@@ -174,9 +174,9 @@ def _check_answer(audit_input: AuditInput, request: Request, operation: Operatio
 
 
 def _check_acknowledged(audit_input: AuditInput, operation: Operation, findings: Findings) -> None:
-    trip_id = operation.told["id"]
+    trip_id = operation.response["id"]
     trip = audit_input.trips.get(str(trip_id))
-    told = operation.told["stops"]
+    response = operation.response["stops"]
     rows = [] if trip is None else [trip]
 
     def violated(check: str, message: str) -> None:
@@ -185,25 +185,25 @@ def _check_acknowledged(audit_input: AuditInput, operation: Operation, findings:
     if trip is None or trip.status not in CONFIRMED:
         found = "is not in its coordinator's database" if trip is None else f"is {trip.status}"
         violated("trip-lost", f"trip {trip_id} was acknowledged, but {found}")
-    elif [stop["id"] for stop in told] != _named(trip):
-        acknowledged = ", ".join(str(stop["id"]) for stop in told)
+    elif [stop["id"] for stop in response] != _named(trip):
+        acknowledged = ", ".join(str(stop["id"]) for stop in response)
         decided = ", ".join(_named(trip))
         message = f"trip {trip_id} was acknowledged with stops {acknowledged or 'none'}, but has {decided or 'none'}"
         violated("stop-lost", message)
-    elif operation.f == "trip" and (different := _not_as_asked(operation, told)):
+    elif operation.f == "trip" and (different := _not_as_asked(operation, response)):
         violated("not-as-asked", f"trip {trip_id} differs from the request: {different}")
-    elif different := _not_as_prepared(audit_input, told):
+    elif different := _not_as_prepared(audit_input, response):
         violated("stop-differs", f"in the response about trip {trip_id}, {different}")
-    elif operation.told["status"] == "CANCELED" and trip.status != "CANCELED":
+    elif operation.response["status"] == "CANCELED" and trip.status != "CANCELED":
         violated("cancel-lost", f"trip {trip_id} was acknowledged as CANCELED, but is {trip.status}")
 
 
-def _not_as_asked(operation: Operation, told: list[dict[str, Any]]) -> str | None:
+def _not_as_asked(operation: Operation, response: list[dict[str, Any]]) -> str | None:
     """Return how the stops differ from the requested ones."""
     asked = operation.asked["stops"]
-    if len(asked) != len(told):
-        return f"it has {count(len(told), 'stop')} instead of {len(asked)}"
-    for at, (wish, stop) in enumerate(zip(asked, told, strict=True)):
+    if len(asked) != len(response):
+        return f"it has {count(len(response), 'stop')} instead of {len(asked)}"
+    for at, (wish, stop) in enumerate(zip(asked, response, strict=True)):
         points = wish.get("points") or wish.get("any_of") or [wish.get("point_id")]
         if any(points) and stop["point_id"] not in points:
             return f"stop {at} is on {stop['point_id']}, requested was {' or '.join(map(str, points))}"
@@ -212,9 +212,9 @@ def _not_as_asked(operation: Operation, told: list[dict[str, Any]]) -> str | Non
     return None
 
 
-def _not_as_prepared(audit_input: AuditInput, told: list[dict[str, Any]]) -> str | None:
+def _not_as_prepared(audit_input: AuditInput, response: list[dict[str, Any]]) -> str | None:
     """Return how the stops in a response differ from the reservations that their points prepared."""
-    for stop in told:
+    for stop in response:
         for event in audit_input.events_about(stop["point_id"], stop["id"]):
             for name in ("start_ms", "end_ms", "price_per_kwh_minor"):
                 if event.type == "reservation.prepared" and stop[name] != event.data[name]:

@@ -127,14 +127,14 @@ def objection_to_read(state: PointState, operation: Operation, held_at_ms: float
             return _reservation_read(state, operation)
         case "calendar":
             return _calendar_read(state, operation, held_at_ms)
-    session_id = operation.told.get("session_id")
-    status = operation.told.get("status")
+    session_id = operation.response.get("session_id")
+    status = operation.response.get("status")
     running = state.running[-1] if state.running else None
-    if "session_id" in operation.told and session_id != running:
+    if "session_id" in operation.response and session_id != running:
         return f"the response has session {session_id}, the point had {running}"
     retired_ms = None if state.point is None else state.point.retired_ms
-    if status is not None and operation.told.get("retired_ms") != retired_ms:
-        return f"the response has retired_ms {operation.told.get('retired_ms')}, the point had {retired_ms}"
+    if status is not None and operation.response.get("retired_ms") != retired_ms:
+        return f"the response has retired_ms {operation.response.get('retired_ms')}, the point had {retired_ms}"
     possible = _possible_statuses(state)
     if status is not None and status not in possible:
         return f"the response has status {status}, the point had {' or '.join(possible)}"
@@ -149,10 +149,10 @@ def objection_to_change(state: PointState, operation: Operation) -> Objection:
     if operation.asked.get("retired", is_retired) != is_retired:
         return f"the request set retired to {not is_retired}, the point had {is_retired}"
     was = described(state.point)
-    told = operation.told
+    response = operation.response
     for name, value in was.items():
-        if told[name] != value:
-            return f"the response has {name} {told[name]!r}, the point had {value!r}"
+        if response[name] != value:
+            return f"the response has {name} {response[name]!r}, the point had {value!r}"
         if name in operation.asked and (operation.asked[name] or None) != (value or None):
             return f"the request set {name} to {operation.asked[name]!r}, the point had {value!r}"
     return None
@@ -160,11 +160,11 @@ def objection_to_change(state: PointState, operation: Operation) -> Objection:
 
 def objection_to_record(state: PointState, operation: Operation) -> Objection:
     """Return how the reservation or session in an acknowledgement differs from ``state``, the state after the change."""
-    told = operation.told
-    row = state.reservations.get(told["id"]) or state.sessions.get(told["id"])
+    response = operation.response
+    row = state.reservations.get(response["id"]) or state.sessions.get(response["id"])
     for name in ("status", "released_ms"):
-        if name in told and told[name] != (value := getattr(row, name, None)):
-            return f"the response has {name} {told[name]}, {told['id']} had {value}"
+        if name in response and response[name] != (value := getattr(row, name, None)):
+            return f"the response has {name} {response[name]}, {response['id']} had {value}"
     return None
 
 
@@ -180,11 +180,11 @@ def objection_to_grant(state: PointState, operation: Operation, held_at_ms: floa
     """
     if state.out_of_service:
         return "the point was out of service"
-    told = operation.told
-    if operation.f == "move" and not operation.allows_end(told["end_ms"]):
+    response = operation.response
+    if operation.f == "move" and not operation.allows_end(response["end_ms"]):
         return f"the request was for the end {civil(operation.asked['end_ms'])}"
     if operation.f in ("reserve", "move"):
-        taken = state.in_force.overlapping(told["start_ms"], told["end_ms"], but=told["id"])
+        taken = state.in_force.overlapping(response["start_ms"], response["end_ms"], but=response["id"])
         taken = [window for window in taken if not state.is_overdue(window.reservation_id, held_at_ms)]
         if taken:
             return f"{taken[0].reservation_id} had reserved {span(taken[0].start_ms, taken[0].end_ms)}"
@@ -315,25 +315,27 @@ def _anothers(operation: Operation, held: ReservationRow | SessionRow) -> bool:
 
 def _reservation_read(state: PointState, operation: Operation) -> Objection:
     held = _named_reservation(state, operation)
-    told = operation.told
+    response = operation.response
     if held is None:
         return f"{operation.subject} did not exist"
-    different = [name for name in _OF_A_RESERVATION if told[name] != getattr(held, name)]
-    differences = [f"{name} {told[name]}, the reservation had {getattr(held, name)}" for name in different]
+    different = [name for name in _OF_A_RESERVATION if response[name] != getattr(held, name)]
+    differences = [f"{name} {response[name]}, the reservation had {getattr(held, name)}" for name in different]
     return f"the response has {', '.join(differences)}" if differences else None
 
 
 def _calendar_read(state: PointState, operation: Operation, held_at_ms: float) -> Objection:
     asked = operation.asked
-    told = operation.told["busy"]
-    if not isinstance(told, list):
+    response = operation.response["busy"]
+    if not isinstance(response, list):
         return "the response has no list of windows"
     held = [
         list(window[:2])
         for window in state.in_force.overlapping(asked["from_ms"], asked["until_ms"])
-        if list(window[:2]) in told or not state.is_overdue(window.reservation_id, held_at_ms)
+        if list(window[:2]) in response or not state.is_overdue(window.reservation_id, held_at_ms)
     ]
-    return None if told == held[: asked["limit"]] else f"the response has the windows {told}, the point had {held}"
+    return (
+        None if response == held[: asked["limit"]] else f"the response has the windows {response}, the point had {held}"
+    )
 
 
 _OF_A_RESERVATION = ("id", "driver_id", "status", "start_ms", "end_ms")
@@ -386,11 +388,11 @@ def is_made_by(event: Event, operation: Operation) -> bool:
     if event.type != EVENT_OF.get(operation.f) and not is_settled and not is_moved_here:
         return False
     if operation.f == "operate":
-        return described(point_row(event)) == {name: operation.told[name] for name in DESCRIBED}
+        return described(point_row(event)) == {name: operation.response[name] for name in DESCRIBED}
     named, members = _SAME[operation.f]
-    told = operation.told
+    response = operation.response
     data = event.data
-    return bool(data[named] == told["id"] and all(data[name] == told[name] for name in members))
+    return bool(data[named] == response["id"] and all(data[name] == response[name] for name in members))
 
 
 def objection_to_repeat(
@@ -405,7 +407,7 @@ def objection_to_repeat(
         return "that version did not make the reservation"
     if (text := _not_done(state, operation)) is not None:
         return text
-    events = [event for event in log.about.get(operation.told["id"], ()) if event.seq <= state.seq]
+    events = [event for event in log.about.get(operation.response["id"], ()) if event.seq <= state.seq]
     earlier = next((event for event in events if is_made_by(event, operation)), None)
     if earlier is None or earlier.is_of_station:
         return None
@@ -423,27 +425,27 @@ def objection_to_repeat(
 
 def _not_done(state: PointState, operation: Operation) -> str | None:
     """Return how the state lacks what was acknowledged."""
-    told = operation.told
+    response = operation.response
     if operation.f == "move":
-        held = state.reservations.get(told["id"])
+        held = state.reservations.get(response["id"])
         window = None if held is None else (held.start_ms, held.end_ms)
-        if held is not None and held.price_per_kwh_minor != told["price_per_kwh_minor"]:
+        if held is not None and held.price_per_kwh_minor != response["price_per_kwh_minor"]:
             return f"{held.id} had the price {held.price_per_kwh_minor}"
-        is_done = window == (told["start_ms"], told["end_ms"]) and operation.allows_end(told["end_ms"])
-        return None if is_done else f"{told['id']} {'did not exist' if window is None else f'had {span(*window)}'}"
+        is_done = window == (response["start_ms"], response["end_ms"]) and operation.allows_end(response["end_ms"])
+        return None if is_done else f"{response['id']} {'did not exist' if window is None else f'had {span(*window)}'}"
     if operation.f == "cancel":
-        held = state.reservations.get(told["id"])
-        if held is None or held.status != told["status"]:
-            return f"{told['id']} {'did not exist' if held is None else f'was {held.status}'}"
+        held = state.reservations.get(response["id"])
+        if held is None or held.status != response["status"]:
+            return f"{response['id']} {'did not exist' if held is None else f'was {held.status}'}"
         return None
-    session = state.sessions.get(told["id"])
+    session = state.sessions.get(response["id"])
     if session is None:
-        return f"session {told['id']} did not exist"
+        return f"session {response['id']} did not exist"
     if operation.f == "stop":
         facts = (session.energy_wh, session.cost_minor)
-        done = session.status != "ACTIVE" and facts == (told["energy_wh"], told["cost_minor"])
+        done = session.status != "ACTIVE" and facts == (response["energy_wh"], response["cost_minor"])
     elif operation.f == "meter":
-        done = session.status == "ACTIVE" and session.energy_wh == told["energy_wh"]
+        done = session.status == "ACTIVE" and session.energy_wh == response["energy_wh"]
     else:
-        done = session.status == "ACTIVE" and session.reservation_id == told["reservation_id"]
+        done = session.status == "ACTIVE" and session.reservation_id == response["reservation_id"]
     return None if done else f"session {session.id} was {session.status} with {session.energy_wh} Wh"

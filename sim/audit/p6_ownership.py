@@ -11,7 +11,7 @@ from math import inf
 
 from sim.audit.audit_input import AuditInput
 from sim.audit.databases import Database
-from sim.audit.history import TOLD, Operation, owner_of
+from sim.audit.history import RESPONSE_MEMBERS, Operation, owner_of
 from sim.audit.rows import ReservationRow, SessionRow
 from sim.audit.verdicts import Findings
 from sim.audit.violation_story import version_text
@@ -25,7 +25,7 @@ def check_ownership(audit_input: AuditInput, findings: Findings) -> None:
         _check_tables(audit_input, database, findings)
         _check_journal(database, findings)
         _check_kept(audit_input, database, findings)
-    for operation in audit_input.acknowledged(*TOLD):
+    for operation in audit_input.acknowledged(*RESPONSE_MEMBERS):
         if operation.node is not None and operation.node != owner_of(operation):
             findings.checked += 1
             _check_acknowledged(audit_input, operation, findings)
@@ -88,7 +88,7 @@ def _check_kept(audit_input: AuditInput, database: Database, findings: Findings)
 
 def _check_acknowledged(audit_input: AuditInput, operation: Operation, findings: Findings) -> None:
     """Check that a booking acknowledged by another node is stored at the owner. P2 reports bookings stored nowhere."""
-    subject = operation.told["id"]
+    subject = operation.response["id"]
     owner = audit_input.databases[owner_of(operation)]
     if subject in owner.reservations or subject in owner.sessions:
         return

@@ -48,7 +48,7 @@ def check_searches(run: WholeRun, parts: Sequence[_Part], findings: Findings) ->
     for search in searches:
         findings.checked += 1
         is_last = search.asked.get("last") is True and run.metadata.heal_ns is not None
-        listed: Counter[str] = Counter(search.told["points"])
+        listed: Counter[str] = Counter(search.response["points"])
         for point_id in (point_id for point_id, times in listed.items() if times > 1):
             message = f"a search at {search.node} lists {point_id} twice"
             findings.violated("point-twice", point_id, message, operations=[search])
@@ -57,7 +57,7 @@ def check_searches(run: WholeRun, parts: Sequence[_Part], findings: Findings) ->
                 f"a search at {search.node} passes on {point_id}, which a lying holder has sent without most members"
             )
             findings.violated("point-incomplete", point_id, message, operations=[search])
-        if search.told["missing"]:
+        if search.response["missing"]:
             if is_last and not has_liars:
                 message = f"a search at {search.node} still lacks points, long after the last fault"
                 findings.violated("area-missing", None, message, operations=[search])

@@ -92,8 +92,8 @@ class Stage(NamedTuple):
     def _shown_charging(self, curve: Curve, skipped: list[Interval]) -> Iterator[Interval]:
         """Yield the skipped times in which readings with new energy show charging."""
         row = self.row
-        told = dict(self.points)
-        highest = accumulate((min(row.energy_wh, told.get(at_ms, wh)) for at_ms, wh in curve), max)
+        response = dict(self.points)
+        highest = accumulate((min(row.energy_wh, response.get(at_ms, wh)) for at_ms, wh in curve), max)
         curve = [(at_ms, wh) for (at_ms, _), wh in zip(curve, highest, strict=True)] if skipped else []
         work = {(a, b): (y - x) * _MS_PER_HOUR for (a, x), (b, y) in pairwise(curve) if b > a}
         plain = [(a, b) for a, b in work if overlap(skipped, a, b) in (0, b - a)]

@@ -124,7 +124,7 @@ def _operation_lines(operation: Operation) -> Iterator[tuple[int, str]]:
         return
     outcome = operation.outcome if operation.error is None else f"{operation.outcome}, {operation.error}"
     version = "" if operation.witness is None else f", version {version_text(operation.witness)}"
-    response = f"{who} gets {outcome}: {members_text(operation.told)}".rstrip(": ") + version
+    response = f"{who} gets {outcome}: {members_text(operation.response)}".rstrip(": ") + version
     yield operation.end_index, f"  history {operation.end_index}, {_seconds(operation.end_ns)}: {response}"
 
 

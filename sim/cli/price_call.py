@@ -25,7 +25,7 @@ from nodes.util.command_line import say
 from nodes.util.documents import Document, DocumentError, Problem, read_document
 from nodes.util.time_zones import checked_time_zone, is_time_zone
 
-_MAX_DAYS = 31
+_DAYS_MAX = 31
 _IDENTITY = ("country_code", "party_id", "id", "last_updated")
 _Place = tuple[str | int, ...]
 
@@ -233,8 +233,8 @@ def _duration_ms(option: str, text: str | None) -> int:
         seconds = 0 if text is None else parse_duration_s(text)
     except BadInput:
         raise ConfigError(f"{option}: expected a duration such as 90m or 1h30m, found {str(text)[:40]!r}") from None
-    if seconds > _MAX_DAYS * 86_400:
-        raise ConfigError(f"{option}: expected at most {_MAX_DAYS} days, found {text}")
+    if seconds > _DAYS_MAX * 86_400:
+        raise ConfigError(f"{option}: expected at most {_DAYS_MAX} days, found {text}")
     return seconds * 1000
 
 

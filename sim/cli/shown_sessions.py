@@ -13,7 +13,7 @@ import typer
 from rich.table import Table
 
 from nodes.util.documents import DocumentError, Plain, parse_document
-from nodes.util.documents.problems import MAX_SHOWN_PROBLEMS
+from nodes.util.documents.problems import SHOWN_PROBLEMS_MAX
 from sim.city.recordings.session_file import SessionFile, read_session_file
 from sim.cli.terminal import BadOption, console, say
 from sim.fleet.recorded_sessions import RecordedSession
@@ -37,10 +37,10 @@ def show_sessions(path: Path, changes: Sequence[str], *, json: bool) -> None:
         raise DocumentError(file.problems)
     if not file.sessions and not file.outside:
         raise file.table.error(file.table.header_line, None, "expected a row for each session, found only a header")
-    for problem in file.problems[:MAX_SHOWN_PROBLEMS]:
+    for problem in file.problems[:SHOWN_PROBLEMS_MAX]:
         typer.echo(str(problem), err=True)
-    if file.invalid > MAX_SHOWN_PROBLEMS:
-        typer.echo(f"… and {file.invalid - MAX_SHOWN_PROBLEMS:,} more", err=True)
+    if file.invalid > SHOWN_PROBLEMS_MAX:
+        typer.echo(f"… and {file.invalid - SHOWN_PROBLEMS_MAX:,} more", err=True)
     for warning in file.warnings:
         typer.echo(f"warning: {path}: {warning}", err=True)
     if json:

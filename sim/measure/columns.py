@@ -87,7 +87,7 @@ class Stops:
     """
 
     point: "array[int]" = column("I")
-    fate: "array[int]" = column("B")
+    stop_outcome: "array[int]" = column("B")
     """Outcome of each stop: a value of ``Outcome``, or ``ELSEWHERE``."""
 
     def __len__(self) -> int:
@@ -97,7 +97,7 @@ class Stops:
         """Add the stops of a trip without an outcome; return the row of the first."""
         first = len(self)
         self.point.extend(points)
-        self.fate.extend([Outcome.UNKNOWN] * (len(self.point) - first))
+        self.stop_outcome.extend([Outcome.UNKNOWN] * (len(self.point) - first))
         return first
 
     def set_outcomes(self, first: int, stops: int, found: Iterable[tuple[int, int]]) -> None:
@@ -105,13 +105,13 @@ class Stops:
 
         Further entries of ``found`` are appended as new rows.
         """
-        for at, (point, fate) in enumerate(found):
+        for at, (point, stop_outcome) in enumerate(found):
             if at < stops:
                 self.point[first + at] = point
-                self.fate[first + at] = fate
+                self.stop_outcome[first + at] = stop_outcome
             else:
                 self.point.append(point)
-                self.fate.append(fate)
+                self.stop_outcome.append(stop_outcome)
 
 
 def wishes_of(asked: Mapping[str, Any]) -> list[list[str]]:
@@ -119,24 +119,24 @@ def wishes_of(asked: Mapping[str, Any]) -> list[list[str]]:
     return [_points_of(stop) for stop in asked.get("stops", ())]
 
 
-def refused_point(wishes: Wishes, told: Mapping[str, Any]) -> str:
+def refused_point(wishes: Wishes, response: Mapping[str, Any]) -> str:
     """Return the first candidate point of the stop that a refusal names, or ``NOWHERE`` if the refusal names no
     stop.
     """
-    at = told.get("stop")
+    at = response.get("stop")
     return wishes[at][0] if isinstance(at, int) and 0 <= at < len(wishes) else NOWHERE
 
 
-def fates_of(wishes: Wishes, outcome: Outcome, told: Mapping[str, Any]) -> Iterator[tuple[str, int]]:
-    """Yield a trip's points and the outcome of each stop; ``told`` is the response in the history.
+def stop_outcomes_of(wishes: Wishes, outcome: Outcome, response: Mapping[str, Any]) -> Iterator[tuple[str, int]]:
+    """Yield a trip's points and the outcome of each stop; ``response`` is the response in the history.
 
     A stop's point is the reserved point, or else the stop's first candidate, because owners are asked in the
     candidates' order. The stop named in a refusal was refused by all its candidates.
     """
-    if outcome is Outcome.ACCEPTED and told.get("stops"):
-        yield from ((stop["point_id"], Outcome.ACCEPTED) for stop in told["stops"])
+    if outcome is Outcome.ACCEPTED and response.get("stops"):
+        yield from ((stop["point_id"], Outcome.ACCEPTED) for stop in response["stops"])
         return
-    failed = told.get("stop")
+    failed = response.get("stop")
     for at, points in enumerate(wishes):
         if outcome is Outcome.REFUSED and at == failed:
             yield from ((point, Outcome.REFUSED) for point in points)
@@ -284,10 +284,12 @@ class Operations:
         """Add the stops of a trip; return the row of the first."""
         return self.stops.ask(self.points[points[0]] for points in wishes)
 
-    def set_stop_outcomes(self, first: int, wishes: Wishes, outcome: Outcome, told: Mapping[str, Any]) -> None:
-        """Set the outcomes of a trip's stops; ``told`` is the response in the history."""
-        fates = ((self.points[point], fate) for point, fate in fates_of(wishes, outcome, told))
-        self.stops.set_outcomes(first, len(wishes), fates)
+    def set_stop_outcomes(self, first: int, wishes: Wishes, outcome: Outcome, response: Mapping[str, Any]) -> None:
+        """Set the outcomes of a trip's stops; ``response`` is the response in the history."""
+        stop_outcomes = (
+            (self.points[point], stop_outcome) for point, stop_outcome in stop_outcomes_of(wishes, outcome, response)
+        )
+        self.stops.set_outcomes(first, len(wishes), stop_outcomes)
 
     @property
     def _timings(self) -> "tuple[array[int], array[int], array[int], array[int]]":

@@ -79,9 +79,9 @@ def gini(ordered: Sequence[int]) -> float:
 def fairness(fates: Sequence[ClassOutcomes]) -> Fairness:
     """Return the fairness between classes."""
     classes = [
-        ClassShare(class_fates.name, class_fates.vehicles, class_fates.got_one)
-        for class_fates in fates
-        if class_fates.vehicles
+        ClassShare(class_outcomes.name, class_outcomes.vehicles, class_outcomes.got_one)
+        for class_outcomes in fates
+        if class_outcomes.vehicles
     ]
     return Fairness(jain([vehicle_class.got_one / vehicle_class.vehicles for vehicle_class in classes]), classes)
 

@@ -165,8 +165,8 @@ def drivers(
     the run's length in the history's time.
     """
     totals: Counter[str] = Counter()
-    for class_fates in outcomes.by_class():
-        totals.update(class_fates.fates)
+    for class_outcomes in outcomes.by_class():
+        totals.update(class_outcomes.fates)
     unfinished = max(0, planned - totals.total())
     totals.update({UNFINISHED: unfinished} if unfinished else {})
     times = outcomes.times()

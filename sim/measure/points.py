@@ -66,7 +66,7 @@ def use_by_point(
     return {point: PointUse(*(clipped(spans[point], run) for spans in (windows, sessions, idle))) for point in points}
 
 
-_FATES = ELSEWHERE + 1
+_STOP_OUTCOMES = ELSEWHERE + 1
 
 
 @dataclass(frozen=True, slots=True)
@@ -105,11 +105,11 @@ def total_demand(parts: Iterable[Demand]) -> Demand:
 
 def demand_by_point(operations: Operations) -> dict[str, Demand]:
     """Return the demand for every requested point, from reservations and from stops of trips."""
-    counts: defaultdict[int, list[int]] = defaultdict(lambda: [0] * _FATES)
+    counts: defaultdict[int, list[int]] = defaultdict(lambda: [0] * _STOP_OUTCOMES)
     for row in operations.rows_of("reserve"):
         counts[operations.point[row]][operations.outcome[row]] += 1
-    for point, fate in zip(operations.stops.point, operations.stops.fate, strict=True):
-        counts[point][fate] += 1
+    for point, stop_outcome in zip(operations.stops.point, operations.stops.stop_outcome, strict=True):
+        counts[point][stop_outcome] += 1
     names = list(operations.points)
     return {names[point]: Demand.of(found) for point, found in counts.items() if names[point]}
 

@@ -7,7 +7,7 @@ from pathlib import Path
 
 from nodes.domain.ids import owner_of
 from sim.errors import MeasureError
-from sim.measure.columns import Operations, Outcome, Wishes, fates_of, outcome_of, refused_point, wishes_of
+from sim.measure.columns import Operations, Outcome, Wishes, outcome_of, refused_point, stop_outcomes_of, wishes_of
 from sim.measure.faults import Faults, Moment
 from sim.measure.outages import OutageLog
 from sim.measure.point_waits import PointWaits
@@ -254,11 +254,11 @@ class Recorder:
             return set()
         return {invoked["index"] for row, _, invoked in self._open.values() if row is not None}
 
-    def _take_absence(self, fate: Json) -> None:
-        booked_ms = self._booked_ms.pop(fate.get("vehicle", -1), None)
-        wished_ms = fate["value"].get("wished_ms") or 0
+    def _take_absence(self, line: Json) -> None:
+        booked_ms = self._booked_ms.pop(line.get("vehicle", -1), None)
+        wished_ms = line["value"].get("wished_ms") or 0
         if booked_ms is not None and wished_ms - booked_ms > _FAR_AHEAD_MS:
-            self.recording.away_ms.append((booked_ms, min(wished_ms, fate["civil_ms"])))
+            self.recording.away_ms.append((booked_ms, min(wished_ms, line["civil_ms"])))
 
     def _take_restart(self, node_id: str, restart: Json) -> None:
         recording = self.recording
@@ -366,8 +366,10 @@ class Recorder:
         response = line.get("value") or {}
         self.recording.operations.set_stop_outcomes(first, wishes, outcome, response)
         if line.get("error") in TERMS_BY_ERROR:
-            fates = fates_of(wishes, outcome, response)
-            self.recording.refused_by_terms.update(point for point, fate in fates if fate == Outcome.REFUSED)
+            stop_outcomes = stop_outcomes_of(wishes, outcome, response)
+            self.recording.refused_by_terms.update(
+                point for point, stop_outcome in stop_outcomes if stop_outcome == Outcome.REFUSED
+            )
         if outcome is Outcome.REFUSED and line.get("error") == _WINDOW_TAKEN:
             self.recording.views.refused(refused_point(wishes, response), None, 0)
 

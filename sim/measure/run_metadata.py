@@ -148,9 +148,9 @@ class Gauges:
 
     _found: dict[tuple[str, str], tuple[int, int]] = field(default_factory=dict)
 
-    def add(self, node: str, told: Sequence[Mapping[str, Any]]) -> None:
+    def add(self, node: str, gauges: Sequence[Mapping[str, Any]]) -> None:
         """Add the gauges of one process of a node."""
-        for gauge in told:
+        for gauge in gauges:
             highest, _ = self._found.get((node, gauge["name"]), (0, 0))
             self._found[node, gauge["name"]] = max(highest, int(gauge["value"])), int(gauge["bound"])
 

@@ -15,7 +15,17 @@ SERVED = "served"
 GAVE_UP = "gave_up"
 NO_SHOW = "no_show"
 TOO_EXPENSIVE = "too_expensive"
-FATES = (SERVED, GAVE_UP, "canceled", NO_SHOW, "refused_at_start", "left", "lost", "not_allowed", TOO_EXPENSIVE)
+VEHICLE_OUTCOMES = (
+    SERVED,
+    GAVE_UP,
+    "canceled",
+    NO_SHOW,
+    "refused_at_start",
+    "left",
+    "lost",
+    "not_allowed",
+    TOO_EXPENSIVE,
+)
 """All outcomes of a vehicle.
 
 In order, the driver: charged; found no point; cancelled; didn't come; was refused at the point; was sent away when the
@@ -186,7 +196,7 @@ class ClassOutcomes:
     @property
     def got_one(self) -> int:
         """Number of vehicles that got a charger, including drivers who then cancelled or didn't come."""
-        return sum(self.fates.get(fate, 0) for fate in GOT_ONE)
+        return sum(self.fates.get(outcome, 0) for outcome in GOT_ONE)
 
 
 @dataclass(slots=True)
@@ -331,8 +341,8 @@ class VehicleOutcomes:
 
     def by_class(self) -> list[ClassOutcomes]:
         """Return the outcomes of each class, largest class first."""
-        found = [_class_fates(name, sums) for name, sums in self._classes.items()]
-        return sorted(found, key=lambda class_fates: (-class_fates.vehicles, class_fates.name))
+        found = [_class_outcomes(name, sums) for name, sums in self._classes.items()]
+        return sorted(found, key=lambda class_outcomes: (-class_outcomes.vehicles, class_outcomes.name))
 
 
 def _hourly(hour: int, vehicles: int, waited_s: Sequence[float]) -> HourlyService:
@@ -340,7 +350,7 @@ def _hourly(hour: int, vehicles: int, waited_s: Sequence[float]) -> HourlyServic
     return HourlyService(hour, vehicles, found.served, found.waiting_mean_s, found.waiting_p90_s, found.waiting_p95_s)
 
 
-def _class_fates(name: str, sums: _Sums) -> ClassOutcomes:
+def _class_outcomes(name: str, sums: _Sums) -> ClassOutcomes:
     waited_s = sorted(sums.waited_s)
     p50_s, p90_s, p95_s = (percentile(waited_s, part) if waited_s else 0.0 for part in (0.5, 0.9, 0.95))
     waiting = Waiting(p50_s, p90_s, waited_s[-1], p95_s) if waited_s else None

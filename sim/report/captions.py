@@ -71,10 +71,10 @@ def reasons_caption(report: Report, kind: str = "reserve") -> str:
     return _title(f"Outcomes of {request_name(kind)} requests", *figures)
 
 
-def fates_caption(report: Report) -> str:
+def outcomes_caption(report: Report) -> str:
     """Title the outcomes of vehicles."""
-    vehicles = sum(class_fates.vehicles for class_fates in report.fates)
-    served = sum(class_fates.served for class_fates in report.fates)
+    vehicles = sum(class_outcomes.vehicles for class_outcomes in report.fates)
+    served = sum(class_outcomes.served for class_outcomes in report.fates)
     figures = [f"{served:,} of {vehicles:,} charged"] if vehicles else []
     return _title("Outcomes by vehicle class", *figures)
 
@@ -203,9 +203,9 @@ def days_caption(days: Sequence[DayRow]) -> str:
 
 def charging_caption(report: Report) -> str:
     """Title the waiting times and energy by class."""
-    served = sum(class_fates.served for class_fates in report.fates)
+    served = sum(class_outcomes.served for class_outcomes in report.fates)
     figures = (
-        [count(served, "vehicle"), energy(sum(class_fates.energy_wh for class_fates in report.fates))]
+        [count(served, "vehicle"), energy(sum(class_outcomes.energy_wh for class_outcomes in report.fates))]
         if report.fates
         else []
     )
@@ -254,7 +254,9 @@ def staleness_caption(report: Report) -> str:
 
 def attempts_caption(report: Report) -> str:
     """Title the attempts per vehicle."""
-    tried = [(number, vehicles) for class_fates in report.fates for number, vehicles in class_fates.attempts.items()]
+    tried = [
+        (number, vehicles) for class_outcomes in report.fates for number, vehicles in class_outcomes.attempts.items()
+    ]
     vehicles = sum(number for _, number in tried)
     mean = [f"mean {decimal(sum(attempts * number for attempts, number in tried) / vehicles)}"] if vehicles else []
     return _title("Attempts per vehicle", *mean)

@@ -18,7 +18,7 @@ def drivers(report: Report) -> str:
     if not report.drivers.vehicles:
         return "none came to charge"
     charged = report.drivers.outcomes.get("served", 0)
-    return f"{charged:,} of {report.drivers.vehicles:,} charged, {energy(sum(class_fates.energy_wh for class_fates in report.fates))}"
+    return f"{charged:,} of {report.drivers.vehicles:,} charged, {energy(sum(class_outcomes.energy_wh for class_outcomes in report.fates))}"
 
 
 def power(report: Report) -> str:

@@ -11,7 +11,7 @@ from sim.measure.columns import BOOKINGS, Outcome, Tally
 from sim.measure.faults import Moment, ViewsMeanwhile
 from sim.measure.ocpp import OcppAction, StationLoad
 from sim.measure.power import OptimalSchedule, SitePower
-from sim.measure.vehicle_outcomes import FATES, ClassOutcomes, Waiting
+from sim.measure.vehicle_outcomes import VEHICLE_OUTCOMES, ClassOutcomes, Waiting
 from sim.report.model import Report
 
 Row = Mapping[str, Any]
@@ -30,7 +30,9 @@ def tables(report: Report) -> dict[str, bytes]:
         "points": [_flat(asdict(point)) for point in report.points],
         "nodes": [_flat(asdict(node)) for node in report.nodes],
         "queues": [asdict(queue) for queue in report.queues.nodes],
-        "classes": [_flat(_with_all_fates(class_fates), drop=("attempts", "gave_up")) for class_fates in report.fates],
+        "classes": [
+            _flat(_with_all_outcomes(class_outcomes), drop=("attempts", "gave_up")) for class_outcomes in report.fates
+        ],
         "sites": [_site(site) for site in report.power],
         "site_months": [row for site in report.power for row in _months(site)],
         "site_classes": [
@@ -102,9 +104,9 @@ def _flat(row: Row, prefix: str = "", drop: Iterable[str] = ()) -> dict[str, Any
     return flat
 
 
-def _with_all_fates(vehicles: ClassOutcomes) -> Row:
+def _with_all_outcomes(vehicles: ClassOutcomes) -> Row:
     """Return the row of a class with every outcome, so that the columns of all runs are the same."""
-    return asdict(vehicles) | {"fates": dict.fromkeys(FATES, 0) | vehicles.fates}
+    return asdict(vehicles) | {"fates": dict.fromkeys(VEHICLE_OUTCOMES, 0) | vehicles.fates}
 
 
 def _site(site: SitePower) -> Row:
@@ -194,11 +196,11 @@ def _timeline(report: Report) -> list[Row]:
 def _attempts(report: Report) -> list[Row]:
     return [
         {
-            "class": class_fates.name,
+            "class": class_outcomes.name,
             "attempts": number,
             "vehicles": vehicles,
-            "gave_up": class_fates.gave_up.get(number, 0),
+            "gave_up": class_outcomes.gave_up.get(number, 0),
         }
-        for class_fates in report.fates
-        for number, vehicles in class_fates.attempts.items()
+        for class_outcomes in report.fates
+        for number, vehicles in class_outcomes.attempts.items()
     ]

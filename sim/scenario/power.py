@@ -7,7 +7,7 @@ from typing import Annotated, Any, Literal
 
 from pydantic import AfterValidator, Field, model_validator
 
-from nodes.domain.fields import MAX_POWER_W
+from nodes.domain.fields import POWER_W_MAX
 from nodes.features.series.series_file import SeriesFile
 from sim.scenario.quantities import Name, ScenarioModel
 from sim.scenario.week import WeekTimes, check_overlaps
@@ -39,7 +39,7 @@ def _share_in_watts(watts: int) -> int:
     return watts
 
 
-Watts = Annotated[int, Field(ge=0, le=MAX_POWER_W), AfterValidator(_share_in_watts)]
+Watts = Annotated[int, Field(ge=0, le=POWER_W_MAX), AfterValidator(_share_in_watts)]
 LimitW = Annotated[int, Field(ge=1, le=1_000_000_000), AfterValidator(_in_watts)]
 LimitA = Annotated[int, Field(ge=6, le=100_000)]
 File = Annotated[str, Field(min_length=1)]

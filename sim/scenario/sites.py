@@ -8,7 +8,7 @@ from typing import Annotated, Any, Literal
 from pydantic import AfterValidator, BeforeValidator, Field, WithJsonSchema, model_validator
 
 from nodes.core.point_search.places import Near
-from nodes.domain.fields import MAX_ADDRESS_CHARS, MAX_POWER_W, MAX_PRICE_MINOR
+from nodes.domain.fields import ADDRESS_CHARS_MAX, POWER_W_MAX, PRICE_MINOR_MAX
 from nodes.domain.point import Connector
 from nodes.features.points_files.draft import connector_from, connector_hint
 from nodes.features.series.series_file import Column
@@ -85,11 +85,11 @@ NO_TARIFF = "none"
 class ChargerKind(ScenarioModel):
     """Power, connector and price of equal chargers."""
 
-    max_power_w: Annotated[int, Field(ge=1, le=MAX_POWER_W)] = 22_000
+    max_power_w: Annotated[int, Field(ge=1, le=POWER_W_MAX)] = 22_000
     """Highest charging power of a point, in watts: 22 kW are 22000."""
     connector: ConnectorName = Connector.IEC_62196_T2
     """Connector of a point: ``Type 2``, ``CCS2``, …, or its name in OCPI."""
-    price_per_kwh_minor: Annotated[int, Field(ge=0, le=MAX_PRICE_MINOR)] = 189
+    price_per_kwh_minor: Annotated[int, Field(ge=0, le=PRICE_MINOR_MAX)] = 189
     """Price per kWh in the minor unit of ``network.currency``, such as cents."""
     tariff: TariffRef | None = None
     """Tariff of these chargers, instead of ``price_per_kwh_minor`` and the site's tariff; written as
@@ -136,7 +136,7 @@ class SiteLocation(ScenarioModel):
     """Latitude in degrees, WGS 84. Default: a random place in ``network.area``."""
     lon: Annotated[float, Field(ge=-180, le=180)] | None = None
     """Longitude in degrees, WGS 84."""
-    address: Annotated[str, Field(max_length=MAX_ADDRESS_CHARS)] | None = None
+    address: Annotated[str, Field(max_length=ADDRESS_CHARS_MAX)] | None = None
     """Human-readable address."""
 
     @model_validator(mode="after")

@@ -36,7 +36,7 @@ from nodes.domain.commands import (
     ReserveAny,
     ReserveNow,
 )
-from nodes.domain.fields import MAX_NAME_CHARS, Member
+from nodes.domain.fields import NAME_CHARS_MAX, Member
 from nodes.domain.ids import POINT_ID_PATTERN, SLUG_PATTERN
 from nodes.domain.point import SET_BY_NODE, Connector, Location, PointSpec, Terms
 from nodes.domain.tariffs.rules import NO_OWN_PRICE, NO_TARIFF
@@ -116,7 +116,7 @@ class PointBody(ModelOf[_NewPoint, PointSpec, _point_field]):
     name: Name
     location: LocationBody = LocationBody()
     connector: Connector | None = None
-    connector_label: Annotated[Text, Field(max_length=MAX_NAME_CHARS)] | None = None
+    connector_label: Annotated[Text, Field(max_length=NAME_CHARS_MAX)] | None = None
     currency: Currency | None = Field(
         default=None,
         description="the point's currency. Default: that of its tariff, or else the only currency of the node's points; "
@@ -174,7 +174,7 @@ class PointPatchBody(Body):
     connector: Connector | Literal[""] | None = Field(
         default=None, description="the connector type; empty: none. Changing the type removes the old label"
     )
-    connector_label: Annotated[Text, Field(max_length=MAX_NAME_CHARS)] | None = Field(
+    connector_label: Annotated[Text, Field(max_length=NAME_CHARS_MAX)] | None = Field(
         None, description="the connector's name as free text; empty: none"
     )
     currency: Currency | None = Field(default=None, description="the point's currency; prices are not converted")

@@ -16,7 +16,7 @@ from pydantic import AfterValidator, BaseModel, BeforeValidator, ConfigDict, Fie
 
 from nodes.cluster.gossip.topics import Kind, Topic, parse_topic
 from nodes.domain.cells import CELL_MAX, DEPTH, SAMPLE_MAX, Sample
-from nodes.domain.fields import MAX_NAME_CHARS, Member
+from nodes.domain.fields import NAME_CHARS_MAX, Member
 from nodes.domain.ids import NODE_ID_PATTERN, POINT_ID_PATTERN, owner_of
 from nodes.domain.point import PointSpec, PointStatus
 from nodes.domain.reservation import ReservationStatus
@@ -113,7 +113,7 @@ def _gossip_field(member: Member) -> tuple[Any, Any]:
     elif issubclass(kind, Enum):
         kind = Annotated[str, Field(max_length=40)]
     elif kind is str:
-        limits = {"pattern": member.value.pattern} if member.value.pattern else {"max_length": MAX_NAME_CHARS}
+        limits = {"pattern": member.value.pattern} if member.value.pattern else {"max_length": NAME_CHARS_MAX}
         kind = Annotated[str, Field(**limits)]
     return or_none(member, kind), None if member.default is None else ...
 

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from nodes.domain.amounts import cost_minor, plausible_energy_wh
 from nodes.domain.billing.bill import Bill
-from nodes.domain.fields import MAX_POWER_W
+from nodes.domain.fields import POWER_W_MAX
 from nodes.domain.partners.contract import CLOCK_ERROR_MS, Authorization, PublishedPoint
 from nodes.domain.tariffs.pricing import Tariff, money_text, price
 from nodes.domain.tariffs.pricing.periods import RESERVED_STATES, TIME_DIMENSIONS
@@ -87,7 +87,7 @@ def impossible_energy(bill: Bill, known: Knowledge) -> str | None:
     elif known.point is not None:
         power_w = known.point.max_power_w
     else:
-        power_w = min(max(0, bill.place.max_power_w), MAX_POWER_W)
+        power_w = min(max(0, bill.place.max_power_w), POWER_W_MAX)
 
     # The bill's times are the partner's claim too, so the home's own clock bounds them.
     duration_ms = max(0, bill.ended_ms - bill.started_ms)

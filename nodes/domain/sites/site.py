@@ -7,7 +7,7 @@ from typing import Annotated
 from nodes.domain.fields import (
     IN_MEMORY,
     INTERNAL,
-    MAX_POWER_W,
+    POWER_W_MAX,
     Layout,
     Millis,
     Name,
@@ -20,20 +20,20 @@ from nodes.domain.ids import POINT_ID_PATTERN
 
 MIN_CURRENT_A = 6
 """The least current that a car can be offered (IEC 61851-1)."""
-MAX_SITES = 2_000
-MAX_SITE_POWER_W = 1_000_000_000
-MAX_CURRENT_A = 100_000
+SITES_MAX = 2_000
+SITE_POWER_W_MAX = 1_000_000_000
+CURRENT_A_MAX = 100_000
 _LIMIT_PER_DRIVER = Layout(is_sparse=True, since=19)
 
 SiteId = Annotated[str, Value(example="server1.depot", pattern=POINT_ID_PATTERN)]
-LimitW = Annotated[int, Value("power limit in watts, on all phases together", 100_000, maximum=MAX_SITE_POWER_W)]
-LimitA = Annotated[float, Value("current limit in amperes, on each phase", 63, maximum=MAX_CURRENT_A)]
+LimitW = Annotated[int, Value("power limit in watts, on all phases together", 100_000, maximum=SITE_POWER_W_MAX)]
+LimitA = Annotated[float, Value("current limit in amperes, on each phase", 63, maximum=CURRENT_A_MAX)]
 MinPowerW = Annotated[
     int,
     Value(
         "minimum charging power in watts: a car gets at least this, or nothing; 0: no minimum",
         4_140,
-        maximum=MAX_POWER_W,
+        maximum=POWER_W_MAX,
     ),
 ]
 TimeOfDay = Annotated[str, Value("a time of day, as HH:MM in the site's time zone", "17:00")]
@@ -83,7 +83,7 @@ class SitePoint:
         Value(
             "watts that a car may draw here without a grant from the node, such as while the node is down",
             0,
-            maximum=MAX_POWER_W,
+            maximum=POWER_W_MAX,
         ),
     ] = 0
     min_power_w: MinPowerW | None = None
@@ -108,7 +108,7 @@ class CurveStep:
     days: tuple[Weekday, ...] = tuple(Weekday)
     start: TimeOfDay
     power_w: Annotated[
-        int, Value("power in watts, spread evenly over the three phases", 12_000, maximum=MAX_SITE_POWER_W)
+        int, Value("power in watts, spread evenly over the three phases", 12_000, maximum=SITE_POWER_W_MAX)
     ]
 
 

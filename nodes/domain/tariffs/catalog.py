@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from functools import lru_cache
 from typing import Annotated
 
-from nodes.domain.fields import MAX_PRICE_MINOR, MS_MAX, Layout, Millis
+from nodes.domain.fields import MS_MAX, PRICE_MINOR_MAX, Layout, Millis
 from nodes.domain.partners.contract import home_of
 from nodes.domain.sites.site import Site
 from nodes.domain.tariffs.pricing import Tariff, next_price_change_ms, price_now_minor, read_tariff, write_tariff
@@ -33,11 +33,11 @@ class Company:
     """The company's party id in OCPI, such as ``NL-REC``."""
 
 
-MAX_TAX_NUMBER_CHARS = 60
+TAX_NUMBER_CHARS_MAX = 60
 """Maximum length of a tax number: room for a label and two numbers, such as Brazil's CNPJ and state registration."""
-MAX_TARIFFS = 5_000
+TARIFFS_MAX = 5_000
 """Maximum number of tariffs per node, and also of groups. A public register has about a thousand prices."""
-MAX_GROUP_DRIVERS = 20_000
+GROUP_DRIVERS_MAX = 20_000
 """Maximum number of drivers in a group. Each change of a group stores all its drivers."""
 
 
@@ -78,7 +78,7 @@ def definition_of(tariff: Tariff) -> str:
     return json.dumps(write_tariff(tariff), separators=(",", ":"))
 
 
-@lru_cache(maxsize=2 * MAX_TARIFFS)
+@lru_cache(maxsize=2 * TARIFFS_MAX)
 def _parsed(definition: str) -> Tariff:
     reading = read_tariff(json.loads(definition))
     assert reading.tariff is not None, f"a stored tariff can't be read: {reading.problems}"
@@ -209,7 +209,7 @@ class Catalog:
 
     def price_minor(self, tariff_id: str, at_ms: int, zone: str | None, power_w: int) -> int:
         """Return the gross price of a kWh at a time."""
-        return min(MAX_PRICE_MINOR, price_now_minor(self.tariff(tariff_id), at_ms, zone, power_w))
+        return min(PRICE_MINOR_MAX, price_now_minor(self.tariff(tariff_id), at_ms, zone, power_w))
 
     def present_price(self, tariff_id: str, now_ms: int, zone: str | None, power_w: int) -> tuple[int, int]:
         """Return ``price_minor`` and the time until which the price holds.

@@ -5,9 +5,9 @@ from operator import attrgetter
 
 from nodes.domain.waiting.entry import WaitingEntry
 
-MAX_ENTRIES = 10_000
+ENTRIES_MAX = 10_000
 """Maximum number of waiting entries per node. A point that becomes free reads all entries of its site."""
-MAX_DRIVER_ENTRIES = 100
+DRIVER_ENTRIES_MAX = 100
 """Maximum number of waiting entries per driver and node: as many as a weekly request can make."""
 
 _Index = dict[str, dict[str, WaitingEntry]]

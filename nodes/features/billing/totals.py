@@ -17,7 +17,7 @@ from nodes.ports import Store
 from nodes.requests.principal import Caller
 from nodes.responses.answer import Answer
 
-MAX_TOTALS = 2_000
+TOTALS_MAX = 2_000
 """Maximum number of rows in a response of ``/v1/totals``: about 200 kB. A row is a driver or point in a currency."""
 
 _ROWS = TypeAdapter(list[queries.Subtotal])
@@ -52,7 +52,7 @@ async def read_totals(
 
     async def own() -> tuple[list[queries.Subtotal], bool]:
         with node_actor.count_request():
-            rows = await store.read_long(queries.sum_bills_by, f"{by}_id", query, MAX_TOTALS + 1)
+            rows = await store.read_long(queries.sum_bills_by, f"{by}_id", query, TOTALS_MAX + 1)
             copies = await at_partners.bills(replace(query, is_current=True))
         for bill in copies:
             rows.append(queries.Subtotal(bill[f"{by}_id"], bill["currency"], 1, bill["energy_wh"], bill["incl_minor"]))
@@ -77,5 +77,5 @@ async def read_totals(
     if by == "driver":
         for item in items:
             item["staff_number"] = staff_numbers.get(item["id"], "")
-    has_more = len(items) > MAX_TOTALS or any(is_cut for _, is_cut in parts)
-    return gathered.answer({"items": items[:MAX_TOTALS], "has_more": has_more})
+    has_more = len(items) > TOTALS_MAX or any(is_cut for _, is_cut in parts)
+    return gathered.answer({"items": items[:TOTALS_MAX], "has_more": has_more})

@@ -17,7 +17,7 @@ from nodes.actors.node_actor import NodeActor
 from nodes.cluster.fan_out import FanOut, Gathered, Question
 from nodes.domain.cells import DEPTH, cell_at
 from nodes.domain.events import PointChanged, PointCreated
-from nodes.domain.fields import MAX_NAME_CHARS
+from nodes.domain.fields import NAME_CHARS_MAX
 from nodes.domain.json_object import Json
 from nodes.ports import Clock, JournalEvent
 from nodes.requests.request import CallApi
@@ -52,7 +52,7 @@ class _OwnSummary:
     groups: Annotated[list[PointGroup], Field(max_length=_OWN_GROUPS_MAX, fail_fast=True)]
     without_location: _Count
     connectors: Annotated[list[Annotated[str, Field(max_length=40)]], Field(max_length=64, fail_fast=True)]
-    company: Annotated[str, Field(max_length=MAX_NAME_CHARS)] | None
+    company: Annotated[str, Field(max_length=NAME_CHARS_MAX)] | None
 
 
 _OWN_SUMMARY = TypeAdapter(_OwnSummary)

@@ -12,7 +12,7 @@ import orjson
 
 from nodes.domain.amounts import CURRENCY_PATTERN
 from nodes.domain.billing.bill import Bill, BillKind
-from nodes.domain.fields import MAX_NAME_CHARS, MS_MAX
+from nodes.domain.fields import MS_MAX, NAME_CHARS_MAX
 from nodes.domain.ids import BILL_ID_PATTERN, is_point_id
 from nodes.domain.partners.contract import home_of
 
@@ -85,7 +85,7 @@ def _has_valid_ids(bill: Bill) -> bool:
         and is_point_id(bill.point_id)
         and home_of(bill.driver_id)
         and (bill.kind is BillKind.CREDIT) == bool(bill.credits)
-        and all(name.isprintable() and len(name) < MAX_NAME_CHARS for name in named)
+        and all(name.isprintable() and len(name) < NAME_CHARS_MAX for name in named)
     )
 
 

@@ -7,7 +7,7 @@ from pydantic import BaseModel, ConfigDict, Field, model_validator
 
 from nodes.domain.amounts import CURRENCY_PATTERN
 from nodes.domain.billing.bill import Bill
-from nodes.domain.fields import MAX_NAME_CHARS, MAX_POWER_W
+from nodes.domain.fields import NAME_CHARS_MAX, POWER_W_MAX
 from nodes.domain.ids import is_node_id, is_point_id
 from nodes.domain.partners.agreement import MONTH_PATTERN, OFFLINE_CARDS_S_MAX, Terms
 from nodes.domain.partners.contract import CONTRACT_PATTERN
@@ -80,7 +80,7 @@ class Sync(Message):
     def _has_sound_terms(self) -> Self:
         terms = self.terms or Terms()
         texts = terms.company or "", terms.time_zone
-        has_valid_texts = all(len(text) <= MAX_NAME_CHARS and "\0" not in text for text in texts)
+        has_valid_texts = all(len(text) <= NAME_CHARS_MAX and "\0" not in text for text in texts)
         has_valid_nodes = len(terms.nodes) <= _COMPANY_NODES_MAX and all(map(is_node_id, terms.nodes))
         has_valid_offline_time = 0 <= terms.offline_cards_s <= OFFLINE_CARDS_S_MAX
         if not (has_valid_offline_time and has_valid_texts and has_valid_nodes):
@@ -114,7 +114,7 @@ class Price(Message):
 class PointFacts(Price):
     """The price and power of a point, which a home keeps to check the bill."""
 
-    max_power_w: Annotated[int, Field(ge=0, le=MAX_POWER_W)]
+    max_power_w: Annotated[int, Field(ge=0, le=POWER_W_MAX)]
 
 
 class FindCard(Message):

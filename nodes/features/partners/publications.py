@@ -9,7 +9,7 @@ from nodes.cluster.gossip.view import View
 from nodes.domain.ids import owner_of
 from nodes.domain.json_object import Json
 from nodes.domain.partners.contract import Contract, PublishedPoint
-from nodes.domain.tariffs.catalog import MAX_TARIFFS
+from nodes.domain.tariffs.catalog import TARIFFS_MAX
 from nodes.domain.tariffs.pricing import Tariff, read_tariff, write_tariff
 from nodes.errors import PeerTimeout
 from nodes.features.partners.bounds import TARIFF_BYTES_MAX
@@ -73,7 +73,7 @@ class Publications:
             shown = await self._read(Request(contract.partner, call, caller=caller, timeout_ms=_ANSWER_MS))
             if (tariff := tariff_from(shown.get("tariff"))) is None:
                 return None
-            if len(self._digests) >= MAX_TARIFFS:
+            if len(self._digests) >= TARIFFS_MAX:
                 self._digests.clear()
             self._digests[key] = digest_of(tariff)
         return self._digests[key]

@@ -27,7 +27,7 @@ from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
     from nodes.features.points_files.points_file import (
-        MAX_POINTS,
+        POINTS_MAX,
         PointEntry,
         PointsFile,
         files_of,
@@ -38,7 +38,7 @@ if TYPE_CHECKING:
     )
 
 __all__ = [
-    "MAX_POINTS",
+    "POINTS_MAX",
     "PointEntry",
     "PointsFile",
     "files_of",

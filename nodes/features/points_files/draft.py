@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 from decimal import ROUND_HALF_UP, Decimal
 
 from nodes.domain.amounts import minor_digits
-from nodes.domain.fields import MAX_PRICE_MINOR, members
+from nodes.domain.fields import PRICE_MINOR_MAX, members
 from nodes.domain.ids import slug_from
 from nodes.domain.point import Connector, PointSpec
 from nodes.features.points_files.context import Notes
@@ -41,7 +41,7 @@ def minor_units(price: float | Decimal, currency: str) -> int:
     return int(scaled)
 
 
-_MAX_ROUNDING = Decimal("0.05")
+_ROUNDING_MAX = Decimal("0.05")
 """Largest relative change that rounding a price may cause.
 
 Rounding 0.4622 EUR to cents changes it by 0.5 %. A price that changes by more than 5 % is wrong, or of another
@@ -56,7 +56,7 @@ def rounded_minor_units(price: float | Decimal, currency: str, notes: Notes, abo
     """
     scaled = exact(price) * 10 ** minor_digits(currency)
     rounded = scaled.to_integral_value(ROUND_HALF_UP)
-    if abs(rounded - scaled) > scaled * _MAX_ROUNDING:
+    if abs(rounded - scaled) > scaled * _ROUNDING_MAX:
         minor_units(price, currency)  # raises
     if rounded != scaled:
         notes.add(f"prices are rounded to {minor_digits(currency)} decimals, as {currency} has", about)
@@ -116,7 +116,7 @@ SAME_NAMES = tuple(
 NO_DEFAULTS = ("id", "name", "location")  # what makes a point this point
 _PRICE_DECIMALS = 6
 """Number of decimals that are kept of a price. Further decimals are a spreadsheet's binary rounding errors."""
-MAX_FOREIGN_ID_CHARS = 255  # of GeoJSON and OCPI, whose ids become slugs
+FOREIGN_ID_CHARS_MAX = 255  # of GeoJSON and OCPI, whose ids become slugs
 
 
 @dataclass(slots=True)
@@ -161,7 +161,7 @@ class Draft:
         price_minor = int((amount * 10**digits).to_integral_value(ROUND_HALF_UP))
         self.give("price_per_kwh_minor", price_minor, origin)
         if (
-            0 < amount * 10**digits < MAX_PRICE_MINOR
+            0 < amount * 10**digits < PRICE_MINOR_MAX
             and (amount := round(amount, _PRICE_DECIMALS)) * 10**digits != price_minor
         ):
             text = f"{amount.normalize():f}"
@@ -187,8 +187,8 @@ class Draft:
         text = str(value) if type(value) is int else value
         if not isinstance(text, str):
             self.fault("id", origin, f"expected an id, found {found(text)}")
-        elif len(text) > MAX_FOREIGN_ID_CHARS:
-            self.fault("id", origin, f"expected at most {MAX_FOREIGN_ID_CHARS} characters, found {found(text)}")
+        elif len(text) > FOREIGN_ID_CHARS_MAX:
+            self.fault("id", origin, f"expected at most {FOREIGN_ID_CHARS_MAX} characters, found {found(text)}")
         elif not any(letter.isascii() and letter.isalnum() for letter in unicodedata.normalize("NFKD", text)):
             self.fault("id", origin, f"expected an id with at least one of a-z and 0-9, found {found(text)}")
         else:

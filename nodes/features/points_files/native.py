@@ -6,7 +6,7 @@ from typing import Annotated, Any
 
 from pydantic import AfterValidator, BaseModel, ConfigDict, Field
 
-from nodes.domain.fields import MAX_ADDRESS_CHARS, Member
+from nodes.domain.fields import ADDRESS_CHARS_MAX, Member
 from nodes.domain.ids import is_slug, slug_from
 from nodes.domain.point import SET_BY_NODE, Connector, Location, PointSpec, Terms
 from nodes.features.points_files.draft import DEFAULTS_KEY, Draft
@@ -38,7 +38,7 @@ class LocationModel(_Strict):
 
     lat: float = Field(ge=-90, le=90)
     lon: float = Field(ge=-180, le=180)
-    address: Annotated[str, Field(max_length=MAX_ADDRESS_CHARS)] | None = None
+    address: Annotated[str, Field(max_length=ADDRESS_CHARS_MAX)] | None = None
 
 
 def _optional_field(member: Member) -> tuple[Any, Any]:

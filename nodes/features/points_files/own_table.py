@@ -6,7 +6,7 @@ from contextlib import suppress
 from pathlib import Path as FilePath
 
 from nodes.domain.amounts import minor_digits
-from nodes.domain.fields import MAX_POWER_W
+from nodes.domain.fields import POWER_W_MAX
 from nodes.domain.ids import slug_from
 from nodes.domain.point import Connector
 from nodes.features.points_files.columns import Column, currency_code, written_price
@@ -289,7 +289,7 @@ class _Reader:
         except ValueError as error:
             self._fault(row, "power", str(error).replace(found(digits), found(text)))
             return None
-        if power_w > MAX_POWER_W and unit_w > 1:
+        if power_w > POWER_W_MAX and unit_w > 1:
             self._fault(row, "power", f"expected kilowatts, found {text}; a column of watts is named power_w")
         return power_w
 

@@ -12,7 +12,7 @@ from pathlib import Path as FilePath
 import orjson
 
 from nodes.domain.amounts import NO_CURRENCY
-from nodes.domain.fields import MAX_NAME_CHARS
+from nodes.domain.fields import NAME_CHARS_MAX
 from nodes.domain.point import Connector, PointSpec
 from nodes.features.points_files.columns import is_required, option_of
 from nodes.features.points_files.context import UNUSABLE, Context
@@ -38,7 +38,7 @@ from nodes.util.documents.table_json import lists_in
 from nodes.util.documents.validation import split_field
 from nodes.util.names import named
 
-MAX_POINTS = 20_000  # twice what a node was measured with
+POINTS_MAX = 20_000  # twice what a node was measured with
 _COLUMNS_ADVICE = "name the columns in another points file: {{file: {file}, columns: {{name: …, power_kw: …}}}}"
 _SKIP_ADVICE = "another points file can leave such rows out: {{file: {file}, invalid_rows: skip}}"
 _LIST_INDEX = re.compile(r"\[\d+]")
@@ -131,11 +131,11 @@ def _read(source: Source, context: Context) -> PointsFile:
         location = draft.fields.get("location")
         if not isinstance(location, dict) or context.is_near(location.get("lat"), location.get("lon")):
             count += 1
-            if count <= MAX_POINTS:
+            if count <= POINTS_MAX:
                 drafts.append(draft)
-    if count > MAX_POINTS:
+    if count > POINTS_MAX:
         advice = NEAR_ADVICE.format(file=FilePath(document.path).name)
-        message = f"expected at most {MAX_POINTS:,} points, found {count:,}; a node owns no more, so divide the file, or {advice}"
+        message = f"expected at most {POINTS_MAX:,} points, found {count:,}; a node owns no more, so divide the file, or {advice}"
         raise document.error((), message)
     separate_ids(drafts, context.notes)
     lacking: dict[str, list[Draft]] = {}
@@ -222,9 +222,9 @@ def _company(own: Document | None, problems: list[Problem]) -> str | None:
     """Return the company's name, if the file has one."""
     if own is None or not isinstance(own.data, dict) or (name := own.data.get("company")) is None:
         return None
-    if isinstance(name, str) and 0 < len(name.strip()) <= MAX_NAME_CHARS and name.strip().isprintable():
+    if isinstance(name, str) and 0 < len(name.strip()) <= NAME_CHARS_MAX and name.strip().isprintable():
         return name.strip()
-    message = f"expected a name of up to {MAX_NAME_CHARS} characters in one line, found {found(name)}"
+    message = f"expected a name of up to {NAME_CHARS_MAX} characters in one line, found {found(name)}"
     problems.append(own.problem(("company",), message))
     return None
 

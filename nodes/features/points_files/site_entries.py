@@ -10,7 +10,7 @@ import orjson
 
 from nodes.domain.fields import without_later
 from nodes.domain.ids import is_slug, point_id
-from nodes.domain.sites.site import MAX_SITES, Site
+from nodes.domain.sites.site import SITES_MAX, Site
 from nodes.features.series.series_file import SeriesFile
 from nodes.features.site_power.definition import scheduler_findings, site_from
 from nodes.features.site_power.prices import read_prices
@@ -43,8 +43,8 @@ class SiteEntry:
 
 def read_sites(document: Document, given: Plain, slugs: Collection[str], warnings: list[str]) -> list[SiteEntry]:
     """Return the sites in the value of ``sites``. ``slugs`` are the file's points. Raises ``DocumentError``."""
-    if not isinstance(given, list) or len(given) > MAX_SITES:
-        raise document.error(("sites",), f"expected a list of at most {MAX_SITES:,} sites, found {found(given)}")
+    if not isinstance(given, list) or len(given) > SITES_MAX:
+        raise document.error(("sites",), f"expected a list of at most {SITES_MAX:,} sites, found {found(given)}")
     entries: dict[str, SiteEntry] = {}
     problems: list[Problem] = []
     site_of: dict[str, str] = {}

@@ -5,7 +5,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 from decimal import ROUND_HALF_UP
 
-from nodes.domain.fields import MAX_ADDRESS_CHARS, MAX_NAME_CHARS
+from nodes.domain.fields import ADDRESS_CHARS_MAX, NAME_CHARS_MAX
 from nodes.domain.ids import slug_from
 from nodes.domain.point import Connector
 from nodes.features.points_files.context import Context
@@ -13,7 +13,7 @@ from nodes.features.points_files.draft import Draft
 from nodes.features.points_files.free_text import Price, dollar_in, without_fraction
 from nodes.util.documents import Document, Path, Plain
 
-MAX_PER_STATION = 1_000
+PER_STATION_MAX = 1_000
 """Maximum number of charging points per station. The largest stations have a few hundred."""
 
 USUAL_POWER_W = {
@@ -82,10 +82,10 @@ def drafts_of(document: Document, station: Station, context: Context) -> Iterato
         return
     number = 0
     for plug in station.plugs:
-        if plug.count > MAX_PER_STATION:
-            note = f"only {MAX_PER_STATION:,} points of a station are read; give the others in further entries"
+        if plug.count > PER_STATION_MAX:
+            note = f"only {PER_STATION_MAX:,} points of a station are read; give the others in further entries"
             context.notes.add(note, f"{_text(station.id)} has {plug.count:,}")
-        for _ in range(min(plug.count, MAX_PER_STATION)):
+        for _ in range(min(plug.count, PER_STATION_MAX)):
             number += 1
             yield _draft(document, station, plug, number, context)
 
@@ -100,8 +100,8 @@ def _draft(document: Document, station: Station, plug: Plug, number: int, contex
         draft.id_made_from = slug_from(_text(station.id)), number
     name = _text(station.name) or _text(station.id)
     suffix = f" ({number})" if number > 1 else ""
-    draft.give("name", name[: MAX_NAME_CHARS - len(suffix)] + suffix, station.origins.get("name", station.at))
-    location = {"lat": station.lat, "lon": station.lon, "address": _text(station.address)[:MAX_ADDRESS_CHARS] or None}
+    draft.give("name", name[: NAME_CHARS_MAX - len(suffix)] + suffix, station.origins.get("name", station.at))
+    location = {"lat": station.lat, "lon": station.lon, "address": _text(station.address)[:ADDRESS_CHARS_MAX] or None}
     draft.give("location", location, station.at)
     for part in ("lat", "lon"):
         draft.origins["location", part] = station.origins.get(part, station.at)

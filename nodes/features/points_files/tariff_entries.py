@@ -8,10 +8,10 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path as FilePath
 from typing import TYPE_CHECKING
 
-from nodes.domain.fields import MAX_PRICE_MINOR
+from nodes.domain.fields import PRICE_MINOR_MAX
 from nodes.domain.ids import is_slug, slug_from
 from nodes.domain.point import PointSpec
-from nodes.domain.tariffs.catalog import MAX_GROUP_DRIVERS, MAX_TARIFFS, Catalog, definition_of
+from nodes.domain.tariffs.catalog import GROUP_DRIVERS_MAX, TARIFFS_MAX, Catalog, definition_of
 from nodes.domain.tariffs.pricing import Tariff, gap, price_now_minor, write_tariff
 from nodes.domain.tariffs.pricing.tariff_output import NO_PARTY, party_members
 from nodes.domain.tariffs.rules import NO_OWN_PRICE, NO_TARIFF, misfit
@@ -200,7 +200,7 @@ class TariffsReader:
                 self._context.notes.add(f"under its tariff, {warning}", slug)
         if draft.has_own_price:
             return spec
-        price_minor = min(MAX_PRICE_MINOR, price_now_minor(_tariff(entry), self._now_ms, zone, spec.max_power_w))
+        price_minor = min(PRICE_MINOR_MAX, price_now_minor(_tariff(entry), self._now_ms, zone, spec.max_power_w))
         return replace(spec, price_per_kwh_minor=price_minor, own_price_minor=NO_OWN_PRICE)
 
     def finish(self) -> CatalogEntries:
@@ -215,9 +215,9 @@ class TariffsReader:
             self._problems += _problems(entries.places[name], findings)
             for warning in untaxed_groups(tariffs[name], groups, tariffs):
                 self._context.notes.add(warning, f"tariff {name}")
-        if len(tariffs) > MAX_TARIFFS:
-            too_many = Finding((), f"expected at most {MAX_TARIFFS:,} different tariffs, found {len(tariffs):,}")
-            self._problems += _problems(entries.places[list(tariffs)[MAX_TARIFFS]], [too_many])
+        if len(tariffs) > TARIFFS_MAX:
+            too_many = Finding((), f"expected at most {TARIFFS_MAX:,} different tariffs, found {len(tariffs):,}")
+            self._problems += _problems(entries.places[list(tariffs)[TARIFFS_MAX]], [too_many])
         return entries
 
     def _read_groups(self, document: Document, given: Plain) -> None:
@@ -226,8 +226,8 @@ class TariffsReader:
             listed = [] if drivers is None else drivers
             if not is_slug(name):
                 self._refuse(name, (document, at), f"expected a name of a-z, 0-9 and '-', found {found(name)}")
-            elif not isinstance(listed, list) or len(listed) > MAX_GROUP_DRIVERS:
-                message = f"expected a list of at most {MAX_GROUP_DRIVERS:,} drivers, found {found(listed)}"
+            elif not isinstance(listed, list) or len(listed) > GROUP_DRIVERS_MAX:
+                message = f"expected a list of at most {GROUP_DRIVERS_MAX:,} drivers, found {found(listed)}"
                 self._refuse(name, (document, at), message)
             elif (
                 index := next((index for index, driver in enumerate(listed) if not _is_driver(driver)), None)

@@ -9,7 +9,7 @@ from typing import Annotated, Any, Literal, Self
 
 from pydantic import AfterValidator, BaseModel, BeforeValidator, ConfigDict, Field, model_validator
 
-from nodes.domain.fields import MAX_PRICE_MINOR, MS_MAX, Member
+from nodes.domain.fields import MS_MAX, PRICE_MINOR_MAX, Member
 from nodes.domain.ids import is_point_id, is_slug, owner_of
 from nodes.domain.sites.site import Circuit, CurveStep, Meter, Price, ScheduledLimit, Site, SitePoint
 from nodes.features.site_power.limits import Row, SiteLimits, week_seconds
@@ -22,11 +22,11 @@ from nodes.util.time_zones import checked_time_zone
 
 IGNORED = {"grid_limits", "version", "warnings"}
 """Members of a response that are no part of the definition."""
-MAX_CIRCUITS = 200
-MAX_SITE_POINTS = 5_000
-MAX_SCHEDULED_LIMITS = 100
-MAX_CURVE_STEPS = 672  # a week in quarters of an hour
-MAX_PRICES = 40_000  # a year in quarters of an hour
+CIRCUITS_MAX = 200
+SITE_POINTS_MAX = 5_000
+SCHEDULED_LIMITS_MAX = 100
+CURVE_STEPS_MAX = 672  # a week in quarters of an hour
+PRICES_MAX = 40_000  # a year in quarters of an hour
 _LEAST_LIMIT_W = 1_000
 """Lowest accepted limit.
 
@@ -207,8 +207,8 @@ class PriceDefinition(ModelOf[Definition, Price, _definition_field]):
     """
 
     price: float = Field(
-        ge=-MAX_PRICE_MINOR,
-        le=MAX_PRICE_MINOR,
+        ge=-PRICE_MINOR_MAX,
+        le=PRICE_MINOR_MAX,
         description="price per kWh, in the currency's main unit",
         examples=[0.31],
     )
@@ -230,17 +230,17 @@ class SiteDefinition(ModelOf[Definition, Site, _definition_field]):
 
     id: str | None = Field(None, description="if given, must be the site's id, with or without the node's id")
     name: Annotated[str, Field(min_length=1, max_length=200), _CHECKS["name"]] | None = None
-    circuits: list[CircuitDefinition] = Field([], max_length=MAX_CIRCUITS)
-    points: list[_Point] = Field(max_length=MAX_SITE_POINTS)
-    schedule: list[ScheduledLimitDefinition] = Field([], max_length=MAX_SCHEDULED_LIMITS)
+    circuits: list[CircuitDefinition] = Field([], max_length=CIRCUITS_MAX)
+    points: list[_Point] = Field(max_length=SITE_POINTS_MAX)
+    schedule: list[ScheduledLimitDefinition] = Field([], max_length=SCHEDULED_LIMITS_MAX)
     load: list[CurveStepDefinition] = Field(
-        [], max_length=MAX_CURVE_STEPS, description="weekly curve of the most power that the building draws"
+        [], max_length=CURVE_STEPS_MAX, description="weekly curve of the most power that the building draws"
     )
     solar: list[CurveStepDefinition] = Field(
-        [], max_length=MAX_CURVE_STEPS, description="weekly curve of the least power that the building generates"
+        [], max_length=CURVE_STEPS_MAX, description="weekly curve of the least power that the building generates"
     )
     meter: MeterDefinition | None = None
-    prices: list[_Price] = Field([], max_length=MAX_PRICES)
+    prices: list[_Price] = Field([], max_length=PRICES_MAX)
     grid_limits: list[Any] = Field(
         [], description="ignored, so that a response can be sent back as a request; to set grid limits, see `…/limits`"
     )

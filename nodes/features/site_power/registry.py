@@ -5,7 +5,7 @@ from dataclasses import replace
 
 from nodes.actors.node_actor import NodeActor
 from nodes.domain.fields import MS_MAX
-from nodes.domain.sites.site import MAX_SITES, MeterValue, Site
+from nodes.domain.sites.site import SITES_MAX, MeterValue, Site
 from nodes.domain.tariffs.rules import why_not_in_force
 from nodes.features.site_power import queries
 from nodes.features.site_power.limits import SiteLimits
@@ -60,8 +60,8 @@ class SiteRegistry:
 
         The sites in ``replaced`` give up their points.
         """
-        if site.id not in self._limits and len(self._limits) >= MAX_SITES:
-            yield Finding((), f"a node has at most {MAX_SITES:,} sites; delete one first")
+        if site.id not in self._limits and len(self._limits) >= SITES_MAX:
+            yield Finding((), f"a node has at most {SITES_MAX:,} sites; delete one first")
         has_advised = False  # looking for a similar id among thousands takes long
         for index, wired in enumerate(site.points):
             point = self._node_actor.point(wired.point_id)

@@ -7,7 +7,7 @@ from pydantic import BeforeValidator, Field, model_validator
 from nodes.api.schemas.fields import Body, DateTime, Millis, Version, response_field_without_range, to_ms
 from nodes.api.schemas.responses import AnswerModel
 from nodes.domain.sites.allotment import Reason
-from nodes.domain.sites.site import MAX_CURRENT_A, MAX_SITE_POWER_W, GridLimit, MeterValue, Phase, Site
+from nodes.domain.sites.site import CURRENT_A_MAX, SITE_POWER_W_MAX, GridLimit, MeterValue, Phase, Site
 from nodes.features.site_power.definition import IN_WATTS, SiteDefinition
 from nodes.features.site_power.status import PointState
 from nodes.responses.record_models import ModelOf
@@ -15,7 +15,7 @@ from nodes.responses.record_models import ModelOf
 SiteBody = Annotated[dict[str, Any], BeforeValidator(lambda data: data, json_schema_input_type=SiteDefinition)]
 """A site's definition, which ``site_from`` validates so that the messages are the same as for points files."""
 
-_Current = Annotated[float, Field(ge=-MAX_CURRENT_A, le=MAX_CURRENT_A, strict=True)]
+_Current = Annotated[float, Field(ge=-CURRENT_A_MAX, le=CURRENT_A_MAX, strict=True)]
 
 
 class GridLimitBody(Body):
@@ -25,8 +25,8 @@ class GridLimitBody(Body):
     `end_ms`.
     """
 
-    limit_w: Annotated[int, Field(ge=0, le=MAX_SITE_POWER_W, strict=True), IN_WATTS] | None = None
-    limit_a: Annotated[float, Field(ge=0, le=MAX_CURRENT_A, strict=True)] | None = None
+    limit_w: Annotated[int, Field(ge=0, le=SITE_POWER_W_MAX, strict=True), IN_WATTS] | None = None
+    limit_a: Annotated[float, Field(ge=0, le=CURRENT_A_MAX, strict=True)] | None = None
     start_ms: Millis | None = None
     start: DateTime | None = None
     end_ms: Millis | None = None
@@ -55,7 +55,7 @@ class GridLimitBody(Body):
 class SiteMeterBody(Body):
     """The load on the grid connection from everything but the site's points. A negative load is a surplus."""
 
-    power_w: Annotated[float, Field(ge=-MAX_SITE_POWER_W, le=MAX_SITE_POWER_W, strict=True)] | None = Field(
+    power_w: Annotated[float, Field(ge=-SITE_POWER_W_MAX, le=SITE_POWER_W_MAX, strict=True)] | None = Field(
         default=None,
         description="the load in watts. Without `currents_a`, it is assumed to be spread evenly over the phases",
     )

@@ -9,7 +9,7 @@ from nodes.actors.node_actor import NodeActor
 from nodes.domain.point import Point
 from nodes.domain.point_rules import with_affiliation
 from nodes.domain.sites.site import Site, SitePoint
-from nodes.domain.tariffs.catalog import MAX_TARIFFS, Company, GroupVersion, TariffVersion, definition_of, name_in
+from nodes.domain.tariffs.catalog import TARIFFS_MAX, Company, GroupVersion, TariffVersion, definition_of, name_in
 from nodes.domain.tariffs.pricing import Tariff
 from nodes.domain.tariffs.rules import Offer, assigned, misfit, offer, why_not_in_force, zone_of
 from nodes.features.site_power.registry import SiteRegistry
@@ -137,8 +137,8 @@ class TariffCatalog:
     def conflicts(self, name: str, tariff: Tariff, groups: Mapping[str, str]) -> list[Finding]:
         """Return why a valid tariff can't become the next version of that name."""
         tariffs = {version.name: version.tariff for version in self.catalog.all_current()}
-        if name not in tariffs and len(tariffs) >= MAX_TARIFFS:
-            return [Finding((), f"a node has at most {MAX_TARIFFS:,} tariffs; delete one first")]
+        if name not in tariffs and len(tariffs) >= TARIFFS_MAX:
+            return [Finding((), f"a node has at most {TARIFFS_MAX:,} tariffs; delete one first")]
         known = [group for group in self.catalog.groups if self.catalog.group(group)]
         findings = list(group_findings(name, tariff, groups, tariffs, known))
         findings += (

@@ -6,11 +6,11 @@ from pydantic import Field
 
 from nodes.api.schemas.fields import Body, DriverId, Millis, NodeId, PointId, Text
 from nodes.api.schemas.responses import AnswerModel
-from nodes.domain.fields import MAX_ADDRESS_CHARS, MAX_NAME_CHARS
+from nodes.domain.fields import ADDRESS_CHARS_MAX, NAME_CHARS_MAX
 from nodes.domain.ids import POINT_ID_PATTERN, SLUG_PATTERN
-from nodes.domain.tariffs.catalog import MAX_GROUP_DRIVERS, MAX_TAX_NUMBER_CHARS
+from nodes.domain.tariffs.catalog import GROUP_DRIVERS_MAX, TAX_NUMBER_CHARS_MAX
 from nodes.domain.tariffs.pricing.tariff_output import PARTY_PATTERN
-from nodes.features.site_power.definition import MAX_SITE_POINTS
+from nodes.features.site_power.definition import SITE_POINTS_MAX
 
 _Json = dict[str, Any]
 TariffBody = Annotated[
@@ -36,10 +36,10 @@ _PointName = Annotated[str, Field(pattern=f"(?:{SLUG_PATTERN})|(?:{POINT_ID_PATT
 class GroupBody(Body):
     """All drivers of a group, and the points restricted to the group."""
 
-    drivers: list[DriverId] = Field(max_length=MAX_GROUP_DRIVERS, fail_fast=True)
+    drivers: list[DriverId] = Field(max_length=GROUP_DRIVERS_MAX, fail_fast=True)
     points: list[_PointName] | None = Field(
         None,
-        max_length=MAX_SITE_POINTS,
+        max_length=SITE_POINTS_MAX,
         fail_fast=True,
         description="the points restricted to the group, with or without the node's id; if omitted, the list "
         "stays unchanged. A point that groups list can be used only by these groups' drivers",
@@ -145,9 +145,9 @@ class GroupList(AnswerModel):
 class CompanyBody(Body):
     """Changes to a company's details. An omitted member is kept, and an empty member is removed."""
 
-    name: Annotated[Text, Field(max_length=MAX_NAME_CHARS, examples=["Recarga Sul"])] | None = None
-    address: Annotated[Text, Field(max_length=MAX_ADDRESS_CHARS)] | None = None
-    tax_number: Annotated[Text, Field(max_length=MAX_TAX_NUMBER_CHARS)] | None = None
+    name: Annotated[Text, Field(max_length=NAME_CHARS_MAX, examples=["Recarga Sul"])] | None = None
+    address: Annotated[Text, Field(max_length=ADDRESS_CHARS_MAX)] | None = None
+    tax_number: Annotated[Text, Field(max_length=TAX_NUMBER_CHARS_MAX)] | None = None
     party: Annotated[str, Field(pattern=rf"{PARTY_PATTERN}|^$", examples=["NL-REC"])] | None = Field(
         default=None,
         description="the company's country and party id in OCPI; can't be changed once an outside party is connected",

@@ -10,7 +10,7 @@ from pydantic import BaseModel, ConfigDict, Field
 
 from nodes.domain.amounts import CURRENCY_PATTERN
 from nodes.domain.commands import PrepareStop
-from nodes.domain.fields import MAX_PRICE_MINOR, MS_MAX
+from nodes.domain.fields import MS_MAX, PRICE_MINOR_MAX
 from nodes.domain.ids import is_reservation_id, owner_of, point_of
 from nodes.domain.reservation_rules import START_TOLERANCE_MS
 from nodes.domain.trips.trip import Known, TripStatus
@@ -47,7 +47,7 @@ class _Prepared(_Reply):
     point_id: str
     start_ms: _Millis
     end_ms: _Millis
-    price_per_kwh_minor: Annotated[int, Field(ge=0, le=MAX_PRICE_MINOR)]
+    price_per_kwh_minor: Annotated[int, Field(ge=0, le=PRICE_MINOR_MAX)]
     currency: Annotated[str, Field(pattern=CURRENCY_PATTERN)]
     created_ms: _Millis
     witness: tuple[_Count, _Count]

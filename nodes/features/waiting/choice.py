@@ -17,7 +17,7 @@ from nodes.domain.frozen import replaced
 from nodes.domain.point import Point
 from nodes.domain.refusals import AlreadyBooked, NoPointFits, Refusal, UnknownPoint
 from nodes.domain.waiting.entry import asked_window
-from nodes.domain.waiting.line import MAX_DRIVER_ENTRIES, MAX_ENTRIES
+from nodes.domain.waiting.line import DRIVER_ENTRIES_MAX, ENTRIES_MAX
 from nodes.domain.waiting.rules import TAKEN, suits
 from nodes.errors import DeadlineExceeded
 from nodes.features.site_power.registry import SiteRegistry
@@ -162,8 +162,8 @@ class Chooser:
         if until_ms <= now_ms:
             return _not_free(wish, taken[0])
         line = self._entries.line
-        if len(line.entries) >= MAX_ENTRIES or len(line.of_driver(wish.driver_id)) >= MAX_DRIVER_ENTRIES:
-            detail = f"a driver has at most {MAX_DRIVER_ENTRIES} waiting entries, and a node {MAX_ENTRIES:,}"
+        if len(line.entries) >= ENTRIES_MAX or len(line.of_driver(wish.driver_id)) >= DRIVER_ENTRIES_MAX:
+            detail = f"a driver has at most {DRIVER_ENTRIES_MAX} waiting entries, and a node {ENTRIES_MAX:,}"
             return problem(PROBLEM_TYPES["line-full"], detail)
         entry = self._entries.add(wish, until_ms)
         for point, refusal in refusals:

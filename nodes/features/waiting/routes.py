@@ -32,8 +32,8 @@ from nodes.requests.request import LeaveLine, ReadEntry
 from nodes.responses.answer import Answer
 from nodes.responses.record_json import reservation_json
 
-_MAX_SPAN_MS = 7 * 86_400_000
-_MAX_RESERVATIONS = 5_000
+_SPAN_MS_MAX = 7 * 86_400_000
+_RESERVATIONS_MAX = 5_000
 """Maximum number of reservations in one response about a site: a day of a thousand points."""
 _EntryPath = Annotated[str, Path(alias="id", pattern=ENTRY_ID_PATTERN, examples=["server1.waiting.w2-5"])]
 _SitePath = Annotated[str, Path(alias="id", pattern=POINT_ID_PATTERN, examples=["server1.depot"])]
@@ -209,7 +209,7 @@ def reservations_router(handler: RequestHandler, sites: SiteRegistry) -> APIRout
 
         The span may be at most 7 days.
         """
-        if not 0 < until_ms - from_ms <= _MAX_SPAN_MS:
+        if not 0 < until_ms - from_ms <= _SPAN_MS_MAX:
             raise invalid("query", "until_ms", "expected a time within 7 days after from_ms", until_ms)
 
         async def answer() -> Answer:
@@ -218,9 +218,9 @@ def reservations_router(handler: RequestHandler, sites: SiteRegistry) -> APIRout
             point_ids = [wired.point_id for wired in site.points]
             await node.actor.flushed()
             span = Window(from_ms, until_ms)
-            found = await node.store.read_long(queries.reservations_at, point_ids, span, _MAX_RESERVATIONS + 1)
-            items = [reservation_json(held, node.actor.point(held.point_id)) for held in found[:_MAX_RESERVATIONS]]
-            return ok({"items": items, "has_more": len(found) > _MAX_RESERVATIONS})
+            found = await node.store.read_long(queries.reservations_at, point_ids, span, _RESERVATIONS_MAX + 1)
+            items = [reservation_json(held, node.actor.point(held.point_id)) for held in found[:_RESERVATIONS_MAX]]
+            return ok({"items": items, "has_more": len(found) > _RESERVATIONS_MAX})
 
         return await handler.answer_at(http, owner_of(site_id), answer)
 

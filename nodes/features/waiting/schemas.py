@@ -9,7 +9,7 @@ from nodes.api.schemas.fields import WHO_DRIVES, DriverId
 from nodes.api.schemas.requests import PlaceBody
 from nodes.api.schemas.responses import AnswerModel, EntryAnswer, MissingAnswer, ReservationAnswer
 from nodes.domain.sites.site import Weekday
-from nodes.features.waiting.weekly import MAX_DAYS
+from nodes.features.waiting.weekly import DAYS_MAX
 from nodes.requests.request import ReserveWeekly
 
 _TimeOfDay = Annotated[
@@ -38,8 +38,8 @@ class WeeklyBody(PlaceBody):
 
     @model_validator(mode="after")
     def _has_few_days(self) -> "WeeklyBody":
-        if not 0 <= (self.last_day - self.first_day).days < MAX_DAYS:
-            raise ValueError(f"expected 1 to {MAX_DAYS} days from first_day to last_day")
+        if not 0 <= (self.last_day - self.first_day).days < DAYS_MAX:
+            raise ValueError(f"expected 1 to {DAYS_MAX} days from first_day to last_day")
         days = (self.first_day + timedelta(number) for number in range((self.last_day - self.first_day).days + 1))
         if not any(tuple(Weekday)[day.weekday()] in self.days for day in days):
             raise ValueError("expected one of these weekdays between first_day and last_day")

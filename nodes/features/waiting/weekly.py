@@ -17,7 +17,7 @@ from nodes.responses.answer import Answer
 from nodes.responses.problems import INVALID_REQUEST, KEY_REUSED, is_problem, problem
 from nodes.responses.record_json import json_bytes
 
-MAX_DAYS = 100
+DAYS_MAX = 100
 """Maximum number of days from the first to the last, both included: a little more than a quarter of a year."""
 _WEEKDAYS = tuple(Weekday)
 

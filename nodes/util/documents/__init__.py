@@ -5,15 +5,15 @@ against a pydantic model, and ``problems`` has the errors and the wording of mes
 functions that such files name.
 """
 
-from nodes.util.documents.document import MAX_BYTES, Document, parse_document, read_document
-from nodes.util.documents.parsing import MAX_DEPTH, MAX_VALUES, Mark, Positions
+from nodes.util.documents.document import BYTES_MAX, Document, parse_document, read_document
+from nodes.util.documents.parsing import DEPTH_MAX, VALUES_MAX, Mark, Positions
 from nodes.util.documents.problems import DocumentError, Path, Plain, Problem
 from nodes.util.documents.validation import Finding, check
 
 __all__ = [
-    "MAX_BYTES",
-    "MAX_DEPTH",
-    "MAX_VALUES",
+    "BYTES_MAX",
+    "DEPTH_MAX",
+    "VALUES_MAX",
     "Document",
     "DocumentError",
     "Finding",

@@ -11,7 +11,7 @@ from nodes.util.documents.problems import DocumentError, Path, Plain, Problem, d
 from nodes.util.documents.text import open_text
 from nodes.util.documents.validation import Model, check
 
-MAX_BYTES = 32 * 1024 * 1024  # 20,000 OCPI locations with every optional field
+BYTES_MAX = 32 * 1024 * 1024  # 20,000 OCPI locations with every optional field
 JSON_SUFFIXES = (".json", ".geojson")
 WORKBOOK_BEGINNINGS = (b"PK\x03\x04", b"\xd0\xcf\x11\xe0")
 """First bytes of workbooks: a ZIP archive (.xlsx, .ods), and a compound file (.xls, and all workbooks with a
@@ -105,7 +105,7 @@ def read_document(path: str | os.PathLike[str]) -> Document:
     name = os.fspath(path)
     try:
         with open_file(name) as file:
-            content = file.read(MAX_BYTES + 1)
+            content = file.read(BYTES_MAX + 1)
     except OSError as error:
         fail(name, f"cannot be read: {error.strerror or error}")
     except ValueError as error:  # NUL in the name
@@ -118,8 +118,8 @@ def parse_document(content: bytes | str, name: str) -> Document:
 
     ``name`` is the file's name for messages; the suffix tells whether the content has to be JSON.
     """
-    if len(content) > MAX_BYTES:
-        fail(name, f"expected at most {MAX_BYTES // 1024**2} MB")
+    if len(content) > BYTES_MAX:
+        fail(name, f"expected at most {BYTES_MAX // 1024**2} MB")
     text = (content if isinstance(content, str) else _decoded(content, name)).removeprefix("\ufeff")
     if not text.strip():
         fail(name, "the file is empty")

@@ -25,7 +25,7 @@ if TYPE_CHECKING:
     from yaml import MarkedYAMLError
 
 from nodes.util.documents.problems import (
-    MAX_PROBLEMS,
+    PROBLEMS_MAX,
     TOO_MANY_PROBLEMS,
     DocumentError,
     Path,
@@ -36,9 +36,9 @@ from nodes.util.documents.problems import (
     without_comma,
 )
 
-MAX_VALUES = 1_000_000  # with aliases expanded; 20,000 points of 16 values, three times over
+VALUES_MAX = 1_000_000  # with aliases expanded; 20,000 points of 16 values, three times over
 CHARS_PER_VALUE = 64  # long text counts as that many values, or repeating it would get round the bound
-MAX_DEPTH = 64  # what people write stays under 10; far below Python's recursion limit
+DEPTH_MAX = 64  # what people write stays under 10; far below Python's recursion limit
 INTEGER_LIMITS = (-(2**63), 2**64 - 1)  # what SQLite, orjson and other JSON readers can hold
 
 _UNPRINTABLE = re.compile(r"[\x00-\x08\x0b\x0c\x0e-\x1f\x7f-\x84\x86-\x9f\ud800-\udfff\ufffe\uffff]")
@@ -57,7 +57,7 @@ NUMBER = re.compile(
 )
 _INTEGER = re.compile("[-+]?[0-9]+")
 _COMMA_NUMBER = re.compile(r"[-+]?[0-9]+,[0-9]+")
-_MAX_INTEGER_CHARS = 66  # 64 bits in any base, with sign and prefix
+_INTEGER_CHARS_MAX = 66  # 64 bits in any base, with sign and prefix
 
 
 class Mark(NamedTuple):
@@ -154,7 +154,7 @@ class _Builder:
             data, positions, _ = self._value(event, ())
             next(self._events, None)  # has the parser read to the end of the text
             if _size_of(data) is None:  # only aliases get here; the others are refused where they begin
-                fail(self._file, f"expected at most {MAX_DEPTH} levels of nesting")
+                fail(self._file, f"expected at most {DEPTH_MAX} levels of nesting")
         except DocumentError as error:
             raise DocumentError([*self._problems, *error.problems]) from None
         if self._problems:
@@ -170,8 +170,8 @@ class _Builder:
         before = self._size
         self._count(1, event, path)
         if kind in ("mapping", "list"):
-            if len(path) >= MAX_DEPTH:
-                fail(self._file, f"expected at most {MAX_DEPTH} levels of nesting", mark, path)
+            if len(path) >= DEPTH_MAX:
+                fail(self._file, f"expected at most {DEPTH_MAX} levels of nesting", mark, path)
             if anchor is not None:
                 self._anchors[anchor] = None
             positions = Positions(mark)
@@ -264,13 +264,13 @@ class _Builder:
 
     def _count(self, more: int, event: _Event, path: Path) -> None:
         self._size += more
-        if self._size > MAX_VALUES:
-            message = f"expected at most {MAX_VALUES:,} values in a document, aliases expanded"
+        if self._size > VALUES_MAX:
+            message = f"expected at most {VALUES_MAX:,} values in a document, aliases expanded"
             fail(self._file, message, event.mark, path)
 
     def _flaw(self, mark: Mark, message: str, path: Path) -> None:
         self._problems += DocumentError.of(self._file, *mark, path, message).problems
-        if len(self._problems) >= MAX_PROBLEMS:
+        if len(self._problems) >= PROBLEMS_MAX:
             fail(self._file, TOO_MANY_PROBLEMS)
 
 
@@ -301,7 +301,7 @@ def _plain_value(text: str, *, is_json: bool) -> Plain:
     kind = None if number is None else number.lastgroup
     if kind == "decimal" and math.isfinite(decimal := float(text)):
         return decimal
-    if kind == "integer" and len(text) <= _MAX_INTEGER_CHARS:
+    if kind == "integer" and len(text) <= _INTEGER_CHARS_MAX:
         integer = int(text, 0 if text[:2] in ("0o", "0x") else 10)
         if INTEGER_LIMITS[0] <= integer <= INTEGER_LIMITS[1]:
             return integer
@@ -312,7 +312,7 @@ def _size_of(data: Plain) -> int | None:
     """Return the number of values, or None if the nesting is too deep."""
     size = 1
     level = [data]
-    for _ in range(MAX_DEPTH + 1):
+    for _ in range(DEPTH_MAX + 1):
         containers = [part for part in level if isinstance(part, (dict, list))]
         if not containers:
             return size
@@ -328,7 +328,7 @@ def _size_of(data: Plain) -> int | None:
 def _is_within_bounds(data: Plain, text: str) -> bool:
     """Whether data read without ``_Builder`` is certainly within the builder's bounds."""
     size = _size_of(data)
-    if size is None or size + len(text) // CHARS_PER_VALUE > MAX_VALUES:
+    if size is None or size + len(text) // CHARS_PER_VALUE > VALUES_MAX:
         return False
     try:
         orjson.dumps(data)
@@ -449,7 +449,7 @@ def json_flaw(error: json.JSONDecodeError, text: str) -> tuple[str, Mark]:
         offset = comma
     line_start = text.rfind("\n", 0, offset) + 1
     for number in _COMMA_NUMBER.finditer(
-        text, max(line_start, offset - _MAX_INTEGER_CHARS), offset + _MAX_INTEGER_CHARS
+        text, max(line_start, offset - _INTEGER_CHARS_MAX), offset + _INTEGER_CHARS_MAX
     ):
         if number.start() < offset < number.end():
             point = without_comma(number[0])

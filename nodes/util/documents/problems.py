@@ -18,11 +18,11 @@ Path: TypeAlias = tuple[str | int, ...]
 WHOLE_DOCUMENT = "(document)"
 """The path of the root in a message, so that every message has the same four parts."""
 
-MAX_SHOWN_PROBLEMS = 20  # a screenful; all of them are in ``DocumentError.problems``
-MAX_PROBLEMS = 1_000  # then a check stops: each takes time, and aliases can repeat one a million times
-TOO_MANY_PROBLEMS = f"the check has stopped after {MAX_PROBLEMS:,} problems; there may be more"
-_MAX_VALUE_CHARS = 60
-_MAX_MESSAGE_CHARS = 500
+SHOWN_PROBLEMS_MAX = 20  # a screenful; all of them are in ``DocumentError.problems``
+PROBLEMS_MAX = 1_000  # then a check stops: each takes time, and aliases can repeat one a million times
+TOO_MANY_PROBLEMS = f"the check has stopped after {PROBLEMS_MAX:,} problems; there may be more"
+_VALUE_CHARS_MAX = 60
+_MESSAGE_CHARS_MAX = 500
 _PLAIN_KEY = re.compile(r"[A-Za-z_][A-Za-z0-9_-]*")
 
 
@@ -63,9 +63,9 @@ class DocumentError(RecargaError):
         return cls([Problem(file, line, column, dotted(path), one_line(message))])
 
     def __str__(self) -> str:
-        lines = [str(problem) for problem in self.problems[:MAX_SHOWN_PROBLEMS]]
-        if len(self.problems) > MAX_SHOWN_PROBLEMS:
-            lines.append(f"… and {len(self.problems) - MAX_SHOWN_PROBLEMS} more")
+        lines = [str(problem) for problem in self.problems[:SHOWN_PROBLEMS_MAX]]
+        if len(self.problems) > SHOWN_PROBLEMS_MAX:
+            lines.append(f"… and {len(self.problems) - SHOWN_PROBLEMS_MAX} more")
         return "\n".join(lines)
 
 
@@ -75,7 +75,7 @@ def dotted(path: Path) -> str:
     for step in path:
         if isinstance(step, int):
             text += f"[{step}]"
-        elif _PLAIN_KEY.fullmatch(step) and len(step) <= _MAX_VALUE_CHARS:
+        elif _PLAIN_KEY.fullmatch(step) and len(step) <= _VALUE_CHARS_MAX:
             text += f".{step}" if text else step
         else:
             text += f"[{quoted(step)}]"
@@ -84,9 +84,9 @@ def dotted(path: Path) -> str:
 
 def quoted(text: str) -> str:
     """Return the text in quotes, escaped, and cut if long."""
-    if len(text) <= _MAX_VALUE_CHARS:
+    if len(text) <= _VALUE_CHARS_MAX:
         return repr(text)
-    return f"{text[:_MAX_VALUE_CHARS]!r}… ({len(text)} characters)"
+    return f"{text[:_VALUE_CHARS_MAX]!r}… ({len(text)} characters)"
 
 
 def found(value: object) -> str:
@@ -104,7 +104,7 @@ def found(value: object) -> str:
 
 def suggestion(word: object, known: Iterable[str]) -> str:
     """Return ``"; did you mean 'x'?"`` for the known word nearest to ``word``, or nothing when no word is near."""
-    if not isinstance(word, str) or len(word) > _MAX_VALUE_CHARS:
+    if not isinstance(word, str) or len(word) > _VALUE_CHARS_MAX:
         return ""
     words = {candidate.lower(): candidate for candidate in known}
     near = difflib.get_close_matches(word.lower(), words, n=1)
@@ -114,8 +114,8 @@ def suggestion(word: object, known: Iterable[str]) -> str:
 def one_line(message: str) -> str:
     """Return the message without line breaks. A very long message loses its middle, because advice comes last."""
     flat = " ".join(message.split())
-    half = _MAX_MESSAGE_CHARS // 2
-    return flat if len(flat) <= _MAX_MESSAGE_CHARS else f"{flat[:half]}…{flat[-half:]}"
+    half = _MESSAGE_CHARS_MAX // 2
+    return flat if len(flat) <= _MESSAGE_CHARS_MAX else f"{flat[:half]}…{flat[-half:]}"
 
 
 def without_comma(number: str) -> str:

@@ -8,7 +8,7 @@ from functools import lru_cache
 from typing import Any
 
 from nodes.util.documents.document import Document, parse_document
-from nodes.util.documents.parsing import MAX_DEPTH, fail, json_flaw
+from nodes.util.documents.parsing import DEPTH_MAX, fail, json_flaw
 from nodes.util.documents.problems import DocumentError, Path, Problem, dotted, one_line
 from nodes.util.documents.table_cells import cell_text
 from nodes.util.documents.tables import Row, Table, column_name, parse_table, read_content
@@ -103,7 +103,7 @@ def parse_json(content: bytes, name: str) -> tuple[str, Any]:
     except json.JSONDecodeError as error:
         fail(name, *json_flaw(error, text))
     except RecursionError:
-        fail(name, f"expected at most {MAX_DEPTH} levels of nesting")
+        fail(name, f"expected at most {DEPTH_MAX} levels of nesting")
 
 
 def parse_json_table(content: bytes, name: str, fits: Callable[[Table], bool] = bool) -> Table:
@@ -141,7 +141,7 @@ def lists_in(data: object, at: Path = ()) -> Iterator[Path]:
     """Yield the paths of the lists of objects that lie in nested mappings."""
     if isinstance(data, list) and data and isinstance(data[0], dict):
         yield at
-    elif isinstance(data, dict) and len(at) < MAX_DEPTH:
+    elif isinstance(data, dict) and len(at) < DEPTH_MAX:
         for key, value in data.items():
             yield from lists_in(value, (*at, key))
 

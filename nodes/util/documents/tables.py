@@ -33,7 +33,7 @@ from nodes.util.documents.table_cells import (
 from nodes.util.documents.text import open_text
 
 __all__ = [
-    "MAX_TABLE_BYTES",
+    "TABLE_BYTES_MAX",
     "DateOrder",
     "DateOrderUnknownError",
     "DecimalMark",
@@ -52,7 +52,7 @@ __all__ = [
     "time_zone",
 ]
 
-MAX_TABLE_BYTES = 512 * 1024 * 1024  # unpacked; two million sessions with every column of an export
+TABLE_BYTES_MAX = 512 * 1024 * 1024  # unpacked; two million sessions with every column of an export
 _SEPARATORS = ",;\t|"
 _SAMPLE_CHARS = 100_000  # enough for title rows, the header and some hundred rows
 _ROWS_COMPARED = 1_000
@@ -206,7 +206,7 @@ def parse_table(content: bytes, name: str, find_header: _FindHeader = lambda _: 
 
 def read_content(name: str, max_bytes: int | None = None) -> bytes:
     """Return the bytes of a file, unpacked if gzip; by default at most 512 MB. Raises ``DocumentError``."""
-    max_bytes = max_bytes or MAX_TABLE_BYTES
+    max_bytes = max_bytes or TABLE_BYTES_MAX
     try:
         with open_file(name) as file:
             packed = file.read(2) == b"\x1f\x8b"

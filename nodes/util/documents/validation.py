@@ -12,7 +12,7 @@ from pydantic import BaseModel, ValidationError
 from pydantic_core import ErrorDetails
 
 from nodes.util.documents.problems import (
-    MAX_PROBLEMS,
+    PROBLEMS_MAX,
     TOO_MANY_PROBLEMS,
     Path,
     Plain,
@@ -53,7 +53,7 @@ _LIMITS = {
     "union_tag_invalid": "one of {expected_tags}",
 }
 _WHOLE_TYPES = ("int_type", "int_from_float")
-_MAX_EXACT = 2**53
+_EXACT_MAX = 2**53
 """The limit up to which a float holds every whole number exactly."""
 _CHOICES = ("literal_error", "enum")
 _NUMBER_WITH_UNIT = re.compile(r"[-+]?[0-9][0-9.,_]*\s*[^\W\d_].*", re.DOTALL)
@@ -96,7 +96,7 @@ def check(model: type[Model], data: Plain) -> Model | list[Finding]:
         return model.model_validate_json(text)
     except ValidationError as invalid:
         errors = _first_errors(invalid)
-    may_be_whole = len(errors) > MAX_PROBLEMS or any(
+    may_be_whole = len(errors) > PROBLEMS_MAX or any(
         error["type"] in _WHOLE_TYPES and _is_whole(error["input"]) for error in errors
     )
     if may_be_whole and (whole := json.dumps(with_whole_numbers(data))) != text:
@@ -105,22 +105,22 @@ def check(model: type[Model], data: Plain) -> Model | list[Finding]:
         except ValidationError as invalid:
             errors = _first_errors(invalid)
     located = [
-        (next(_locations(model, error["loc"]), _Location(error["loc"])), error) for error in errors[:MAX_PROBLEMS]
+        (next(_locations(model, error["loc"]), _Location(error["loc"])), error) for error in errors[:PROBLEMS_MAX]
     ]
     findings = list(dict.fromkeys(_findings(located, data)))
-    return findings if len(errors) <= MAX_PROBLEMS else [*findings, Finding((), TOO_MANY_PROBLEMS)]
+    return findings if len(errors) <= PROBLEMS_MAX else [*findings, Finding((), TOO_MANY_PROBLEMS)]
 
 
 def _first_errors(invalid: ValidationError) -> list[ErrorDetails]:
-    """Return the errors; if there are too many, only ``MAX_PROBLEMS + 1`` errors, without inputs."""
-    if invalid.error_count() <= MAX_PROBLEMS:
+    """Return the errors; if there are too many, only ``PROBLEMS_MAX + 1`` errors, without inputs."""
+    if invalid.error_count() <= PROBLEMS_MAX:
         return invalid.errors(include_url=False)
     # As objects, all of them would take ten times the memory.
     text = invalid.json(include_url=False, include_input=False)
     decoder = json.JSONDecoder()
     end = 0
     errors: list[ErrorDetails] = []
-    while len(errors) <= MAX_PROBLEMS:
+    while len(errors) <= PROBLEMS_MAX:
         error, end = decoder.raw_decode(text, end + 1)  # after the bracket or a comma
         error["loc"] = tuple(error["loc"])
         errors.append(error)
@@ -128,7 +128,7 @@ def _first_errors(invalid: ValidationError) -> list[ErrorDetails]:
 
 
 def _is_whole(value: object) -> bool:
-    return isinstance(value, float) and value.is_integer() and abs(value) <= _MAX_EXACT
+    return isinstance(value, float) and value.is_integer() and abs(value) <= _EXACT_MAX
 
 
 def with_whole_numbers(data: Plain) -> Plain:

@@ -108,22 +108,22 @@ def _request_lines(registers: dict[str, _Register], request: Request) -> Iterato
         return
     point_id = register.log.point_id
     version = register.written.get(request.first_index)
-    told = request.decisions[0] if request.decisions else request.attempts[-1]
+    response = request.decisions[0] if request.decisions else request.attempts[-1]
     kind = "ok"
     asked = _read(point_id, None)
-    answered = _read(point_id, _version(register.log, told.witness))
+    answered = _read(point_id, _version(register.log, response.witness))
     if version is not None:
         kind = "ok" if request.decisions else "info"
         asked = _write(point_id, version)
         answered = asked
-    elif not request.decisions or told.witness is None:
+    elif not request.decisions or response.witness is None:
         kind = "info" if request.may_have_acted else "fail"
         answered = asked
         if kind == "info" and first.f != "read":
             asked = answered = f'[[:w {_text(point_id)} "unknown-{first.index}"]]'
     yield _Line(first.index, "invoke", _process(first), first.time_ns, asked)
-    if told.latest_index is not None and told.end_ns is not None:
-        yield _Line(told.latest_index, kind, _process(first), told.end_ns, answered)
+    if response.latest_index is not None and response.end_ns is not None:
+        yield _Line(response.latest_index, kind, _process(first), response.end_ns, answered)
 
 
 def _process(operation: Operation) -> int:
@@ -170,17 +170,22 @@ def porcupine_lines(audit_input: AuditInput) -> Iterator[str]:
 def _operation(request: Request, last: int) -> dict[str, Any]:
     """Return one Porcupine operation that covers all attempts of a request."""
     first = request.attempts[0]
-    told = request.decisions[0] if request.decisions else request.attempts[-1]
+    response = request.decisions[0] if request.decisions else request.attempts[-1]
     unknown = not request.decisions and request.may_have_acted
-    output: dict[str, Any] = {"outcome": "info" if unknown else told.outcome}
+    output: dict[str, Any] = {"outcome": "info" if unknown else response.outcome}
     if not unknown:
-        output |= {"error": told.error, "status": told.status, "witness": told.witness, "value": told.told}
+        output |= {
+            "error": response.error,
+            "status": response.status,
+            "witness": response.witness,
+            "value": response.response,
+        }
     return {
         "ClientId": first.process,
         "Input": {"f": first.f, "point": first.point, "key": request.key, "value": first.asked},
         "Call": first.index,
         "Output": output,
-        "Return": last if unknown or told.latest_index is None else told.latest_index,
+        "Return": last if unknown or response.latest_index is None else response.latest_index,
     }
 
 

@@ -31,11 +31,11 @@ from sim.studies.capacity.steps import Player, VirtualPlayer, Warn
 from sim.util.wording import figure, listed, numeral
 
 _START_PER_NODE = 25.0
-_MAX_PER_NODE = 10_000.0
+_PER_NODE_MAX = 10_000.0
 """Default highest rate per node, in vehicles a second: more than a node can take even if each vehicle sends a
 single request.
 """
-_MAX_PER_NODE_WITHOUT_CPU = 1_000.0
+_PER_NODE_WITHOUT_CPU_MAX = 1_000.0
 _GROWTH_MIN = 1.44
 _GROWTH_MAX = 4.0
 """Least and greatest factor from one rate to the next. Two bisections narrow the least factor to 10 %."""
@@ -220,7 +220,7 @@ def _ended_early(low: float, high: float) -> str:
 
 
 def _range(plan: CapacityPlan, nodes: int, *, has_cpu: bool) -> Range:
-    usual = max(plan.start_rate or 0.0, nodes * (_MAX_PER_NODE if has_cpu else _MAX_PER_NODE_WITHOUT_CPU))
+    usual = max(plan.start_rate or 0.0, nodes * (_PER_NODE_MAX if has_cpu else _PER_NODE_WITHOUT_CPU_MAX))
     highest = min(plan.max_rate or usual, VEHICLES_MAX // plan.load_s)
     start = min(plan.start_rate or nodes * _START_PER_NODE, highest)
     return Range(start, highest, plan.precision or PRECISION, is_noisy=plan.mode != "virtual")

@@ -5,7 +5,7 @@ from typing import Any
 
 import pytest
 
-from nodes.domain.fields import MAX_ADDRESS_CHARS, MAX_NAME_CHARS, MAX_POWER_W, MAX_PRICE_MINOR
+from nodes.domain.fields import ADDRESS_CHARS_MAX, NAME_CHARS_MAX, POWER_W_MAX, PRICE_MINOR_MAX
 from nodes.domain.point import Location
 from tests.nodes.domain.examples import spec
 
@@ -14,11 +14,11 @@ from tests.nodes.domain.examples import spec
     ("field", "value"),
     [
         ("name", "a"),
-        ("name", "a" * MAX_NAME_CHARS),
+        ("name", "a" * NAME_CHARS_MAX),
         ("max_power_w", 1),
-        ("max_power_w", MAX_POWER_W),
+        ("max_power_w", POWER_W_MAX),
         ("price_per_kwh_minor", 0),
-        ("price_per_kwh_minor", MAX_PRICE_MINOR),
+        ("price_per_kwh_minor", PRICE_MINOR_MAX),
         ("currency", "EUR"),
         ("connector", None),
     ],
@@ -32,13 +32,13 @@ def test_both_ends_of_every_range_are_allowed(field: str, value: Any) -> None:
     ("field", "value"),
     [
         ("name", ""),
-        ("name", "a" * (MAX_NAME_CHARS + 1)),
+        ("name", "a" * (NAME_CHARS_MAX + 1)),
         ("max_power_w", 0),
         ("max_power_w", -1),
-        ("max_power_w", MAX_POWER_W + 1),
+        ("max_power_w", POWER_W_MAX + 1),
         ("max_power_w", float("nan")),
         ("price_per_kwh_minor", -1),
-        ("price_per_kwh_minor", MAX_PRICE_MINOR + 1),
+        ("price_per_kwh_minor", PRICE_MINOR_MAX + 1),
         ("currency", ""),
         ("currency", "brl"),
         ("currency", "BR"),
@@ -88,6 +88,6 @@ def test_a_place_that_is_not_on_earth_is_refused(lat: float | None, lon: float |
 
 def test_a_location_may_be_an_address_alone() -> None:
     """The seed contract has a text where we have coordinates."""
-    assert Location(address="a" * MAX_ADDRESS_CHARS).lat is None
+    assert Location(address="a" * ADDRESS_CHARS_MAX).lat is None
     with pytest.raises(ValueError, match=r"^location\.address: "):
-        Location(address="a" * (MAX_ADDRESS_CHARS + 1))
+        Location(address="a" * (ADDRESS_CHARS_MAX + 1))

@@ -10,7 +10,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from sim.audit.audit_input import AuditInput
-from sim.audit.history import TOLD, Operation
+from sim.audit.history import RESPONSE_MEMBERS, Operation
 from sim.records.history import Json
 from tests.sim.audit.changed_runs import execute
 
@@ -45,11 +45,11 @@ Ways = Iterator[Falsification]
 
 
 def _response(operation: Operation, **members: object) -> Falsification:
-    return Falsification({"value": operation.told | members})
+    return Falsification({"value": operation.response | members})
 
 
 def _with_changed_stop(operation: Operation, columns: tuple[str, ...], by: int) -> Ways:
-    stops = operation.told.get("stops", ())
+    stops = operation.response.get("stops", ())
     for stop in stops:
         changed = stop | {column: stop[column] + by for column in columns}
         yield _response(operation, stops=[changed if other is stop else other for other in stops])
@@ -57,7 +57,7 @@ def _with_changed_stop(operation: Operation, columns: tuple[str, ...], by: int) 
 
 def _records(run: AuditInput, operation: Operation) -> Iterator[tuple[str, str]]:
     """Yield the table and the id of each record that a response acknowledges."""
-    told = operation.told
+    told = operation.response
     tables = {"reservation": run.reservations, "session": run.sessions, "trip": run.trips, "charging_point": run.logs}
     for record in (told, *told.get("stops", ())):
         yield from ((table, record["id"]) for table, rows in tables.items() if record.get("id") in rows)
@@ -95,26 +95,26 @@ def grant_a_refusal(run: AuditInput, operation: Operation) -> Ways:
     # A request that didn't reach its owner was not refused: a correct node might have granted it.
     if operation.status == 409:
         example = next(run.acknowledged(operation.f))
-        value = {name: operation.asked.get(name, member) for name, member in example.told.items()}
+        value = {name: operation.asked.get(name, member) for name, member in example.response.items()}
         if operation.f == "trip":
-            value |= {"id": operation.trip, "stops": example.told["stops"]}
+            value |= {"id": operation.trip, "stops": example.response["stops"]}
         elif "id" not in operation.asked:
             value["id"] = f"{operation.point or example.point}.{'s' if operation.f == 'start' else 'r'}1-999"
         yield Falsification({"type": "ok", "status": example.status, "error": None, "value": value})
-    if operation.told.get("status") == "ABORTED":
+    if operation.response.get("status") == "ABORTED":
         yield _response(operation, status="CONFIRMED")
-    if operation.told.get("entry_status") in ("EXPIRED", "CANCELED"):
+    if operation.response.get("entry_status") in ("EXPIRED", "CANCELED"):
         yield _response(operation, entry_status="BOOKED")
 
 
 def drop_from_a_database(run: AuditInput, operation: Operation) -> Ways:
     for table, name in _records(run, operation):
         yield Falsification(script=f"delete from {table} where id = '{name}'")
-        if operation.f == "stop" and operation.told["cost_minor"]:
+        if operation.f == "stop" and operation.response["cost_minor"]:
             yield Falsification(script=f"delete from bill where session_id = '{name}'")
-        if operation.f == "leave" and operation.told["entry_status"] == "CANCELED":
+        if operation.f == "leave" and operation.response["entry_status"] == "CANCELED":
             yield Falsification(script=f"update waiting_entry set status = 'EXPIRED' where id = '{name}'")
-        if operation.f == "cancel_trip" and table == "trip" and operation.told["status"] == "CANCELED":
+        if operation.f == "cancel_trip" and table == "trip" and operation.response["status"] == "CANCELED":
             uncanceled = "status = 'CONFIRMED', cancel_asked = 0, outcomes = '[]'"
             yield Falsification(script=f"update trip set {uncanceled} where id = '{name}'")
     if event := _own_event(operation):
@@ -122,7 +122,7 @@ def drop_from_a_database(run: AuditInput, operation: Operation) -> Ways:
 
 
 def drop_from_a_list(run: AuditInput, operation: Operation) -> Ways:
-    told = operation.told
+    told = operation.response
     for name in told.get("ids", ()):
         # A correct list may lack a booking that the driver hasn't been told yet, or whose node the list names as missing.
         earlier = (
@@ -142,7 +142,7 @@ def drop_from_a_list(run: AuditInput, operation: Operation) -> Ways:
 
 
 def shift_a_window(run: AuditInput, operation: Operation) -> Ways:
-    told = operation.told
+    told = operation.response
     times = told.keys() & {"start_ms", "end_ms", "started_ms", "ended_ms", "released_ms"}
     for by_ms in (-_SHIFT_MS, _SHIFT_MS):
         if times:
@@ -156,7 +156,7 @@ def shift_a_window(run: AuditInput, operation: Operation) -> Ways:
 
 
 def end_a_booking_early(run: AuditInput, operation: Operation) -> Ways:
-    told = operation.told
+    told = operation.response
     for table, name in _records(run, operation):
         if table == "reservation":
             yield _add(table, name, ("end_ms",), -_SHIFT_MS)
@@ -164,7 +164,7 @@ def end_a_booking_early(run: AuditInput, operation: Operation) -> Ways:
                 yield _add(table, name, ("released_ms",), -_SHIFT_MS)
     if told.get("status") == "CHARGING":
         yield _response(operation, status="AVAILABLE", session_id=None)
-    if told.get("status") == "ACTIVE" and operation.f in TOLD:
+    if told.get("status") == "ACTIVE" and operation.f in RESPONSE_MEMBERS:
         yield _response(operation, status="COMPLETED")
     if told.get("status") == "RESERVED" and "id" in told:
         yield _response(operation, status="CANCELED")
@@ -175,7 +175,7 @@ def end_a_booking_early(run: AuditInput, operation: Operation) -> Ways:
 
 
 def change_an_amount(run: AuditInput, operation: Operation) -> Ways:
-    told = operation.told
+    told = operation.response
     for amount in (amount for amount in _AMOUNTS if amount in told):
         yield _response(operation, **{amount: told[amount] + 1})
         yield from (_add(table, name, (amount,), 1) for table, name in _records(run, operation))
@@ -186,7 +186,7 @@ def change_an_amount(run: AuditInput, operation: Operation) -> Ways:
 
 
 def repeat_an_effect(run: AuditInput, operation: Operation) -> Ways:
-    told = operation.told
+    told = operation.response
     for table, name in _records(run, operation):
         changes = "id = id || '000'"
         if table == "trip":  # the key is unique in this table

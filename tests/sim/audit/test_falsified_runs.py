@@ -111,6 +111,6 @@ def test_drawn_falsifications_fail_the_audit(targets, tmp_path):
 )
 def test_a_missing_member_is_an_error_that_names_the_line(targets, tmp_path, kind, member):
     target = targets[kind]["repeat_an_effect"][0]
-    value = {name: told for name, told in target.operation.told.items() if name != member}
+    value = {name: told for name, told in target.operation.response.items() if name != member}
     with pytest.raises(AuditError, match=rf"history.jsonl:{target.operation.end_index + 1}: .*'{member}'"):
         audit(_falsified(target, Falsification({"value": value}), tmp_path))

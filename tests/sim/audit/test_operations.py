@@ -11,11 +11,15 @@ from sim.audit.history import Operation, read_operations
 from sim.audit.requests import is_decision, requests_of
 
 ASKED = {"driver_id": "v1", "start_ms": 0, "end_ms": 300_000}
-TOLD = ASKED | {"id": "n.p.r1-2", "status": "RESERVED", "price_per_kwh_minor": 1}
+RESPONSE_MEMBERS = ASKED | {"id": "n.p.r1-2", "status": "RESERVED", "price_per_kwh_minor": 1}
 
 
 def line(process: int | str, kind: str, f: str = "reserve", **members: Any) -> dict[str, Any]:
-    value = {"value": ASKED if kind == "invoke" else TOLD} if f == "reserve" and kind in {"invoke", "ok"} else {}
+    value = (
+        {"value": ASKED if kind == "invoke" else RESPONSE_MEMBERS}
+        if f == "reserve" and kind in {"invoke", "ok"}
+        else {}
+    )
     return {"time_ns": 0, "process": process, "type": kind, "f": f, "point": "n.p"} | value | members
 
 

@@ -46,7 +46,7 @@ def clock(at_s: float | None) -> datetime:
     return datetime.fromtimestamp(round(MONDAY.timestamp() + at_s), LISBON)
 
 
-def fates_of(folder: Path, loaded: LoadedScenario, kind: Any = ModelRun) -> list[dict[str, Any]]:
+def stop_outcomes_of(folder: Path, loaded: LoadedScenario, kind: Any = ModelRun) -> list[dict[str, Any]]:
     run = RunFolder(folder)
     kind(loaded, run, "test", lambda _: None).play()
     fates = sorted((line for line in read_history(run.history) if line["f"] == "fate"), key=lambda it: it["vehicle"])
@@ -79,7 +79,7 @@ def test_classes_come_in_the_exact_proportion_of_their_shares() -> None:
 
 def test_fridays_van_stays_until_monday_and_does_not_return_meanwhile(tmp_path: Path) -> None:
     """Clocks are put forward on that weekend."""
-    fates = fates_of(tmp_path, depot(van={"ready_by": "Mo-Fr 06:00"}, count=1, returns="17:00"))
+    fates = stop_outcomes_of(tmp_path, depot(van={"ready_by": "Mo-Fr 06:00"}, count=1, returns="17:00"))
     assert [fate["fate"] for fate in fates] == ["served"] * 5
     assert [(fate["left_ms"] - fate["decided_ms"]) / 3_600_000 for fate in fates] == [13, 13, 13, 13, 60]
 
@@ -95,7 +95,7 @@ def test_no_vehicle_returns_before_it_has_left() -> None:
 @pytest.mark.parametrize("kind", [ModelRun, VirtualRun])
 def test_a_shortfall_is_wanted_again_until_the_battery_is_empty(tmp_path: Path, kind: Any) -> None:
     """Ten hours at 2 kW give 20 of the 30 kWh a day. The battery has 50."""
-    fates = fates_of(tmp_path, depot(4, chargers={"max_power_w": 2_000}, count=1, returns="20:00"), kind)
+    fates = stop_outcomes_of(tmp_path, depot(4, chargers={"max_power_w": 2_000}, count=1, returns="20:00"), kind)
     assert [fate["energy_wh"] for fate in fates] == pytest.approx([20_000] * 4, abs=1)
     assert [fate["wanted_wh"] for fate in fates] == pytest.approx([30_000, 40_000, 50_000, 50_000], abs=3)
     assert ["daily_wh" in fate["limited_by"] for fate in fates][::3] == [False, True]
@@ -104,7 +104,7 @@ def test_a_shortfall_is_wanted_again_until_the_battery_is_empty(tmp_path: Path, 
 def test_own_vehicles_wait_for_a_charger_as_long_as_they_stay(tmp_path: Path) -> None:
     """Each takes three hours."""
     loaded = depot(1, {"leaves_when_full": True}, {"max_power_w": 10_000}, returns="18:00")
-    fates = fates_of(tmp_path, loaded)
+    fates = stop_outcomes_of(tmp_path, loaded)
     assert sorted(fate["waited_s"] for fate in fates) == [0, 10_800, 21_600]
 
 
@@ -174,7 +174,7 @@ def garage(folder: Path, chargers: int, **replay: Any) -> LoadedScenario:
 def test_recorded_sessions_queue_for_a_sites_chargers(
     tmp_path: Path, chargers: int, replay: dict[str, Any], waited_s: list[int | None], kind: Any
 ) -> None:
-    fates = fates_of(tmp_path / "run", garage(tmp_path, chargers, **replay), kind)
+    fates = stop_outcomes_of(tmp_path / "run", garage(tmp_path, chargers, **replay), kind)
     assert [fate.get("waited_s") for fate in fates] == pytest.approx(waited_s, abs=1)
     assert [fate.get("energy_wh", 0) for fate in fates] == pytest.approx(
         [0 if each is None else 10_000 for each in waited_s], abs=1

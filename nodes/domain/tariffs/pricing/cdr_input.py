@@ -14,8 +14,8 @@ from nodes.domain.tariffs.pricing.periods import GracePeriod, Period, State, mat
 from nodes.domain.tariffs.pricing.tariff import Moment, Number, Tariff
 from nodes.domain.tariffs.pricing.tariff_input import tariff_at
 
-_MAX_PERIODS = 100_000  # a day with a period for each second
-_MAX_CHECKED_CUTS = 50  # within one period; they only lead to a warning
+_PERIODS_MAX = 100_000  # a day with a period for each second
+_CHECKED_CUTS_MAX = 50  # within one period; they only lead to a warning
 _TIMES = ("TIME", "PARKING_TIME", "RESERVATION_TIME", "RESERVATION_EXPIRES")
 _EXTREMES = tuple(f"{side}{name}" for name in ("POWER", "CURRENT") for side in ("MIN_", "MAX_", ""))
 _DIMENSIONS = ("ENERGY", "ENERGY_IMPORT", "ENERGY_EXPORT", "STATE_OF_CHARGE", *_TIMES, *_EXTREMES)
@@ -108,7 +108,7 @@ def _entries(root: Field) -> list[_Entry]:
         return []
     entries = []
     start_s = _instant(root["start_date_time"]) or 0
-    for period in root["charging_periods"].required().items(_MAX_PERIODS, 1):
+    for period in root["charging_periods"].required().items(_PERIODS_MAX, 1):
         volumes: dict[str, Fraction] = {}
         for dimension in period["dimensions"].required().items(50):
             name = str(dimension["type"].required().value).upper()
@@ -234,7 +234,7 @@ def _changes_price(period: Period, first: Moment, end_s: int, zone: str | None) 
 
     last_s = max(period.start_s, end_s - 1)
     last_wh = first.energy_wh + max(0, period.energy_wh - 1)
-    cuts_s = islice(clock_cuts(tariff, period.start_s, last_s, zone), _MAX_CHECKED_CUTS)
+    cuts_s = islice(clock_cuts(tariff, period.start_s, last_s, zone), _CHECKED_CUTS_MAX)
     return (
         differs(later(last_s, last_wh))
         # The energy at a time within the period is unknown.

@@ -8,8 +8,8 @@ from typing import Any, NamedTuple, TypeAlias
 
 from nodes.domain.tariffs.pricing.calendar import parse_day, parse_instant
 
-MAX_NUMBER = 10**9
-_MAX_REMARKS = 100
+NUMBER_MAX = 10**9
+_REMARKS_MAX = 100
 _DECIMAL = re.compile(r"[-+]?([0-9]{1,10}([.,][0-9]{1,20})?|[.,][0-9]{1,20})")
 _TIME = re.compile(r"([0-9]{1,2})(?::([0-5][0-9])(?::00)?)?")
 Path: TypeAlias = tuple[str | int, ...]
@@ -64,12 +64,12 @@ class Field:
 
     def refuse(self, message: str, *, on_key: bool = False) -> None:
         """Note a problem."""
-        if len(self.remarks.problems) < _MAX_REMARKS:
+        if len(self.remarks.problems) < _REMARKS_MAX:
             self.remarks.problems.append(Remark(self.path, message, on_key))
 
     def warn(self, message: str, *, on_key: bool = False) -> None:
         """Note a warning."""
-        if len(self.remarks.warnings) < _MAX_REMARKS:
+        if len(self.remarks.warnings) < _REMARKS_MAX:
             self.remarks.warnings.append(Remark(self.path, message, on_key))
 
     def object_to(self, message: str, outcome: str) -> None:
@@ -100,7 +100,7 @@ class Field:
                 self.expected("a mapping")
             return False
         missing = [key for key in known if key not in self.value]
-        for key in [str(key)[:60] for key in self.value if key not in known][:_MAX_REMARKS]:
+        for key in [str(key)[:60] for key in self.value if key not in known][:_REMARKS_MAX]:
             near = difflib.get_close_matches(key.lower(), missing, 1, 0.85 if self.remarks.is_foreign else 0.6)
             if near:
                 self[key].refuse(f"unknown key; did you mean {near[0]!r}?", on_key=True)
@@ -122,7 +122,7 @@ class Field:
         elif self:
             self.expected("a list with at least one item" if least else "a list")
 
-    def number(self, least: int = -MAX_NUMBER, most: int = MAX_NUMBER) -> Fraction | None:
+    def number(self, least: int = -NUMBER_MAX, most: int = NUMBER_MAX) -> Fraction | None:
         """Return a number as it was written, also as text with a decimal point or comma."""
         value = self.value
         if isinstance(value, str) and _DECIMAL.fullmatch(value.strip()):

@@ -26,7 +26,7 @@ from nodes.domain.tariffs.pricing.tariff import (
 )
 from nodes.domain.tariffs.pricing.unreachable import unreachable, with_last_minute
 
-MAX_ELEMENTS = 500  # five days of prices by the quarter of an hour
+ELEMENTS_MAX = 500  # five days of prices by the quarter of an hour
 BOUNDS = {
     "energy_wh": ("kwh", 1000),
     "duration_s": ("duration", 1),
@@ -92,7 +92,7 @@ def tariff_at(root: Field, currency: str | None) -> Tariff | None:
     if is_ocpi:
         placed = [
             (element_field, _element(element_field))
-            for element_field in root["elements"].required().items(MAX_ELEMENTS, 1)
+            for element_field in root["elements"].required().items(ELEMENTS_MAX, 1)
         ]
     else:
         placed = list(_short_elements(root, currency))
@@ -291,7 +291,7 @@ def _hours(start: Field, end: Field) -> tuple[int, int]:
 
 
 def _short_elements(root: Field, currency: str) -> Iterator[tuple[Field, Element]]:
-    for time_field in root["times"].items(MAX_ELEMENTS - 4):
+    for time_field in root["times"].items(ELEMENTS_MAX - 4):
         if time_field.has_keys((*_HOURS_KEYS, *_PRICE_KEYS, "idle_per_min")):
             idle = _priced("PARKING_TIME", time_field["idle_per_min"], currency, 60)
             components = _short_prices(time_field, currency) + idle

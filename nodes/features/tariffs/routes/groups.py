@@ -12,7 +12,7 @@ from nodes.api.parameters import AskedNode, IfVersion, check_version, invalid
 from nodes.api.request_handler import RequestHandler, ok
 from nodes.api.schemas.fields import DriverId
 from nodes.core.core import Core
-from nodes.domain.tariffs.catalog import MAX_GROUP_DRIVERS, MAX_TARIFFS, GroupVersion
+from nodes.domain.tariffs.catalog import GROUP_DRIVERS_MAX, TARIFFS_MAX, GroupVersion
 from nodes.features.tariffs.catalog import TariffCatalog
 from nodes.features.tariffs.routes.tariffs import NAME_HELP, NAME_PATTERN, at_owner, operator
 from nodes.features.tariffs.schemas import (
@@ -65,8 +65,8 @@ def groups_router(handler: RequestHandler, tariffs: TariffCatalog) -> APIRouter:
         async def answer(own: str) -> Answer:
             known = catalog.group(own)
             check_version(if_version, None if known is None else known.version)
-            if known is None and len(_present(node)) >= MAX_TARIFFS:
-                raise invalid("path", "name", f"a node has at most {MAX_TARIFFS:,} groups; delete one first", own)
+            if known is None and len(_present(node)) >= TARIFFS_MAX:
+                raise invalid("path", "name", f"a node has at most {TARIFFS_MAX:,} groups; delete one first", own)
             points = None if body.points is None else [_own_point(node, given) for given in body.points]
             return ok(_group_json(tariffs.put_group(own, body.drivers, operator(http), points=points)))
 
@@ -143,8 +143,8 @@ async def _run(
 def _with_driver(tariffs: TariffCatalog, http: HttpRequest, driver_id: str, group: GroupVersion) -> Answer:
     drivers = set(group.drivers or ())
     drivers = drivers | {driver_id} if http.method == "PUT" else drivers - {driver_id}
-    if len(drivers) > MAX_GROUP_DRIVERS:
-        raise invalid("path", "driver_id", f"a group has at most {MAX_GROUP_DRIVERS:,} drivers", driver_id)
+    if len(drivers) > GROUP_DRIVERS_MAX:
+        raise invalid("path", "driver_id", f"a group has at most {GROUP_DRIVERS_MAX:,} drivers", driver_id)
     return ok(_group_json(tariffs.put_group(group.name, drivers, operator(http))))
 
 

@@ -6,7 +6,7 @@ import orjson
 from hypothesis import strategies as st
 
 from nodes.domain import commands as c
-from nodes.domain.fields import ENERGY_WH_MAX, MAX_ADDRESS_CHARS, MAX_POWER_W, MAX_PRICE_MINOR, MS_MAX
+from nodes.domain.fields import ADDRESS_CHARS_MAX, ENERGY_WH_MAX, MS_MAX, POWER_W_MAX, PRICE_MINOR_MAX
 from nodes.domain.point import TERMS_RANGES, Connector, Location, PointSpec, Terms
 from nodes.requests.request import (
     BookingKind,
@@ -53,16 +53,16 @@ WHOLE_TERMS = st.fixed_dictionaries(TERMS).filter(lambda terms: terms["min_windo
 LOCATIONS = st.builds(
     lambda place, address: Location(*(place or (None, None)), address),
     st.none() | st.tuples(st.floats(-90, 90), st.floats(-180, 180)),
-    st.none() | texts(0, MAX_ADDRESS_CHARS),
+    st.none() | texts(0, ADDRESS_CHARS_MAX),
 )
 ZONES = st.sampled_from([None, "America/Recife", "UTC", "America/Argentina/Buenos_Aires", "Etc/GMT+3"])
 SPECS = st.builds(
     PointSpec,
     name=texts(1, 200),
     location=LOCATIONS,
-    max_power_w=st.integers(1, MAX_POWER_W),
+    max_power_w=st.integers(1, POWER_W_MAX),
     connector=st.none() | st.sampled_from(Connector),
-    price_per_kwh_minor=st.integers(0, MAX_PRICE_MINOR),
+    price_per_kwh_minor=st.integers(0, PRICE_MINOR_MAX),
     currency=st.from_regex(r"[A-Z]{3}", fullmatch=True),
     terms=WHOLE_TERMS.map(lambda terms: Terms(**terms)),
     connector_label=st.none() | texts(0, 200),
@@ -73,7 +73,7 @@ SESSIONS = SERIALS.map(lambda serial: f".s{serial[0]}-{serial[1]}")
 TRIPS = SERIALS.map(lambda serial: f"server1.trip.t{serial[0]}-{serial[1]}")
 STOPS = st.integers(0, 19)
 NEARBY = st.builds(
-    Nearby, st.floats(-90, 90), st.floats(-180, 180), st.floats(0.001, 200_000), st.integers(1, MAX_POWER_W)
+    Nearby, st.floats(-90, 90), st.floats(-180, 180), st.floats(0.001, 200_000), st.integers(1, POWER_W_MAX)
 )
 SOME_POINTS = st.lists(st.sampled_from([f"server{number}.a" for number in range(1, 9)]), min_size=1, unique=True)
 WISHES = st.one_of(
@@ -85,7 +85,7 @@ ABOUT_A_POINT: dict[type, st.SearchStrategy[object]] = {
     c.ChangePoint: st.builds(
         c.ChangePoint,
         name=st.none() | texts(1, 200),
-        price_per_kwh_minor=st.none() | st.integers(0, MAX_PRICE_MINOR),
+        price_per_kwh_minor=st.none() | st.integers(0, PRICE_MINOR_MAX),
         terms=st.fixed_dictionaries({}, optional=TERMS).map(lambda terms: tuple(sorted(terms.items()))),
         maintenance=st.none() | st.booleans(),
         time_zone=ZONES,

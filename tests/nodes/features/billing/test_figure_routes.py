@@ -177,7 +177,7 @@ async def test_totals_add_up_nodes_and_corrections_but_no_currencies(
     assert await totals(by="point", driver_id="rui") == ([("server2.centro-01", "BRL", 1, 4_000, 800)], False)
     assert await totals(from_ms=wrong["ended_ms"] + 1) == ([], False)
     for most in (1, 2):  # the rows that remain are still complete
-        monkeypatch.setattr("nodes.features.billing.totals.MAX_TOTALS", most)
+        monkeypatch.setattr("nodes.features.billing.totals.TOTALS_MAX", most)
         assert await totals() == (of_drivers[:most], True)
         assert (await first.get("/v1/totals?format=csv")).status == 422
     await of_second.aclose()

@@ -198,7 +198,7 @@ def test_defaults_are_checked_where_they_stand(file: File) -> None:
 
 def test_more_points_than_a_node_may_own_are_refused(file: File, monkeypatch: pytest.MonkeyPatch) -> None:
     """Else the node would run out of memory some time after it has started."""
-    monkeypatch.setattr(points_file, "MAX_POINTS", 2)
+    monkeypatch.setattr(points_file, "POINTS_MAX", 2)
     content = {"points": [POINT | {"id": name} for name in "abc"]}
     assert file.messages(content) == [
         (

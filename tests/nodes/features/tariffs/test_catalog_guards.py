@@ -93,7 +93,7 @@ async def test_a_late_start_pays_by_a_version_that_was_replaced_before_it_reache
 
 
 async def test_the_limit_of_tariffs_refuses_only_a_new_name(client, monkeypatch):
-    monkeypatch.setattr("nodes.features.tariffs.catalog.MAX_TARIFFS", 2)
+    monkeypatch.setattr("nodes.features.tariffs.catalog.TARIFFS_MAX", 2)
     await with_staff(client)
     assert "at most 2 tariffs" in str((await put(client, "third", 0.2)).body)
     assert (await put(client, "cheap", 0.2)).status == 200

@@ -14,7 +14,7 @@ from pydantic import BaseModel, ConfigDict, Field, model_validator
 
 from nodes.errors import RecargaError
 from nodes.util.documents import (
-    MAX_BYTES,
+    BYTES_MAX,
     Document,
     DocumentError,
     Mark,
@@ -195,7 +195,7 @@ def test_long_text_weighs_as_much_as_many_values() -> None:
 
 def test_too_many_values_are_refused_in_json_too(monkeypatch: pytest.MonkeyPatch) -> None:
     """The bound is the document's, whatever its syntax."""
-    monkeypatch.setattr(parsing, "MAX_VALUES", 100)
+    monkeypatch.setattr(parsing, "VALUES_MAX", 100)
     assert "expected at most 100 values" in said(json.dumps([0] * 200), "f.json")
     assert "expected at most 100 values" in said("- 0\n" * 200)
 
@@ -204,7 +204,7 @@ def test_a_file_that_is_too_big_is_not_read_to_its_end(tmp_path: Path) -> None:
     """--points /dev/zero must not fill memory."""
     file = tmp_path / "big.yaml"
     with file.open("wb") as sparse:
-        sparse.truncate(MAX_BYTES + 2)
+        sparse.truncate(BYTES_MAX + 2)
     with pytest.raises(DocumentError, match="expected at most 32 MB"):
         read_document(file)
 
