@@ -9,6 +9,7 @@ from pathlib import Path
 
 import pytest
 
+from nodes.node import FEATURES
 from tests.nodes.running import running_node
 from tests.support.manual import blocks
 
@@ -42,24 +43,32 @@ def test_the_first_change_fails_the_test_that_contributing_names(tmp_path: Path)
 
 
 def test_the_import_contracts_notice_new_packages(tmp_path: Path) -> None:
-    """``tally`` is in no layer. ``survey`` is a layer above the core, but the core imports it."""
+    """``tally`` is in no layer. ``survey`` is a feature, but the core imports it."""
     for name in ("nodes", "sim", "recarga"):
         shutil.copytree(ROOT / name, tmp_path / name, ignore=shutil.ignore_patterns("__pycache__", "static", "assets"))
-    for package in ("nodes/tally", "sim/tally", "nodes/survey"):
+    for package in ("nodes/tally", "nodes/features/tally", "sim/tally", "nodes/features/survey"):
         (tmp_path / package).mkdir()
         (tmp_path / package / "__init__.py").touch()
     contracts = (ROOT / ".importlinter").read_text(encoding="utf-8")
-    with_survey = contracts.replace("\n    feature\n", "\n    survey\n    feature\n")
+    with_survey = contracts.replace("\n    ocpi\n", "\n    ocpi | survey\n")
     (tmp_path / ".importlinter").write_text(with_survey, encoding="utf-8")
     with (tmp_path / "nodes/actors/node_actor.py").open("a", encoding="utf-8") as actor:
-        actor.write("import nodes.survey\n")
+        actor.write("import nodes.features.survey\n")
 
     linter = Path(sys.executable).with_name("lint-imports")
-    output = python(tmp_path, linter, "--contract=layers-of-a-node", "--contract=flow-of-a-run", exit_code=1)
+    output = python(
+        tmp_path,
+        linter,
+        "--contract=layers-of-a-node",
+        "--contract=order-of-features",
+        "--contract=flow-of-a-run",
+        exit_code=1,
+    )
 
     assert "- nodes.tally" in output
+    assert "- nodes.features.tally" in output
     assert "- sim.tally" in output
-    assert "nodes.actors is not allowed to import nodes.survey" in output
+    assert "nodes.actors is not allowed to import nodes.features" in output
 
 
 _SERVE = """
@@ -86,7 +95,7 @@ def test_a_node_serves_without_a_feature_whose_package_and_lines_are_deleted(
 ) -> None:
     copy_project(tmp_path)
     for package in packages:
-        shutil.rmtree(tmp_path / "nodes" / package)
+        shutil.rmtree(tmp_path / "nodes/features" / package)
     node_file = tmp_path / "nodes/node.py"
     lines = node_file.read_text(encoding="utf-8").splitlines(keepends=True)
     names = [f"{package.title()}Feature" for package in packages]
@@ -97,6 +106,11 @@ def test_a_node_serves_without_a_feature_whose_package_and_lines_are_deleted(
     )
     assert output.splitlines()[0] == "[201, 201, 200, 200, 200, 404]"
     assert "--id" in python(tmp_path, "-m", "nodes", "node", "--help")
+
+
+async def test_the_list_of_features_names_every_feature_that_a_node_builds(tmp_path):
+    async with running_node(tmp_path) as client:
+        assert tuple(map(type, client.node.features)) == FEATURES
 
 
 async def test_the_feature_of_the_recipe_works(tmp_path):
