@@ -49,7 +49,8 @@ export function driverSearch(driver) {
 
   function show(list, state) {
     if (state === "loading") pages = 1;
-    table.show(list?.items ?? [], state);
+    const latestFirst = (list?.items ?? []).toSorted((one, other) => other.start_ms - one.start_ms);
+    table.show(latestFirst, state);
     older.hidden = !list?.hasMore;
   }
 
