@@ -154,7 +154,7 @@ FURTHER_TESTS = {
     "nodes/domain/tariffs": _BILLING_TESTS,
     "nodes/features/drivers": _ACCESS_TESTS,
     "nodes/runtime/standby.py": _LEASE_TESTS,
-    "nodes/features/series": ["nodes/sites/test_prices.py", "sim/city/test_site_series.py"],
+    "nodes/features/series": ["nodes/features/site_power/test_prices.py", "sim/city/test_site_series.py"],
     "nodes/store/journal.py": ["nodes/actors", "nodes/api/test_locked_database.py"],
     "nodes/store/postgres/election.py": _LEASE_TESTS,
     "nodes/features/tariffs": ["nodes/attacks/test_group_prices.py", "nodes/features/billing/test_guards.py"],
