@@ -20,7 +20,7 @@ from tests.checks.reach_rules import Rules
 ROOT = Path(__file__).parents[2]
 AUDIT = ROOT / "sim" / "audit"
 ACCEPTED = Path(__file__).with_name("reach_accepted.txt")
-CORE = ("actors/*", "store/journal.py", "dispatcher.py", "cluster/*", "trips/*")
+CORE = ("actors/*", "store/journal.py", "core/dispatcher.py", "cluster/*", "features/trips/*")
 REAL_ADAPTERS = (
     "gossip/broker_*",
     "gossip/embedded_broker.py",
