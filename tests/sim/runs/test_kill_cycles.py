@@ -88,6 +88,6 @@ async def test_a_node_that_answers_before_its_commit_is_detected(
     assert None in {soak.told[name] for name in lost}
     durability = audit(soak.folder).promises["P2"]
     assert durability.verdict is Verdict.FAIL
-    found = {each.operations[0].told["id"] for each in durability.violations if each.check == "reservation-lost"}
+    found = {each.operations[0].response["id"] for each in durability.violations if each.check == "reservation-lost"}
     assert found
     assert found <= lost
