@@ -66,7 +66,7 @@ def test_a_withdrawn_request_is_undone_after_a_reload_and_spares_its_repetition(
         press(page, "Reserve")
         press(page, "Withdraw")
         page.reload()
-        wait_for_row(page, "Withdrawn.")
+        wait_for_row(page, "No longer sent.")
         page.get_by_label("Start", exact=True).fill("10:00")
         to_tomorrow(page)
         press(page, "Reserve")
@@ -82,7 +82,7 @@ def test_a_discarded_trip_is_not_booked(network: WebNetwork, user: BrowserUser) 
     with network.server2.frozen():
         press(page, "Reserve all stops")
         press_and_confirm(page.get_by_role("button", name="Discard this plan"))
-        wait_for_row(page, "Withdrawn.")
+        wait_for_row(page, "No longer sent.")
     wait_until_settled(page)
     assert done(f"{network.server1.url}/v1/reservations?driver_id=Caio&active=true")["items"] == []
 
@@ -124,7 +124,7 @@ def test_a_request_to_charge_now_expires(network: WebNetwork, user: BrowserUser)
         press(page, "Charge now")
         wait_for_row(page, "Charge · Arena dois")
         page.clock.fast_forward(30_000)
-        wait_for_row(page, "Withdrawn.")
+        wait_for_row(page, "No longer sent.")
     wait_for_row(page, "No response came in time.")
     assert done(f"{network.server2.url}/v1/sessions?driver_id=Eva&active=true")["items"] == []
 
