@@ -128,7 +128,7 @@ def refused_point(wishes: Wishes, response: Mapping[str, Any]) -> str:
 
 
 def stop_outcomes_of(wishes: Wishes, outcome: Outcome, response: Mapping[str, Any]) -> Iterator[tuple[str, int]]:
-    """Yield a trip's points and the outcome of each stop; ``response`` is the response in the history.
+    """Yield a trip's points and the outcome of each stop; ``response`` is the body that the history recorded.
 
     A stop's point is the reserved point, or else the stop's first candidate, because owners are asked in the
     candidates' order. The stop named in a refusal was refused by all its candidates.
@@ -285,7 +285,7 @@ class Operations:
         return self.stops.ask(self.points[points[0]] for points in wishes)
 
     def set_stop_outcomes(self, first: int, wishes: Wishes, outcome: Outcome, response: Mapping[str, Any]) -> None:
-        """Set the outcomes of a trip's stops; ``response`` is the response in the history."""
+        """Set the outcomes of a trip's stops; ``response`` is the body that the history recorded."""
         stop_outcomes = (
             (self.points[point], stop_outcome) for point, stop_outcome in stop_outcomes_of(wishes, outcome, response)
         )

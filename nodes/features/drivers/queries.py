@@ -75,7 +75,7 @@ def sorted_names(connection: Connection, others: Collection[str]) -> list[tuple[
 
 
 class Stored(NamedTuple):
-    """What the database has about some names."""
+    """The stored records of a set of drivers' names."""
 
     names: set[str]
     """The names that have a booking, a bill, a contact, a notice or a card."""

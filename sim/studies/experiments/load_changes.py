@@ -43,7 +43,7 @@ _FLOOR_SAMPLES = 30
 _FLOOR_SAMPLES_REAL = 100
 """The numbers of samples that a floor needs at most. With few requests, one hiccup of a real machine would be the p99."""
 _BURST = 5
-"""So many requests of a group count as one sample, because an unlucky driver tries again."""
+"""The number of a group's requests that count as one sample, because a driver who fails tries again."""
 _MIX_MARGIN_MS = 50
 """Latency that another mix of kinds and outcomes may add to a percentile of all requests."""
 _AFTER_GAIN = 0.5

@@ -51,7 +51,7 @@ MAIN_FIGURES = (DECIDED, ALL_P99, ERRORS, DOUBLE_BOOKINGS)
 
 @dataclass(frozen=True, slots=True)
 class Tolerances:
-    """By how much the figures of a load test may become worse, as shares of their values before."""
+    """The tolerated worsening of each figure of a load test, as a share of the baseline's value."""
 
     usual: float
     """Tolerance of the medians and of the rate."""

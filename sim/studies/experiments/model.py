@@ -121,7 +121,7 @@ class CellRow:
     load_hash: str = ""
     """A hash of the load that the cell's scenario asks for; empty in files of older versions."""
     nameless_load_hash: str = ""
-    """The same without the names of the classes."""
+    """A hash of the load that leaves out the names of the vehicle classes."""
 
     def shown(self, measure: Measure) -> Measure:
         """Return a measure with the currency and the unit in which the cell's values are shown."""
