@@ -1,11 +1,13 @@
 """Input of prices, power, coordinates and meter readings in the web client."""
 
+from collections.abc import Iterator
+from pathlib import Path
 from typing import Any
 
 import pytest
 
 from tests.nodes.web.browser_user import BrowserUser, press_and_confirm, wait_until
-from tests.nodes.web.network import WebNetwork, ask
+from tests.nodes.web.network import WebNetwork, ask, node
 
 pytestmark = [pytest.mark.system, pytest.mark.long, pytest.mark.timeout(900)]
 
@@ -92,11 +94,19 @@ def test_a_very_different_price_needs_a_confirmation(network: WebNetwork, user: 
     assert price_of(network, "server1.porto") == 189
 
 
+@pytest.fixture
+def own_node(tmp_path: Path) -> Iterator[str]:
+    """A node for a test that adds a second currency, after which each new point must name its currency."""
+    process = node(tmp_path, "server1", {"farol": "Farol"})
+    yield process.url
+    assert process.stop() == 0
+
+
 def test_the_form_for_a_point_shows_all_errors_and_sends_nothing_until_they_are_fixed(
-    network: WebNetwork, user: BrowserUser
+    own_node: str, user: BrowserUser
 ) -> None:
-    page = user.open(network.client_1.url, "/#/operator/points/new", language="pt-BR", zone="America/Recife")
-    page.wait_for_selector("#new-node option >> nth=1", state="attached")
+    page = user.open(own_node, "/ui/#/operator/points/new", language="pt-BR", zone="America/Recife")
+    page.wait_for_selector("#new-node option", state="attached")
     asked: list[str] = []
     page.on("request", lambda request: asked.append(request.method))
     errors = {"id": "Á", "lat": "1.234,5", "lon": "181", "kw": "1.000", "price": "1.500", "currency": "R$"}
@@ -108,7 +118,6 @@ def test_the_form_for_a_point_shows_all_errors_and_sends_nothing_until_they_are_
     assert "" not in said.values(), said
     assert "1.000" in said["kw"]
     page.locator("#new-name").fill("Iaque")
-    page.locator("#new-node").select_option("server1")
     right = {"id": "iaque", "lat": "-12,9", "lon": "", "kw": "7,4", "price": "1,250", "currency": "iqd"}
     for name, text in right.items():
         page.locator(f"#new-{name}").fill(text)
@@ -118,14 +127,14 @@ def test_the_form_for_a_point_shows_all_errors_and_sends_nothing_until_they_are_
     page.locator("#new-lon").fill("-38,5")
     page.get_by_role("button", name="Criar ponto").click()
     page.wait_for_selector(".toast >> text=Iaque foi criado")
-    made = ask(f"{network.server1.url}/v1/points/server1.iaque").json
+    made = ask(f"{own_node}/v1/points/server1.iaque").json
     assert (made["max_power_w"], made["price_per_kwh_minor"], made["currency"]) == (7_400, 1_250, "IQD")
     assert made["time_zone"] == "America/Recife"
     assert (made["location"]["lat"], made["location"]["lon"]) == (-12.9, -38.5)
     page.get_by_role("link", name="Novo ponto").click()
     kept = {name: page.locator(f"#new-{name}").input_value() for name in ("name", "lat", "kw", "price", "currency")}
     assert kept == {"name": "", "lat": ""} | {name: right[name] for name in ("kw", "price", "currency")}
-    page.goto(f"{network.client_1.url}/#/")
+    page.goto(f"{own_node}/ui/#/")
     page.wait_for_selector(".row:has-text('Iaque') >> text=1,250")
 
 

@@ -53,8 +53,6 @@ def test_a_refused_point_keeps_the_forms_input(network: WebNetwork, user: Browse
     page.wait_for_selector("#new-node option:nth-child(2)", state="attached")
     page.get_by_label("Name", exact=True).fill("Farol")
     page.locator("#new-node").select_option("server1")
-    page.locator("#new-currency").evaluate("(input) => input.closest('details')?.setAttribute('open', '')")
-    page.locator("#new-currency").fill("BRL")  # other tests give the node points in other currencies
     page.get_by_role("button", name="Create point").click()
     page.wait_for_selector(".new-point .error >> text=exists already")
     assert page.get_by_label("Name", exact=True).input_value() == "Farol"
