@@ -260,9 +260,12 @@ async def _resend(context: CommandContext, partner: _Partner, server: _Server = 
 async def _hub(
     context: CommandContext, partner: _Partner, hub_client: _HubClients = None, server: _Server = None
 ) -> None:
-    """Replace the providers that a hub may bring. Without --hub-client, the hub may bring no providers."""
+    """Replace the providers that a hub may bring. With --hub-client '', the hub may bring no providers."""
+    if not hub_client:
+        raise BadInput("bad.hub_clients")
     path = f"{_path(partner)}/ocpi/hub-clients"
-    await context.network.client.ask("PUT", path, body={"hub_clients": hub_client or []}, query={"node": server})
+    body = {"hub_clients": [client for client in hub_client if client]}
+    await context.network.client.ask("PUT", path, body=body, query={"node": server})
     await _show_partner(context, partner, server)
 
 

@@ -2,6 +2,7 @@
 
 import re
 from collections.abc import Iterable
+from contextlib import suppress
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated
 
@@ -15,7 +16,7 @@ from nodes.clients.commands.site import read
 from nodes.clients.commands.station import _group
 from nodes.clients.commands.tables import _table
 from nodes.clients.descriptions import price_of
-from nodes.clients.errors import BadInput, InvalidRequest
+from nodes.clients.errors import BadInput, InvalidRequest, NotFound
 from nodes.clients.input import parse_thousandths
 from nodes.clients.output import Localizer, json_line, plain
 from nodes.clients.times import parse_duration_ms, parse_time_ms
@@ -216,21 +217,30 @@ async def _list_groups(context: CommandContext) -> None:
 async def _set_group(
     context: CommandContext,
     group: _Group,
-    drivers: Annotated[list[str] | None, typer.Argument(metavar="[DRIVER]...", help="Drivers' ids.")] = None,
+    drivers: Annotated[
+        list[str] | None, typer.Argument(metavar="[DRIVER]...", help="Drivers' ids; '' for none.")
+    ] = None,
 ) -> None:
-    """Create a group, or replace all its drivers."""
-    _print_group(context, await _api(context, group).group("PUT", group, body={"drivers": drivers or []}))
+    """Create a group, or replace all its drivers. Without drivers, an existing group stays unchanged."""
+    api = _api(context, group)
+    if not drivers:
+        with suppress(NotFound):
+            _print_group(context, await api.group("GET", group))
+            return
+    _print_group(context, await api.group("PUT", group, body={"drivers": [name for name in drivers or () if name]}))
 
 
 async def _points_group(
     context: CommandContext,
     group: _Group,
-    points: Annotated[list[str] | None, typer.Argument(metavar="[POINT]...", help="Points' ids.")] = None,
+    points: Annotated[list[str] | None, typer.Argument(metavar="POINT...", help="Points' ids; '' for none.")] = None,
 ) -> None:
-    """Replace the points that only a group's drivers may use. Without arguments, the group has no such points."""
+    """Replace the points that only a group's drivers may use."""
+    if not points:
+        raise BadInput("bad.group_points")
     api = _api(context, group)
     present = await api.group("GET", group)
-    body = {"drivers": present.drivers, "points": points or []}
+    body = {"drivers": present.drivers, "points": [point for point in points if point]}
     _print_group(context, await api.group("PUT", group, body=body, if_version=present.raw.get("version")))
 
 

@@ -67,5 +67,11 @@ def test_a_site_has_no_limit_and_a_group_keeps_a_point(nodes: Nodes, client: Com
     assert "its points: server1.c" in group.run("points", "server1.guards", "server1.c").stdout
     client.run("reserve", "server1.c", code=3)
     assert "only for certain drivers" in client.run("point", "show", "server1.c").stdout
-    released = group.one("points", "server1.guards")
+    assert "write ''" in group.run("points", "server1.guards", code=2).stderr
+    kept = group.one("set", "server1.guards")
+    assert (kept["drivers"], kept["points"]) == (["gil"], ["server1.c"])
+    emptied = group.one("set", "server1.guards", "")
+    assert (emptied["drivers"], emptied["points"]) == ([], ["server1.c"])
+    group.run("set", "server1.guards", "gil")
+    released = group.one("points", "server1.guards", "")
     assert (released["drivers"], released.get("points", [])) == (["gil"], [])
