@@ -24,7 +24,9 @@ _HEADERS: Mapping[str, str] = {"User-Agent": f"recarga/{VERSION}", "Accept-Encod
 class HttpWeb:
     """The ``Web`` port on aiohttp: sends HTTP requests to other companies' servers."""
 
-    def __init__(self) -> None:
+    def __init__(self, *, is_local_only: bool = False) -> None:
+        """``is_local_only`` is for a node without keys, such as a backup that is being tried: it calls no other machine."""
+        self._is_local_only = is_local_only
         self._session: aiohttp.ClientSession | None = None
 
     async def request(self, asked: WebRequest) -> WebResponse:
@@ -56,13 +58,15 @@ class HttpWeb:
     async def _send(self, asked: WebRequest) -> WebResponse:
         import aiohttp
 
+        url = URL(asked.url, encoded=True)
+        if self._is_local_only and not is_this_machine(url.host or ""):
+            return WebResponse(error="a node without keys calls only its own machine; start the node with --auth-keys")
         if self._session is None:
             # No limit of connections: a slow server must not take those of the others.
             connector = aiohttp.TCPConnector(limit=0, keepalive_timeout=_KEEP_ALIVE_S)
             self._session = aiohttp.ClientSession(
                 connector=connector, headers=_HEADERS, cookie_jar=aiohttp.DummyCookieJar(), auto_decompress=False
             )
-        url = URL(asked.url, encoded=True)
         async with self._session.request(
             asked.method,
             url,

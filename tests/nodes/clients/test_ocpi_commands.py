@@ -50,6 +50,22 @@ def test_the_company_keeps_its_party_when_it_gets_a_name(node: NodeProcess) -> N
     assert CommandRunner([node]).run("company", "server1", "Kestrel").stdout == "Kestrel (NL-REC)\n"
 
 
+def test_a_hubs_providers_are_removed_only_on_request(partner: CommandRunner) -> None:
+    partner.run("connect", "hub", "--origin", "http://127.0.0.1:1", "--hub-client", "DE-NOR")
+    assert "--hub-client ''" in partner.run("hub", "hub", code=2).stderr
+    assert partner.one("show", "hub")["ocpi"]["hub_clients"] == ["DE-NOR"]
+    assert not partner.one("hub", "hub", "--hub-client", "")["ocpi"].get("hub_clients")
+    partner.run("end", "hub")
+
+
+def test_a_node_without_keys_calls_no_party_on_another_machine(partner: CommandRunner, monkeypatch) -> None:
+    """A backup is tried without the node's keys, and must not send its old data to the real parties."""
+    monkeypatch.setenv("RECARGA_PARTY_TOKEN", "token-a")
+    far = "https://party.invalid"
+    refusal = partner.run("connect", "far", "--origin", far, "--versions-url", f"{far}/versions", code=2)
+    assert "start the node with --auth-keys" in " ".join(refusal.stderr.split())
+
+
 def test_an_invitation_prints_a_token_that_opens_the_versions(partner: CommandRunner) -> None:
     output = partner.run("connect", "east", "--origin", "http://127.0.0.1:1", "--no-drivers").stdout
     url, token = (line.rpartition(" ")[2] for line in output.splitlines()[1:])
