@@ -7,9 +7,8 @@ Observers must not depend on their order, and must not raise: an error in an obs
 kind of request without a handler, or with two, stops the start. Hooks and extension points refuse access by default, so
 a node is safe without the feature. A node can serve without ``alerts``, ``mail``, ``ocpi`` and ``partners``.
 
-A contract in ``.importlinter`` forbids the core to import features, and lists the exceptions. These are nearly all pure
-rules and records of ``nodes/domain``: a point's decision includes its tariff, its site's waiting list and leaps of the
-clock.
+The layers in ``.importlinter`` forbid the core to import features. The features' pure rules and records are in
+``nodes/domain``, because a point's decision includes its tariff, its site's waiting list and leaps of the clock.
 """
 
 from collections.abc import Callable, Iterable, Mapping

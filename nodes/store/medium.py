@@ -30,6 +30,9 @@ class Medium(Protocol):
     def make_room(self, connection: Connection) -> None:
         """Create what must exist before the tables do, such as a schema."""
 
+    def notice_restore(self, connection: Connection) -> bool:
+        """Return whether the database's own tools have restored the tables since the last call."""
+
     def batches(self, connection: Connection, node_id: str, epoch: int) -> BatchWriter:
         """Return a batch writer on the writing connection, which is used for nothing else afterwards."""
 

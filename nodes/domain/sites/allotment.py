@@ -77,7 +77,7 @@ class Allotment:
     wiring: str | None = None
     """The station, connector, phases and voltage, on which the meaning of the limits depends.
 
-    None: the point has left its site.
+    None: the point has left its site, or the database was restored.
     """
     is_cleared: bool = False
     """Whether no foreign profile overrides the node's default any more."""

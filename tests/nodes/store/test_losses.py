@@ -162,6 +162,28 @@ async def test_no_number_of_a_bill_is_issued_twice(tmp_path: Path) -> None:
             put_back(copy, tmp_path, discards_newer=True)
 
 
+@pytest.mark.parametrize("present", ["nothing", "a damaged file", "a new database", "an older backup"])
+async def test_bills_that_no_database_knows_keep_their_numbers(tmp_path: Path, present: str) -> None:
+    async with running_node(tmp_path) as client:
+        await client.create()
+        older = backup(tmp_path, "older")
+        await new_bill(client)
+        copy = backup(tmp_path)
+        lost = await new_bill(client)
+    data = tmp_path / "another machine"
+    data.mkdir()
+    if present == "a damaged file":
+        (data / "server1.db").write_bytes(b"no database")
+    elif present == "a new database":
+        await idle(data)
+    elif present == "an older backup":
+        (data / "server1.db").write_bytes(older.read_bytes())
+    put_back(copy, data, discards_newer=True)
+    async with running_node(data) as client:
+        assert await new_bill(client) > lost
+    assert check_database(data / "server1.db", "server1").findings == []
+
+
 async def test_the_alert_has_the_backups_time_and_lasts_until_it_is_dismissed(tmp_path: Path) -> None:
     assert await idle(tmp_path) == []
     execute(tmp_path, "UPDATE node SET started_ms = 0; DELETE FROM clock_mark")

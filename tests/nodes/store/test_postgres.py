@@ -405,7 +405,7 @@ async def test_a_text_that_postgresql_cannot_hold_is_kept_all_the_same(url: URL)
 
 @pytest.mark.slow
 async def test_a_backup_is_restored_with_the_servers_own_tools(postgres_server: Postgres, url: URL) -> None:
-    """As docs/guides/use_postgresql.md says: a dump of the schema, and the epoch rises."""
+    """As docs/guides/use_postgresql.md says: a dump of the schema. The epoch rises, and the restore is noticed once."""
     await filled(url)
     dump = _as_bench(postgres_server, "pg_dump", "-n", "recarga_server1", url.database or "")
     sql(postgres_server, url, "drop schema recarga_server1 cascade")
@@ -418,6 +418,11 @@ async def test_a_backup_is_restored_with_the_servers_own_tools(postgres_server: 
     assert (recovered.epoch, recovered.ver, len(recovered.points)) == (2, 12, 12)
     await store.append(numbered_batch(5, 12))
     await store.close()
+    store = store_at(url)
+    store.open(NOW, LOADERS)
+    await store.close()
+    recorded = "select last_issued_bill, kind from recarga_server1.restore, recarga_server1.alert"
+    assert sql(postgres_server, url, recorded).split() == ["10000|database_restored"]
 
 
 def _end_sessions(server: Postgres, url: URL, more: str = "") -> None:

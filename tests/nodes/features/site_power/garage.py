@@ -1,9 +1,11 @@
 """A real node with one site, and simulated stations, in virtual time."""
 
 import asyncio
+import sqlite3
 from collections.abc import Awaitable, Callable, Iterator
-from contextlib import contextmanager
+from contextlib import closing, contextmanager
 from contextvars import copy_context
+from datetime import UTC, datetime
 from pathlib import Path
 from random import Random
 from typing import Any
@@ -22,6 +24,7 @@ from nodes.features.stations.operator import StationOperator
 from nodes.node import Node
 from nodes.ports import Mailer
 from nodes.requests.request import Request
+from nodes.store.losses import record_restore
 from nodes.util.supervisor import Supervisor
 from nodes.util.trusted_clock import TrustedClock
 from sim.city.charger.energy import Vehicle
@@ -92,6 +95,16 @@ class Garage:
         for charger in self.chargers:
             charger.disconnect()
         await self.node.stop()
+
+    def back_up(self) -> None:
+        self._disk.back_up()
+
+    def restore(self) -> None:
+        """Give the stopped node its backup, as ``recarga restore`` does."""
+        self._disk.close()
+        self._disk.install_backup()
+        with closing(sqlite3.connect(self._disk.database.path)) as connection, connection:
+            record_restore(connection, datetime.fromtimestamp(self.clock.now_ms() / 1000, UTC))
 
     def close(self) -> None:
         for charger in self.chargers:

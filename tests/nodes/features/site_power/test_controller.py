@@ -111,6 +111,33 @@ def test_a_station_that_cannot_be_reached_keeps_its_share_also_after_a_restart(
     play(tmp_path, story)
 
 
+@pytest.mark.parametrize("version", [Version.V1_6, Version.V2_0_1])
+@pytest.mark.parametrize("away_s", [0, 300])
+def test_a_grant_that_a_restore_has_lost_overloads_nothing(tmp_path: Path, version: Version, away_s: int) -> None:
+    async def story(garage: Garage) -> None:
+        first = await garage.add(version)
+        second = await garage.add(version)
+        garage.define(limit_w=LIMIT_W, scheduler="equal_share")
+        await garage.wait(70)
+        garage.back_up()
+        await first.arrive()
+        await garage.wait(100)
+        assert garage.drawn_w() == [MAX_W, 0]
+        await garage.stop()
+        garage.restore()
+        await garage.start()
+        second.connect()
+        await garage.wait(5)
+        await second.arrive()
+        await garage.wait(away_s)
+        first.connect()
+        await garage.wait(300)
+        assert garage.peak_w <= LIMIT_W
+        assert garage.drawn_w()[1] > 0
+
+    play(tmp_path, story)
+
+
 @pytest.mark.parametrize("behind_s", [0, 7_200])
 def test_a_scheduled_limit_holds_without_the_node(tmp_path: Path, behind_s: int) -> None:
     async def story(garage: Garage) -> None:
