@@ -45,6 +45,9 @@ ByQuery = Annotated[
         "driver is notified by mail",
     ),
 ]
+PreferQuery = Annotated[
+    str | None, Query(pattern=POINT_ID_PATTERN, description="with `site_id`: the point to try first")
+]
 AuthorQuery = Annotated[
     Literal["operator"] | None,
     Query(alias="by", description="`operator`: act as an operator. The driver is notified by mail"),

@@ -12,7 +12,7 @@ from nodes.actors.admission import Source
 from nodes.api.documentation import command_docs, listed, query_docs
 from nodes.api.middleware.caller import caller_of, driver_of, driver_who
 from nodes.api.operations import DRIVERS, OPERATORS, Operations
-from nodes.api.parameters import AuthorQuery, ByQuery, WhoseQuery, invalid
+from nodes.api.parameters import AuthorQuery, ByQuery, PreferQuery, WhoseQuery, invalid
 from nodes.api.request_handler import RequestHandler, ok
 from nodes.api.schemas.fields import NodeId
 from nodes.api.schemas.responses import EntryAnswer
@@ -185,13 +185,16 @@ def reservations_router(handler: RequestHandler, sites: SiteRegistry) -> APIRout
         "idempotency-key-missing",
         docs=command_docs(needs_key=True),
     )
-    async def reserve_weekly(body: WeeklyBody, http: HttpRequest, _by: AuthorQuery = None) -> Response:
+    async def reserve_weekly(
+        body: WeeklyBody, http: HttpRequest, prefer: PreferQuery = None, _by: AuthorQuery = None
+    ) -> Response:
         """Makes a reservation for each matching day, and returns each day's result.
 
         Each day is answered like a single request, so a conflict on a day doesn't affect other days. After a 5xx or
         429, a repetition with the same key continues the series. A repetition with a new key fills the gaps.
         """
-        return await handler.send(http, body.place, body.action(driver_who(http, body.driver_id)), needs_key=True)
+        action = body.action(driver_who(http, body.driver_id), prefer)
+        return await handler.send(http, body.place, action, needs_key=True)
 
     @api.get(
         "/sites/{id}/reservations",

@@ -45,11 +45,11 @@ class WeeklyBody(PlaceBody):
             raise ValueError("expected one of these weekdays between first_day and last_day")
         return self
 
-    def action(self, driver_id: str) -> ReserveWeekly:
+    def action(self, driver_id: str, preferred_point_id: str | None) -> ReserveWeekly:
         """Return the command that reserves these days for a driver."""
         given = self.model_dump(mode="json")
         given.update(driver_id=driver_id, days=tuple(given["days"]))
-        return ReserveWeekly(**given)
+        return ReserveWeekly(**given, preferred_point_id=preferred_point_id)
 
 
 class DayAnswer(AnswerModel):

@@ -65,6 +65,7 @@ class Weekly:
             connector=weekly.connector,
             wait=weekly.wait,
             by_operator=weekly.by_operator,
+            preferred_point_id=weekly.preferred_point_id,
         )
         return await self._chooser.answer(replaced(request, action=wish))
 

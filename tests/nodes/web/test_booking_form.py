@@ -90,6 +90,15 @@ def test_among_equal_prices_the_opened_point_is_booked_as_any_point(park: CarPar
     assert [(held["point_id"], held["is_any_point"]) for held in park.reservations("Ivo")] == [(park.bays[1], True)]
 
 
+def test_a_series_at_any_point_gets_the_opened_point(park: CarPark, user: BrowserUser) -> None:
+    page = open_bay(park, user, 1, "Jo")
+    choose(page, 2, "09:00")
+    press(page, "Repeat every week")
+    page.get_by_role("dialog").get_by_role("button", name="Reserve").click()
+    page.wait_for_selector("dialog .day-list")
+    assert {(held["point_id"], held["is_any_point"]) for held in park.reservations("Jo")} == {(park.bays[1], True)}
+
+
 def test_a_taken_half_hour_offers_the_line_unless_it_is_the_drivers_own(park: CarPark, user: BrowserUser) -> None:
     park.book("Eva", 2)
     owner = open_bay(park, user, 0, "Eva")

@@ -252,7 +252,7 @@ export function bookingForm(point, { onTrip }) {
     if (!form.reportValidity()) return;
     if (!identity.authentication && !setDriver(name.value)) return;
     if (place.isAny() && !(await acceptsOthers())) return;
-    await repeatDialog(place.members(), { startMs: draft.startMs, endMs: chosenWindow().end_ms }, zone);
+    await repeatDialog(point, place.members(), { startMs: draft.startMs, endMs: chosenWindow().end_ms }, zone);
   }
 
   const acceptsOthers = () => acceptsAnyPoint(point, draft.startMs, draft.lengthMs, needs.wantedWh());

@@ -35,8 +35,11 @@ async function send(place, kind, method, path, body) {
   return request;
 }
 
-/** Ask for weekdays and a last day, reserve the window on each, and show the results. `place`: members of the request. */
-export async function repeatDialog(place, { startMs, endMs }, zone) {
+/**
+ * Ask for weekdays and a last day, reserve the window on each, and show the results. `place`: members of the request.
+ * At a site, the node tries `point` first.
+ */
+export async function repeatDialog(point, place, { startMs, endMs }, zone) {
   const times = { start: time(startMs, zone), end: time(endMs, zone) };
   const dayAfter = (days) => dateText(midnight(startMs, days, zone), zone);
   const checkLastDay = (value) =>
@@ -57,7 +60,8 @@ export async function repeatDialog(place, { startMs, endMs }, zone) {
   const hint = t("repeat.hint", { ...times, day: day(startMs, zone) });
   const items = await askForFields(t("repeat.title"), hint, fields, t("booking.reserve"), async (values, error) => {
     const body = { ...place, ...times, ...values, driver_id: driver(), first_day: dayAfter(0) };
-    const request = await send(error, "weekly", "POST", "/v1/reservations/weekly", body);
+    const path = `/v1/reservations/weekly${place.site_id ? `?prefer=${point.id}` : ""}`;
+    const request = await send(error, "weekly", "POST", path, body);
     if (request.state === "done") return request.answer.items;
     const lacksZone = request.state === "refused" && request.problem.message.includes("time_zone");
     setText(error, lacksZone ? t("repeat.no_zone") : explainFailure(request));
