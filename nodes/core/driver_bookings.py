@@ -90,8 +90,13 @@ class DriverBookings:
         return (await self.own(query)).answer()
 
     async def own(self, query: ReadBookings) -> BookingsPage:
-        """Return a page of the durable bookings on this node. Raises ``RequestError`` or ``StoreError``."""
+        """Return a page of the bookings on this node. Raises ``RequestError`` or ``StoreError``.
+
+        The page waits for all that the node has decided, so that a client can tell from the page whether a request without a
+        response has taken effect.
+        """
         with self._node_actor.count_request():
+            await self._node_actor.flushed()
             found = await self._store.read(list_bookings, replace(query, limit=query.limit + 1))
         items = [self._json(booking) for booking in found[: query.limit]]
         return BookingsPage(items, _cursor(query.kind, items[-1]) if len(found) > query.limit else None, [])

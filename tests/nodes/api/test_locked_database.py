@@ -113,6 +113,23 @@ def test_a_stalled_disk_is_waited_for_until_each_requests_deadline(tmp_path):
     play(tmp_path, story)
 
 
+def test_a_list_of_bookings_hides_no_change_that_waits_for_the_disk(tmp_path):
+    """The web client learns from this list whether a withdrawn request has taken effect."""
+
+    async def story(place):
+        app = create_app(place.node)
+        path = "/v1/reservations?driver_id=bia&node=server1"
+        with place.stalled_disk():
+            body = {"point_id": POINT, "driver_id": "bia", "duration_s": 600}
+            booking = Exchange(app, "/v1/reservations", "POST", body, [(b"idempotency-key", b"k")])
+            assert (await booking.response(within_s=6.5))[0] == 504
+            assert (await Exchange(app, path).response(within_s=6.5))[0] == 503
+            later = Exchange(app, path)
+        assert len((await later.response())[1]["items"]) == 1
+
+    play(tmp_path, story)
+
+
 def test_a_request_that_waits_for_a_station_outlasts_the_deadline(tmp_path):
     async def story(place):
         box = await place.box()
