@@ -6,7 +6,13 @@ from typing import Any
 
 import pytest
 
-from tests.nodes.web.browser_user import BrowserUser, assert_accessible, is_connection_error, press_and_confirm
+from tests.nodes.web.browser_user import (
+    TIMEOUT_MS,
+    BrowserUser,
+    assert_accessible,
+    is_connection_error,
+    press_and_confirm,
+)
 from tests.nodes.web.conftest import wait_for_points
 from tests.nodes.web.driver_page import plan, press, reserved_windows, slot, to_tomorrow, wait_for_class
 from tests.nodes.web.network import HOUR_MS, WebNetwork, ask, done
@@ -127,6 +133,58 @@ def test_a_request_to_charge_now_expires(network: WebNetwork, user: BrowserUser)
         wait_for_row(page, "No longer sent.")
     wait_for_row(page, "No response came in time.")
     assert done(f"{network.server2.url}/v1/sessions?driver_id=Eva&active=true")["items"] == []
+
+
+def open_tab(page: Any, path: str) -> Any:
+    tab = page.context.new_page()
+    tab.set_default_timeout(TIMEOUT_MS)
+    tab.goto(f"{page.url.partition('#')[0]}#/{path}")
+    tab.wait_for_selector(".light.live")
+    return tab
+
+
+def test_another_tab_lists_a_request_and_both_tabs_report_its_withdrawal(
+    network: WebNetwork, user: BrowserUser
+) -> None:
+    first = open_page(network, user, "point/server2.campus", "Hugo")
+    second = open_tab(first, "mine")
+    choose_ten(first)
+    lose_responses(first.context, "**/v1/reservations")
+    press(first, "Reserve")
+    press(second, "Withdraw")
+    for tab in (first, second):
+        tab.locator(".toast").get_by_text("is now undone").wait_for()
+    assert reserved_windows(network.server2.url, "server2.campus") == []
+    assert first.get_by_text("A notice will tell you").count() == 0
+
+
+def test_a_withdrawal_outlasts_its_tab_and_another_tabs_request(network: WebNetwork, user: BrowserUser) -> None:
+    first = open_page(network, user, "point/server2.mercado", "Iris")
+    second = open_tab(first, "point/server1.mercado")
+    for tab in (first, second):
+        choose_ten(tab)
+    with network.server2.frozen():
+        press(first, "Reserve")
+        press(first, "Withdraw")
+        press(second, "Reserve")
+        second.wait_for_selector(".note.good")
+        first.close()
+        second.reload()
+        wait_for_row(second, "No longer sent.")
+    wait_until_settled(second)
+    assert reserved_windows(network.server2.url, "server2.mercado") == []
+
+
+def test_a_withdrawn_charge_that_has_a_cost_is_not_called_undone(network: WebNetwork, user: BrowserUser) -> None:
+    url = network.server1.url
+    done(f"{url}/v1/tariffs/fee", "PUT", {"currency": "BRL", "energy": 1, "start_fee": 1.5})
+    done(f"{url}/v1/points/server1.porto", "PATCH", {"tariff": "fee"})
+    page = open_page(network, user, "point/server1.porto", "Joel")
+    lose_responses(page, "**/start")
+    press(page, "Charge now")
+    press(page, "Withdraw")
+    wait_for_row(page, "is now stopped. It may have a cost")
+    assert done(f"{url}/v1/sessions?driver_id=Joel&active=true")["items"] == []
 
 
 def lose_responses(page: Any, pattern: str) -> None:

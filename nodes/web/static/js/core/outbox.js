@@ -3,6 +3,9 @@
 //
 // A request is open while its state is `sending`, `waiting` or `deciding`, and ends as `done` or `refused`. A request that
 // is `withdrawn` is never sent again, and stays stored until `undo.js` has found its last state.
+//
+// All tabs store their requests in one list. A visible tab also continues the other tabs' slow requests, so the tabs tell
+// each other what they learn about a request.
 
 import { call, Problem, retryAfterMs, Unreachable } from "./api.js";
 import { backoff, pause } from "./backoff.js";
@@ -16,6 +19,7 @@ import { isCurrent, keepOwn, recallOwn } from "./user_data.js";
 const ENTRIES_MAX = 20;
 const KEY_VALID_MS = 23 * 3_600_000; // nodes store keys for 24 hours
 const START_VALID_MS = 30_000; // later the driver may have left the point
+const SHARE_AFTER_MS = 1_000; // most requests are answered sooner
 
 const STORED = "outbox";
 const STORED_MEMBERS = [
@@ -29,12 +33,13 @@ const STORED_MEMBERS = [
   "madeMs",
   "state",
   "hasExpired",
+  "undoneAs",
 ];
 
 const entries = new Map();
 const unreportedEntries = new Set(); // no view has shown their results
 const changed = emitter();
-const otherTabs = new BroadcastChannel("withdrawn requests"); // a tab continues the requests that it finds stored
+const otherTabs = new BroadcastChannel("requests");
 let checkUser = async () => {};
 
 /** Set the check that precedes each repetition of a request: the browser may have signed in as somebody else meanwhile. */
@@ -43,7 +48,7 @@ export function beforeRepeating(check) {
 }
 
 /** Whether the user has open requests, in this tab or in another. */
-export const hasOpenRequests = () => entries.size > 0 || recallOwn(STORED, []).length > 0;
+export const hasOpenRequests = () => entries.size > 0 || storedRequests().length > 0;
 
 /**
  * Call `listener` with an entry whenever it changes: `{key, kind, method, path, body, state, tries, answer,
@@ -78,21 +83,44 @@ export const markUnreported = (entry) => unreportedEntries.add(entry);
  */
 export function submit({ kind, method, path, body = undefined, before = undefined, startsNow = false }) {
   const key = crypto.randomUUID?.() ?? fallbackKey();
-  return enqueue({ key, kind, method, path, body, before, startsNow, madeMs: now(), mayHaveArrived: false });
+  const entry = enqueue({ key, kind, method, path, body, before, startsNow, madeMs: now(), mayHaveArrived: false });
+  setTimeout(() => entries.has(key) && tell(entry), SHARE_AFTER_MS);
+  return entry;
 }
 
-/** Continue the requests of an earlier page load. */
+/** Continue the requests of earlier page loads and of other tabs, now and from now on. */
 export function resumeRequests() {
-  for (const stored of recallOwn(STORED, [])) {
-    if (entries.has(stored.key) || now() - stored.madeMs > KEY_VALID_MS) continue;
-    const entry = enqueue({ ...stored, mayHaveArrived: true });
-    if (isOpen(entry)) markUnreported(entry);
-  }
-  store();
+  resumeStored();
   onConnection(({ state }) => {
     if (state === "live") for (const entry of openRequests()) entry.waiting?.wake();
   });
-  otherTabs.onmessage = ({ data: key }) => entries.has(key) && withdraw(entries.get(key));
+  document.addEventListener("visibilitychange", () => document.hidden || resumeStored());
+  otherTabs.onmessage = ({ data }) => hear(data);
+}
+
+function resumeStored() {
+  for (const stored of storedRequests()) {
+    if (entries.has(stored.key)) continue;
+    const entry = enqueue({ ...stored, mayHaveArrived: true });
+    if (isOpen(entry)) markUnreported(entry);
+    tell(entry, { isShared: true });
+  }
+}
+
+/**
+ * Tell the other tabs of a request. `news` may have `isWithdrawn`, `isShared` if this tab sends the request too,
+ * `undoneAs` once an effect is being undone, and `lastState` when the check of a withdrawn request has ended.
+ */
+function tell({ key }, news = {}) {
+  otherTabs.postMessage({ key, ...news });
+}
+
+function hear({ key, isWithdrawn, ...news }) {
+  if (!entries.has(key) && !document.hidden) resumeStored();
+  const entry = entries.get(key);
+  if (entry === undefined) return;
+  Object.assign(entry, news);
+  if (isWithdrawn) withdraw(entry);
 }
 
 /** Stop sending an open request, and undo it if it has taken effect. */
@@ -100,7 +128,7 @@ export function withdraw(entry) {
   if (!isOpen(entry)) return;
   markReported(entry);
   update(entry, "withdrawn");
-  otherTabs.postMessage(entry.key);
+  tell(entry, { isWithdrawn: true });
   entry.waiting?.wake();
 }
 
@@ -132,13 +160,26 @@ async function run(entry, earlier) {
     entry.waiting = pause(pauseMs);
     await entry.waiting.done;
   }
-  if (entry.state !== "withdrawn") return;
+  if (entry.state === "withdrawn") await settleWithdrawn(entry);
+}
+
+/** Undo a withdrawn request. Once another tab has done so, this tab stops: the user may have booked the same again. */
+async function settleWithdrawn(entry) {
   async function mayGoOn() {
-    if (now() - entry.madeMs > KEY_VALID_MS) return false;
+    if (entry.lastState || now() - entry.madeMs > KEY_VALID_MS) return false;
     await checkUser();
     return isCurrent();
   }
-  update(entry, entry.mayHaveArrived ? await undoRequest(entry, mayGoOn) : "dropped");
+  function mayUndo(undoneAs) {
+    if (entry.lastState) return false;
+    entry.undoneAs = undoneAs;
+    store(entry);
+    tell(entry, { undoneAs });
+    return true;
+  }
+  const state = entry.mayHaveArrived || entry.isShared ? await undoRequest(entry, { mayGoOn, mayUndo }) : "dropped";
+  update(entry, entry.lastState ?? state);
+  tell(entry, { lastState: entry.state });
 }
 
 /** Send a request once. Resolves to the pause before the next attempt. */
@@ -174,14 +215,20 @@ function update(entry, state, more = {}) {
   const wasOpen = isOpen(entry);
   Object.assign(entry, { state }, more);
   if (!isOpen(entry) && state !== "withdrawn") entries.delete(entry.key);
-  if (!wasOpen || !isOpen(entry)) store();
+  if (!wasOpen || !isOpen(entry)) store(entry);
   if (!isOpen(entry)) entry.resolve(entry);
   changed.emit(entry);
 }
 
-function store() {
-  const storedPart = (entry) => Object.fromEntries(STORED_MEMBERS.map((name) => [name, entry[name]]));
-  keepOwn(STORED, unsettledRequests().map(storedPart));
+const storedRequests = () => recallOwn(STORED, []).filter(({ madeMs }) => now() - madeMs <= KEY_VALID_MS);
+
+/** Store an unsettled entry, or delete a settled one. The entries of other tabs stay. */
+function store(entry) {
+  const stored = new Map(storedRequests().map((each) => [each.key, each]));
+  if (entries.has(entry.key))
+    stored.set(entry.key, Object.fromEntries(STORED_MEMBERS.map((name) => [name, entry[name]])));
+  else stored.delete(entry.key);
+  keepOwn(STORED, [...stored.values()]);
 }
 
 /** `crypto.randomUUID` exists only in secure contexts: HTTPS and localhost. */

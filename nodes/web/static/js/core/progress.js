@@ -3,8 +3,9 @@
 import { h, linkButton, setChildren } from "./dom.js";
 import { brief } from "./format.js";
 import { t } from "./i18n.js";
+import { warningNote } from "./icons.js";
 import { isOpen, markReported, markUnreported, onOutbox, withdraw } from "./outbox.js";
-import { explain } from "./problems.js";
+import { explain, explainFailure } from "./problems.js";
 
 /** Return an element that shows an entry's progress until it has finished; then the element is empty. */
 function progress(entry) {
@@ -55,4 +56,11 @@ export async function showProgress(place, entry) {
   const isUnseen = isGone && (entry.state === "refused" || (entry.state === "done" && hasLeft));
   if (isUnseen) markUnreported(entry);
   else markReported(entry);
+}
+
+/** Return a note on a withdrawn request. The note goes when the strip of requests announces the result. */
+export function withdrawnNote(entry) {
+  const note = warningNote(h("p", {}, explainFailure(entry)), { role: "alert" });
+  if (entry.state === "withdrawn") entry.settled.then(() => note.remove());
+  return note;
 }

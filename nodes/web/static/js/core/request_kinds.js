@@ -14,6 +14,7 @@ const JUST_BEGUN_MS = 60_000;
 /**
  * `effects(entry)` resolves to what a request has brought about, and throws as `get` does while that can't be known.
  * `undo(effect, entry)` returns the request that undoes one effect, or null if the user has to decide.
+ * `mayCost(effect)` returns whether an effect may be billed although it is undone.
  * `refusal(answer)` returns the problem that a successful response amounts to, or null.
  * `isStepwise`: a failed attempt may have done a part of the work, whatever its response says.
  */
@@ -23,7 +24,7 @@ const KINDS = {
   weekly: { effects: newBookings, undo: cancelBooking, isStepwise: true },
   trip: { effects: newTrips, undo: cancelTrip },
   move: { effects: movedReservations, undo: moveBack },
-  plug_in: { effects: newSessions, undo: stopSession },
+  plug_in: { effects: newSessions, undo: stopSession, mayCost: isBillable },
   start: { effects: newSessions }, // a stop would end the reservation too
   cancel: { effects: cancelled, refusal: movedMeanwhile },
   cancel_trip: { effects: cancelled },
@@ -126,6 +127,10 @@ async function newSessions(entry) {
 function stopSession({ id, energy_wh: energyWh, started_ms: startedMs }) {
   const isUnused = energyWh === 0 || now() < startedMs + JUST_BEGUN_MS;
   return isUnused ? { method: "POST", path: `/v1/sessions/${id}/stop`, body: {} } : null;
+}
+
+function isBillable(session) {
+  return session.energy_wh > 0 || Boolean(session.tariff_id);
 }
 
 async function cancelled({ path }) {

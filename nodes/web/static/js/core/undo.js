@@ -9,21 +9,22 @@ const CLEAN_CHECKS = 2; // a node that was frozen may answer a check before it c
 
 /**
  * Undo a withdrawn request as soon as its node responds. Resolves to the request's last state: `dropped` if it had no
- * effect, `undone`, `kept` if an effect remains, or `unknown`. `mayGoOn()` resolves to whether to check once more.
+ * effect, `undone`, `stopped` for a charge that may have a cost, `kept` if an effect remains, or `unknown`.
+ * `mayGoOn()` resolves to whether to check once more. `mayUndo(state)` returns whether to undo the effects that were
+ * found, and notes in `entry.undoneAs` the state to which that leads.
  */
-export async function undoRequest(entry, mayGoOn) {
-  const { effects } = kindOf(entry);
+export async function undoRequest(entry, { mayGoOn, mayUndo }) {
+  const { effects, mayCost } = kindOf(entry);
   if (effects === undefined) return entry.answer === null ? "unknown" : "kept";
-  let hadEffect = false;
   let cleanChecks = 0;
   for (;;) {
     try {
       if (!(await mayGoOn())) return "unknown";
       const found = await effects(entry);
+      if (found.length > 0 && !mayUndo(mayCost && found.some(mayCost) ? "stopped" : "undone")) return "unknown";
       const areUndone = [];
       for (const effect of found) areUndone.push(await undoEffect(effect, entry));
       if (areUndone.includes(false)) return "kept";
-      hadEffect ||= found.length > 0;
       cleanChecks = found.length > 0 ? CLEAN_CHECKS - 1 : cleanChecks + 1;
       if (cleanChecks === CLEAN_CHECKS) break;
     } catch (error) {
@@ -33,7 +34,7 @@ export async function undoRequest(entry, mayGoOn) {
     }
     await pause(CHECK_INTERVAL_MS).done;
   }
-  if (hadEffect) return "undone";
+  if (entry.undoneAs) return entry.undoneAs;
   return entry.answer === null || entry.answer.status === "PENDING" ? "dropped" : "unknown";
 }
 
