@@ -110,19 +110,27 @@ def test_a_taken_half_hour_offers_the_line_unless_it_is_the_drivers_own(park: Ca
     press(owner, "Reserve")
     owner.get_by_text("You have reserved this point yourself").wait_for()
     assert owner.get_by_role("button", name="Wait in line").count() == 0
+    press(owner, "Repeat every week")
+    owner.locator("#if-full").select_option("skip")
+    owner.get_by_role("dialog").get_by_role("button", name="Reserve").click()
+    owner.locator("dialog .day-list").get_by_text("You have reserved this point yourself").wait_for()
+    owner.keyboard.press("Escape")
+    held = len(park.reservations("Eva"))
 
     owner.evaluate(f"location.hash = '#/point/{park.bays[1]}'")
     owner.get_by_role("heading", name="Bay 2").wait_for()
     choose(owner, 2, "07:30")
     press(owner, "Reserve")
     owner.wait_for_selector(".note.bad")
-    assert len(park.reservations("Eva")) == 1
+    assert len(park.reservations("Eva")) == held
 
     other = open_bay(park, user, 0, "Gil")
     other.get_by_label("Where").select_option(label="Only Bay 1")
     other.get_by_label("Date", exact=True).fill(date_in(2))
     wait_for_class(other, "09:00", "busy")
     slot(other, "09:00").click()
+    offer = other.get_by_role("button", name="Wait in line").bounding_box()
+    assert offer["y"] + offer["height"] <= other.viewport_size["height"], "the offer is seen without scrolling"
     press(other, "Wait in line")
     other.get_by_text("You are number 1 in line").wait_for()
 

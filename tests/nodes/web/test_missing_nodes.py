@@ -53,6 +53,7 @@ def test_a_frozen_nodes_points_are_unknown_as_soon_as_any_page_knows(
     with far.frozen():
         page.goto(f"{url}/ui/#/mine")
         page.get_by_text("Not responding: Lua.").wait_for()
+        assert not page.get_by_text("No reservations yet").is_visible()
         page.goto(f"{url}/ui/#/")
         page.wait_for_selector(".found")
         assert status(page, "UNKNOWN").count() == 1

@@ -176,7 +176,7 @@ export function dataTable({ label, columns, key, href = () => null, empty = "" }
 
 /**
  * Return `{element, values, set, offer, field}`: filters whose state is in the address. A filter is `{name, label, type,
- * options, placeholder, initial}`; `query` has the first values. `onChange(values)` is called after each change.
+ * options, placeholder, initial, isWide}`; `query` has the first values. `onChange(values)` is called after each change.
  */
 export function filterBar(filters, query, onChange) {
   const initial = Object.fromEntries(filters.map(({ name, initial: value = "" }) => [name, value]));
@@ -189,7 +189,7 @@ export function filterBar(filters, query, onChange) {
   });
   const element = h("div", { class: "filter-bar", role: "search" }, filters.map(newField), clear);
 
-  function newField({ name, label, type = "text", options, placeholder }) {
+  function newField({ name, label, type = "text", options, placeholder, isWide = type === "search" }) {
     function oninput() {
       state[name] = inputs[name].value.trim();
       clearTimeout(timer);
@@ -201,7 +201,7 @@ export function filterBar(filters, query, onChange) {
         ? h("input", { name, type, placeholder, autocomplete: "off", value: state[name], oninput })
         : h("select", { name, onchange: oninput });
     if (options !== undefined) offer(name, options);
-    return h("label", { class: type === "search" ? "grows" : null }, h("span", {}, label), inputs[name]);
+    return h("label", { class: isWide ? "grows" : null }, h("span", {}, label), inputs[name]);
   }
 
   /** Replace a filter's options. Its value stays, even if they lack it: the address may name what isn't loaded yet. */

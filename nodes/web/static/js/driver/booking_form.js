@@ -26,8 +26,8 @@ import { driver, driverInput, identity, onIdentity, setDriver } from "../core/id
 import { submit, unreported } from "../core/outbox.js";
 import { isUnusable } from "../core/point_facts.js";
 import { onPoints, points } from "../core/point_store.js";
-import { alternative, explainFailure } from "../core/problems.js";
-import { showProgress } from "../core/progress.js";
+import { alternative } from "../core/problems.js";
+import { showProgress, withdrawnNote } from "../core/progress.js";
 import { now } from "../core/server_time.js";
 import { isOutOfService } from "../core/status.js";
 import { isElsewhere, midnight, zoneOf } from "../core/zones.js";
@@ -89,7 +89,7 @@ export function bookingForm(point, { onTrip }) {
   const name = driverInput("driver");
   const needs = needsFields("booking");
   needs.show({}, zone);
-  const summary = h("p", { class: "summary offer" });
+  const summary = h("p", { class: "summary" });
   const cost = h("span", { class: "cost", role: "status" });
   needs.element.addEventListener("change", showOffer);
   const outcome = outcomeArea();
@@ -102,14 +102,13 @@ export function bookingForm(point, { onTrip }) {
   const repeat = actionButton([icon("clock"), t("repeat.title")], askToRepeat, { class: "wide" });
   const nextFree = actionButton("", askForNextFree, { class: "wide" });
   const waitButton = () => actionButton(t("waiting.join"), () => form.reportValidity() && send({ wait: true }));
-  const waitOffer = h("div", { class: "note" }, h("div", {}, h("p", {}, t("booking.taken")), waitButton()));
+  const waitOffer = h("div", { class: "wait-offer" }, h("p", {}, t("booking.taken")), waitButton());
   const choice = h(
     "fieldset",
     { class: "stack" },
     fields.inputs,
     !identity.authentication && labelled(t("booking.driver"), name),
     needs.element,
-    waitOffer,
     outcome,
     reserve,
     nextFree,
@@ -124,7 +123,7 @@ export function bookingForm(point, { onTrip }) {
     calendar.element,
     mine,
     asOf,
-    summary,
+    h("div", { class: "offer" }, summary, waitOffer),
     choice,
   );
 
@@ -177,7 +176,7 @@ export function bookingForm(point, { onTrip }) {
   function showWaitOffer() {
     const { start_ms: startMs, end_ms: endMs } = chosenWindow();
     const isTaken = startMs !== null && calendar.isTakenByOthers(startMs, endMs);
-    waitOffer.hidden = !isTaken || !isAtHome(point) || outcome.firstChild !== null;
+    waitOffer.hidden = !isTaken || choice.disabled || !isAtHome(point) || outcome.firstChild !== null;
   }
 
   async function readSiteCalendar() {
@@ -313,7 +312,7 @@ export function bookingForm(point, { onTrip }) {
     if (isOver) return entry;
     if (entry.state === "done") confirmed(entry);
     else if (entry.state === "refused") refused(entry);
-    else setChildren(outcome, warningNote(h("p", {}, explainFailure(entry))));
+    else setChildren(outcome, withdrawnNote(entry));
     fields.show();
     showOffer();
     readCalendar();

@@ -36,7 +36,7 @@ let scheduled = null; // {atMs, timer} of the next read
 let readMs = 0; // time of the last read
 
 function emptyStore(driverId) {
-  return { driverId, reservations: {}, sessions: {}, trips: {}, waiting: {}, missing: [] };
+  return { driverId, reservations: {}, sessions: {}, trips: {}, waiting: {}, missing: [], isRead: false };
 }
 
 /** Return the store, emptied if the driver has changed. Responses to requests of another driver's store are dropped. */
@@ -55,6 +55,9 @@ const startOf = (item) => item.start_ms ?? item.started_ms ?? item.created_ms;
 
 /** Return the nodes that did not answer, so that their bookings are missing. */
 export const unavailableNodes = () => currentStore().missing;
+
+/** Whether the store is known to have all of the driver's open bookings. */
+export const areBookingsComplete = () => driver() === "" || (currentStore().isRead && store.missing.length === 0);
 
 /** Whether a booking has ended. */
 export const isOver = (item) => ENDED.includes(item.status);
@@ -177,6 +180,7 @@ async function readLists(lists) {
     }
   }
   if (pages.length > 0) store.missing = [...new Set(pages.flatMap(([, page]) => missingNodes(page)))].sort();
+  if (lists === OPEN_LISTS) store.isRead = pages.length === lists.length;
   changed.emit();
   return ids;
 }

@@ -28,6 +28,7 @@ import { companyOf, nameOfPoint, onPoints, points, zoneAt } from "../core/point_
 import { now } from "../core/server_time.js";
 import { toast } from "../core/toast.js";
 import {
+  areBookingsComplete,
   bookings,
   isOver,
   onBookings,
@@ -156,7 +157,7 @@ export function bookingsView(place) {
       fillPast,
     );
     for (const part of parts) part.hidden = part.lastChild.childElementCount === 0;
-    empty.hidden = parts.some(({ hidden }) => !hidden);
+    empty.hidden = !areBookingsComplete() || parts.some(({ hidden }) => !hidden);
   }
 
   async function readBills(over) {

@@ -8,10 +8,11 @@ import { capital, day, time, weekday } from "../core/format.js";
 import { t } from "../core/i18n.js";
 import { driver } from "../core/identity.js";
 import { submit } from "../core/outbox.js";
-import { explain, explainFailure } from "../core/problems.js";
+import { explainFailure } from "../core/problems.js";
 import { showProgress } from "../core/progress.js";
 import { localText, midnight } from "../core/zones.js";
 import { bookings, refreshBookings } from "./bookings.js";
+import { explainRefusal } from "./own_booking.js";
 import { beginning, placeName, positionText, wantedTime, zoneOfBooking } from "./waiting.js";
 
 const WEEKDAYS = ["mon", "tue", "wed", "thu", "fri", "sat", "sun"];
@@ -73,7 +74,7 @@ export async function repeatDialog(point, place, { startMs, endMs }, zone) {
   const booked = count(201);
   const waiting = count(202);
   const totals = t("repeat.totals", { booked, waiting, refused: items.length - booked - waiting });
-  await inform(totals, dayList(items.map((item) => resultLine(item, zone))));
+  await inform(totals, dayList(items.map((item) => resultLine(item, point.id))));
 }
 
 /** Return a form field whose value is the chosen weekdays: at first Monday to Friday, or only a `firstDay` at the weekend. */
@@ -100,11 +101,11 @@ function weekdayField(firstDay) {
   return field;
 }
 
-function resultLine({ day: date, status, body }, zone) {
+function resultLine({ day: date, status, body }, pointId) {
   if (status === 201) return dayLine(wantedTime(body), t("repeat.booked", { name: placeName(body) }), "booked");
   if (status === 202) return dayLine(wantedTime(body), positionText(body), "waiting");
   const title = capital(day(new Date(`${date}T12:00`).getTime()));
-  return dayLine(title, explain(new Problem(status, body), zone), "refused");
+  return dayLine(title, explainRefusal(new Problem(status, body), pointId), "refused");
 }
 
 /** Ask for a range of days, and cancel the reservations and entries that begin in it. Stops of trips stay. */

@@ -24,8 +24,8 @@ import { submit } from "../../core/outbox.js";
 import { directionsTo } from "../../core/outside_links.js";
 import { onPoints, points, refreshPoint } from "../../core/point_store.js";
 import { connectorName } from "../../core/point_text.js";
-import { explain, explainFailure } from "../../core/problems.js";
-import { showProgress } from "../../core/progress.js";
+import { explain } from "../../core/problems.js";
+import { showProgress, withdrawnNote } from "../../core/progress.js";
 import { now } from "../../core/server_time.js";
 import { shown, statusChip } from "../../core/status.js";
 import { zoneOf } from "../../core/zones.js";
@@ -237,8 +237,8 @@ function plugIn() {
       if (element.isConnected) location.hash = "#/mine";
       return;
     }
-    const why = entry.state === "refused" ? explainRefusal(entry.problem, point.id) : explainFailure(entry);
-    setChildren(outcome, warningNote(h("p", {}, why), { role: "alert" }));
+    if (entry.state !== "refused") setChildren(outcome, withdrawnNote(entry));
+    else setChildren(outcome, warningNote(h("p", {}, explainRefusal(entry.problem, point.id)), { role: "alert" }));
   }
 
   return {

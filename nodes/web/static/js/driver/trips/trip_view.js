@@ -27,8 +27,8 @@ import { openRequests, submit, unreported, withdraw } from "../../core/outbox.js
 import { whyNotTheirs, whyOut } from "../../core/point_facts.js";
 import { companyOf, nameOfPoint, onPoints, points, zoneAt } from "../../core/point_store.js";
 import { connectorName } from "../../core/point_text.js";
-import { alternative, explain, explainFailure } from "../../core/problems.js";
-import { showProgress } from "../../core/progress.js";
+import { alternative, explain } from "../../core/problems.js";
+import { showProgress, withdrawnNote } from "../../core/progress.js";
 import { now } from "../../core/server_time.js";
 import { isOutOfService } from "../../core/status.js";
 import { isElsewhere, zoneOf } from "../../core/zones.js";
@@ -275,7 +275,7 @@ export function tripView(place) {
           role: "alert",
         }),
       );
-    } else setChildren(outcome, warningNote(h("p", {}, explainFailure(entry))));
+    } else setChildren(outcome, withdrawnNote(entry));
     draw();
     if (refusal !== null) list.children[refusal.at]?.querySelector(".flaw button")?.focus();
   }

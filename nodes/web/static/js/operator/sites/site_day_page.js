@@ -29,7 +29,7 @@ export function view(root, { query }) {
   const hint = smallText();
   const filters = filterBar(
     [
-      { name: "site", label: t("charges.site"), options: [] },
+      { name: "site", label: t("charges.site"), options: [], isWide: true },
       { name: "day", label: t("calendar.days"), type: "date" },
       { name: "driver", label: t("site_day.search"), type: "search", placeholder: t("site_day.whole_name") },
     ],
