@@ -5,6 +5,7 @@ import { get, missingNodes, Problem } from "../core/api.js";
 import { emitter } from "../core/emitter.js";
 import { onEvent, onReconnect, watchDriver, watchPoints } from "../core/event_stream.js";
 import { driver, onIdentity } from "../core/identity.js";
+import { onMissingNode } from "../core/missing_nodes.js";
 
 const OPEN_MAX = 500;
 const PAST_MAX = 60;
@@ -99,6 +100,11 @@ export function followBookings() {
   });
   addEventListener("focus", () => schedule(INTERVAL_PENDING_MS));
   onReconnect(readOpen);
+  onMissingNode(() => {
+    store.isRead = false;
+    changed.emit();
+    schedule(0);
+  });
   watchDriver(driver());
   onIdentity(() => watchDriver(driver()));
   onIdentity(readOpen);
