@@ -45,7 +45,9 @@ async def test_a_start_closes_a_database_that_everybody_can_read(tmp_path, befor
     for path in tmp_path.glob("*.db*"):
         path.chmod(before)
     async with running_node(tmp_path):
-        assert set(modes(tmp_path, "*.db*").values()) == {after}
+        found = modes(tmp_path, "*.db*")
+    found.pop("server1.db-stamp", None)  # the writer creates this private file a moment after the start
+    assert set(found.values()) == {after}
 
 
 def test_an_archive_is_private(tmp_path):

@@ -12,12 +12,20 @@ from tests.nodes.web.browser_user import (
     assert_accessible,
     is_connection_error,
     press_and_confirm,
+    wait_until,
 )
 from tests.nodes.web.conftest import wait_for_points
 from tests.nodes.web.driver_page import plan, press, reserved_windows, slot, to_tomorrow, wait_for_class
 from tests.nodes.web.network import HOUR_MS, WebNetwork, ask, done
 
 pytestmark = [pytest.mark.system, pytest.mark.long, pytest.mark.timeout(900)]
+
+KEEP_TOASTS = """() => {
+    window.toastTexts = "";
+    const keep = () => document.querySelectorAll(".toast").forEach((toast) => (toastTexts += toast.textContent));
+    new MutationObserver(keep).observe(document.body, { childList: true, subtree: true });
+}"""
+"""One tab's toast may be gone before a test has looked at the other tab."""
 
 
 @pytest.fixture(scope="module")
@@ -150,10 +158,12 @@ def test_another_tab_lists_a_request_and_both_tabs_report_its_withdrawal(
     second = open_tab(first, "mine")
     choose_ten(first)
     lose_responses(first.context, "**/v1/reservations")
+    for tab in (first, second):
+        tab.evaluate(KEEP_TOASTS)
     press(first, "Reserve")
     press(second, "Withdraw")
     for tab in (first, second):
-        tab.locator(".toast").get_by_text("is now undone").wait_for()
+        wait_until(tab, "toastTexts.includes('is now undone')")
     assert reserved_windows(network.server2.url, "server2.campus") == []
     assert first.get_by_text("A notice will tell you").count() == 0
 
