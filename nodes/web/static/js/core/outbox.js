@@ -188,7 +188,7 @@ async function attempt(entry, waits) {
   const { mayHaveArrived } = entry;
   try {
     update(entry, entry.state === "deciding" ? "deciding" : "sending", { tries: entry.tries + 1 });
-    if (entry.tries > 1) await checkUser();
+    if (entry.tries > 1 || mayHaveArrived) await checkUser(); // the first try of a resumed request is a repetition too
     if (entry.startsNow && now() >= entry.madeMs + START_VALID_MS) expire(entry); // timers stop while a phone sleeps
     if (!isCurrent() || !isOpen(entry)) return 0;
     entry.mayHaveArrived = true;
