@@ -23,6 +23,7 @@ from nodes.util.files import write_whole
 from sim.worlds.process import free_port
 from tests.deploy.control_plane import IN_NAMESPACE, NAMESPACE, ControlPlane
 from tests.deploy.patience import PATIENCE_S, POLL_S
+from tests.support.tcp_server import tcp_server
 from tests.support.waiting import until
 
 MACHINES = ("machine-a", "machine-b")
@@ -118,15 +119,13 @@ class Kubelet:
         self._started: set[str] = set()
         self._tasks: list[asyncio.Task[None]] = []
         self._connections: list[asyncio.StreamWriter] = []
-        """Those of Services. A task that is cancelled before its first step can't close its own."""
-        self._is_closing = False
+        """The connections from Services to pods."""
 
     def spawn(self, work: Coroutine[Any, Any, None]) -> None:
         self._tasks.append(asyncio.create_task(work))
 
     async def close(self) -> None:
         """Kill all containers, and close all connections. Raises what a task has raised."""
-        self._is_closing = True
         for task in self._tasks:
             task.cancel()
         results = await asyncio.gather(*self._tasks, return_exceptions=True)
@@ -283,24 +282,20 @@ class Kubelet:
     async def _serve(self, port: int, service: Json, target: str) -> None:
         """Pass each connection to one of the pods that a Service selects."""
 
-        def accept(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        async def accept(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
             ports = [
                 pod.port(target)
                 for pod in self.pods.values()
                 if service["selector"].items() <= pod.manifest["metadata"]["labels"].items()
                 and (service.get("publishNotReadyAddresses") or (pod.is_ready and not pod.deleted.is_set()))
             ]
-            if ports and not self._is_closing:
-                self._connections.append(writer)
-                self.spawn(self._forward(reader, writer, random.choice(ports)))
+            if ports:
+                await self._forward(reader, writer, random.choice(ports))
             else:
                 writer.close()
 
-        server = await asyncio.start_server(accept, "127.0.0.1", port)
-        try:
+        async with tcp_server(accept, port):
             await asyncio.Event().wait()
-        finally:
-            server.close()
 
     async def _forward(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter, port: int) -> None:
         try:

@@ -1,6 +1,5 @@
 """A node doesn't start while another process serves under its id."""
 
-import asyncio
 import time
 from collections.abc import AsyncIterator
 from dataclasses import replace
@@ -22,6 +21,7 @@ from nodes.runtime.second_process import find_serving_process
 from sim.worlds.process import free_port
 from tests.nodes.brokers import new_broker
 from tests.support import refusing
+from tests.support.tcp_server import stay_silent, tcp_server
 from tests.support.waiting import until
 
 pytestmark = pytest.mark.slow
@@ -102,13 +102,10 @@ async def test_a_listed_address_gets_no_token_and_another_node_there_is_no_obsta
 
 
 async def test_frozen_peers_and_brokers_are_awaited_together(tmp_path: Path) -> None:
-    hanging: list[asyncio.StreamWriter] = []
-    async with await asyncio.start_server(lambda _, writer: hanging.append(writer), "127.0.0.1", 0) as silent:
-        address = f"127.0.0.1:{silent.sockets[0].getsockname()[1]}"
+    async with tcp_server(stay_silent) as port:
+        address = f"127.0.0.1:{port}"
         peers = {f"peer{number}": f"http://{address}" for number in range(10)}
         settings = settings_of("vale", tmp_path, peers=peers, url=f"http://{address}", broker=f"mqtt://{address}")
         began_s = time.monotonic()
         assert await find_serving_process(settings, broker_addresses(settings)) is None
         assert time.monotonic() - began_s < 4
-        for writer in hanging:
-            writer.close()

@@ -1,6 +1,5 @@
 """The SMTP adapter against aiosmtpd on loopback, and its options."""
 
-import asyncio
 import ssl
 from dataclasses import replace
 
@@ -12,6 +11,7 @@ from nodes.ports import Letter
 from nodes.runtime.smtp_mailer import read_mailer
 from sim.worlds.process import free_port
 from tests.support.smtp import PASSWORD, serving
+from tests.support.tcp_server import stay_silent, tcp_server
 
 pytestmark = pytest.mark.filterwarnings("ignore:Session.login_data is deprecated")
 LETTER = Letter("server1.a.r1-1/booked", "booked", "ana@works.example", "Pátio 1", "Olá\n.\nAna")
@@ -111,8 +111,8 @@ async def test_a_server_on_another_machine_must_offer_starttls():
 
 async def test_a_server_that_is_down_or_silent_is_named_as_such():
     assert "no usable connection" in (await plain_mailer(free_port()).send(LETTER)).text
-    async with await asyncio.get_running_loop().create_server(asyncio.Protocol, "127.0.0.1", 0) as silent:
-        mailer = replace(plain_mailer(silent.sockets[0].getsockname()[1]), timeout_s=0.05)
+    async with tcp_server(stay_silent) as port:
+        mailer = replace(plain_mailer(port), timeout_s=0.05)
         assert await mailer.send(LETTER) == ("the mail server has not responded within 0.05 s", True, False)
 
 

@@ -26,6 +26,7 @@ from sim.worlds.process import free_port
 from tests.nodes.node_process import started
 from tests.nodes.running import POINT, running_node
 from tests.nodes.runtime.standbys import NOWHERE, PATIENT, Process
+from tests.support.tcp_server import tcp_server
 from tests.support.waiting import until
 
 PLACED = POINT | {"location": {"lat": -8.0, "lon": -34.9}}
@@ -169,8 +170,10 @@ async def test_a_handover_takes_the_present_points_file_and_waits_for_no_peer(
     points = tmp_path / "points.json"
     points.write_text(json.dumps({"points": [{"id": "a", **PLACED}]}))
     hanging: list[asyncio.StreamWriter] = []
-    silent = await asyncio.start_server(lambda _, writer: hanging.append(writer), "127.0.0.1", 0)
-    peers = {"server3": f"http://127.0.0.1:{silent.sockets[0].getsockname()[1]}"}
+
+    async def hang(_, writer):
+        hanging.append(writer)
+
     shared: dict[str, Any] = {
         "database": make_url(new_database()),
         "points": points,
@@ -178,7 +181,7 @@ async def test_a_handover_takes_the_present_points_file_and_waits_for_no_peer(
         "limits": PATIENT,
     }
     async with AsyncExitStack() as successor:
-        successor.callback(lambda: [each.close() for each in (silent, *hanging)])
+        peers = {"server3": f"http://127.0.0.1:{await successor.enter_async_context(tcp_server(hang))}"}
         async with running_node(tmp_path, **shared) as first:
             lease = first.node.lease
             assert lease is not None

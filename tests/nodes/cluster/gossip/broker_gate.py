@@ -6,6 +6,7 @@ from contextlib import asynccontextmanager, suppress
 
 from nodes.cluster.gossip.embedded_broker import EmbeddedBroker
 from sim.worlds.process import free_port
+from tests.support.tcp_server import tcp_server
 
 CONNECT = 1
 PUBLISH = 3
@@ -40,11 +41,12 @@ class Gate:
         from_broker, to_broker = await asyncio.open_connection("127.0.0.1", self._broker_port)
         self.writers += (to_client, to_broker)
         returning = asyncio.create_task(_copy(from_broker, to_client))
-        with suppress(OSError, asyncio.IncompleteReadError):
+        try:
             await self._pass_packets(from_client, to_broker)
-        returning.cancel()
-        to_client.close()
-        to_broker.close()
+        finally:
+            returning.cancel()
+            to_client.close()
+            to_broker.close()
 
     def hang_up(self) -> None:
         for writer in self.writers:
@@ -76,12 +78,9 @@ async def gated_broker() -> AsyncIterator[Gate]:
     await broker.start()
     gate = Gate(port)
     try:
-        async with await asyncio.start_server(gate.serve, "127.0.0.1") as server:
-            gate.url = f"mqtt://127.0.0.1:{server.sockets[0].getsockname()[1]}"
-            try:
-                yield gate
-            finally:
-                gate.hang_up()
+        async with tcp_server(gate.serve) as gate_port:
+            gate.url = f"mqtt://127.0.0.1:{gate_port}"
+            yield gate
     finally:
         await broker.stop()
 

@@ -1,6 +1,5 @@
 """What a broker refuses is logged once, shown to operators, and cleared when the cause is gone."""
 
-import asyncio
 import logging
 import signal
 from collections.abc import AsyncIterator
@@ -21,6 +20,7 @@ from tests.nodes.brokers import new_broker
 from tests.nodes.contracts.bus_worlds import LiveBusWorld
 from tests.nodes.running import Client, running_node
 from tests.support.metrics import metrics
+from tests.support.tcp_server import tcp_server
 from tests.support.waiting import until
 
 LIMITS = Limits(broker_retry_ms=(10, 40))
@@ -128,11 +128,16 @@ async def test_an_access_list_of_mosquitto_that_forbids_everything(
 async def test_a_broker_that_keeps_closing_the_connection(tmp_path: Path, caplog: pytest.LogCaptureFixture) -> None:
     """Some brokers refuse a login in that way."""
     attempts: list[None] = []
-    async with await asyncio.start_server(lambda _, writer: attempts.append(writer.close()), "127.0.0.1") as server:
-        url = f"mqtt://127.0.0.1:{server.sockets[0].getsockname()[1]}"
-        async with running_node(tmp_path, limits=LIMITS, broker=url) as client:
-            await until(lambda: len(attempts) > 6)
-            assert await shown(client) == ({**FINE, "connected": False}, [])
+
+    async def hang_up(_, writer):
+        attempts.append(writer.close())
+
+    async with (
+        tcp_server(hang_up) as port,
+        running_node(tmp_path, limits=LIMITS, broker=f"mqtt://127.0.0.1:{port}") as client,
+    ):
+        await until(lambda: len(attempts) > 6)
+        assert await shown(client) == ({**FINE, "connected": False}, [])
     (warning,) = warnings(caplog)
     assert "no connection, trying again" in warning
 

@@ -6,7 +6,7 @@ from contextlib import asynccontextmanager
 from dataclasses import dataclass
 from urllib.parse import urlsplit
 
-from tests.nodes.cluster.peers.tcp_server import tcp_server
+from tests.support.tcp_server import tcp_server
 
 
 @dataclass
@@ -38,5 +38,6 @@ async def _pump(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> N
 @asynccontextmanager
 async def counting_relay(url: str) -> AsyncIterator[CountingRelay]:
     relay = CountingRelay(urlsplit(url).port or 0)
-    async with tcp_server(relay.serve) as relay.url:
+    async with tcp_server(relay.serve) as port:
+        relay.url = f"http://127.0.0.1:{port}"
         yield relay

@@ -5,7 +5,7 @@ from collections.abc import AsyncIterator, Awaitable, Callable
 from contextlib import asynccontextmanager
 from dataclasses import dataclass, field
 
-from tests.nodes.cluster.peers.tcp_server import tcp_server
+from tests.support.tcp_server import tcp_server
 
 Behaviour = Callable[[asyncio.StreamWriter], Awaitable[None]]
 _ASKED_AT_START = ("GET /v1/attested", "GET /v1/driver-notices", "GET /v1/nodes ")
@@ -44,7 +44,8 @@ class StrangeOwner:
 @asynccontextmanager
 async def strange_owner(behave: Behaviour) -> AsyncIterator[StrangeOwner]:
     owner = StrangeOwner(behave)
-    async with tcp_server(owner.serve) as owner.url:
+    async with tcp_server(owner.serve) as port:
+        owner.url = f"http://127.0.0.1:{port}"
         yield owner
 
 
