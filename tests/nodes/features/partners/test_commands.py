@@ -7,19 +7,23 @@ import pytest
 
 from nodes.requests.principal import Role
 from sim.cli import app
-from tests.nodes.features.partners.rivals import A, B, charge, driver
+from tests.nodes.features.partners.rivals import A, B, C, agree, charge, driver
 from tests.support.cli_runner import CliRunner
 
 pytestmark = pytest.mark.slow
 
 
+async def command(net, at, token, line, *more, code=0):
+    (net.folder / "token").write_text(token)
+    shared = "--node", net.nodes[at].url, "--token-file", str(net.folder / "token"), "--language", "en"
+    done = await asyncio.to_thread(CliRunner().invoke, app, [*line.split(), *more, *shared])
+    assert done.exit_code == code, done.output
+    return done.output
+
+
 async def test_two_operators_agree_settle_and_dispute(net, tmp_path):
     async def recarga(at, line, *more, role=Role.OPERATOR, code=0):
-        (tmp_path / "token").write_text(net.token(role, "ana", at))
-        shared = "--node", net.nodes[at].url, "--token-file", str(tmp_path / "token"), "--language", "en"
-        done = await asyncio.to_thread(CliRunner().invoke, app, [*line.split(), *more, *shared])
-        assert done.exit_code == code, done.output
-        return done.output
+        return await command(net, at, net.token(role, "ana", at), line, *more, code=code)
 
     assert "no partners" in await recarga(A, "partner list")
     assert "one-sided" in await recarga(A, f"partner agree {B} --offline-cards 2h")
@@ -42,3 +46,40 @@ async def test_two_operators_agree_settle_and_dispute(net, tmp_path):
         assert "server2.b1" in (tmp_path / name).read_text()
     assert "no drivers in either direction" in await recarga(A, f"partner end {B}")
     assert "no partner of server1" in await recarga(A, "statement show server7", code=5)
+
+
+@pytest.mark.parametrize("limit", [(), (B, C)], ids=["all-nodes", "named-nodes"])
+async def test_no_statement_of_a_company_is_left_out(three, tmp_path, limit):
+    """B and C are one company, and A's driver charges at both."""
+    file = tmp_path / "owed.csv"
+    export = f"statement export {A} --side receivable"
+
+    async def recarga(line, *more, code=0):
+        return await command(three, B, three.token(Role.OPERATOR, "ana", *limit), line, *more, code=code)
+
+    await agree(three, A, C)
+    await charge(three, driver(three, "ana"), "server3.a", 20_000)
+    await recarga(export, str(file))
+    assert "server3.b1" in file.read_text()
+
+    await agree(three, A, B)
+    await charge(three, driver(three, "ana"), "server2.a")
+    shown = await recarga(f"statement show {A}")
+    assert shown.index("server2:") < shown.index("18.90") < shown.index("server3:") < shown.index("37.80")
+    statements = map(json.loads, (await recarga(f"statement show {A} --json")).splitlines())
+    assert [(each["node"], each["receivable"][0]["incl_minor"]) for each in statements] == [(B, 1890), (C, 3780)]
+    bills = (await recarga(f"statement bills {A} --side receivable --json")).splitlines()
+    assert [json.loads(bill)["id"] for bill in bills] == ["server2.b1", "server3.b1"]
+    assert "each of server2, server3 has its own statement" in await recarga(export, str(file), code=2)
+
+    await three.stop(C)
+    assert "server3 doesn't respond" in await recarga(f"{export} --deadline 2", str(file), code=6)
+    await recarga(f"{export} --server {B}", str(file))
+    assert "server2.b1" in file.read_text()
+
+
+async def test_a_token_for_all_nodes_does_not_take_a_partner_for_the_own_company(three):
+    for one, other in ((A, B), (A, C), (B, C)):
+        await agree(three, one, other)
+    shown = await command(three, A, three.token(Role.OPERATOR, "ana"), f"statement show {B} --json")
+    assert json.loads(shown)["node"] == A
