@@ -84,7 +84,7 @@ export const markUnreported = (entry) => unreportedEntries.add(entry);
 export function submit({ kind, method, path, body = undefined, before = undefined, startsNow = false }) {
   const key = crypto.randomUUID?.() ?? fallbackKey();
   const entry = enqueue({ key, kind, method, path, body, before, startsNow, madeMs: now(), mayHaveArrived: false });
-  setTimeout(() => entries.has(key) && tell(entry), SHARE_AFTER_MS);
+  setTimeout(() => entries.has(key) && tellOtherTabs(entry), SHARE_AFTER_MS);
   return entry;
 }
 
@@ -95,7 +95,7 @@ export function resumeRequests() {
     if (state === "live") for (const entry of openRequests()) entry.waiting?.wake();
   });
   document.addEventListener("visibilitychange", () => document.hidden || resumeStored());
-  otherTabs.onmessage = ({ data }) => hear(data);
+  otherTabs.onmessage = ({ data }) => hearOtherTab(data);
 }
 
 function resumeStored() {
@@ -103,7 +103,7 @@ function resumeStored() {
     if (entries.has(stored.key)) continue;
     const entry = enqueue({ ...stored, mayHaveArrived: true });
     if (isOpen(entry)) markUnreported(entry);
-    tell(entry, { isShared: true });
+    tellOtherTabs(entry, { isShared: true });
   }
 }
 
@@ -111,11 +111,11 @@ function resumeStored() {
  * Tell the other tabs of a request. `news` may have `isWithdrawn`, `isShared` if this tab sends the request too,
  * `undoneAs` once an effect is being undone, and `lastState` when the check of a withdrawn request has ended.
  */
-function tell({ key }, news = {}) {
+function tellOtherTabs({ key }, news = {}) {
   otherTabs.postMessage({ key, ...news });
 }
 
-function hear({ key, isWithdrawn, ...news }) {
+function hearOtherTab({ key, isWithdrawn, ...news }) {
   if (!entries.has(key) && !document.hidden) resumeStored();
   const entry = entries.get(key);
   if (entry === undefined) return;
@@ -128,7 +128,7 @@ export function withdraw(entry) {
   if (!isOpen(entry)) return;
   markReported(entry);
   update(entry, "withdrawn");
-  tell(entry, { isWithdrawn: true });
+  tellOtherTabs(entry, { isWithdrawn: true });
   entry.waiting?.wake();
 }
 
@@ -174,12 +174,12 @@ async function settleWithdrawn(entry) {
     if (entry.lastState) return false;
     entry.undoneAs = undoneAs;
     store(entry);
-    tell(entry, { undoneAs });
+    tellOtherTabs(entry, { undoneAs });
     return true;
   }
   const state = entry.mayHaveArrived || entry.isShared ? await undoRequest(entry, { mayGoOn, mayUndo }) : "dropped";
   update(entry, entry.lastState ?? state);
-  tell(entry, { lastState: entry.state });
+  tellOtherTabs(entry, { lastState: entry.state });
 }
 
 /** Send a request once. Resolves to the pause before the next attempt. */

@@ -21,7 +21,8 @@ export async function undoRequest(entry, { mayGoOn, mayUndo }) {
     try {
       if (!(await mayGoOn())) return "unknown";
       const found = await effects(entry);
-      if (found.length > 0 && !mayUndo(mayCost && found.some(mayCost) ? "stopped" : "undone")) return "unknown";
+      const undoneAs = mayCost && found.some(mayCost) ? "stopped" : "undone";
+      if (found.length > 0 && !mayUndo(undoneAs)) return "unknown";
       const areUndone = [];
       for (const effect of found) areUndone.push(await undoEffect(effect, entry));
       if (areUndone.includes(false)) return "kept";
