@@ -7,11 +7,11 @@ import typer
 from rich.text import Text
 
 from nodes.clients.commands.bills import _Bill, _bills, _locale, _write, check_export_name
-from nodes.clients.commands.command import CommandContext, add_command, exit_code_of
+from nodes.clients.commands.command import CommandContext, add_command
 from nodes.clients.commands.partners import _Partner, _Server, read_statement
 from nodes.clients.commands.station import _group
 from nodes.clients.commands.tables import _table
-from nodes.clients.errors import BadInput, TemporaryFailure, Unreachable
+from nodes.clients.errors import BadInput, NotAllowed, TemporaryFailure, Unreachable
 from nodes.clients.output import json_line, plain
 from nodes.clients.times import local_zone
 
@@ -46,22 +46,25 @@ async def _nodes_with_statement(context: CommandContext, partner: str, server: s
     """
     if server:
         return [server]
+    limit = (await context.network.client.ask("GET", "/v1/session")).data.get("nodes")
     found: list[str | None] = []
-    for node_id in await _company_nodes(context):
+    for node_id in await _company_nodes(context, limit):
         try:
-            partners = await _partners_of(context, node_id)
-        except (Unreachable, TemporaryFailure) as error:
+            if partner in await _partners_of(context, node_id):
+                found.append(node_id)
+        except NotAllowed:
+            if limit:  # otherwise the node is another company's
+                raise
+        except (Unreachable, TemporaryFailure):
             context.warn(context.localizer("statement.node_missing", node=node_id))
-            raise typer.Exit(exit_code_of(error)) from error
-        if partner in partners:
-            found.append(node_id)
+            raise
     return found or [None]
 
 
-async def _company_nodes(context: CommandContext) -> list[str]:
-    """Return the nodes that the token is for. A token for all nodes leaves out the answering node's partners."""
+async def _company_nodes(context: CommandContext, limit: list[str] | None) -> list[str]:
+    """Return the nodes that a token is limited to. Without a limit, return all but the answering node's partners."""
     node_ids = sorted(node.id for node in await context.network.nodes() if node.state != "REMOVED")
-    if limit := (await context.network.client.ask("GET", "/v1/session")).data.get("nodes"):
+    if limit:
         return [node_id for node_id in node_ids if node_id in limit]
     partners = await _partners_of(context, None)
     return [node_id for node_id in node_ids if node_id not in partners]

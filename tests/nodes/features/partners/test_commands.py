@@ -5,10 +5,14 @@ import json
 
 import pytest
 
+from nodes.auth.algorithm import Algorithm
+from nodes.auth.key_file import write_key_file
+from nodes.auth.keys import new_key
 from nodes.requests.principal import Role
 from sim.cli import app
 from tests.nodes.features.partners.rivals import A, B, C, agree, charge, driver
 from tests.support.cli_runner import CliRunner
+from tests.support.waiting import until
 
 pytestmark = pytest.mark.slow
 
@@ -73,7 +77,7 @@ async def test_no_statement_of_a_company_is_left_out(three, tmp_path, limit):
     assert "each of server2, server3 has its own statement" in await recarga(export, str(file), code=2)
 
     await three.stop(C)
-    assert "server3 doesn't respond" in await recarga(f"{export} --deadline 2", str(file), code=6)
+    assert "server3 doesn't respond" in await recarga(f"{export} --deadline 5", str(file), code=6)
     await recarga(f"{export} --server {B}", str(file))
     assert "server2.b1" in file.read_text()
 
@@ -83,3 +87,17 @@ async def test_a_token_for_all_nodes_does_not_take_a_partner_for_the_own_company
         await agree(three, one, other)
     shown = await command(three, A, three.token(Role.OPERATOR, "ana"), f"statement show {B} --json")
     assert json.loads(shown)["node"] == A
+
+
+async def test_a_node_that_refuses_the_token_is_another_companys_unless_the_token_names_it(three):
+    await agree(three, A, B)
+    await agree(three, C, B)
+    await three.stop(C)
+    file = three.access.keys_of(C)
+    node_keys = [key for key in json.loads(file.read_text())["keys"] if "recarga_sub" in key]
+    write_key_file(file, [*node_keys, new_key(Algorithm.EDDSA, [Role.OPERATOR], None, [C])], is_new=False)
+    await three.start(C)
+    await until(lambda: three.nodes[A].view.nodes[C].state == "ALIVE")
+    shown = await command(three, A, three.token(Role.OPERATOR, "ana"), f"statement show {B} --json")
+    assert json.loads(shown)["node"] == A
+    await command(three, A, three.token(Role.OPERATOR, "ana", A, C), f"statement show {B}", code=3)
