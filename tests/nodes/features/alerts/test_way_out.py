@@ -1,4 +1,4 @@
-"""Webhooks behind a proxy, and receivers that ask for a pause."""
+"""A node's calls to other machines: behind a proxy, without keys, and to receivers that ask for a pause."""
 
 import asyncio
 import os
@@ -10,12 +10,15 @@ from pathlib import Path
 import pytest
 from yarl import URL
 
+from nodes.auth.key_file import write_key_file
+from nodes.auth.keys import Algorithm, new_key
 from nodes.errors import ConfigError
-from nodes.ports import Outcome
+from nodes.ports import Outcome, WebRequest
 from nodes.runtime.http_web import proxy_for
 from nodes.runtime.webhook_receivers import read_receivers
 from nodes.util.http_headers import retry_after_s
 from tests.nodes.features.alerts.alerting import SECRET
+from tests.nodes.running import running_node
 from tests.support import refusing
 
 ELSEWHERE = "http://hooks.invalid/hook"
@@ -72,6 +75,7 @@ async def test_the_proxy_of_the_scheme_gets_its_own_password_and_none_of_netrc(
 async def test_no_proxy_is_followed_and_errors_hide_the_password(
     server: Server, monkeypatch: pytest.MonkeyPatch
 ) -> None:
+    assert proxy_for(URL(ELSEWHERE)) is None
     monkeypatch.setenv("HTTP_PROXY", f"http://bia:s3cret@{refusing.ADDRESS}")
     failed = repr(await post(ELSEWHERE))
     assert ("no connection to the proxy" in failed, "s3cret" in failed) == (True, False)
@@ -83,6 +87,28 @@ async def test_no_proxy_is_followed_and_errors_hide_the_password(
     assert await post(f"http://{server.address}/hook") == Outcome(204), "loopback needs no NO_PROXY"
     monkeypatch.setenv("NO_PROXY", "example.org, hooks.invalid")
     assert proxy_for(URL(ELSEWHERE)) is None
+
+
+@pytest.mark.parametrize(("has_keys", "status"), [(False, None), (True, 204)])
+async def test_only_a_node_with_keys_calls_a_party_on_another_machine(server, tmp_path, monkeypatch, has_keys, status):
+    """A backup is tried without keys, and must not send its old data to the real parties."""
+    keys = tmp_path / "keys.json"
+    write_key_file(keys, [new_key(Algorithm.EDDSA)], is_new=True)
+    monkeypatch.setenv("HTTP_PROXY", server.address)
+    async with running_node(tmp_path, auth_keys=keys if has_keys else None) as client:
+        web = client.node.ocpi.client._web
+        remote = await web.request(WebRequest("GET", ELSEWHERE, {}, None, 60))
+        assert (remote.status, len(server.heads)) == (status, int(has_keys))
+        local = await web.request(WebRequest("GET", f"http://{server.address}/", {}, None, 60))
+        assert local.status == 204
+
+
+@pytest.mark.parametrize("proxy", ["socks5://proxy.invalid:1080", "http://:3128", "http://proxy.invalid:0"])
+@pytest.mark.usefixtures("server")
+async def test_a_proxy_needs_a_scheme_of_http_a_host_and_a_port(monkeypatch, proxy):
+    monkeypatch.setenv("HTTP_PROXY", proxy)
+    with pytest.raises(ConfigError, match="HTTP_PROXY: expected"):
+        proxy_for(URL(ELSEWHERE))
 
 
 async def test_a_receiver_may_name_the_end_of_its_pause(server: Server) -> None:

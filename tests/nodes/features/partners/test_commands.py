@@ -48,6 +48,7 @@ async def test_two_operators_agree_settle_and_dispute(net, tmp_path):
     for name in ("owed.csv", "owed.json"):
         await recarga(A, f"statement export {B}", str(tmp_path / name))
         assert "server2.b1" in (tmp_path / name).read_text()
+    assert "owed.csv" in await recarga(A, f"statement export {B}", str(tmp_path / "owed.xlsx"), code=2)
     assert "no drivers in either direction" in await recarga(A, f"partner end {B}")
     assert "no partner of server1" in await recarga(A, "statement show server7", code=5)
 
