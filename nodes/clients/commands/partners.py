@@ -272,7 +272,7 @@ async def _own_nodes(context: CommandContext, server: str | None) -> list[str | 
     """
     if server:
         return [server]
-    return (await context.network.client.ask("GET", "/v1/session")).data.get("nodes") or [None]
+    return list((await context.network.identity()).nodes or [None])
 
 
 async def _change(context: CommandContext, method: str, partner: str, node_id: str | None, body: "Json | None") -> None:

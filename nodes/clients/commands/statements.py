@@ -46,14 +46,14 @@ async def _nodes_with_statement(context: CommandContext, partner: str, server: s
     """
     if server:
         return [server]
-    limit = (await context.network.client.ask("GET", "/v1/session")).data.get("nodes")
+    token_nodes = (await context.network.identity()).nodes
     found: list[str | None] = []
-    for node_id in await _company_nodes(context, limit):
+    for node_id in await _company_nodes(context, token_nodes):
         try:
             if partner in await _partners_of(context, node_id):
                 found.append(node_id)
         except NotAllowed:
-            if limit:  # otherwise the node is another company's
+            if token_nodes:  # otherwise the node is another company's
                 raise
         except (Unreachable, TemporaryFailure):
             context.warn(context.localizer("statement.node_missing", node=node_id))
@@ -61,11 +61,11 @@ async def _nodes_with_statement(context: CommandContext, partner: str, server: s
     return found or [None]
 
 
-async def _company_nodes(context: CommandContext, limit: list[str] | None) -> list[str]:
+async def _company_nodes(context: CommandContext, token_nodes: tuple[str, ...] | None) -> list[str]:
     """Return the nodes that a token is limited to. Without a limit, return all but the answering node's partners."""
     node_ids = sorted(node.id for node in await context.network.nodes() if node.state != "REMOVED")
-    if limit:
-        return [node_id for node_id in node_ids if node_id in limit]
+    if token_nodes:
+        return [node_id for node_id in node_ids if node_id in token_nodes]
     partners = await _partners_of(context, None)
     return [node_id for node_id in node_ids if node_id not in partners]
 
