@@ -316,10 +316,7 @@ class Network:
 
     async def identity(self) -> Identity:
         """Return the identity in the token. Raises ``NotAllowed`` if a token is required and missing or invalid."""
-        try:
-            return await self.get(Identity, "/v1/session")
-        except NotFound:  # a node whose version has no authentication
-            return Identity(authentication=False)
+        return await self.get(Identity, "/v1/session")
 
     def events(self, *, point_id: str | None = None, node_id: str | None = None) -> EventStream:
         """Return the event stream of a point, of a node with its points, or of the whole network."""
