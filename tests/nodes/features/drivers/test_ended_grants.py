@@ -86,6 +86,7 @@ async def test_a_late_block_counts_if_a_node_of_its_token_has_witnessed_it(net):
     assert await is_taken(net, old, subject, issued_ms + 1, witness=node_key(net))
     token = net.token(Role.DRIVER, "quim")
     assert (await net.caller(token).get("/v1/session")).status == 403
+    await net.nodes["server1"].actor.flushed()  # the refusal doesn't wait until the name is stored
     (listed,) = (await net.operator().get("/v1/drivers?like=quim")).body["items"]
     assert listed["blocked"], "nobody had told this node the name"
     await net.block("quim", blocked=False)
