@@ -14,6 +14,7 @@ from nodes.util.tasks import end
 from tests.nodes.clients.scripted_server import Server, server
 from tests.nodes.clients.terminal.examples import point
 from tests.nodes.clients.terminal.running_app import WAIT_S, running_app
+from tests.support.waiting import until
 
 
 async def _busy(request: web.Request) -> web.StreamResponse:
@@ -50,6 +51,21 @@ async def test_frequent_events_do_not_delay_polling(monkeypatch: pytest.MonkeyPa
             await end(task)
         assert _times(node, "/v1/points/server1.a") > 0
         assert _times(node, "/v1/nodes") > _times(node, "/v1/points")
+
+
+async def test_the_updates_end_although_an_event_arrives_with_the_cancellation() -> None:
+    async def empty(_: web.Request) -> web.StreamResponse:
+        return web.json_response({"items": [], "next_cursor": None})
+
+    async with server(empty) as node, HttpClient([node.url]) as client:
+        updates = live.LiveUpdates(Network(client), AppState(), lambda _: None)
+        task = asyncio.create_task(updates.run())
+        await until(lambda: updates._wake_up._waiters)
+        updates.refresh_soon()
+        task.cancel()
+        ended, _ = await asyncio.wait([task], timeout=30)
+        await end(task)
+    assert ended
 
 
 @pytest.mark.slow
