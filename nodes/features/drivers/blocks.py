@@ -90,8 +90,8 @@ class Blocks:
         """The texts of all notices in ``notices``."""
         self.on_change: Observers[[]] = Observers()
         """Called after new notices about drivers or devices."""
-        self.on_drivers: Observers[[set[str | None]]] = Observers()
-        """Called with the drivers who may have been blocked or unblocked. None stands for a name that this node lacks."""
+        self.on_drivers: Observers[[set[str]]] = Observers()
+        """Called with the hashes of the names of the drivers who may have been blocked or unblocked."""
         self.on_card_notice: Observers[[DriverNotice]] = Observers()
         """Called with each new notice that is the latest about its card, in the transaction that stores the notice."""
         self.cards: Hook[[], Iterable[Card]] = Hook(tuple)
@@ -108,8 +108,6 @@ class Blocks:
         """The latest notice for each subject."""
         self._delivered: dict[str, tuple[int, set[str]]] = {}
         """The block notices that each node has accepted, with that node's epoch: a restart begins a new set."""
-        self._without_cards: set[tuple[str, int]] = set()
-        """Id and epoch of the nodes that have shown that they take no notices about cards, as version 0.13.0."""
         self._counted = 0
         """Number of the notices that count towards ``_NOTICES_MAX``."""
         self._supervisor = node_actor.supervisor.child()
@@ -219,7 +217,7 @@ class Blocks:
     def note(self, notices: Iterable[DriverNotice]) -> None:
         """Store the new notices among verified ``notices``. Doesn't wait for the disk."""
         is_changed = False
-        drivers: set[str | None] = set()
+        digests: set[str] = set()
         try:
             for notice in notices:
                 if not notice.is_for(self._node_actor.config.node_id):
@@ -238,11 +236,11 @@ class Blocks:
                 self._save(replace(notice, driver_id=driver_id))
                 is_changed = True
                 if not notice.subject.startswith(device_subject("")):
-                    drivers.add(driver_id)
+                    digests.add(notice.subject.partition(":")[2])
         finally:
             if is_changed:
                 self.wake()
-                self.on_drivers(drivers)
+                self.on_drivers(digests)
                 self.on_change()
 
     def _note_about_card(self, notice: DriverNotice) -> None:
@@ -257,7 +255,7 @@ class Blocks:
         Returns the nodes that don't have the notice yet.
         """
         await self.take([notice])
-        peers = [peer for peer in self._peers() if self._takes(peer, notice)]
+        peers = [peer for peer in self._peers() if notice.is_for(peer.node_id)]
         await asyncio.gather(*(self._send(peer, [notice.text]) for peer in peers if not peer.is_gone))
         return sorted(peer.node_id for peer in peers if notice.text not in self._has(peer))
 
@@ -307,15 +305,11 @@ class Blocks:
 
     async def _send_missing(self, peer: NodeView, notices: Iterable[DriverNotice]) -> bool:
         has = self._has(peer)
-        missing = (notice.text for notice in notices if notice.text not in has and self._takes(peer, notice))
+        missing = (notice.text for notice in notices if notice.text not in has and notice.is_for(peer.node_id))
         while texts := list(islice(missing, NOTICES_AT_ONCE)):
             if not await self._send(peer, texts):
                 return False
         return True
-
-    def _takes(self, peer: NodeView, notice: DriverNotice) -> bool:
-        is_unreadable = notice.is_about_card and (peer.node_id, peer.epoch) in self._without_cards
-        return notice.is_for(peer.node_id) and not is_unreadable
 
     async def _send(self, peer: NodeView, texts: list[str]) -> bool:
         """Send notices to a node, and return whether the node has responded.
@@ -328,8 +322,6 @@ class Blocks:
         receipt = answer.json() if answer.status == 200 else {}
         refused = receipt.get("refused")
         if isinstance(refused, list):
-            if not receipt.get("cards"):
-                self._without_cards.add((peer.node_id, peer.epoch))
             has.update(text for place, text in enumerate(texts) if place not in refused)
         return isinstance(refused, list)
 

@@ -23,12 +23,21 @@ from nodes.features.drivers.blocks import NOTICES_PATH, Blocks, device_subject
 from nodes.ports import Peers
 from nodes.requests.principal import Role
 from nodes.requests.request import CallApi, Request
+from nodes.responses.problem_types import PROBLEM_TYPES
+from nodes.responses.problems import is_problem
 
 CARDS_MAX = 20
 """Maximum number of cards in an erasure's notice, whose length is limited.
 
 Each node also finds the cards that are registered there.
 """
+
+_PAGES_MAX = 2_000
+"""Maximum number of pages that a node fetches from one peer, so that a faulty peer can't keep the node from serving.
+
+These pages hold a million notices, four times as many as a node can have cards and blocks.
+"""
+_BUSY_PAUSE_S = 0.1
 
 _log = logging.getLogger(__name__)
 
@@ -92,19 +101,24 @@ class Notices:
         await self._blocks.take(verified)
         return refused
 
-    async def catch_up(self, view: View, peers: Peers, node_id: str, timeout_ms: int) -> None:
-        """Fetch the configured peers' notices before this node serves. Unresponsive peers send their notices later."""
+    async def catch_up(self, view: View, peers: Peers, node_id: str, page_timeout_ms: int) -> None:
+        """Fetch the configured peers' notices before this node serves.
+
+        Only each page has a time limit, so a peer that keeps responding delivers all its notices. A peer that doesn't
+        respond sends its notices later.
+        """
 
         async def fetch(peer_id: str, url: str) -> None:
             cursor: int | None = 0
             with suppress(RequestError, ValidationError, TimeoutError):
-                async with asyncio.timeout(timeout_ms / 1000):
-                    while cursor is not None:
-                        call = CallApi("GET", f"{NOTICES_PATH}?for={node_id}&cursor={cursor}&cards=true")
-                        answer = await peers.ask(peer_id, url, Request(peer_id, call), timeout_ms)
-                        page = NoticePage.model_validate_json(answer.body)
-                        await self.receive(page.items, peer_id, is_fetched=True)
-                        cursor = page.next_cursor
+                for _ in range(_PAGES_MAX):
+                    # Without "cards", a node of 0.14.0 leaves out the notices about cards.
+                    call = CallApi("GET", f"{NOTICES_PATH}?for={node_id}&cursor={cursor}&cards=true")
+                    async with asyncio.timeout(page_timeout_ms / 1000):
+                        page = await _ask_for_page(peers, peer_id, url, call, page_timeout_ms)
+                    await self.receive(page.items, peer_id, is_fetched=True)
+                    if (cursor := page.next_cursor) is None:
+                        break
 
         await asyncio.gather(*(fetch(node.node_id, node.url) for node in view.nodes.values() if node.url is not None))
 
@@ -144,6 +158,15 @@ class Notices:
         is_in_time = said.at_ms <= ended_ms + LEEWAY_MS
         if not (is_attested and is_in_time and (said.is_blocked or self._blocks.may_be_late(said.at_ms, ended_ms))):
             raise Unauthenticated("the operator's token has expired, or is signed out")
+
+
+async def _ask_for_page(peers: Peers, peer_id: str, url: str, call: CallApi, timeout_ms: int) -> NoticePage:
+    """Return a page of notices. The request is repeated while the peer is too busy; the caller limits the time."""
+    while True:
+        answer = await peers.ask(peer_id, url, Request(peer_id, call), timeout_ms)
+        if not is_problem(answer, PROBLEM_TYPES["node-busy"]):
+            return NoticePage.model_validate_json(answer.body)
+        await asyncio.sleep(_BUSY_PAUSE_S)
 
 
 def _notice(said: _Statement, text: str, node_ids: frozenset[str] | None) -> DriverNotice:

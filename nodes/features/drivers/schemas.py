@@ -130,4 +130,4 @@ class NoticesReceiptAnswer(AnswerModel):
     refused: list[int] = Field(
         description="indexes in the request's `items` of the notices whose signature this node doesn't accept"
     )
-    cards: bool = Field(False, description="whether this node takes notices about cards")
+    cards: bool = Field(description="always true; without this member, a node of 0.14.0 sends no notices about cards")

@@ -282,7 +282,6 @@ def _add_passing_on(api: Operations, handler: RequestHandler, blocks: Blocks, no
             NodeId, Query(alias="for", description="id of the node that sends the request", examples=["server2"])
         ],
         cursor: Annotated[int, Query(ge=0, le=10**9)] = 0,
-        cards: Annotated[bool, Query(description="also return the notices about cards")] = False,
     ) -> Response:
         """Returns the blocks and sign-outs that concern the asking node, which asks before it begins to serve.
 
@@ -293,8 +292,7 @@ def _add_passing_on(api: Operations, handler: RequestHandler, blocks: Blocks, no
         async def answer() -> Answer:
             page = list(islice(blocks.notices.values(), cursor, cursor + _NOTICES_PAGE))
             following = cursor + _NOTICES_PAGE if len(page) == _NOTICES_PAGE else None
-            wanted = (notice for notice in page if cards or not notice.is_about_card)
-            return ok({"items": [notice.text for notice in wanted if notice.is_for(asker)], "next_cursor": following})
+            return ok({"items": [notice.text for notice in page if notice.is_for(asker)], "next_cursor": following})
 
         return await handler.answer_at(http, None, answer)
 

@@ -1,14 +1,11 @@
 """A change that takes something from a card reaches the nodes that the client didn't write to."""
 
-import asyncio
 from typing import Any
 
-import orjson
 import pytest
 
 from nodes.features.drivers import blocks
 from nodes.features.stations.card_notices import card_subject
-from nodes.responses.answer import Answer
 from tests.nodes.features.drivers.companies import NODES, Companies, companies
 from tests.support.waiting import until
 
@@ -120,22 +117,3 @@ async def test_the_limit_on_notices_stops_no_block(tmp_path, monkeypatch):
         assert await net.block("eva") == []
         await put(net, **BLOCKED)
         assert (await copy_at(net, "server2"))["status"] == "BLOCKED"
-
-
-async def test_a_node_that_takes_no_notices_about_cards_gets_no_more_of_them(tmp_path):
-    async with companies(tmp_path) as net:
-        sender = net.nodes["server1"].drivers
-        requests = []
-
-        async def answer_as_0_13(request):
-            requests.append(request)
-            await asyncio.sleep(0)
-            return Answer(200, orjson.dumps({"refused": [0]}))
-
-        sender._ask = answer_as_0_13
-        await put(net, **BLOCKED)
-        await until(lambda: not sender._supervisor.tasks)
-        requests.clear()
-        await put(net)
-        await until(lambda: not sender._supervisor.tasks)
-        assert requests == []
