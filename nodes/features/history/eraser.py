@@ -109,8 +109,8 @@ class Eraser:
                 self._rounds = 0
         erasing_before = self._blocks.erasing
         self._hold()
-        if self._is_running and self._blocks.erasing - erasing_before:  # the stations' start reviews the cards itself
-            self._stations.withdrawals.review()
+        if self._is_running:  # the stations' start reviews the cards itself
+            self._stations.withdrawals.review(self._blocks.erasing - erasing_before)
         if self._is_running and self._unfinished():
             self._supervisor.restarting("erasure", self._run, key="run")
 
@@ -182,8 +182,9 @@ class Eraser:
             digests = tuple(sorted({*erasure.card_digests, *map(card_digest, person.cards)}))
             self._stations.registry.erased_cards.update(digests)
             erasure = self._save(replace(erasure, secret=None, name=None, cards=(), card_digests=digests))
+            erasing_before = self._blocks.erasing
             self._hold()
-            self._stations.withdrawals.review()
+            self._stations.withdrawals.review(erasing_before - self._blocks.erasing)
             self._rounds = 0
         is_behind = bool(self._stations_behind(erasure))
         if not is_behind:

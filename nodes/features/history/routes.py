@@ -17,7 +17,7 @@ from nodes.api.request_handler import RequestHandler, ok, read_headers
 from nodes.api.schemas.fields import WHO_DRIVES, DriverId, NodeId
 from nodes.cluster.fan_out import Gathered, Question, api_get, read_tolerantly
 from nodes.core.core import Core
-from nodes.domain.history.erasure import card_digest
+from nodes.domain.history.erasure import card_digest, name_digest
 from nodes.domain.json_object import Json
 from nodes.errors import RecargaError
 from nodes.features.drivers.blocks import Blocks, erasure_subject
@@ -175,7 +175,7 @@ def _add_erasure(
         """Return a driver's cards from all nodes: a card that one node knows may have been refused at another."""
 
         async def own() -> list[str]:
-            return [card.id_tag for card in registry.cards.values() if card.driver_id == driver_id]
+            return registry.id_tags_of(name_digest(driver_id))
 
         def read(_node_id: str, body: Json) -> list[str]:
             return [str(card["id_tag"]) for card in body["items"] if card["driver_id"] == driver_id]

@@ -9,11 +9,10 @@ import secrets
 from base64 import b32encode
 from collections.abc import Callable, Iterable
 from dataclasses import replace
-from itertools import chain
 from typing import Protocol
 
 from nodes.domain.billing.time_doubt import TimeDoubt
-from nodes.domain.history.erasure import Person, card_digest
+from nodes.domain.history.erasure import Person, card_digest, name_digest
 from nodes.domain.stations.station import Card, CardDeletion, CardStatus, Registration, Station, canonical_tag
 from nodes.errors import NodeBusy
 from nodes.features.stations.ocpp.messages import CardAnswer
@@ -109,7 +108,8 @@ class StationRegistry:
         self._journal = journal
         self._clock = clock
         self._random_bytes = random_bytes
-        self._by_driver: dict[str, str] = {}
+        self._by_driver: dict[str, dict[str, None]] = {}
+        """The identifiers of each driver's cards, oldest first, by the hash of the name. A notice has only that hash."""
         self._verified: dict[str, bytes] = {}
         """The digest of each station's last verified password.
 
@@ -122,8 +122,7 @@ class StationRegistry:
                 self._deletions[card.id_tag] = card.deletions
             if not card.is_deleted:
                 self.cards[card.id_tag] = card
-                if not card.is_app:
-                    self._by_driver.setdefault(card.driver_id, card.id_tag)
+                self._give_to_driver(card)
 
     def find(self, station_id: str) -> Station | None:
         """Return a station, even if nobody has accepted the station."""
@@ -218,6 +217,7 @@ class StationRegistry:
         """Delete the cards that earlier versions made for apps, without keeping a record of the holders."""
         for card in [card for card in self.cards.values() if card.is_app]:
             del self.cards[card.id_tag]
+            self._take_from_driver(card)
             self._journal.register(replace(card, is_deleted=True))
 
     def erase(self, person: Person) -> None:
@@ -225,8 +225,8 @@ class StationRegistry:
         self.erased_cards.update(map(card_digest, person.cards))
         for id_tag in sorted(person.cards):
             erased = self.cards.pop(id_tag, None)
-            if erased is not None and self._by_driver.get(erased.driver_id) == id_tag:
-                del self._by_driver[erased.driver_id]
+            if erased is not None:
+                self._take_from_driver(erased)
             self._deletions.pop(id_tag, None)
             self.on_card(Card(id_tag=id_tag, driver_id="", created_ms=0, is_deleted=True), True)
         for id_tag, deletions in self._deletions.items():
@@ -240,8 +240,6 @@ class StationRegistry:
             if card.deletions or person.parent(card.parent) != card.parent:
                 deletions = self._deletions.get(card.id_tag, ())
                 self.cards[card.id_tag] = replace(card, parent=person.parent(card.parent), deletions=deletions)
-            if card.driver_id == person.name:  # a new driver's
-                self._by_driver.setdefault(card.driver_id, card.id_tag)
 
     def is_erased(self, id_tag: str | None) -> bool:
         """Whether a card was an erased driver's, and hasn't been registered again. Such a card must not be stored."""
@@ -262,17 +260,23 @@ class StationRegistry:
         card = self.cards[card.id_tag] = replace(card, deletions=self._deletions.get(card.id_tag, ()))
         if former is not None and former.driver_id != card.driver_id:
             self._take_from_driver(former)
-        self._by_driver.setdefault(card.driver_id, card.id_tag)
+        self._give_to_driver(card)
         self.on_card(card, former is not None)
         self.on_changed(former, card)
         self._journal.register(card)
 
+    def _give_to_driver(self, card: Card) -> None:
+        self._by_driver.setdefault(name_digest(card.driver_id), {})[card.id_tag] = None
+
     def _take_from_driver(self, card: Card) -> None:
-        """Index another card of the driver, if any, in place of a card that the driver no longer has."""
-        if self._by_driver.get(card.driver_id) == card.id_tag:
-            del self._by_driver[card.driver_id]
-            if remaining := next((other for other in self.cards.values() if other.driver_id == card.driver_id), None):
-                self._by_driver[card.driver_id] = remaining.id_tag
+        digest = name_digest(card.driver_id)
+        del self._by_driver[digest][card.id_tag]
+        if not self._by_driver[digest]:
+            del self._by_driver[digest]
+
+    def id_tags_of(self, digest: str) -> list[str]:
+        """Return the identifiers of the cards of the driver whose name has the given hash, oldest first."""
+        return list(self._by_driver.get(digest, ()))
 
     async def card_of(self, driver_id: str, chars_max: int = 36) -> Card:
         """Return a card with which the driver may charge, and whose identifier has at most ``chars_max`` characters.
@@ -287,11 +291,9 @@ class StationRegistry:
 
     def valid_card_of(self, driver_id: str, chars_max: int = 36) -> Card | None:
         """Return the driver's first valid card whose identifier has at most ``chars_max`` characters."""
-        if (id_tag := self._by_driver.get(driver_id)) is None:
-            return None
         now_ms = self._clock.now_ms()
-        others = (card for card in self.cards.values() if card.driver_id == driver_id)
-        for card in chain([self.cards[id_tag]], others):
+        for id_tag in self.id_tags_of(name_digest(driver_id)):
+            card = self.cards[id_tag]
             if len(card.id_tag) <= chars_max and card.at(now_ms).status is CardStatus.ACCEPTED:
                 return card
         return None

@@ -7,8 +7,8 @@ charge. If the station doesn't say, the cache is cleared only while no connector
 cleared.
 """
 
-from collections import Counter
-from collections.abc import Awaitable, Collection, Sequence
+from collections import Counter, deque
+from collections.abc import Awaitable, Collection, Iterable, Sequence
 from dataclasses import replace
 from functools import partial
 
@@ -82,31 +82,31 @@ class CardWithdrawals:
         self._polls: Counter[str] = Counter()
         """How often ``ClearCache`` was postponed, by station."""
         self._is_planned = False
-        self._unreviewed: list[str] = []
+        self._unreviewed: deque[str] = deque()
 
     def start(self) -> None:
         """Review all cards at the node's start, and withdraw those that an earlier version blocked or deleted."""
-        self.review()
+        self._review_cards(self._registry.cards)
         for card in self._node_actor.recovered(queries.load).cards:
             if card.is_deleted and not card.is_app and card.id_tag not in self._registry.cards:
                 self.on_card(card, True)
 
-    def review(self, drivers: Collection[str | None] = (None,)) -> None:
-        """Review the cards of drivers who were blocked or unblocked; all cards if a name is unknown.
+    def review(self, digests: Collection[str]) -> None:
+        """Review the cards of drivers who were blocked or unblocked, given the hashes of the drivers' names.
 
-        The node's start does so too, so a crash loses nothing.
+        The node's start reviews all cards, so a crash loses nothing.
         """
+        self._review_cards(id_tag for digest in sorted(digests) for id_tag in self._registry.id_tags_of(digest))
+
+    def _review_cards(self, id_tags: Iterable[str]) -> None:
         is_reviewing = bool(self._unreviewed)
-        if None in drivers:
-            self._unreviewed = list(self._registry.cards)[::-1]
-        elif drivers:
-            self._unreviewed += (tag for tag, card in self._registry.cards.items() if card.driver_id in drivers)
+        self._unreviewed.extend(id_tags)
         if not is_reviewing:
             self._review_some()
 
     def _review_some(self) -> None:
         for _ in range(min(_REVIEWED_AT_ONCE, len(self._unreviewed))):
-            card = self._registry.cards.get(self._unreviewed.pop())
+            card = self._registry.cards.get(self._unreviewed.popleft())
             if card is not None and not card.is_app and (card.id_tag in self._numbers) == self._is_usable(card):
                 self.on_card(card, True)
         if self._unreviewed:

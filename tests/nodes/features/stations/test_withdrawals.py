@@ -6,6 +6,7 @@ from typing import Any
 
 import pytest
 
+from nodes.domain.history.erasure import name_digest
 from nodes.domain.stations.station import Card, CardStatus
 from nodes.features.stations import withdrawals as _withdrawals
 from nodes.features.stations.delivery import QUIET_S
@@ -263,8 +264,8 @@ def test_all_of_many_cards_are_reviewed_when_a_driver_is_blocked(tmp_path: Path,
         await place.box()
         withdrawals = place.node.stations.withdrawals
         withdrawals._registry.is_blocked = "eva".__eq__
-        withdrawals.review()
-        withdrawals.review()
+        withdrawals.review([name_digest("eva")])
+        withdrawals.review([name_digest("eva")])
         await asyncio.sleep(0.01)
         assert all(withdrawals.stations_behind(f"EVA{number}") for number in range(7))
 
