@@ -73,6 +73,8 @@ class AlertKind(StrEnum):
     """A peer refuses the node, because the peer has met a later process of the node. `fault` names the remedy."""
     STATION_UNPROTECTED = "station_unprotected"
     """An accepted station has no credentials, and no operator has chosen that. The subject is the station."""
+    STATION_LOCKED_OUT = "station_locked_out"
+    """An accepted station was refused for its password, and hasn't connected since. The subject is the station."""
 
 
 DOUBTS = (AlertKind.DOUBTFUL_BILL, AlertKind.STOP_MISSING, AlertKind.BILLS_MISDATED, AlertKind.DATABASE_RESTORED)

@@ -69,6 +69,8 @@ Key = tuple[AlertKind, str]
 """An alert's kind and subject. There is at most one alert per key."""
 _RECOVERED = 1.2
 """Hysteresis against flapping: a disk's alert closes at this multiple of the free space at which the alert opens."""
+LOCKED_OUT_MS = 5_000
+"""Time from a refused password to the alert. Some stations send their password only after a first refusal."""
 _CHECKED_AT_ONCE = 500
 """How many stations and points are checked before other tasks get a turn."""
 
@@ -125,7 +127,7 @@ class Conditions:
             yield from self._of_point(point, known, now_ms)
         yield from self.of_node(known, now_ms)
 
-    def of_suspect(self, subject: str, known: Container[Key], now_ms: int) -> Iterator[Condition]:
+    def of_suspect(self, subject: str, known: Mapping[Key, Alert], now_ms: int) -> Iterator[Condition]:
         """Yield the problems of the station or the point with this id."""
         if (station := self._stations.registry.stations.get(subject)) is not None:
             yield from self._of_station(station, known, now_ms)
@@ -211,8 +213,9 @@ class Conditions:
                 details = AlertDetails(free_bytes=free_bytes, total_bytes=total_bytes)
                 yield Condition(AlertKind.DISK_FILLING, subject, now_ms, details)
 
-    def _of_station(self, station: Station, known: Container[Key], now_ms: int) -> Iterator[Condition]:
+    def _of_station(self, station: Station, known: Mapping[Key, Alert], now_ms: int) -> Iterator[Condition]:
         yield from self._offline(station, known, now_ms)
+        yield from self._locked_out(station, known, now_ms)
         if self._node_actor.config.has_keys and station.is_open and not station.without_credentials:
             yield Condition(AlertKind.STATION_UNPROTECTED, station.id, now_ms, AlertDetails(station_id=station.id))
         if shift_ms := station.clock_shift_ms:
@@ -239,6 +242,18 @@ class Conditions:
         if is_long or (AlertKind.STATION_OFFLINE, station.id) in known:
             details = AlertDetails(station_id=station.id, last_seen_ms=station.last_seen_ms)
             yield Condition(AlertKind.STATION_OFFLINE, station.id, since_ms, details)
+
+    def _locked_out(self, station: Station, known: Mapping[Key, Alert], now_ms: int) -> Iterator[Condition]:
+        actor = self._stations.actors.get(station.id)
+        needs_password = station.registration is Registration.ACCEPTED and station.password_hash is not None
+        if not needs_password or (actor is not None and actor.connection is not None):
+            return
+        key = AlertKind.STATION_LOCKED_OUT, station.id
+        refused_ms = None if actor is None else actor.locked_out_ms
+        if refused_ms is not None and now_ms - refused_ms >= LOCKED_OUT_MS:
+            yield Condition(*key, refused_ms, AlertDetails(station_id=station.id))
+        elif (alert := known.get(key)) is not None and (station.last_seen_ms or 0) <= alert.since_ms:
+            yield Condition(*key, alert.since_ms, alert.details)  # the node has restarted, and forgotten the refusal
 
     def _of_point(self, point: Point, known: Container[Key], now_ms: int) -> Iterator[Condition]:
         if point.spec.retired_ms is not None:
@@ -269,6 +284,10 @@ _SENTENCES = {
     AlertKind.STATION_CLOCK_WRONG: "The clock of station {subject} is {details.fault}. Check its time source and time zone",
     AlertKind.STATION_UNPROTECTED: (
         "Anybody can connect as station {subject}. Run recarga station accept with --password or --without-credentials"
+    ),
+    AlertKind.STATION_LOCKED_OUT: (
+        "Station {subject} is refused, because it sends a wrong password or none. Check its password and SecurityProfile, "
+        "and run recarga station accept with --password and the password that it uses, or with --without-credentials"
     ),
     AlertKind.DATABASE_LOCKED: "Node {subject} refuses requests, because another program holds its database's write lock",
     AlertKind.BILLS_MISDATED: "A wrong clock has dated {details.fault}. Check the prices, and dismiss this alert",

@@ -58,6 +58,8 @@ from nodes.util.trusted_clock import TrustedClock
 HEARTBEAT_S = 300
 PENDING_S = 10
 """Boot retry interval of an unaccepted station, and so the longest delay until the station learns of being accepted."""
+CONTACT_SAVE_MS = 3_600_000
+"""Interval for storing the time of a station's last message. After a crash, the stored time is at most this much early."""
 _WITH_ENERGY = ("MeterValues", "StartTransaction", "StopTransaction", "TransactionEvent")
 _LOST = "a message was unreadable, and any energy that it reports is lost. See the station's history"
 _SET_UP_WAIT_S = 5
@@ -171,6 +173,12 @@ class StationActor:
         """The OCPP dialect of the last connection."""
         self.certificate_name: str | None = None
         """Common name of the last connection's client certificate."""
+        self.is_over_tls = False
+        """Whether the last connection uses TLS, to the node or to a proxy in front of the node."""
+        self.has_sent_password = False
+        """Whether the last connection began with the station's password."""
+        self.locked_out_ms: int | None = None
+        """When the station was first refused for its password since its last connection."""
         self.heard_ms = 0
         """When the station last sent a message."""
         self.ready_ms = 0
@@ -191,8 +199,10 @@ class StationActor:
         """Lock that is held while one of the station's messages is handled, and while the station is deleted."""
         self.setting_up = asyncio.Lock()
         """Lock that is held while the node configures the station's sampling."""
-        self.knows: Registration | None = None
-        """The registration status that the station has been told on this connection."""
+        self.is_ready = False
+        """Whether the station takes calls: it is accepted, and has been answered or stayed quiet on this connection."""
+        self.booted_as: Registration | None = None
+        """The registration in the response to the station's last boot. None: no boot since the node's start."""
         self.connectors = Connectors(station_id, registry, node_actor, clock, ask)
         self.status = self.connectors.status
         self.cards = Authorization(registry, clock, host.is_charging, self.connectors)
@@ -255,7 +265,8 @@ class StationActor:
         """
         self.make_way()
         self.dialect = dialect
-        self.knows = None
+        self.is_ready = False
+        self.locked_out_ms = None
         self._requested = set()
         self.states.on_connected(self.heard_ms)
         self.bays.statuses.clear()
@@ -382,15 +393,15 @@ class StationActor:
                 await self._answer_in_turn(dialect, action, readable.payload)
         raise error
 
-    @property
-    def is_ready(self) -> bool:
-        """Whether the station takes calls: it is accepted, and has been answered or stayed quiet on this connection."""
-        return self.knows is Registration.ACCEPTED
+    def save_contact(self) -> None:
+        """Store the time of the station's last message, if that is later than the stored contact."""
+        if self.heard_ms > (self.record.last_seen_ms or 0):
+            self._registry.note(replace(self.record, last_seen_ms=self.heard_ms))
 
     def be_ready(self, connection: Connection | None) -> None:
         """Mark the station as ready to take calls, if ``connection`` is still its current connection."""
         if connection is self.connection is not None and not self.is_ready:
-            self.knows = Registration.ACCEPTED
+            self.is_ready = True
             self.ready_ms = self._clock.now_ms()
             self._host.on_ready(self.record)
 
@@ -408,6 +419,8 @@ class StationActor:
 
     async def _answer(self, dialect: Dialect, action: str, payload: Json) -> Json:
         now_ms = self.heard_ms = self._clock.now_ms()
+        if now_ms - (self.record.last_seen_ms or 0) >= CONTACT_SAVE_MS:
+            self.save_contact()
         message = await in_thread(dialect.read, action, payload, now_ms, is_long=is_large(payload))
         if self.states.silent_ms is not None and dialect is self.dialect:
             await self.states.on_first_message(is_boot=isinstance(message, Boot))
@@ -525,10 +538,9 @@ class StationActor:
         known = replace(station, vendor=vendor, model=model, serial=serial, firmware=firmware)
         if known != station:  # stations that boot all the time cost no writes
             self._registry.note(replace(known, last_seen_ms=now_ms))
-        if station.registration is not Registration.ACCEPTED:
-            self.knows = station.registration
-        else:
-            self.knows = None  # so that it is told everything again, as on a new connection
+        self.booted_as = station.registration
+        self.is_ready = False  # so that it is told everything again, as on a new connection
+        if station.registration is Registration.ACCEPTED:
             self._host.on_boot(station)
         interval_s = HEARTBEAT_S if station.registration is Registration.ACCEPTED else PENDING_S
         return dialect.booted(station.registration, now_ms, interval_s)

@@ -110,8 +110,7 @@ class StationEndpoint:
         if status != 200 or version is None:
             self._refused(reason)
             if station is not None:
-                self._gateway.actor(name).warnings.keep(f"{CONNECTION_REFUSED}: {reason}")
-                self._gateway.history.add(name, EventKind.CONNECTION, "refused", reason)
+                self._note_refusal(self._gateway.actor(name), status, reason)
             with suppress(TooManyRequests):
                 self._rates.take("warnings", _WARNINGS)
                 _log.warning("connection to %r from %s refused: %s", scope["path"][:100], _address(scope), reason)
@@ -124,6 +123,13 @@ class StationEndpoint:
         headers = [(b"recarga-station", quote(name).encode())] if is_accepted else []  # for ``recarga web``'s limits
         await send({"type": "websocket.accept", "subprotocol": subprotocol and subprotocol.value, "headers": headers})
         await self._serve(name, station, version, scope, receive, send)
+
+    def _note_refusal(self, actor: StationActor, status: int, reason: str) -> None:
+        """Keep a refused connection for the station's warning, history and alert."""
+        actor.warnings.keep(f"{CONNECTION_REFUSED}: {reason}")
+        self._gateway.history.add(actor.id, EventKind.CONNECTION, "refused", reason)
+        if status == 401 and actor.connection is None and actor.locked_out_ms is None:
+            actor.locked_out_ms = self._clock.now_ms()
 
     async def _admit(self, station_id: str, scope: Scope) -> tuple[int, str]:
         """Authenticate a connecting station. Returns 200, or the HTTP status and reason of a refusal."""
@@ -188,6 +194,8 @@ class StationEndpoint:
             await asyncio.wait([sending])
             return
         actor = self._gateway.actor(station_id)
+        actor.is_over_tls = _is_over_tls(scope)
+        actor.has_sent_password = actor.record.password_hash is not None and actor.certificate_name is None
         actor.warnings.withdraw(CONNECTION_REFUSED)
         actor.warnings.withdraw(NEEDS_RESTART)
         if actor.record.password_hash is None and actor.record.next_password_hash is not None:
@@ -306,6 +314,12 @@ def _is_browser(headers: dict[bytes, bytes]) -> bool:
     """
     looks_like_one = headers.get(b"user-agent", b"").startswith(b"Mozilla/") or b"accept-language" in headers
     return b"origin" in headers and looks_like_one
+
+
+def _is_over_tls(scope: Scope) -> bool:
+    """Whether a station uses TLS, to the node or to a proxy. A false header affects only its sender's profile."""
+    forwarded = dict(scope["headers"]).get(b"x-forwarded-proto", b"")
+    return scope.get("scheme") == "wss" or forwarded.lower() in (b"https", b"wss")
 
 
 def _address(scope: Scope) -> str:

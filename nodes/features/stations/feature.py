@@ -70,8 +70,10 @@ class StationsFeature(StationGateway, Feature):
         self.start()
 
     def on_halt(self) -> None:
-        """Record that the node has run until now, for computing the stations' uptime."""
+        """Record that the node has run until now, for computing the stations' uptime, and each station's last contact."""
         self.history.save()
+        for station_id in self.connected():
+            self.actor(station_id).save_contact()
 
     def on_hang_up(self) -> None:
         """Close the connections of all stations, and cancel the background calls."""

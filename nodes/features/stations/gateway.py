@@ -57,6 +57,7 @@ QUIET_MS = 10_000
 """Time after which a silent station counts as ready to take calls. A station that reconnects needn't boot."""
 _REPORT_S = 5.0
 """How long a station may take to send a requested state."""
+_BOOT = "TriggerMessage", {"requestedMessage": "BootNotification"}
 
 
 class StationGateway(StationCalls):
@@ -259,8 +260,16 @@ class StationGateway(StationCalls):
         if connection.ended.done() or actor.record.registration is not Registration.ACCEPTED:
             return
         actor.be_ready(connection)
+        if actor.booted_as is not None:  # it may have been offline when it was accepted
+            self.later(0, partial(self.boot_again, actor.id))
         if actor.id in self._seen_before:
             self.later(0, partial(self._ask_statuses, actor, connection, actor.record))
+
+    async def boot_again(self, station_id: str) -> None:
+        """Trigger a boot to tell a station of a new registration, unless the station has booted since the change."""
+        actor = self.actors.get(station_id)
+        if actor is not None and actor.booted_as is not actor.record.registration:
+            await self.call(station_id, _BOOT)
 
     async def _ask_statuses(self, actor: StationActor, connection: Connection, station: Station) -> None:
         """Ask for the connector states that the node lost in its restart.

@@ -12,6 +12,7 @@ from nodes.domain.json_object import Json
 from nodes.domain.stations.history import EventKind
 from nodes.domain.stations.station import Card, CardStatus, ConnectorPoint, Registration, Station, canonical_tag
 from nodes.features.stations.actor import PENDING_S, StationActor
+from nodes.features.stations.credentials import give_password
 from nodes.features.stations.delivery import is_delivering
 from nodes.features.stations.gateway import StationGateway
 from nodes.features.stations.ocpp.connection import Disconnected
@@ -19,6 +20,7 @@ from nodes.features.stations.ocpp.messages import ACCEPTING, status_in
 from nodes.features.stations.ocpp.schemas import CallFailed, ErrorCode, check
 from nodes.features.stations.profiles import PROFILE_ACTIONS
 from nodes.features.stations.recorder import event_json
+from nodes.features.stations.setting_calls import SettingCalls
 from nodes.features.stations.warnings import MAKE_LENIENT, NEEDS_RESTART
 from nodes.ports import Clock
 from nodes.responses.answer import Answer
@@ -54,7 +56,6 @@ _NEEDS_CREDENTIALS = (
 )
 _REFUSED_CARDS = 10
 _HEARTBEAT = "TriggerMessage", {"requestedMessage": "Heartbeat"}
-_BOOT = "TriggerMessage", {"requestedMessage": "BootNotification"}
 
 
 class StationOperator:
@@ -132,19 +133,13 @@ class StationOperator:
             new_hash = await self._registry.hash_of(password)
             if actor is None or recipient is None or actor.connection is not recipient:
                 changes |= {"password_hash": new_hash, "next_password_hash": None}
-            elif (status := await self._gateway.status_of(station_id, actor.dialect.set_password(password))) is None:
-                await self._allow_password(station_id, new_hash, None)
-                detail = "didn't answer: it may use the old password or the new one. Nothing else was changed"
-                return problem(STATION_REFUSED, f"{station_id} {detail}")
-            elif status in ACCEPTING:
-                changes |= self._new_password(actor.record, new_hash, status)
             else:
-                advice = (
-                    "nothing was changed. Enter a password at the station, and set it here while the station is offline"
-                )
-                return problem(
-                    STATION_REFUSED, f"{station_id} didn't accept the new password ({status[:60]}); {advice}"
-                )
+                status, failure = await give_password(SettingCalls(actor, recipient), password)
+                if status is None:
+                    await self._allow_password(station_id, new_hash, None)
+                if failure is not None:
+                    return problem(STATION_REFUSED, f"{station_id} {failure}")
+                changes |= self._new_password(actor.record, new_hash, status)
         if connectors is not None:
             points = sorted((int(connector), point_id) for connector, point_id in connectors.items())
             changes["connectors"] = tuple(ConnectorPoint(*point) for point in points)
@@ -157,13 +152,14 @@ class StationOperator:
         station = replace(station, registration=registration or (Registration.ACCEPTED if is_new else was), **changes)
         if self._opens_without_choice(station):
             return _invalid("password", _NEEDS_CREDENTIALS)
+        actor = self._gateway.actors.get(station_id)
+        unchecked = None if actor is None else actor.connection  # later connections are checked against the new record
         await self._registry.save(station)
         self._gateway.history.on_stored(station_id)
-        actor = self._gateway.actors.get(station_id)
         if actor is not None and lenient:
             actor.warnings.withdraw(MAKE_LENIENT)
         if actor is not None and not actor.is_deleted:
-            lacks_password = password is not None and actor.connection is not recipient
+            lacks_password = password is not None and actor.connection is unchecked and unchecked is not recipient
             self._update_connection(actor, was, status, lacks_password=lacks_password)
         self._gateway.on_ready(station)
         return self.station(station_id)
@@ -351,7 +347,7 @@ class StationOperator:
         elif lacks_password:
             actor.connection.close(1008, "the station needs its password")
         elif station.registration is not was:
-            self._gateway.later(BOOT_AGAIN_S, lambda: self._boot_again(station.id))
+            self._gateway.later(BOOT_AGAIN_S, lambda: self._gateway.boot_again(station.id))
         if status == "RebootRequired":
             self._restart_for_password(actor)
 
@@ -384,12 +380,6 @@ class StationOperator:
             actor.warnings.warn(NEEDS_RESTART)
         else:
             self._gateway.send_later(actor.id, actor.dialect.restart())
-
-    async def _boot_again(self, station_id: str) -> None:
-        """Trigger a boot to tell a station of a new registration, unless the station knows the registration already."""
-        actor = self._gateway.actors.get(station_id)
-        if actor is not None and actor.knows is not actor.record.registration:
-            await self._gateway.call(station_id, _BOOT)
 
     def _flaw(self, station_id: str, connectors: Mapping[str, str], certificate_name: str | None) -> Answer | None:
         """Validate the connectors' points and the certificate name. Returns the problem, or None if both are valid."""

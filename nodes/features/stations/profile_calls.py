@@ -92,7 +92,9 @@ class ProfileCalls(SettingCalls):
         self.actor.report_readers[_REPORT_ID] = parts.put_nowait
         try:
             if status_in(await self.send("GetReport", asked)) == "Accepted":
-                match await asyncio.wait_for(parts.get(), CALL_TIMEOUT_S):
+                async with asyncio.timeout(CALL_TIMEOUT_S):
+                    report = await parts.get()
+                match report:
                     case {"reportData": [{"variableCharacteristics": {"maxLimit": int() | float() as most}}]}:
                         return int(most)
         except (CallFailed, TimeoutError, Disconnected):

@@ -305,17 +305,30 @@ class Commands:
             self.reset(is_hard=True)
             return False
         is_fixed = setting.name == "MeterValueSampleInterval" and Quirk.RARE_READINGS in station.model.quirks
+        if setting.name == "SecurityProfile" and not self._may_change_profile(value):
+            return False
         if is_fixed or not station.configuration.change(setting, value):
             return False
         if setting.name == "HeartbeatInterval":
             station.uplink.beat()
-        elif setting.name == "AuthorizationKey":
-            station.previous_password = password
-            station.tell("the central system has set a new password")
-            station.timers.after_s("reconnect", _AFTER_ANSWER_S, station.uplink.disconnect)
+        elif setting.name in ("AuthorizationKey", "SecurityProfile"):
+            self._use_new_credentials(password)
         else:
             station.charging.set_clocks()
         return True
+
+    def _may_change_profile(self, profile: str) -> bool:
+        """Whether a security profile is allowed: the station needs a key, and never goes to a lower profile."""
+        configuration = self._station.configuration
+        return bool(configuration["AuthorizationKey"]) and profile >= configuration["SecurityProfile"]
+
+    def _use_new_credentials(self, previous_password: str) -> None:
+        """Connect again after a change of the key or the security profile, unless the station sends no password."""
+        station = self._station
+        if station.password:
+            station.previous_password = previous_password
+            station.tell("the central system has set a new password")
+            station.timers.after_s("reconnect", _AFTER_ANSWER_S, station.uplink.disconnect)
 
     def update_firmware(self, location: str, from_ms: int, status: Callable[[str], Call]) -> None:
         """Simulate a firmware update: send the status messages, and restart."""

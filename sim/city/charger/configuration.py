@@ -47,6 +47,10 @@ def _is_password(text: str) -> bool:
     return 16 <= len(text) <= 40
 
 
+def _is_profile(text: str) -> bool:
+    return text in ("0", "1", "2")
+
+
 _TYPES: dict[Callable[[str], bool], str] = {
     _is_flag: "boolean",
     _is_count: "integer",
@@ -122,6 +126,7 @@ def _settings(connectors: int) -> Iterator[Setting]:
     yield Setting("MaxChargingProfilesInstalled", ("SmartChargingCtrlr", "Entries"), "100")
     yield Setting("WebSocketPingInterval", ("OCPPCommCtrlr", "WebSocketPingInterval"), "20", change, _is_count)
     yield Setting("AuthorizationKey", ("SecurityCtrlr", "BasicAuthPassword"), "", Access.WRITE, _is_password)
+    yield Setting("SecurityProfile", None, "0", change, _is_profile)
     yield Setting("NumberOfConnectors", None, str(connectors))
     yield Setting("GetConfigurationMaxKeys", None, "100")
     yield Setting("ConnectorPhaseRotation", None, "0.RST", change)

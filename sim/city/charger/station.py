@@ -89,6 +89,7 @@ class Station:
         self.clock = clock
         self.configuration = Configuration(model.connectors)
         self.configuration["AuthorizationKey"] = model.password
+        self.configuration["SecurityProfile"] = "1" if model.password else "0"
         self.memory = Memory(self.configuration)
         self.timers = Timers(clock)
         self.connectors = {
@@ -188,8 +189,9 @@ class Station:
 
     @property
     def password(self) -> str:
-        """The password for the next connection."""
-        return self.configuration["AuthorizationKey"]
+        """The password for the next connection. In security profile 0 of OCPP 1.6, the station sends none."""
+        is_in_profile_0 = self.dialect.version is Version.V1_6 and self.configuration["SecurityProfile"] == "0"
+        return "" if is_in_profile_0 else self.configuration["AuthorizationKey"]
 
     @property
     def wants_connection(self) -> bool:

@@ -129,7 +129,8 @@ async def test_a_demanded_certificate_ends_other_connections(place: SecureSite, 
     async with place.station(kind, None) as station:
         await place.accept(certificate_name="SN-1")
         with pytest.raises(ConnectionClosed, match="needs its certificate"):
-            await asyncio.wait_for(station.task, 10)
+            async with asyncio.timeout(10):
+                await station.task
     assert [await place.boot(kind, each) for each in (None, "CP1", "SN-1")] == [403, 403, "Accepted"]
 
 
@@ -213,7 +214,8 @@ async def charger(url: str, tls: Path, certificate: str | None, *options: str) -
         env=os.environ | {"SSL_CERT_FILE": str(tls / "ca/ca.pem")},
     )  # fmt: skip
     try:
-        _, errors = await asyncio.wait_for(process.communicate(), 60)
+        async with asyncio.timeout(60):
+            _, errors = await process.communicate()
     finally:
         if process.returncode is None:
             process.kill()

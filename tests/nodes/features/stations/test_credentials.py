@@ -10,10 +10,12 @@ import pytest
 from websockets.exceptions import ConnectionClosed
 
 from nodes.domain.alerts import AlertKind
+from nodes.features.alerts import conditions
 from nodes.features.stations import endpoint
 from tests.nodes.auth.ring import Ring
-from tests.nodes.features.stations.stations import PASSWORD, Site, connected, status_of
+from tests.nodes.features.stations.stations import PASSWORD, Site, basic, connected, status_of
 from tests.nodes.running import running_node
+from tests.support.waiting import until
 
 CP1 = "/v1/stations/CP1"
 
@@ -111,7 +113,8 @@ async def test_whoever_connects_while_the_password_is_hashed_is_closed_without_i
         monkeypatch.setattr(registry, "hash_of", connect_and_hash)
         await place.ask("PUT", CP1, password=PASSWORD)
         with pytest.raises(ConnectionClosed, match="needs its password"):
-            await asyncio.wait_for(strangers[0].task, 10)
+            async with asyncio.timeout(10):
+                await strangers[0].task
         assert strangers[0].calls == []
 
 
@@ -127,4 +130,43 @@ async def test_a_handshake_that_began_before_the_password_was_set_is_closed(
     monkeypatch.setattr(endpoint.StationEndpoint, "_serve", accept_and_serve)
     async with connected(place.url) as stranger:
         with pytest.raises(ConnectionClosed, match="password has changed"):
-            await asyncio.wait_for(stranger.task, 10)
+            async with asyncio.timeout(10):
+                await stranger.task
+
+
+async def locked_out(place: Site) -> list[str]:
+    """Return the texts of the alerts about refused passwords."""
+    alerts = (await place.ask("GET", "/v1/alerts"))["items"]
+    return [alert["text"] for alert in alerts if alert["kind"] == "station_locked_out"]
+
+
+@pytest.mark.parametrize("sent", [None, "its-old-password-1"])
+async def test_a_refused_password_is_one_alert_until_the_station_connects(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, sent: str | None
+) -> None:
+    monkeypatch.setattr(conditions, "LOCKED_OUT_MS", 0)
+    async with site_with_keys(tmp_path) as place:
+        await place.ask("PUT", CP1, password=PASSWORD)
+        assert [await status_of(place, "CP1", sent) for _ in range(3)] == [401] * 3
+        (text,) = await locked_out(place)
+        assert "--password" in text
+    async with site_with_keys(tmp_path) as place:
+        assert await locked_out(place) == [text]
+        await place.ask("PUT", CP1, password="its-old-password-1")
+        assert await status_of(place, "CP1", "its-old-password-1") == 101
+        assert await locked_out(place) == []
+
+
+async def test_a_challenge_and_a_strangers_guess_beside_the_station_are_no_alert(
+    place: Site, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(conditions, "LOCKED_OUT_MS", 600_000)
+    await place.ask("PUT", CP1, password=PASSWORD)
+    assert await status_of(place, "CP1", None) == 401
+    assert await locked_out(place) == []
+    monkeypatch.setattr(conditions, "LOCKED_OUT_MS", 0)
+    async with connected(place.url, **basic("CP1", PASSWORD)) as station:
+        await station.boot()
+        assert await status_of(place, "CP1", "a-guessed-password") == 401
+    await until(lambda: place.node.stations.actor("CP1").connection is None)
+    assert await locked_out(place) == []

@@ -110,7 +110,8 @@ async def test_a_station_is_deleted_when_it_has_reported_everything(place: Site,
         await station.shows("Faulted")
         assert (await place.ask("DELETE", STATION))["id"] == "CP1"
         with pytest.raises(ConnectionClosed, match="deleted"):
-            await asyncio.wait_for(station.task, 10)
+            async with asyncio.timeout(10):
+                await station.task
     await place.ask("DELETE", STATION, 404)
     assert (await place.ask("GET", f"/v1/points/{POINTS[0]}"))["fault"] is None
     await place.accept("CP2")

@@ -145,6 +145,24 @@ def test_a_new_password_is_used_for_a_new_connection():
     play(story, Model(password="old password 123"))
 
 
+def test_a_key_is_sent_only_after_the_security_profile_is_raised():
+    async def story(station, central):
+        async def change(key, value):
+            return (await central.call("ChangeConfiguration", {"key": key, "value": value}))["status"]
+
+        ended = central.connection.ended
+        assert await change("SecurityProfile", "1") == "Rejected"
+        assert await change("AuthorizationKey", "a-much-better-password") == "Accepted"
+        await asyncio.sleep(10)
+        assert (station.password, ended.done()) == ("", False)
+        assert await change("SecurityProfile", "1") == "Accepted"
+        assert await change("SecurityProfile", "0") == "Rejected"
+        await ended
+        assert station.password == "a-much-better-password"
+
+    play(story)
+
+
 def test_readings_at_the_full_quarter_of_an_hour():
     async def story(_, central):
         await central.call("ChangeConfiguration", {"key": "ClockAlignedDataInterval", "value": "900"})

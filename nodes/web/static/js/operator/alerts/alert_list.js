@@ -17,6 +17,7 @@ const URGENCY = [
   "station_offline",
   "station_clock_wrong",
   "station_unprotected",
+  "station_locked_out",
   "stop_missing",
   "doubtful_bill",
   "bills_misdated",
