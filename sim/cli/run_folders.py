@@ -112,6 +112,7 @@ def report(
     """
     from nodes.util.files import checked_output
     from sim.cli.run import report_on
+    from sim.records.files import run_mark
     from sim.report.ci_files import check_ci_files
     from sim.runs.run_folder import RunFolder
 
@@ -119,7 +120,8 @@ def report(
         if not run_dir.is_dir():
             raise CommandError(f"{run_dir}: there is no such folder")
         folder = RunFolder(run_dir)
-        checked_output(folder.report_html, "a report", lambda start: " · Recarga ".encode() in start)
+        if not run_mark(run_dir).is_file():
+            checked_output(folder.report_html, "a report", lambda start: " · Recarga ".encode() in start)
         check_ci_files(run_dir)
         raise typer.Exit(int(report_on(folder, json=json, details=details)))
 

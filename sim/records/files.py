@@ -44,3 +44,8 @@ def read_versioned(
         first = failure.errors()[0]
         where = ".".join(str(part) for part in first["loc"])
         raise error(f"{path}: {where}: {first['msg']}") from failure
+
+
+def run_mark(folder: Path) -> Path:
+    """Return the file with which a run marks its folder. All results in a marked folder are Recarga's own."""
+    return folder / "nodes" / ".run"

@@ -11,7 +11,7 @@ from xml.etree.ElementTree import Element, SubElement, indent, tostring
 from nodes.util.files import checked_output
 from sim.errors import ReportError
 from sim.measure.run_metadata import FAIL, INVALID, PASS
-from sim.records.files import replace_file
+from sim.records.files import replace_file, run_mark
 from sim.report.text_table import Table
 from sim.report.wording import visible
 
@@ -19,7 +19,7 @@ _FILES = {
     "junit.xml": re.compile(rb"<\?xml [^>]*>\n<testsuites tests=\S+ failures=\S+ errors=\S+ time=\"0\">"),
     "summary.md": re.compile(rb"## [A-Z ]+: "),
 }
-"""The files, each with the beginning that tells it from another program's file of that name."""
+"""The files, each with the beginning that tells it from another program's file in a folder that no run has marked."""
 _TAGS = {PASS: "system-out", FAIL: "failure", INVALID: "error"}
 """The element for a test case's message, by the verdict. A case with any other verdict is skipped."""
 _NOT_XML = re.compile("[\ud800-\udfff\ufffe\uffff]")
@@ -53,6 +53,8 @@ def check_ci_files(folder: Path) -> None:
 
 
 def _checked(folder: Path, name: str) -> Path:
+    if run_mark(folder).is_file():
+        return folder / name
     return checked_output(folder / name, "a result of Recarga", _FILES[name].match)
 
 

@@ -347,9 +347,18 @@ def parse_yaml(text: str, file: str) -> tuple[Plain, Positions]:
     return _Builder(file, _yaml_events(text, file)).build()
 
 
+def require_libyaml(file: str) -> None:
+    """Raise ``DocumentError`` about a YAML file if PyYAML was built without its C parser and writer."""
+    import yaml
+
+    if not yaml.__with_libyaml__:
+        fail(file, "PyYAML was built without libyaml; install libyaml's headers, and reinstall PyYAML", START)
+
+
 def _yaml_events(text: str, file: str) -> Iterator[_Event]:
     import yaml
 
+    require_libyaml(file)
     documents = 0
     mark = START
     try:

@@ -53,6 +53,7 @@ __all__ = [
 ]
 
 TABLE_BYTES_MAX = 512 * 1024 * 1024  # unpacked; two million sessions with every column of an export
+_BLOCK_BYTES = 1024 * 1024  # a read allocates all that it asks for, however small the file is
 _SEPARATORS = ",;\t|"
 _SAMPLE_CHARS = 100_000  # enough for title rows, the header and some hundred rows
 _ROWS_COMPARED = 1_000
@@ -207,19 +208,22 @@ def parse_table(content: bytes, name: str, find_header: _FindHeader = lambda _: 
 def read_content(name: str, max_bytes: int | None = None) -> bytes:
     """Return the bytes of a file, unpacked if gzip; by default at most 512 MB. Raises ``DocumentError``."""
     max_bytes = max_bytes or TABLE_BYTES_MAX
+    content = io.BytesIO()
     try:
         with open_file(name) as file:
             packed = file.read(2) == b"\x1f\x8b"
             file.seek(0)
-            content = (gzip.GzipFile(fileobj=file) if packed else file).read(max_bytes + 1)
+            source = gzip.GzipFile(fileobj=file) if packed else file
+            while content.tell() <= max_bytes and (block := source.read(_BLOCK_BYTES)):
+                content.write(block)
     except (OSError, EOFError, zlib.error) as error:
         reason = (error.strerror if isinstance(error, OSError) else None) or error
         _fail(name, f"cannot be read: {reason}")
     except ValueError as error:  # NUL in the name
         _fail(ascii(name), f"cannot be read: {error}")
-    if len(content) > max_bytes:
+    if content.tell() > max_bytes:
         _fail(name, f"expected at most {max_bytes // 1024**2} MB")
-    return content
+    return content.getvalue()
 
 
 def _layout(name: str, sample: str, find_header: _FindHeader) -> tuple[str, int, list[str], tuple[list[str], ...]]:

@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from nodes.util.files import read_secret, replacing, write_whole
+from nodes.util.files import PRIVATE, read_secret, replacing, write_whole
 
 
 def test_it_takes_the_place_of_the_one_before_with_its_own_mode(tmp_path: Path) -> None:
@@ -67,3 +67,18 @@ def test_a_secret_in_another_encoding_is_refused_with_advice(tmp_path: Path) -> 
     (tmp_path / "token").write_text("abc.def", "utf-16")
     with pytest.raises(OSError, match="save the file as UTF-8"):
         read_secret(tmp_path / "token")
+
+
+def test_a_private_file_is_written_where_modes_cannot_be_changed(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """An SMB share that is mounted for another user refuses every change of mode."""
+
+    def refuse(*_: object) -> None:
+        raise PermissionError
+
+    monkeypatch.setattr(os, "chmod", refuse)
+    monkeypatch.setattr(os, "fchmod", refuse)
+    write_whole(tmp_path / "copy.db", b"bills", mode=PRIVATE)
+    assert (tmp_path / "copy.db").read_bytes() == b"bills"
+    assert (tmp_path / "copy.db").stat().st_mode & 0o777 == PRIVATE

@@ -61,3 +61,15 @@ def test_a_saved_scenario_is_replaced_until_its_user_edits_it(tmp_path):
     with pytest.raises(FileExistsError):
         recarga.scenario("smoke", seed=3).save(path)
     assert "seed: 2" in path.read_text()
+
+
+@pytest.mark.slow
+def test_a_marked_run_folder_gets_new_results_whatever_the_old_ones_look_like(tmp_path):
+    run = tmp_path / "run"
+    arguments = ["run", "smoke", "--set", "fleet.vehicles=3", "--out", str(run)]
+    assert CliRunner().invoke(app, arguments).exit_code == 0
+    results = [run / name for name in ("junit.xml", "summary.md", "report.html")]
+    for path in results:
+        path.write_text("the format of an older version")
+    assert CliRunner().invoke(app, ["report", str(run)]).exit_code == 0
+    assert all("PASS" in path.read_text() or "<testsuites" in path.read_text() for path in results)

@@ -1,13 +1,23 @@
 """Tables as people save them: encodings, separators, title rows, numbers and dates in local spelling."""
 
 import gzip
+import tracemalloc
 from datetime import UTC, datetime, timedelta, timezone
 from pathlib import Path
 
 import pytest
 
 from nodes.util.documents import DocumentError
-from nodes.util.documents.tables import Table, date_order, decimal_mark, moment, number, read_table, time_zone
+from nodes.util.documents.tables import (
+    Table,
+    date_order,
+    decimal_mark,
+    moment,
+    number,
+    read_content,
+    read_table,
+    time_zone,
+)
 
 PLAIN = 'Station ID,Name,Power (kW)\nst-1,São João,22\nst-2,"Praça, 2",7.4\n'
 ROWS = [["st-1", "São João", "22"], ["st-2", "Praça, 2", "7.4"]]
@@ -201,3 +211,20 @@ def test_a_column_shows_whether_day_or_month_is_first() -> None:
     assert date_order(["3/2/2026", "14/3/2026"]) == "dmy"
     assert date_order(["3/2/2026", "2026-03-14"]) is None
     assert moment("3/2/2026 8:00", UTC, "dmy") == datetime(2026, 2, 3, 8, tzinfo=UTC)
+
+
+@pytest.mark.parametrize("pack", [bytes, gzip.compress])
+def test_reading_takes_memory_by_the_size_of_the_table_and_stops_at_the_limit(tmp_path: Path, pack) -> None:
+    path = tmp_path / "t.csv"
+    content = b"a,b\n" * 2**19
+    path.write_bytes(pack(content))
+    tracemalloc.start()
+    try:
+        assert read_content(str(path)) == content
+        _, peak_bytes = tracemalloc.get_traced_memory()
+    finally:
+        tracemalloc.stop()
+    assert peak_bytes < 10 * len(content)
+    assert read_content(str(path), len(content)) == content
+    with pytest.raises(DocumentError, match="expected at most 1 MB"):
+        read_content(str(path), len(content) - 1)
