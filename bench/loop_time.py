@@ -16,7 +16,7 @@ from bench.node import node
 from bench.release import unpack
 from bench.result import Options, Result, Row
 
-RELEASE = "799a6e7b"
+RELEASE = "e9bdc964"
 CONNECTIONS = (32, 256)
 
 
