@@ -92,7 +92,8 @@ class Stations:
     async def _stops_within(self, pause_s: float) -> bool:
         if pause_s and not self._stopped.is_set():
             with suppress(TimeoutError):
-                await asyncio.wait_for(self._stopped.wait(), pause_s)
+                async with asyncio.timeout(pause_s):
+                    await self._stopped.wait()
         return self._stopped.is_set()
 
     async def _pause(self) -> None:

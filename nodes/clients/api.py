@@ -371,8 +371,8 @@ class Network:
     async def everywhere(self, ask: Callable[[str], Awaitable[Sequence[T]]]) -> ListResult:
         """Call ``ask`` for every node that hasn't left the network, and collect the results.
 
-        A dead or unreachable node adds an error to the result. A node that refuses the token, or is too old to have the
-        route, is left out silently. If this applies to all asked nodes, the first node's error is raised.
+        A dead or unreachable node adds an error to the result. A node that refuses the token is left out silently.
+        If all asked nodes refuse the token, the first node's error is raised.
         """
         nodes = [node for node in await self.nodes() if node.state not in _GONE]
         dead = [node.id for node in nodes if node.state == "DEAD"]
@@ -381,19 +381,19 @@ class Network:
         errors: list[ClientError] = [
             Unreachable(f"{node_id}: it is down; repeat this when it is back") for node_id in dead
         ]
-        useless: list[ClientError] = []
+        refusals: list[ClientError] = []
         for result in results:
             match result:
-                case NotAllowed() | NotFound():
-                    useless.append(result)
+                case NotAllowed():
+                    refusals.append(result)
                 case TemporaryFailure() | Unreachable():
                     errors.append(result)
                 case BaseException():
                     raise result
                 case _:
                     items += result
-        if useless and len(useless) == len(results):
-            raise useless[0]
+        if refusals and len(refusals) == len(results):
+            raise refusals[0]
         return ListResult(items, errors)
 
     async def _command(self, kind: type[T], method: str, path: str, body: Json, key: str | None) -> T:

@@ -186,11 +186,16 @@ async def _copy(
     source: asyncio.StreamReader, target: asyncio.StreamWriter, silent_s: float | None, stalled_s: float | None
 ) -> None:
     with suppress(OSError):  # also a timeout
-        while data := await asyncio.wait_for(source.read(_PIECE_BYTES), silent_s):
+        while True:
+            async with asyncio.timeout(silent_s):
+                data = await source.read(_PIECE_BYTES)
+            if not data:
+                return
             if not target.is_closing():
                 target.write(data)
                 with suppress(ConnectionError):  # the other direction may still have data
-                    await asyncio.wait_for(target.drain(), stalled_s)
+                    async with asyncio.timeout(stalled_s):
+                        await target.drain()
 
 
 @cache

@@ -212,7 +212,8 @@ class Kubelet:
                     continue
                 await asyncio.sleep(spec["lifecycle"]["preStop"]["sleep"]["seconds"] if "lifecycle" in spec else 0)
                 process.terminate()
-                await asyncio.wait_for(process.wait(), pod.manifest["spec"]["terminationGracePeriodSeconds"])
+                async with asyncio.timeout(pod.manifest["spec"]["terminationGracePeriodSeconds"]):
+                    await process.wait()
             finally:
                 with suppress(ProcessLookupError):
                     os.killpg(process.pid, signal.SIGKILL)

@@ -58,7 +58,8 @@ async def serving(tls: Path, name: str, *arguments: str) -> AsyncIterator[None]:
     )  # fmt: skip
     assert process.stdout is not None
     try:
-        assert b"is ready" in await asyncio.wait_for(process.stdout.readline(), 60)
+        async with asyncio.timeout(60):
+            assert b"is ready" in await process.stdout.readline()
         yield
     finally:
         process.terminate()

@@ -13,7 +13,6 @@ from nodes.clients.errors import BadInput, ClientError
 from nodes.clients.input import parse_currency, parse_position, parse_power, parse_price
 from nodes.clients.output import json_line, plain
 from nodes.clients.times import parse_duration_s
-from nodes.domain.amounts import minor_digits
 from nodes.domain.ids import owner_of
 from nodes.domain.point import TERMS_RANGES
 
@@ -129,8 +128,6 @@ async def change(
     if at is not None:
         location["lat"], location["lon"] = parse_position(at)
     code = None if currency is None else parse_currency(currency)
-    if code and price is None and minor_digits(code) != minor_digits((await context.network.point(point)).currency):
-        raise BadInput("bad.currency_needs_price", currency=code)
     price_minor = None if price is None else parse_price(price, code or (await context.network.point(point)).currency)
     changes = PointChange(
         name,

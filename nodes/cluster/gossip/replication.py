@@ -175,7 +175,6 @@ class ReplicationEndpoint:
             "points_hash": (self._hash if held is None else held).text,
             "count": len(self._hash),
             "sample": self._view.own_sample._asdict(),
-            "repeats_hash": True,  # a node of 0.13.0 reads this member
         }
 
     def _points(self, ids: list[str]) -> list[Json]:

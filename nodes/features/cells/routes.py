@@ -37,9 +37,7 @@ class PointSummaryAnswer(AnswerModel):
     without_location: int = Field(description="number of points without a location")
     connectors: list[str]
     companies: dict[str, str | None] = Field(description="the company's name for each node that has points, by node id")
-    missing: list[MissingAnswer] = Field(
-        description="nodes that are down, or whose version is too old; their points are not counted"
-    )
+    missing: list[MissingAnswer] = Field(description="nodes that are down; their points are not counted")
 
 
 def cells_router(handler: RequestHandler, summaries: Summaries) -> APIRouter:

@@ -73,8 +73,6 @@ class Sync(Message):
     """The bills after the request's ``received``. Only in a response."""
     tariffs: Annotated[dict[_Text, dict[str, Any]], Field(max_length=PAGE)] = {}
     """The tariffs that the entries name, by id."""
-    has_keyed_groups: bool = True
-    """Sent because a node of 0.13.0 reads this member."""
 
     @model_validator(mode="after")
     def _has_sound_terms(self) -> Self:
@@ -122,8 +120,6 @@ class FindCard(Message):
 
     bucket: _Count
     blinded: _CurvePoint
-    is_keyed: bool = True
-    """Sent because a node of 0.13.0 reads this member."""
 
 
 class CardsFound(Message):

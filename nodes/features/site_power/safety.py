@@ -24,11 +24,6 @@ REACTION_MS = 60_000
 """How long a station and its car may take to follow a limit. IEC 61851-1 gives the car 5 s of that."""
 CLOCK_ERROR_MS = 60_000
 """How far a station's clock may be behind the node's without that being corrected."""
-OVERLOAD_MS = 300_000
-"""The longest overload by a station that disobeys, if the station gives a reading every minute or when asked.
-
-The time covers two readings after the station had time to react, a call to the other stations, and their reaction.
-"""
 ROUNDING_W = 1e-3
 
 Lowest = Callable[[float, float], Sequence[float]]

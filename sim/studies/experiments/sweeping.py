@@ -103,7 +103,7 @@ class SweepPlan:
         varied = [axis.path for axis in axes if len(axis.values) > 1]
         no_effect = list(self._check_effect_in_mode(varied))
         cells = cells_of(self.scenario, axes)
-        no_effect += self._check_effect_in_scenario(varied, cells)
+        self._check_effect_in_scenario(varied, cells)
         if not self.has_nodes:
             refuse_companies(cells[0].loaded)
             for cell in cells:
@@ -176,20 +176,14 @@ class SweepPlan:
                 raise BadSweep(message)
             yield message
 
-    def _check_effect_in_scenario(self, varied: Sequence[str], cells: Sequence[Cell]) -> Iterator[str]:
-        """Raise ``BadSweep`` if other parts of the scenario override a varying setting in all cells.
-
-        For a sweep that must keep working for compatibility, yield a warning instead.
-        """
+    def _check_effect_in_scenario(self, varied: Sequence[str], cells: Sequence[Cell]) -> None:
+        """Raise ``BadSweep`` if other parts of the scenario override a varying setting in all cells."""
         scenarios = [cell.loaded.scenario for cell in cells]
         for path in varied:
             found = overriding(scenarios[0], path, has_nodes=self.has_nodes)
             if found is None or not all(overriding(scenario, path, has_nodes=self.has_nodes) for scenario in scenarios):
                 continue
-            message = f"{path}: has no effect in this scenario, because {found.reason}; {found.advice}"
-            if not self.has_nodes or not all(map(_is_released, scenarios)):
-                raise BadSweep(message)
-            yield message
+            raise BadSweep(f"{path}: has no effect in this scenario, because {found.reason}; {found.advice}")
 
     def _folder_name(self, cell: Cell, axes: Sequence[Axis], warm_up: WarmUp) -> str:
         """Return the default folder's name.
@@ -281,15 +275,6 @@ def settings_of(scenario: Path, given: dict[str, object]) -> Sweep:
 def cores() -> int:
     """Return the default number of parallel processes."""
     return usable_cores()
-
-
-def _is_released(scenario: Scenario) -> bool:
-    """Whether the released version (``docs/reference/compatibility.md``) may have swept the scenario.
-
-    The released version had no sites, and replayed ACN-Data only.
-    """
-    replay = scenario.fleet.replay
-    return not scenario.network.sites and (replay is None or replay.format == "acn")
 
 
 def _warm_up_of(pilots: CellState) -> float | None:

@@ -133,11 +133,6 @@ class Workers:
         """Maximum number of workers."""
         return self._count
 
-    @property
-    def pids(self) -> list[int]:
-        """Process ids of the started workers."""
-        return [worker.pid for worker in self._workers]
-
     def __enter__(self) -> Self:
         return self
 

@@ -68,7 +68,8 @@ class ContainerServer:
         with suppress(ConnectionError):
             reader, writer = await asyncio.open_connection(target.hostname, target.port)
             try:
-                return bool(await asyncio.wait_for(reader.read(1), _POLL_S))
+                async with asyncio.timeout(_POLL_S):
+                    return bool(await reader.read(1))
             except TimeoutError:
                 return True
             finally:

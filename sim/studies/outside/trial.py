@@ -193,7 +193,8 @@ async def _register_at_nodes(
     real_use: dict[str, list[str]] = {}
     for url in filter(is_http_url, targets):
         with suppress(TargetError, TimeoutError):  # another kind of server
-            real_use[url] = await asyncio.wait_for(read_real_use(session, url), _REAL_USE_S)
+            async with asyncio.timeout(_REAL_USE_S):
+                real_use[url] = await read_real_use(session, url)
     if not live_nodes:
         for url, kinds in real_use.items():
             refuse_real_use(url, kinds)

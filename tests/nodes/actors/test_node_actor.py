@@ -286,7 +286,8 @@ async def test_a_request_is_answered_at_its_deadline_although_the_store_still_re
     await slow.ask(CreatePoint(SPEC))
     slow.store.answer_find_answer = lambda _key: asyncio.Event().wait()  # type: ignore[method-assign]
     with pytest.raises(DeadlineExceeded, match="unknown") as late:
-        await asyncio.wait_for(slow.reserve(60, "used"), 30)
+        async with asyncio.timeout(30):
+            await slow.reserve(60, "used")
     assert late.value.started, "the first request under this key may have booked"
     assert not any(slow.actor.work_in_progress().values())
 

@@ -147,7 +147,8 @@ async def test_a_hanging_node_delays_the_list_by_the_limit_only(tmp_path: Path) 
         async with running_node(tmp_path, "server1", limits=limits, peers=peers) as client:
             await client.create()
             made = (await client.reserve()).body["id"]
-            reply = await asyncio.wait_for(client.get("/v1/reservations?driver_id=ana"), 4)
+            async with asyncio.timeout(4):
+                reply = await client.get("/v1/reservations?driver_id=ana")
             assert ids(reply) == [made]
             assert [(each["node"], each["type"]) for each in reply.body["missing"]] == [
                 ("server2", "urn:recarga:problem:owner-timeout")

@@ -61,7 +61,8 @@ def test_reads_are_refused_during_a_lock_but_alerts_are_shown(tmp_path):
             for path in paths:
                 exchange = Exchange(app, path)
                 assert (await exchange.response())[0] == 503, path
-                await asyncio.wait_for(exchange.handling, 1)
+                async with asyncio.timeout(1):
+                    await exchange.handling
             _, alerts = await Exchange(app, "/v1/alerts?node=server1").response()
             assert "database_locked" in [alert["kind"] for alert in alerts["items"]]
         await place.node.actor.flushed()
@@ -168,7 +169,8 @@ def test_a_waiting_station_is_disconnected_and_its_stop_outlasts_a_long_lock(tmp
             await notice_lock(place)
             stopped_ms = place.clock.now_ms()
             with pytest.raises(TimeoutError):
-                await asyncio.wait_for(box.end(6_000), 6)
+                async with asyncio.timeout(6):
+                    await box.end(6_000)
             assert (waiting.close_reason, idle.close_reason) == ("try again later", None)
             box.disconnect()
             with pytest.raises(NodeBusy):

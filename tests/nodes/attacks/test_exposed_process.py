@@ -29,7 +29,8 @@ async def exposed(folder: Path, *more: str, **env: str) -> AsyncIterator[tuple[a
     )  # fmt: skip
     assert process.stdout is not None
     try:
-        line = await asyncio.wait_for(process.stdout.readline(), READY_S)
+        async with asyncio.timeout(READY_S):
+            line = await process.stdout.readline()
         yield process, json.loads(line)["url"].replace("0.0.0.0", "127.0.0.1")
     finally:
         with suppress(ProcessLookupError):
@@ -59,7 +60,8 @@ async def test_it_lets_in_who_has_a_token_and_says_nothing_of_it(tmp_path: Path)
                 await asyncio.sleep(0.2)
         assert await status(second) == 200
         process.terminate()
-        output, errors = await asyncio.wait_for(process.communicate(), READY_S)
+        async with asyncio.timeout(READY_S):
+            output, errors = await process.communicate()
     told = (output + errors).decode()
     for secret in (first, second, first.rpartition(".")[2], second.rpartition(".")[2], ring.jwks[0]["d"]):
         assert secret not in told

@@ -100,7 +100,7 @@ def test_a_fault_is_reported_and_cleared(client: CommandRunner) -> None:
         (("create", "server1.x", *NEW, "--at", "91,0"), 2, "between -90 and 90 degrees"),
         (("create", "server1.x", *NEW, "--term", "patience=1h"), 2, "is not NAME=DURATION"),
         (("change", "server1.a"), 2, "nothing to change"),
-        (("change", "server1.a", "--currency", "JPY"), 2, "give --price too"),
+        (("change", "server1.a", "--currency", "JPY"), 2, "JPY has other decimals"),
         (("change", "server1.a", "--price", "cheap"), 2, "a number such as 1.89"),
         (("change", "server1.a", "--price", "1", "--if-version", "new"), 2, "is not a version"),
         (("change", "server1.nowhere", "--name", "x"), 5, "no such point"),

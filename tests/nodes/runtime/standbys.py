@@ -45,7 +45,8 @@ class Process:
     async def ready(self) -> int:
         """Wait until it serves, and return its epoch."""
         assert self.process.stdout is not None
-        said = json.loads(await asyncio.wait_for(self.process.stdout.readline(), 90))
+        async with asyncio.timeout(90):
+            said = json.loads(await self.process.stdout.readline())
         assert said["event"] == "ready", said
         return int(said["epoch"])
 
@@ -59,6 +60,7 @@ class Process:
         return await self.ask("POST", "/v1/reservations", body, f"hour-{hour}")
 
     async def ended(self) -> tuple[int | None, str]:
-        _, errors = await asyncio.wait_for(self.process.communicate(), 90)
+        async with asyncio.timeout(90):
+            _, errors = await self.process.communicate()
         assert b"Traceback" not in errors, errors.decode()
         return self.process.returncode, errors.decode()

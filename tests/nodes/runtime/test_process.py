@@ -57,7 +57,8 @@ async def test_it_says_where_it_is_and_stops_in_order(tmp_path: Path) -> None:
             async with session.post(f"{url}/v1/points", json=point) as response:
                 assert response.status == 201
         process.send_signal(signal.SIGTERM)
-        output, errors = await asyncio.wait_for(process.communicate(), 60)
+        async with asyncio.timeout(60):
+            output, errors = await process.communicate()
         assert process.returncode == 0
         assert json.loads(output) == {"event": "stopped", "node": "server1", "code": 0}
         assert errors == b""
@@ -74,7 +75,8 @@ async def test_a_node_that_is_stopped_gives_up_a_locked_database(tmp_path: Path)
                 assert response.status == 504
             assert b"holds the write lock" in await process.stderr.readline()
             process.send_signal(signal.SIGTERM)
-            await asyncio.wait_for(process.communicate(), 120)
+            async with asyncio.timeout(120):
+                await process.communicate()
             assert process.returncode == 1
 
 
@@ -98,7 +100,8 @@ async def test_requests_under_way_are_finished_before_it_stops(tmp_path: Path) -
             process.send_signal(signal.SIGTERM)
             statuses = await asyncio.gather(*asked)
         assert set(statuses) <= {200, 503, 0}
-        assert await asyncio.wait_for(process.wait(), 60) == 0
+        async with asyncio.timeout(60):
+            assert await process.wait() == 0
 
 
 @pytest.mark.slow
@@ -189,7 +192,8 @@ async def test_it_is_configured_by_the_environment(tmp_path: Path) -> None:
         sys.executable, "-m", "nodes", "node", env=os.environ | settings, stdout=asyncio.subprocess.PIPE
     )
     assert process.stdout is not None
-    line = (await asyncio.wait_for(process.stdout.readline(), 60)).decode()
+    async with asyncio.timeout(60):
+        line = (await process.stdout.readline()).decode()
     process.terminate()
     await process.communicate()
     assert line == f"env-1 is ready: http://127.0.0.1:{port}/docs (epoch 1, 1 point)\n"
@@ -223,9 +227,11 @@ async def test_it_stops_when_whoever_started_it_is_gone(tmp_path: Path) -> None:
     )
     assert process.stdout is not None
     assert process.stdin is not None
-    await asyncio.wait_for(process.stdout.readline(), 60)
+    async with asyncio.timeout(60):
+        await process.stdout.readline()
     process.stdin.close()
-    assert await asyncio.wait_for(process.wait(), 60) == 0
+    async with asyncio.timeout(60):
+        assert await process.wait() == 0
 
 
 @pytest.fixture
@@ -250,7 +256,8 @@ async def test_a_disk_that_fills_up_stops_the_node(small_disk: Path) -> None:
                             assert (await response.json(content_type=None))["type"].endswith("store-failed")
                             break
                         acknowledged.append(f"server1.p{number}")
-        _, errors = await asyncio.wait_for(process.communicate(), 60)
+        async with asyncio.timeout(60):
+            _, errors = await process.communicate()
         assert process.returncode == 1
         assert b"disk is full" in errors
     assert acknowledged

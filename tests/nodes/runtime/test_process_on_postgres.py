@@ -62,7 +62,8 @@ async def test_what_it_acknowledged_the_next_process_knows(new_database: Callabl
             async with session.get(f"{http}/v1/points/server1.a") as response:
                 assert (await response.json())["witness"] == [2, 1]
             process.terminate()
-            _, errors = await asyncio.wait_for(process.communicate(), 60)
+            async with asyncio.timeout(60):
+                _, errors = await process.communicate()
             assert process.returncode == 0
             assert b"Traceback" not in errors
 
@@ -76,7 +77,8 @@ async def test_it_stops_when_its_session_is_ended_though_nobody_asks_anything(
         postgres_server.sql(
             f"select pg_terminate_backend(pid) from pg_stat_activity where datname = '{make_url(url).database}'"
         )
-        _, errors = await asyncio.wait_for(process.communicate(), 60)
+        async with asyncio.timeout(60):
+            _, errors = await process.communicate()
         assert process.returncode == 1
         assert b"the store failed, the node stops" in errors
         assert b"terminating connection due to administrator command" in errors

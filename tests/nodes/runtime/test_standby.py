@@ -196,7 +196,8 @@ async def test_a_handover_takes_the_present_points_file_and_waits_for_no_peer(
             )
             await until(lambda: lease.lock.has_standby)
             points.write_text(json.dumps({"points": [{"id": "a", **PLACED, "name": edit}]}))
-        second = await asyncio.wait_for(taking_over, 60)
+        async with asyncio.timeout(60):
+            second = await taking_over
         assert not first.node.failed.done()
         assert (await second.get("/v1/points/server1.a")).body["name"] == name
         await until(lambda: hanging)  # it is asked all the same

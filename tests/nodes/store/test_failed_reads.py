@@ -119,7 +119,8 @@ def test_a_station_gets_no_answer_and_its_repeated_report_is_billed(tmp_path: Pa
         box.close = lambda code, _reason: closed.append(code)  # type: ignore[method-assign,assignment] # records it
         reads = Reads(place)
         with pytest.raises(TimeoutError):
-            await asyncio.wait_for(box.begin(), 60)
+            async with asyncio.timeout(60):
+                await box.begin()
         assert (closed, (await place.point())["session_id"]) == ([1013], None)
         reads.mend()
         box = await place.box()

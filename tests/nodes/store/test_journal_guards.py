@@ -48,7 +48,8 @@ async def test_a_lock_fails_the_journal_of_a_stopping_node():
     journal = journal_on(store)
     journal.waits_for_lock = False
     with pytest.raises(StoreLocked):
-        await asyncio.wait_for(journal.flushed(journal.register(CARD)), 5)
+        async with asyncio.timeout(5):
+            await journal.flushed(journal.register(CARD))
 
 
 def test_a_repeated_reading_is_shown_only_for_its_running_session():

@@ -24,6 +24,7 @@ from nodes.util.fault_points import FAULT_POINTS
 from nodes.util.supervisor import Supervisor
 from nodes.util.trusted_clock import TrustedClock
 from sim.worlds.virtual import store as virtual_store
+from tests.nodes.cluster.gossip.publishers import is_quiet
 from tests.nodes.cluster.peers.echo import Echo
 from tests.nodes.gated_store import GatedStore
 from tests.nodes.manual_clock import ManualClock, run_ready_tasks
@@ -235,7 +236,7 @@ async def test_gossip_that_is_late_or_repeats_itself_tells_everything_in_the_end
     missing = {"gossip.skip": f"pontos/{POINT}/disponibilidade", "gossip.no_digest": "recarga/recarga/server1/digest"}
     assert missing.get(place) not in begun
     assert node.publisher is not None
-    assert node.publisher.is_quiet
+    assert is_quiet(node.publisher)
     stopping = asyncio.create_task(node.stop())
     await clock.advance(1)
     await stopping

@@ -305,7 +305,7 @@ def _replay(folder: Path, file_format: str) -> Path:
 ONCE = ("--replications", "1", "--workers", "1", "--keep-reports", "none", "--out", "out")
 
 
-@pytest.mark.parametrize(("file_format", "mode"), [("auto", "model"), ("auto", "virtual"), ("acn", "model")])
+@pytest.mark.parametrize(("file_format", "mode"), [("auto", "model"), ("auto", "virtual"), ("acn", "virtual")])
 def test_a_sweep_over_points_that_a_replay_ignores_is_an_error(tmp_path: Path, file_format: str, mode: str) -> None:
     said = recarga(
         "sweep", _replay(tmp_path, file_format), "--mode", mode, "--set", "network.points_per_node=4,8", *ONCE
@@ -314,17 +314,6 @@ def test_a_sweep_over_points_that_a_replay_ignores_is_an_error(tmp_path: Path, f
     assert "one point per recorded station" in said.err
     assert "vary network.sites.0.chargers.count" in said.err
     assert not (tmp_path / "out").exists()
-
-
-@pytest.mark.usefixtures("sweeps_in_process")
-def test_a_released_sweep_without_effect_runs_with_a_warning_and_no_answer(tmp_path: Path) -> None:
-    said = recarga("sweep", _replay(tmp_path, "acn"), "--set", "network.points_per_node=4,8", *ONCE)
-    warning = "network.points_per_node: has no effect in this scenario"
-    assert said.code == 0
-    assert f"WARNING: {warning}" in said.out
-    assert warning in (tmp_path / "out" / "sweep.html").read_text()
-    report = json.loads((tmp_path / "out" / "sweep.json").read_bytes())
-    assert (report["answer"], len(report["warnings"])) == ("", 1)
 
 
 @pytest.mark.usefixtures("sweeps_in_process")

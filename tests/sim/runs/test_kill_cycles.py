@@ -53,7 +53,8 @@ async def test_no_acknowledged_reservation_is_lost_when_the_database_server_dies
         async def strike(node: Child) -> None:
             await asyncio.to_thread(server.crash)
             with pytest.raises(ChildError, match=r"(?s)ended unexpectedly with exit code 1.*the store failed"):
-                await asyncio.wait_for(node.ended(), 60)
+                async with asyncio.timeout(60):
+                    await node.ended()
             await asyncio.to_thread(server.start)
 
         soak = KillCycles(tmp_path / "run", cycles, 20260505, server.new_database("soak"), strike)

@@ -124,7 +124,8 @@ async def test_the_timeout_of_a_prepared_request_counts_from_the_write() -> None
         prepared.write()
         prepared.written_ns -= 3_600 * 10**9
         with pytest.raises(NoAnswerError, match="timeout"):
-            await asyncio.wait_for(prepared.expect_response(), 30)
+            async with asyncio.timeout(30):
+                await prepared.expect_response()
 
 
 async def test_after_a_timeout_the_connection_is_not_used_again() -> None:

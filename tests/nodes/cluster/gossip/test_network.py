@@ -13,6 +13,7 @@ import pytest
 
 from nodes.config import Limits
 from tests.nodes.brokers import new_broker
+from tests.nodes.cluster.gossip.publishers import is_quiet
 from tests.nodes.cluster.gossip.views import sees
 from tests.nodes.features.stations.stations import connected
 from tests.nodes.running import Client, running_node
@@ -223,7 +224,7 @@ async def test_the_number_of_messages_does_not_depend_on_the_number_of_requests(
     assert publisher is not None
 
     async def has_published() -> bool:
-        return publisher.connected and publisher.is_quiet
+        return publisher.connected and is_quiet(publisher)
 
     await until(has_published)
     before = publisher.published
@@ -285,20 +286,23 @@ async def test_the_event_stream_has_events_of_all_nodes_and_can_be_resumed(netwo
     await until(lambda: _has_readers(one))
     await one.reserve(60, 30, point_id="server1.a", driver_id="secret-driver")
     await two.create("b")
-    await asyncio.wait_for(watching, 20)
+    async with asyncio.timeout(20):
+        await watching
     assert "event: reservation.reserved" in seen
     assert "event: point.availability" in seen
     assert not any("secret-driver" in line for line in seen)
     for known in ("server1:1",):
         seen.clear()
         resumed = watch(one, "/v1/events", {"Last-Event-ID": known}, lambda: "id: server1:2" in seen)
-        await asyncio.wait_for(resumed, 20)
+        async with asyncio.timeout(20):
+            await resumed
         assert "id: server1:1" not in seen
         assert "event: events.missed" not in seen
     for lost in ("server2:1", "server1:99", "99", "of another service"):
         seen.clear()
         fresh = watch(one, "/v1/events?point_id=server1.a", {"Last-Event-ID": lost}, lambda: "" in seen)
-        await asyncio.wait_for(fresh, 20)
+        async with asyncio.timeout(20):
+            await fresh
         assert seen[:2] == ["event: events.missed", 'data: {"type":"events.missed","node":"server1","ver":2}'], lost
         assert seen[2] == "id: server1:2"
 

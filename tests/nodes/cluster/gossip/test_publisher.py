@@ -21,6 +21,7 @@ from nodes.ports import BusListener, Message
 from nodes.requests.request import Request
 from nodes.util.supervisor import Supervisor
 from nodes.util.trusted_clock import TrustedClock
+from tests.nodes.cluster.gossip.publishers import is_quiet
 from tests.nodes.gated_store import GatedStore
 from tests.nodes.manual_clock import ManualClock
 
@@ -82,7 +83,7 @@ async def test_a_publisher_that_was_never_started_can_republish(
 ) -> None:
     """A forked node never starts it, but learns from pings that it was removed, which calls ``republish``."""
     publisher.republish()
-    assert publisher.is_quiet
+    assert is_quiet(publisher)
 
 
 async def test_a_failed_deletion_of_retained_messages_is_reported(publisher: GossipPublisher) -> None:
@@ -142,7 +143,7 @@ async def test_a_busy_point_is_public_once_a_second_and_ends_with_its_last_state
     assert {point["id"] for _, data in for_nodes for point in data["points"]} == {"server1.busy"}
     known_ms = sorted([*times_ms, *(at_ms for at_ms, _ in for_nodes)])
     assert all(later - earlier <= 300 for earlier, later in pairwise(known_ms) if later < 2_500)
-    assert node.is_quiet
+    assert is_quiet(node)
     stopping = asyncio.ensure_future(node.stop())
     await clock.advance(1)
     await stopping

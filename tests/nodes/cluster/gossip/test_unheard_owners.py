@@ -8,6 +8,7 @@ from nodes.cluster.membership import membership
 from nodes.config import Limits
 from sim.worlds.process import free_port
 from tests.nodes.cluster.gossip.broker_gate import PUBLISH, gated_broker
+from tests.nodes.cluster.gossip.publishers import is_quiet
 from tests.nodes.running import ok, running_node
 from tests.support.waiting import until
 
@@ -34,7 +35,7 @@ async def test_a_busy_owner_on_another_broker_is_followed_by_pings_and_shown_as_
         for name in ("Pier", "Dock"):
             await ok(hill, "PATCH", "/v1/points/hill.quay", {"name": name})
             await until(lambda name=name: shown(vale).get("name") == name)
-        assert not hill.node.publisher.is_quiet
+        assert not is_quiet(hill.node.publisher)
         assert shown(vale)["stale"]
 
 
@@ -50,7 +51,7 @@ async def test_a_view_is_fresh_again_when_an_idle_owners_gossip_gets_through(tmp
     ):
         await ok(hill, "POST", "/v1/points", POINT)
         await until(lambda: shown(vale).get("stale") is False)
-        await until(lambda: hill.node.publisher.is_quiet and hill.node.point_index.connected)
+        await until(lambda: is_quiet(hill.node.publisher) and hill.node.point_index.connected)
         await until(lambda: not vale.node.view.needs_sync(vale.node.view.nodes["hill"]))
         gate.rule = misdirect
         await ok(hill, "PATCH", "/v1/points/hill.quay", {"name": "Pier"})

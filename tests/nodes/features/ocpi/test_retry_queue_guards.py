@@ -32,7 +32,8 @@ async def test_a_queue_is_idle_once_its_object_has_been_sent(is_fresh):
         queue.catch_up(["quay"])
     assert not queue.is_idle
     running = asyncio.create_task(queue.run())
-    await asyncio.wait_for(sent.wait(), 5)
+    async with asyncio.timeout(5):
+        await sent.wait()
     running.cancel()
     assert queue.is_idle
     assert queue.failing == {}

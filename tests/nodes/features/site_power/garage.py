@@ -41,6 +41,11 @@ from tests.nodes.features.stations.virtual_site import START_MS, _NoPeers
 SITE = "server1.garage"
 MAX_W = 11_040
 """16 A on three phases."""
+OVERLOAD_MS = 300_000
+"""The longest overload by a station that disobeys, if the station gives a reading every minute or when asked.
+
+The time covers two readings after the station had time to react, a call to the other stations, and their reaction.
+"""
 LIMIT_W = 13_800
 """20 A on three phases."""
 

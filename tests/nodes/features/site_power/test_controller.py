@@ -12,14 +12,23 @@ from nodes.domain.commands import Meter, PlugIn, StateNeeds, Stop
 from nodes.domain.sites.site import GridLimit, MeterValue
 from nodes.domain.stations.station import Card
 from nodes.features.site_power.queries import load as load_sites
-from nodes.features.site_power.safety import OVERLOAD_MS, Outcome
+from nodes.features.site_power.safety import Outcome
 from nodes.features.stations.ocpp.schemas import Version
 from nodes.features.stations.ocpp.times import time_text
 from nodes.requests.request import FollowPower, ReadSession
 from sim.city.battery import linear_taper
 from sim.city.charger.energy import Vehicle
 from sim.scenario.quirks import Quirk
-from tests.nodes.features.site_power.garage import LIMIT_W, MAX_W, SITE, Garage, forget_profiles, play, two_cars
+from tests.nodes.features.site_power.garage import (
+    LIMIT_W,
+    MAX_W,
+    OVERLOAD_MS,
+    SITE,
+    Garage,
+    forget_profiles,
+    play,
+    two_cars,
+)
 from tests.nodes.features.stations.virtual_site import VERSIONS
 
 pytestmark = pytest.mark.slow

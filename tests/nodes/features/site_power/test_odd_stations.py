@@ -7,11 +7,10 @@ from typing import Any
 import pytest
 
 from nodes.domain.commands import PlugIn
-from nodes.features.site_power.safety import OVERLOAD_MS
 from nodes.features.stations.ocpp.schemas import CallFailed, ErrorCode, Version
 from nodes.requests.request import FollowPower
 from sim.scenario.quirks import Quirk
-from tests.nodes.features.site_power.garage import MAX_W, SITE, Charger, Garage, play
+from tests.nodes.features.site_power.garage import MAX_W, OVERLOAD_MS, SITE, Charger, Garage, play
 from tests.nodes.features.stations.virtual_site import VERSIONS
 
 pytestmark = pytest.mark.slow

@@ -219,7 +219,8 @@ def test_a_confirmation_fails_if_the_store_fails_before_the_points_have_the_time
             await place.ask(ChangePoint(name="Centro 1"))
         place.clock.jump(30 * DAY_MS)
         with patch.object(PointActor, "wake"), pytest.raises(StoreFailed):
-            await asyncio.wait_for(place.node.timekeeping.confirm(), 5)
+            async with asyncio.timeout(5):
+                await place.node.timekeeping.confirm()
 
     play(tmp_path, story)
 

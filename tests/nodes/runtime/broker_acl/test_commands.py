@@ -24,7 +24,8 @@ POINTS = "points:\n  - {id: a, name: A, location: {lat: 1, lon: 2}, max_power_w:
 async def access(folder: Path, *more: str) -> tuple[int, str]:
     command = [sys.executable, "-m", "sim", "access", str(folder / "access"), "--once", *more]
     process = await asyncio.create_subprocess_exec(*command, stderr=asyncio.subprocess.PIPE)
-    _, errors = await asyncio.wait_for(process.communicate(), 120)
+    async with asyncio.timeout(120):
+        _, errors = await process.communicate()
     assert process.returncode is not None
     return process.returncode, errors.decode()
 

@@ -100,13 +100,17 @@ def test_an_invalid_scenario_is_an_error_that_names_its_seed(shared_pool: Worker
         list(shared_pool.play([Task(3, TINY | {"fleat": {}}, swarm=False)]))
 
 
+def pids_of(workers: Workers) -> list[int]:
+    return [worker.pid for worker in workers._workers]
+
+
 def test_no_worker_outlives_its_pool() -> None:
     """Also if the results of its task are not needed any more."""
     with Workers(2) as workers:
         playing = workers.play(tasks(4))
         next(playing)
         playing.close()
-        pids = workers.pids
+        pids = pids_of(workers)
         assert len(pids) == 2
     assert running(pids) == []
 
@@ -135,7 +139,7 @@ def test_a_worker_killed_from_another_thread_raises_worker_died() -> None:
     with Workers(1) as workers:
         next(workers.play(tasks(1)))
         workers.kill()
-        wait_until(lambda: not running(workers.pids))
+        wait_until(lambda: not running(pids_of(workers)))
         with pytest.raises(WorkerDied):
             list(workers.play(tasks(1)))
 
