@@ -9,6 +9,7 @@ from sim.city.city import City, CityPoint
 from sim.city.power_setup import Locate
 from sim.scenario.crowds import Crowd
 from sim.scenario.schema import Scenario
+from sim.scenario.site_limits import is_named
 from sim.util.wording import count, duration
 
 _USUAL_WINDOW_MS = 60_000
@@ -71,10 +72,24 @@ def _allowed_slots(point: CityPoint, crowd: Crowd, due_s: float) -> range:
     return range(ceil(earliest_ms / window_ms(point)), ceil(latest_ms / window_ms(point)))
 
 
-def check_crowds(scenario: Scenario, city: City, locate: Locate) -> None:
-    """Raise ``DocumentError`` if a listed crowd names an unknown point, or a point's terms can't carry the crowd."""
-    if problems := list(_problems(scenario, city, locate)):
+def check_crowds_and_limits(scenario: Scenario, city: City, locate: Locate) -> None:
+    """Raise ``DocumentError`` if a crowd or a limit names an unknown point, or a point's terms can't carry a crowd."""
+    if problems := [*_problems(scenario, city, locate), *_problems_of_limits(scenario, city, locate)]:
         raise DocumentError(problems)
+
+
+def _no_such_point(written: str, ids: list[str]) -> str:
+    return f"there is no point {written!r}" + (suggestion(written, ids) or f"; the ids look like {min(ids)}")
+
+
+def _problems_of_limits(scenario: Scenario, city: City, locate: Locate) -> Iterator[Problem]:
+    """Yield a problem for each limit on an unknown point. Such a point has no errors, so the limit might always hold."""
+    ids = [point.id for point in (*city.points, *city.station_points)]
+    for number, limit in enumerate(scenario.slo):
+        named = {value for figure in limit.comparison.figures for tag, value in figure.tags if tag == "point"}
+        for written in sorted(named):
+            if not any(is_named(identifier, written, ()) for identifier in ids):
+                yield locate(("slo", number), _no_such_point(written, ids))
 
 
 def _problems(scenario: Scenario, city: City, locate: Locate) -> Iterator[Problem]:
@@ -84,8 +99,7 @@ def _problems(scenario: Scenario, city: City, locate: Locate) -> Iterator[Proble
         if not city.points:
             yield locate(path, "the network has no point for crowds; set network.points_per_node")
         elif crowd.point is not None and named is None:
-            hint = suggestion(crowd.point, list(city.by_id)) or f"; the ids look like {min(city.by_id)}"
-            yield locate((*path, "point"), f"there is no point {crowd.point!r}{hint}")
+            yield locate((*path, "point"), _no_such_point(crowd.point, list(city.by_id)))
         else:
             points = city.points if named is None else [named]
             at_once = crowd.count_within(crowd.within_s, scenario.time.duration_s)

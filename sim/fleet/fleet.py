@@ -13,7 +13,7 @@ from nodes.util.documents import Problem
 from nodes.util.documents.problems import dotted
 from sim.city.city import City, build_city
 from sim.city.far_points import far_points_warnings
-from sim.city.free_time import check_crowds
+from sim.city.free_time import check_crowds_and_limits
 from sim.city.outages import Outage, outages_of
 from sim.city.power_setup import Locate, add_power_sites
 from sim.city.tariff_setup import add_groups, add_tariffs
@@ -83,7 +83,7 @@ class Fleet:
             self.city.near_points_m = scenario.fleet.look_radius_m / 2
         if replay is not None:
             check_replay(self._sessions, replay, scenario.time, self.city)
-        check_crowds(scenario, self.city, locate)
+        check_crowds_and_limits(scenario, self.city, locate)
         add_tariffs(self.city, scenario, locate)
         if replay is not None and replay.site is None and self.city.prices:
             warnings += idle_warnings(self._sessions, replay)

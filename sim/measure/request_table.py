@@ -1,11 +1,12 @@
 """Selects and groups a run's requests by their tags. Limits, reports, exports and comparisons all do so here.
 
-A request has one value of each tag, so the groups of a tag add up to the whole.
+A request has one value of each tag except ``point``, so the groups of a tag add up to the whole.
 
 ``kind``, ``outcome``   as in ``sim.measure.columns``
 ``class``               the sender's class; the drivers of crowds are the class ``crowd``
 ``node``                the node that was asked
 ``owner``               the point's owner, a trip's coordinator, or else the node that was asked
+``point``               the point that the request names. Searches and trips have no value of this tag.
 ``route``               ``forwarded`` if the node that was asked had to ask the owner, else ``local``
 """
 
@@ -37,7 +38,7 @@ def selected(operations: Operations, tags: Tags, rows: Sequence[int]) -> Sequenc
     """Return the rows that have all the given tags, whose values may be spelled as in a limit."""
     for tag, written in tags:
         column, numbers = _column(operations, tag)
-        wanted = {number for name, number in numbers.items() if is_named(name, written, list(numbers))}
+        wanted = {number for name, number in numbers.items() if is_named(name, written, numbers)}
         rows = array("I", (row for row in rows if column[row] in wanted))
     return rows
 
@@ -70,5 +71,7 @@ def _column(operations: Operations, tag: str) -> tuple[Sequence[int], dict[str, 
             return operations.node, operations.nodes
         case "owner":
             return operations.owner, operations.nodes
+        case "point":
+            return operations.point, operations.points
         case _:
             return operations.is_forwarded, {route: number for number, route in enumerate(ROUTES)}

@@ -182,7 +182,7 @@ class Figure:
     site: str | None = None
     """Name of a site as written in the limit, or None for all sites."""
     tags: Tags = ()
-    """The class, node, owner and route as written in the limit, as far as the limit names these."""
+    """The class, node, owner, point and route as written in the limit, as far as the limit names these."""
     window_s: tuple[float, float] | None = None
     """Start and end of the window in which the requests were due, in seconds of civil time, or None for the whole
     run.

@@ -7,7 +7,7 @@ Examples: ``p99(reserve) < 50ms``, ``goodput >= 90 %``. The grammar::
     product  = factor {("*" | "/") factor}
     factor   = number [unit] | figure | function "(" figure ")" | "(" sum ")"
     figure   = {tag "."} [kind "."] [outcome "."] name
-    tag      = ("site." | "class." | "node." | "owner.") name | "local" | "forwarded"
+    tag      = ("site." | "class." | "node." | "owner." | "point." name ".") name | "local" | "forwarded"
     function = "p0" | … | "p99_5" | … | "p100" | "mean" | "min" | "max" | "rate"
 
 ``NAME_FUNCTION`` is short for ``FUNCTION(NAME)``: ``staleness_ms_p99``. ``p99.9`` may be written for ``p99_9``.
@@ -69,12 +69,12 @@ _OF_TAGGED = (*COUNTS, *sorted(OF_REQUESTS))
 _BY_TAG = {
     "site": (*OF_GROUPS, *OF_POWER, *OF_ECONOMICS),
     "class": (*OF_GROUPS, *_OF_TAGGED),
-    **dict.fromkeys(("node", "owner", "route"), _OF_TAGGED),
+    **dict.fromkeys(("node", "owner", "point", "route"), _OF_TAGGED),
 }
 """The figures that a limit can restrict by each tag."""
 _EXAMPLES = "limits look like p95 < 200ms, error_rate < 1 % or served_share >= 90 %"
 _NAMED_TAGS = ("site", *NAMED_TAGS)
-_TAG = rf"(?:(?:{'|'.join(_NAMED_TAGS)})\.[\w -]+|{'|'.join(ROUTES)})"
+_TAG = rf"(?:(?:{'|'.join(_NAMED_TAGS)}|point\.[\w-]+)\.[\w -]+|{'|'.join(ROUTES)})"
 _NAME = rf"(?:{_TAG}\.)*(?:{_TAG}(?=\))|[a-z][a-z0-9_]*(?:\.[A-Za-z0-9_]+)*)"
 _UNIT = "|".join(UNITS).replace("/", "/ *")
 _NUMBER = re.compile(rf"(\d+(?:\.\d+)?(?:[eE][+-]?\d+)?)(?:\s*(%|(?:{_UNIT})(?![\w.(])))?")
@@ -275,7 +275,9 @@ class _Parser:
         if before and last in (*OF_GROUPS, *OF_POWER, *OF_ECONOMICS):
             forms = f"site.NAME.{last}" + (f", class.NAME.{last} or site.NAME.class.NAME.{last}" * (last in OF_GROUPS))
             raise self._wrong(f"there is no figure {name!r}; expected {forms}")
-        if name.partition(".")[0] in (*ROUTES, *NAMED_TAGS):
+        if self._next.startswith("point.") and name.startswith("point."):
+            raise self._wrong("expected a point's whole id, as in p50(point.server1.p01.reserve)")
+        if name.partition(".")[0] in (*ROUTES, *NAMED_TAGS, "point"):
             raise self._wrong("each tag comes once, and before the kind and the outcome, as in p99(forwarded.reserve)")
         if meant := _MEANT.get(name):
             raise self._wrong(f"there is no figure {name!r}; did you mean {meant!r}?")
@@ -315,6 +317,9 @@ def _pop_tags(words: list[str]) -> dict[str, str]:
         elif len(words) > 1 and words[0] in _NAMED_TAGS and words[0] not in tags:
             tags[words[0]] = words[1].strip()
             del words[:2]
+        elif len(words) > 2 and words[0] == "point" and "point" not in tags:
+            tags["point"] = ".".join(words[1:3]).strip()
+            del words[:3]
         else:
             break
     return tags

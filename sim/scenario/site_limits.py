@@ -1,7 +1,7 @@
 """The figures available to limits by site and by vehicle class, and the matching of site and class names in limits."""
 
 import re
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 
 OF_POWER: dict[str, str] = {
     "peak_w": "highest power of a site's chargers together",
@@ -44,7 +44,7 @@ def name_among(written: str, names: Sequence[str], what: str) -> str:
     return found[0]
 
 
-def is_named(name: str, written: str | None, names: Sequence[str]) -> bool:
+def is_named(name: str, written: str | None, names: Collection[str]) -> bool:
     """Whether ``written`` in a limit means ``name``, among a run's site or class ``names``. None matches every name."""
     if written is None or written in names:
         return written in (None, name)

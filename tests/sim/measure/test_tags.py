@@ -61,6 +61,7 @@ def requests(folder):
             owner = (asked.get("point") or asked["node"]).split(".")[0]
             is_local = owner == asked["node"] or asked.get("value", {}).get("what") == "view"
             tags = {f"class.{asked['class']}", f"node.{asked['node']}", f"owner.{owner}", asked["f"]}
+            tags |= {f"point.{asked['point']}"} if asked.get("point") else set()
             found.append(
                 {
                     "tags": tags | {"local" if is_local else "forwarded"},
@@ -204,6 +205,19 @@ def test_the_report_shows_stale_views_and_mqtt_messages_while_the_broker_is_down
 def test_a_limit_on_a_node_that_does_not_exist_is_an_error_before_the_run():
     with pytest.raises(recarga.ScenarioError, match=r"slo.*server9"):
         recarga.run({"name": "s", "extends": "short_visits", "slo": ["p95(owner.server9) < 1s"]})
+
+
+@pytest.mark.parametrize(
+    ("limit", "message"),
+    [
+        ("point.server1.p1000.errors < 1", r"slo.*no point 'server1.p1000'; did you mean"),
+        ("p50(point.p01) < 1s", "whole id"),
+        ("p50(point.p01.reserve) < 1s", "no point 'p01.reserve'.*server1.p"),
+    ],
+)
+def test_a_limit_on_a_point_that_does_not_exist_is_an_error_before_the_run(limit, message):
+    with pytest.raises(recarga.ScenarioError, match=message):
+        recarga.run({"name": "s", "extends": "short_visits", "slo": [limit]})
 
 
 def test_staleness_counts_neither_the_audits_last_reads_nor_a_later_fault(tmp_path):
