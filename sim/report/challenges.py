@@ -32,7 +32,7 @@ _KILLS = ("crash", "takeover", "failover", "restore", "restart")
 """Kinds of fault that end a node's process."""
 _JUST_BEFORE_S = 1.0
 """Time after an acknowledgement in which a crash may reveal that the node answered before its commit."""
-_HARMLESS_TO_VIEWS = ("disk_slow", "clock_jump", "clock_drift")
+_HARMLESS_TO_VIEWS = ("disk_slow", "cpu_slow", "clock_jump", "clock_drift")
 """Kinds of fault that neither lose nor reorder gossip, so that no view needs a repair."""
 _OVERLOAD_ERRORS = ("node-busy", "too-many-requests", "deadline-passed")
 _OF_FEATURES = ("P3", "P11", "P13", "P14", "P15", "P16")

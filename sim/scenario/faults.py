@@ -277,6 +277,14 @@ class DiskSlow(NodeFault):
     """Factor by which every disk operation takes longer."""
 
 
+class CpuSlow(NodeFault):
+    """A node's CPU is slower. Work that has begun when the fault ends is still done slowly."""
+
+    kind: Literal["cpu_slow"]
+    factor: Annotated[float, Field(ge=1, le=1_000, allow_inf_nan=False)]
+    """Factor by which all work of the node takes more CPU time. Needs a profile in ``virtual.cpu``."""
+
+
 class DiskFull(NodeFault):
     """A node's disk is full: writes fail, and the node stops until there is space."""
 
@@ -392,6 +400,7 @@ Fault: TypeAlias = Annotated[
     | Duplicate
     | Reorder
     | DiskSlow
+    | CpuSlow
     | DiskFull
     | StoreLock
     | Restore

@@ -48,6 +48,7 @@
     - {at_s: 1200, kind: loss, share: 0.1, hosts: [north, vehicles]}
     - {at_s: 1200, kind: delay, delay_ms: {exponential: 200}}
     - {at_s: 1800, kind: disk_slow, node: south, factor: 20}
+    - {at_s: 1800, kind: cpu_slow, node: south, factor: 20}
     - {at_s: 2400, kind: move, node: south, paused: true, address: kept, old_s: 30}
     - {at_s: 3000, kind: takeover, node: north, after: freeze, for_s: 30}
     - {at_s: 3600, kind: clock_jump, node: north, by_s: -30}

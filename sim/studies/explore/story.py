@@ -41,6 +41,7 @@ _FAULT_TEXTS = {
     "restore": "is backed up, and will be restored from this backup",
     "move": "moves to another machine with its database, while its old process still runs, isolated",
     "disk_slow": "has a slow disk",
+    "cpu_slow": "has a slow CPU",
     "clock_jump": "has a clock that jumps",
     "clock_drift": "has a clock that runs at a wrong rate",
     "partition": "the network is partitioned",

@@ -12,6 +12,7 @@ from sim.scenario.faults import (
     BrokerPause,
     ClockDrift,
     ClockJump,
+    CpuSlow,
     Crash,
     Delay,
     DiskFull,
@@ -195,6 +196,17 @@ class FaultInjector:
 
         async def mend() -> None:
             disk.speed_up(fault.factor)
+
+        return mend
+
+    @begin.register
+    def _cpu_slow(self, fault: CpuSlow) -> Mend:
+        cpu = self._hosts[fault.node].disk.cpu
+        assert cpu is not None  # the scenario refuses this fault without a CPU profile
+        cpu.seconds_per_us *= fault.factor
+
+        async def mend() -> None:
+            cpu.seconds_per_us /= fault.factor
 
         return mend
 

@@ -246,6 +246,7 @@ EVERY_KIND: dict[str, dict[str, Any]] = {
     "duplicate": {"share": 0.3},
     "reorder": {"share": 0.3, "delay_ms": {"constant": 200}},
     "disk_slow": {"node": "server1", "factor": 100},
+    "cpu_slow": {"node": "server1", "factor": 20},
     "disk_full": {"node": "server1"},
     "store_lock": {"node": "server1"},
     "restore": {"node": "server1"},

@@ -113,6 +113,7 @@ def test_an_unreadable_file_is_reported_in_the_same_form(tmp_path: Path, name: s
         ("faults: [{at_s: 1, kind: loss, share: 0.1, hosts: [vehicle]}]", "3:52: faults[0].hosts[0]: there is no host vehicle; there are"),
         ("faults: [{at_s: 1, kind: delay, delay_ms: -5}]", "3:43: faults[0].delay_ms: expected numbers of 0 to 86400000, found -5"),
         ("faults: [{at_s: 1, kind: disk_slow, node: server1, factor: 0}]", "3:60: faults[0].factor: expected at least 1, found 0"),
+        ("faults: [{at_s: 1, kind: cpu_slow, node: server1, factor: 2}]\nvirtual: {cpu: none}", "3:26: faults[0].kind: cpu_slow has no effect with virtual.cpu: none"),
         ("faults: [{at_s: 1, kind: clock_jump, node: server1, by_s: 5mn}]", "3:59: faults[0].by_s: expected a number, found '5mn'; write the number alone"),
         ("faults: [{at_s: 1, kind: gossip_forge, per_s: -1}]", "3:47: faults[0].per_s: expected at least 0, found -1"),
         ("random_faults: {crash: {per_hour: -1}}", "3:35: random_faults.crash.per_hour: expected at least 0, found -1"),
