@@ -10,6 +10,7 @@ from math import inf
 
 from sim.measure.columns import Tally
 from sim.measure.drivers import UNFINISHED, Slot
+from sim.measure.faults import with_own_recovery
 from sim.measure.latency import ALL
 from sim.measure.points import most_contended
 from sim.measure.run_metadata import FAIL, MODEL, NO_DATA, PASS
@@ -276,7 +277,7 @@ def server_figures(report: Report) -> list[Figure]:
 
 def longest_recovery(report: Report) -> Figure | None:
     """Return the longest recovery, with the preceding fault; None if the run caused no fault."""
-    faults = [fault for fault in report.faults if not fault.is_observed]
+    faults = with_own_recovery(report.faults)
     if not faults:
         return None
     slowest = max(faults, key=lambda fault: inf if fault.recovery_s is None else fault.recovery_s)

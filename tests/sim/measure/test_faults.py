@@ -78,20 +78,29 @@ SAID = {
     "broker_crash": ("crash of the broker", {}, ""),
     "broker_pause": ("pause of the broker", {}, ""),
     "partition": (
-        "network partition",
+        "network partition (server1, broker | server2)",
         {"groups": [["server1", "broker"], ["server2"]]},
         "server1, broker | server2",
     ),
-    "one_way": ("one-way partition", {"from": ["vehicles"], "to": ["server2"]}, "nothing from vehicles to server2"),
+    "one_way": (
+        "one-way partition from vehicles to server2",
+        {"from": ["vehicles"], "to": ["server2"]},
+        "nothing from vehicles to server2",
+    ),
     "loss": ("lost messages", {"share": 0.205}, "20.5 % of all messages"),
     "delay": ("delayed messages", {"delay_ms": {"exponential": 100.0}}, "all messages, by 100 ms on average"),
-    "duplicate": ("duplicated messages", {"share": 1, "hosts": ["server1"]}, "100 % of messages from or to server1"),
+    "duplicate": (
+        "duplicated messages of server1",
+        {"share": 1, "hosts": ["server1"]},
+        "100 % of messages from or to server1",
+    ),
     "reorder": (
         "reordered messages",
         {"share": 0.5, "delay_ms": {"uniform": [1, 500]}},
         "50 % of all messages, held back by 1 to 500 ms",
     ),
     "disk_slow": ("slow disk of server1", {"factor": 30.0}, "30 times as slow"),
+    "cpu_slow": ("slow CPU of server1", {"factor": 30.0}, "30 times as slow"),
     "disk_full": ("full disk of server1", {}, ""),
     "store_lock": ("locked database of server1", {}, ""),
     "restore": ("outdated backup of server1", {"old_s": 60.0}, "used for 60 s"),
@@ -113,9 +122,33 @@ SAID = {
 def test_every_kind_has_words_and_says_how_badly(kind: str, tmp_path: Path) -> None:
     words, parameters, details = SAID[kind]
     run = MadeRun()
-    run.fault(kind, "server1" if words.endswith("server1") else None, 10.0, 12.0, 13.0, **parameters)
+    run.fault(
+        kind,
+        "server1" if words.endswith("server1") and "hosts" not in parameters else None,
+        10.0,
+        12.0,
+        13.0,
+        **parameters,
+    )
     (fault,) = _faults(run, tmp_path)
     assert (fault.words, fault.details) == (words, details)
+
+
+def test_the_name_of_a_fault_of_many_hosts_stays_short(tmp_path: Path) -> None:
+    run = MadeRun()
+    run.fault("partition", None, 10.0, 12.0, 13.0, groups=[list("abcdef"), ["g"], ["h"], ["i"]])
+    (fault,) = _faults(run, tmp_path)
+    assert fault.words == "network partition (a, b, … | g | …)"
+
+
+def test_a_crash_within_a_longer_crash_has_no_recovery_and_spoils_no_limit(tmp_path: Path) -> None:
+    run = MadeRun()
+    run.fault("crash", "server1", 10.0, 30.0, 31.5, for_s=20)
+    run.fault("crash", "server1", 15.0, 18.0, 18.0, for_s=3)
+    run.fault("crash", "server2", 16.0, 19.0, 20.0)
+    recording = read_recording(run.write(tmp_path / "run") / "history.jsonl")
+    assert [fault.recovery_s for fault in recording.faults.with_requests(recording.operations)] == [1.5, None, 1]
+    assert recording.faults.longest_recovery_s() == 1.5
 
 
 def test_no_kind_of_a_scenario_is_without_words() -> None:

@@ -78,3 +78,18 @@ def test_a_fault_tells_how_views_came_through(tmp_path: Path) -> None:
     assert (fault.views.looked, fault.views.behind, fault.views.fresh_after_s) == (3, 2, 30.0)
     assert fault.views.worst_ms == 1_333.333
     assert fault.recovery_s == 1  # until the first response after the fault was mended
+
+
+def test_a_fault_s_views_count_in_the_history_s_time_and_end_with_the_events_that_it_held_back(tmp_path: Path) -> None:
+    run = MadeRun(scale=60)
+    for seq, civil_s in ((1, 100), (2, 660), (3, 1_194)):
+        run.happened("server2.p1", civil_s, seq)
+    run.fault("broker_crash", None, 10.0, 12.0, 12.0)
+    for at_s, seq in ((12.5, 1), (14.0, 1), (20.0, 2)):
+        run.request(at_s, 0.0, f="read", asked="view", point="server2.p1", witness=(1, seq))
+    recording, databases = _read(run, tmp_path)
+    found = staleness(recording.views, databases, 60)
+    (fault,) = recording.faults.with_requests(recording.operations, found)
+    assert fault.views is not None
+    assert fault.views.worst_ms == max(found.behind_ms) == 3_000
+    assert (fault.views.behind, fault.views.fresh_after_s) == (3, 120.0)
