@@ -1,19 +1,23 @@
 """The figures of a load report: counts, rates and latencies of all requests, and by each tag."""
 
 from collections import Counter
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import asdict, dataclass, field
+from statistics import median
 
 from sim.measure.columns import Operations, Outcome, Tally
 from sim.measure.latency import ALL
 from sim.measure.recording import Recording
-from sim.measure.request_table import grouped, last_attempts
+from sim.measure.request_table import CROWD, grouped, last_attempts
 from sim.measure.throughput import RequestTimes, chart_step_s, counted_rows
 from sim.measure.timeline import LatencyOverTime, latency_by_period
+from sim.scenario.limit_terms import ROUTES
 from sim.util.statistics.samples import percentile
 
 _LATENCY_STEPS = 60
 """Usual maximum of the steps in the chart of latencies. With more, a step would have too few requests for a p99."""
+_MEDIAN_REQUESTS_MIN = 10
+"""Number of requests below which a node's median may be luck."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -65,6 +69,15 @@ class WholeWait:
 
 
 @dataclass(frozen=True, slots=True)
+class OwnerMedians:
+    """The median latency of comparable requests by their owner, from the time at which the requests were sent."""
+
+    local_ms: dict[str, float]
+    """The medians of the requests that were sent to their owner, and so depend on no other node."""
+    forwarded_ms: dict[str, float]
+
+
+@dataclass(frozen=True, slots=True)
 class Requests:
     """The requests of the load."""
 
@@ -86,6 +99,8 @@ class Requests:
     """The figures of one kind of request by route, whose difference is the cost of forwarding."""
     whole_waits: dict[str, WholeWait] = field(default_factory=dict)
     """The ``total_latency_ms`` of each kind of request that was retried."""
+    owner_medians: dict[str, OwnerMedians] = field(default_factory=dict)
+    """The medians of accepted ``changes`` and of ``reads``, without crowds, trips, and nodes with few requests."""
 
 
 def request_figures(recording: Recording, load_s: float, shortest_fault_s: float) -> Requests:
@@ -122,7 +137,35 @@ def request_figures(recording: Recording, load_s: float, shortest_fault_s: float
             for kind, rows in kinds.items()
             if not operations.retry_of.keys().isdisjoint(rows)
         },
+        owner_medians=_owner_medians(operations, kinds),
     )
+
+
+def _owner_medians(operations: Operations, kinds: Mapping[str, Sequence[int]]) -> dict[str, OwnerMedians]:
+    """Return medians by which nodes can be compared, whatever the mix of requests at each node.
+
+    Reads and refusals wait for no disk, a crowd waits for itself, and a trip waits for other nodes.
+    """
+    crowd = operations.classes.get(CROWD)
+    comparable: dict[str, list[int]] = {"changes": [], "reads": []}
+    for kind, rows in kinds.items():
+        if kind not in ("trip", "cancel_trip"):
+            accepted = counted_rows(operations, "accepted", rows)
+            group = comparable["reads" if kind == "read" else "changes"]
+            group += (row for row in accepted if operations.vehicle_class[row] != crowd)
+    found = {}
+    for name, rows in comparable.items():
+        routes = grouped(operations, "route", rows)
+        found[name] = OwnerMedians(*(_medians_ms(operations, routes.get(route, ())) for route in ROUTES))
+    return found
+
+
+def _medians_ms(operations: Operations, rows: Sequence[int]) -> dict[str, float]:
+    return {
+        owner: median(operations.done_ns[row] - operations.sent_ns[row] for row in owned) / 1e6
+        for owner, owned in grouped(operations, "owner", rows).items()
+        if len(owned) >= _MEDIAN_REQUESTS_MIN
+    }
 
 
 def _figures(operations: Operations, rows: Sequence[int], until_s: float) -> RequestFigures:

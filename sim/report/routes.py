@@ -1,21 +1,22 @@
-"""Latency and errors by the node that was asked, by the point's owner and by route, and which of these stands out."""
+"""Latency and errors by the node that was asked, by the point's owner and by route, and which node is slow or fails."""
 
-from collections.abc import Iterator, Mapping
-from statistics import median
+from collections.abc import Iterator
+from statistics import median, median_low
 
-from sim.measure.request_figures import RequestFigures
+from sim.measure.request_figures import RequestFigures, Requests
 from sim.report.load_summary import request_table
 from sim.report.model import Report
 from sim.report.text_table import Table
 from sim.report.wording import milliseconds, share
 
 _NODES_MAX = 12
+_SLOW_NODES_MAX = 3
 _REQUESTS_MIN = 30
-"""Number of requests below which a group's figures may be luck."""
+"""Number of requests below which a node's share of errors may be luck."""
 _FACTOR = 3
 _MARGIN_MS = 20
 _ERROR_SHARE_MIN = 0.01
-"""A group stands out if its figure is ``_FACTOR`` times the other groups' median, and beyond these two amounts."""
+"""A node stands out if its figure is ``_FACTOR`` times the other nodes' median, and beyond these two amounts."""
 
 
 def route_table(report: Report) -> Table:
@@ -28,9 +29,38 @@ def route_table(report: Report) -> Table:
 
 
 def outlier_words(report: Report) -> str:
-    """Return which node, owner or route has far more errors or latency than the others; empty if none has."""
-    found = [outlier for groups in _tags(report) for outlier in _outliers(groups)]
-    return max(found)[-1] if found else ""
+    """Return sentences about the slow nodes, and about the node with far more errors than the others; empty if none is."""
+    if report.requests is None:
+        return ""
+    sentences = list(slow_nodes(report.requests).values())[:_SLOW_NODES_MAX]
+    if errors := max(_error_outliers(report.requests), default=None):
+        sentences.append(errors[-1])
+    return " ".join(sentences)
+
+
+def slow_nodes(requests: Requests) -> dict[str, str]:
+    """Return the nodes whose local requests took far longer than the other nodes' did, each with its sentences."""
+    found: dict[str, str] = {}
+    for what, medians in requests.owner_medians.items():
+        for node_id, local_ms in sorted(medians.local_ms.items(), key=lambda item: -item[1]):
+            others_ms = [other_ms for other, other_ms in medians.local_ms.items() if other != node_id]
+            usual_ms = median_low(others_ms or [local_ms])
+            if local_ms > max(_FACTOR * usual_ms, usual_ms + _MARGIN_MS):
+                found.setdefault(
+                    node_id,
+                    f"{node_id} is slow: its local {what} took {milliseconds(local_ms)} ms in the median, against "
+                    f"{milliseconds(usual_ms)} ms at the other nodes."
+                    + _forwarded_words(medians.forwarded_ms.get(node_id), local_ms, usual_ms),
+                )
+    return found
+
+
+def _forwarded_words(forwarded_ms: float | None, local_ms: float, usual_ms: float) -> str:
+    """Return whether the requests forwarded to a slow node were nearer to its latency than to the usual latency."""
+    if forwarded_ms is None:
+        return ""
+    effect = "suffered too" if forwarded_ms > (local_ms + usual_ms) / 2 else "suffered less"
+    return f" Requests that were forwarded to it {effect}, with {milliseconds(forwarded_ms)} ms."
 
 
 def _tags(report: Report) -> list[dict[str, RequestFigures]]:
@@ -46,20 +76,16 @@ def _tags(report: Report) -> list[dict[str, RequestFigures]]:
     ]
 
 
-def _outliers(groups: Mapping[str, RequestFigures]) -> Iterator[tuple[float, float, str]]:
-    """Yield the excess of errors, the excess of latency, and a sentence, for each group that stands out among a tag's."""
-    large = {name: figures for name, figures in groups.items() if figures.outcomes.offered >= _REQUESTS_MIN}
-    for name, figures in large.items() if len(large) > 1 else ():
-        others = [large[other] for other in large if other != name]
-        usual_share = median(map(_error_share, others))
-        usual_ms = median(other.decided.p95_ms or 0 for other in others)
-        p95_ms = figures.decided.p95_ms or 0
-        if _error_share(figures) > max(_ERROR_SHARE_MIN, _FACTOR * usual_share):
-            errors = share(figures.outcomes.errors, figures.outcomes.offered)
-            yield _error_share(figures) - usual_share, 0, f"The row {name} stands out, with {errors} errors"
-        elif p95_ms > max(_FACTOR * usual_ms, usual_ms + _MARGIN_MS):
-            against = f"{milliseconds(p95_ms)} ms against {milliseconds(usual_ms)} ms"
-            yield 0, p95_ms - usual_ms, f"The row {name} stands out, with a p95 of {against}"
+def _error_outliers(requests: Requests) -> Iterator[tuple[float, str]]:
+    """Yield the excess of errors and a sentence, for each node with far more errors than the others."""
+    for relation, groups in (("sent to", requests.by_node), ("for the points of", requests.by_owner)):
+        large = {name: figures for name, figures in groups.items() if figures.outcomes.offered >= _REQUESTS_MIN}
+        for node_id, figures in large.items() if len(large) > 1 else ():
+            usual_share = median(_error_share(large[other]) for other in large if other != node_id)
+            if _error_share(figures) > max(_ERROR_SHARE_MIN, _FACTOR * usual_share):
+                errors = share(figures.outcomes.errors, figures.outcomes.offered)
+                sentence = f"Errors were most frequent among the requests {relation} {node_id}: {errors}."
+                yield _error_share(figures) - usual_share, sentence
 
 
 def _error_share(figures: RequestFigures) -> float:

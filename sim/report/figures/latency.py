@@ -1,6 +1,6 @@
 """Chart: latency percentiles of one kind of request, with its limits."""
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from math import floor, log10
 
@@ -21,11 +21,13 @@ from sim.report.figures.canvas import (
     text,
 )
 from sim.report.wording import milliseconds
-from sim.scenario.limit_terms import Figure, Number, quantile_of
+from sim.scenario.limit_terms import Comparison, Figure, Number, quantile_of
 from sim.scenario.limits import parse_limit
 from sim.util.wording import numeral, percent
 
 _LATENCIES = frozenset({"latency_ms", "sent_latency_ms"})
+LatencyBound = tuple[LimitVerdict, Figure, float]
+"""A limit on latency, with its figure and its bound in ms."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -42,18 +44,22 @@ class LimitMark:
 def limit_marks(limits: Iterable[LimitVerdict], kind: str) -> list[LimitMark]:
     """Return the limits on latency percentiles that apply to requests of ``kind``, including limits on all kinds."""
     found = []
-    for verdict in limits:
-        comparison = parse_limit(verdict.limit)
-        figure = comparison.left
-        bound = comparison.right
-        if not isinstance(figure, Figure) or not isinstance(bound, Number) or comparison.relation not in ("<", "<="):
-            continue
-        if figure.name not in _LATENCIES or figure.window_s or figure.tags:  # the curve is of the whole run
-            continue
+    for verdict, figure, bound_ms in latency_bounds(limits):
         share = quantile_of(figure.function or "mean")
-        if figure.kind in (kind, None) and share is not None and bound.value > 0:
-            found.append(LimitMark(verdict.limit, share, bound.value, verdict.verdict == "PASS"))
+        is_of_whole_run = not figure.window_s and not figure.tags
+        if is_of_whole_run and figure.kind in (kind, None) and share is not None:
+            found.append(LimitMark(verdict.limit, share, bound_ms, verdict.verdict == "PASS"))
     return found
+
+
+def latency_bounds(limits: Iterable[LimitVerdict]) -> Iterator[LatencyBound]:
+    """Yield the limits that keep a latency below a plain number."""
+    for verdict in limits:
+        match parse_limit(verdict.limit):
+            case Comparison("<" | "<=", Figure(name) as figure, Number(bound_ms)) if (
+                name in _LATENCIES and bound_ms > 0
+            ):
+                yield verdict, figure, bound_ms
 
 
 PANEL = Size("panel", 316, wide=False)

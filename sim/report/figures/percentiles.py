@@ -1,7 +1,7 @@
 """Chart: p50, p95 and p99 of the latency over time."""
 
-from collections.abc import Iterator
-from math import log10
+from collections.abc import Iterator, Sequence
+from math import inf, log10
 
 from markupsafe import Markup
 
@@ -19,6 +19,7 @@ from sim.report.figures.canvas import (
     number,
     text,
 )
+from sim.report.figures.latency import LatencyBound
 from sim.report.figures.over_time import LOAD_CHART_HEIGHT, clock_axis
 from sim.report.model import Report
 from sim.report.wording import count, milliseconds
@@ -31,6 +32,7 @@ _LEFT = 52.0
 _RIGHT = 8.0
 _BOTTOM = _TOP + LOAD_CHART_HEIGHT
 _FOOT = 40.0
+_LABEL_HEIGHT = 12.0
 _LEAST_MS = 0.01
 """Lowest start of the logarithmic axis: no network request is faster."""
 
@@ -42,16 +44,20 @@ def percentiles_figure(
     label: str,
     span_s: float | None = None,
     earlier: LatencyOverTime | None = None,
+    bounds: Sequence[LatencyBound] = (),
 ) -> Markup:
     """Draw a line for each percentile. The axis is logarithmic, because a fault can slow requests a thousandfold.
 
-    With the latency of an ``earlier`` run, both runs get a line for p50 and p99.
+    With the latency of an ``earlier`` run, both runs get a line for p50 and p99. Each of the ``bounds`` gets a
+    dashed line.
     """
     columns = latency.columns
     all_columns = columns if earlier is None else [*columns, *earlier.columns]
     span_s = span_s or max(min(report.run.duration_s, report.timeline.span_s), columns[-1].from_s + latency.column_s)
+    bounds_ms = [bound_ms for _, _, bound_ms in bounds]
     lowest_ms = max(_LEAST_MS, min(column.p50_ms for column in all_columns))
-    low_ms, high_ms = log_bounds(lowest_ms, max(column.p99_ms for column in all_columns))
+    highest_ms = max(column.p99_ms for column in all_columns)
+    low_ms, high_ms = log_bounds(min([lowest_ms, *bounds_ms]), max([highest_ms, *bounds_ms]))
     x = Scale(0, span_s, _LEFT, size.width - _RIGHT)
     y = Scale(log10(low_ms), log10(high_ms), _BOTTOM, _TOP)
     parts = [
@@ -70,10 +76,23 @@ def percentiles_figure(
         if drawn is not None:
             paths = {name: "".join(_steps(drawn, name, x, y)) for name in names}
             parts += (element("path", d=path, class_=f"curve ink-{name}{style}") for name, path in paths.items())
+    parts += _bound_lines(bounds, x, y, report.run.scale)
     parts += (_column_to_point_at(report, column, latency.column_s, x) for column in columns)
     civil_x = Scale(0, span_s * report.run.scale, x.at_low, x.at_high)
     parts.append(clock_axis(report.run.axis_start, civil_x, _BOTTOM, scale=report.run.scale))
     return figure_svg(size, _BOTTOM + _FOOT, label, parts)
+
+
+def _bound_lines(bounds: Sequence[LatencyBound], x: Scale, y: Scale, scale: float) -> Iterator[Markup]:
+    """Yield a line at each bound during its limit's window, and the limit's text unless that would cover another."""
+    free_from = -inf
+    for verdict, figure, bound_ms in sorted(bounds, key=lambda bound: -bound[-1]):
+        height = y(log10(bound_ms))
+        left, right = (x(min(x.high, at_s / scale)) for at_s in figure.window_s or (0, inf))
+        yield line(left, height, right, height, "limit broken")
+        if height >= free_from:
+            yield text(f"failed: {verdict.limit}", x.at_high, height - 4, "limit-name", "end")
+            free_from = height + _LABEL_HEIGHT
 
 
 def _steps(latency: LatencyOverTime, percentile: str, x: Scale, y: Scale) -> Iterator[str]:

@@ -3,6 +3,7 @@
 import json
 import math
 import random
+import re
 import warnings
 from dataclasses import replace
 from statistics import fmean
@@ -175,10 +176,11 @@ def test_running_totals_agree_with_reading_the_whole_run_at_each_check(folder):
 
 
 def test_the_table_of_routes_is_folded_unless_a_row_stands_out(folder, tmp_path):
-    assert "stands out" in outlier_words(read_report(folder))
+    report = read_report(folder)
+    assert report.faults[0].node in outlier_words(report)
     healthy = play(tmp_path / "run", network={"nodes": 2, "points_per_node": 15}, fleet={"rate_per_h": 9_000})
     assert not outlier_words(read_report(healthy))
-    assert "None stands out" in (healthy / "report.html").read_text()
+    assert "No node stands out" in (healthy / "report.html").read_text()
 
 
 def test_the_report_shows_stale_views_and_mqtt_messages_while_the_broker_is_down(tmp_path):
@@ -200,6 +202,12 @@ def test_the_report_shows_stale_views_and_mqtt_messages_while_the_broker_is_down
     page = (folder / "report.html").read_text()
     assert "Staleness of the views of other nodes" in page
     assert "MQTT messages of all nodes" in page
+
+
+def test_the_chart_of_latency_draws_the_bounds_of_failed_limits_only(tmp_path):
+    slo = ["p50(reserve) < 1ms from 2s", "p99 < 10s", "p99 < p50"]
+    page = (play(tmp_path / "run", slo=slo, fleet={"rate_per_s": 2}) / "report.html").read_text()
+    assert set(re.findall(r">failed: ([^<]*)</text>", page)) == {"p50(reserve) &lt; 1ms from 2s"}
 
 
 def test_a_limit_on_a_node_that_does_not_exist_is_an_error_before_the_run():
