@@ -395,7 +395,7 @@ class StationActor:
 
     def save_contact(self) -> None:
         """Store the time of the station's last message, if that is later than the stored contact."""
-        if self.heard_ms > (self.record.last_seen_ms or 0):
+        if self._registry.find(self.id) is not None and self.heard_ms > (self.record.last_seen_ms or 0):
             self._registry.note(replace(self.record, last_seen_ms=self.heard_ms))
 
     def be_ready(self, connection: Connection | None) -> None:

@@ -67,7 +67,9 @@ def write_older(place: Place, version: int, subject: str = "") -> None:
 def _copy_to_postgres(source: Connection, target: Connection) -> None:
     """Copy tables, with the types that every version gave them on PostgreSQL."""
     metadata = MetaData()
-    metadata.reflect(source)
+    with warnings.catch_warnings():  # the indexes are copied as text below
+        warnings.filterwarnings("ignore", "Skipped unsupported reflection of expression-based index")
+        metadata.reflect(source)
     target.exec_driver_sql("create schema recarga_server1")
     for table in metadata.sorted_tables:
         for column in table.c:
@@ -80,8 +82,13 @@ def _copy_to_postgres(source: Connection, target: Connection) -> None:
         table.create(target)
         if found := source.execute(table.select()).mappings().all():
             target.execute(table.insert(), found)
-    for statement in source.scalars(text("select sql from sqlite_master where type = 'index' and sql is not null")):
-        target.exec_driver_sql(statement.replace(" IS 0", " IS false").replace(" IS 1", " IS true"))
+    todays = {index.name: index for table in Row.metadata.tables.values() for index in table.indexes}
+    indexes = text("select name, sql from sqlite_master where type = 'index' and sql is not null")
+    for name, statement in source.execute(indexes):
+        if "instr(" in statement:  # an expression that each database spells differently
+            todays[name].create(target)
+        else:
+            target.exec_driver_sql(statement.replace(" IS 0", " IS false").replace(" IS 1", " IS true"))
 
 
 def all_rows(place: Place) -> dict[str, list[dict[str, Any]]]:

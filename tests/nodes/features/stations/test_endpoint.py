@@ -92,6 +92,7 @@ async def test_a_station_that_charges_is_not_restarted_for_its_password(place: S
         await station.shows("Charging")
         station.answers["ChangeConfiguration"] = "RebootRequired"
         assert "only after a restart" in (await place.ask("PUT", "/v1/stations/CP1", password=PASSWORD))["warning"]
+        await station.heard("GetConfiguration")
         await station.heard("ChangeConfiguration")
     for options, is_pending in (({}, True), (basic("CP1", PASSWORD), False)):
         async with connected(place.url, **options) as station:
