@@ -16,7 +16,7 @@ from sim.util.statistics.samples import percentile
 
 _LATENCY_STEPS = 60
 """Usual maximum of the steps in the chart of latencies. With more, a step would have too few requests for a p99."""
-_MEDIAN_REQUESTS_MIN = 10
+_MEDIAN_REQUESTS_MIN = 5
 """Number of requests below which a node's median may be luck."""
 
 

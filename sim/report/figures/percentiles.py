@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator, Sequence
 from math import inf, log10
+from textwrap import shorten
 
 from markupsafe import Markup
 
@@ -33,6 +34,8 @@ _RIGHT = 8.0
 _BOTTOM = _TOP + LOAD_CHART_HEIGHT
 _FOOT = 40.0
 _LABEL_HEIGHT = 12.0
+_LABEL_LETTERS_MAX = 50
+"""Longest label of a bound that fits the chart on a phone."""
 _LEAST_MS = 0.01
 """Lowest start of the logarithmic axis: no network request is faster."""
 
@@ -91,7 +94,8 @@ def _bound_lines(bounds: Sequence[LatencyBound], x: Scale, y: Scale, scale: floa
         left, right = (x(min(x.high, at_s / scale)) for at_s in figure.window_s or (0, inf))
         yield line(left, height, right, height, "limit broken")
         if height >= free_from:
-            yield text(f"failed: {verdict.limit}", x.at_high, height - 4, "limit-name", "end")
+            words = shorten(f"failed: {verdict.limit}", _LABEL_LETTERS_MAX, placeholder=" …")
+            yield text(words, x.at_high, height - 4, "limit-name", "end")
             free_from = height + _LABEL_HEIGHT
 
 
