@@ -396,6 +396,7 @@ def _node(client: Client) -> None:
         "getJournal": f"/v1/journal?{_PAGE}",
         "exportTable": "/v1/export/all",
         "getRealUse": "/v1/load-tests",
+        "getActivity": "/v1/load-tests/activity",
         "watchEvents": "/v1/events?after_ver=0",
         "OpenAPI document": "/openapi.json",
     }

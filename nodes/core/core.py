@@ -164,7 +164,7 @@ class Core:
         self.supervisor = supervisor
         """The root of the supervisors through which all background tasks start."""
         queue_clock = self.supervisor.vital_timers("admission", queue_clock or clock)
-        self.admission = Admission(config, queue_clock, self.actor.has_backlog)
+        self.admission = Admission(config, queue_clock, self.actor.has_backlog, self.actor.actors)
         self.fair_queue = FairQueue(queue_clock, lambda: self.actor.in_flight > 0)
         self.started_ms = clock.now_ms()
         self._build_cluster(peers if lease is None else LeasedPeers(peers, lease), key_limits, faults)

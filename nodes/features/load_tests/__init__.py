@@ -1,1 +1,1 @@
-"""Tells a load test whether the node is in real use, and remembers which data the earlier tests have made."""
+"""Tells a load test whether the node is in real use and what goes on inside, and remembers which data tests have made."""

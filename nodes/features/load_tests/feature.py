@@ -3,7 +3,9 @@
 from collections.abc import Iterable
 from typing import TYPE_CHECKING
 
+from nodes.core.core import Core
 from nodes.features.feature import Feature
+from nodes.features.load_tests.activity import ActivityLog
 
 if TYPE_CHECKING:
     from fastapi import APIRouter
@@ -12,10 +14,13 @@ if TYPE_CHECKING:
 
 
 class LoadTestsFeature(Feature):
-    """Adds the routes that a load test calls before it sends any load."""
+    """Adds the routes that a load test calls, and keeps the log of activity that a load test reads."""
+
+    def __init__(self, core: Core) -> None:
+        self.activity = ActivityLog(core)
 
     def routers(self, handler: "RequestHandler", /) -> "Iterable[APIRouter]":
         """Return the routes."""
         from nodes.features.load_tests.routes import load_tests_router
 
-        return [load_tests_router(handler)]
+        return [load_tests_router(handler, self.activity)]

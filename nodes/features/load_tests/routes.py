@@ -1,13 +1,15 @@
-"""``/v1/load-tests``: what a load test asks and tells a node before it sends any load."""
+"""``/v1/load-tests``: what a load test asks and tells a node."""
 
 from typing import Annotated
 
-from fastapi import APIRouter, Path, Response
+from fastapi import APIRouter, Path, Query, Response
 from fastapi import Request as HttpRequest
 from pydantic import BaseModel, Field
 
+from nodes.actors.admission import Source
 from nodes.api.operations import OPERATORS, Operations
 from nodes.api.request_handler import RequestHandler, ok
+from nodes.features.load_tests.activity import Activity, ActivityLog
 from nodes.features.load_tests.queries import find_real_use
 from nodes.responses.answer import Answer
 from nodes.store.models import LoadTest
@@ -25,7 +27,7 @@ class LoadTestAnswer(BaseModel):
     id: str
 
 
-def load_tests_router(handler: RequestHandler) -> APIRouter:
+def load_tests_router(handler: RequestHandler, activity: ActivityLog) -> APIRouter:
     """Return the routes."""
     api = Operations("operation", "/v1")
     node = handler.node
@@ -46,6 +48,26 @@ def load_tests_router(handler: RequestHandler) -> APIRouter:
             return ok({"real_use": await node.store.read_long(find_real_use)})
 
         return await handler.answer_at(http, None, answer)
+
+    @api.get(
+        "/load-tests/activity",
+        "getActivity",
+        "Read how long the queues got, and what became of peers",
+        OPERATORS,
+        Activity,
+        is_forwarded=False,
+        source=Source.PROBE,
+    )
+    async def get_activity(
+        http: HttpRequest,
+        after: Annotated[int, Query(ge=0, description="the number of the last period that the caller has read")] = 0,
+    ) -> Response:
+        """Each request ends a period. A load test calls this operation once in each step of its charts."""
+
+        async def answer() -> Answer:
+            return ok(activity.read(after))
+
+        return await handler.answer_at(http, None, answer, ignores_lock=True)
 
     @api.put(
         "/load-tests/{id}", "registerLoadTest", "Register a load test", OPERATORS, LoadTestAnswer, is_forwarded=False

@@ -62,6 +62,7 @@ REQUESTS: dict[str, tuple[str, str, Any]] = {
     "cancelTrip": ("DELETE", f"/v1/trips/{TRIP}", None),
     "exportTable": ("GET", "/v1/export/node", None),
     "getRealUse": ("GET", "/v1/load-tests", None),
+    "getActivity": ("GET", "/v1/load-tests/activity", None),
     "registerLoadTest": ("PUT", "/v1/load-tests/1f3a9c02", None),
     "getMetrics": ("GET", "/metrics", None),
     "listStations": ("GET", "/v1/stations?node=server2", None),
