@@ -16,7 +16,8 @@ This package may import the city, the scenario and everything below these, but n
 ``latency_breakdown``  parts of the latency, the slowest requests, and mailbox queues
 ``contention``         concentration of demand on points (Gini), fairness between vehicle classes (Jain)
 ``staleness``          how far views were behind their owners, and refusals by what the driver had seen
-``gossip_counts``      MQTT messages per second, from samples of the nodes' counters
+``node_record``        CPU, memory, gossip, queues and suspicions of the nodes in each step of the load
+``actors``             the busiest mailboxes, who suspected whom, and whose views were stale
 ``vehicle_outcomes``   vehicles by class and outcome
 ``drivers``            outcomes that add up, waiting times, and when and where chargers were short
 ``faults``             faults, with the requests and views during each

@@ -4,9 +4,8 @@ from dataclasses import dataclass
 from itertools import chain
 from math import ceil
 
-from sim.measure.drivers import mean_number
+from sim.measure.intervals import mean_number
 from sim.measure.recording import Recording
-from sim.measure.usage import usage_step_s
 from sim.scenario.fleet import Fleet
 
 
@@ -23,10 +22,9 @@ class ActiveDrivers:
     """Users of a closed model who have begun, in a visit or in a pause; empty for other loads."""
 
 
-def active_drivers(fleet: Fleet, recording: Recording, load_s: float) -> ActiveDrivers:
+def active_drivers(fleet: Fleet, recording: Recording, load_s: float, step_s: float) -> ActiveDrivers:
     """Return the active drivers of a load that lasted ``load_s`` of the scenario's time."""
     scale = recording.begin.scale
-    step_s = usage_step_s(load_s / scale)
     step_ms = max(1, round(step_s * scale * 1000))
     steps = ceil(load_s * 1000 / step_ms)
     outcomes = recording.vehicle_outcomes

@@ -1,14 +1,14 @@
 """The drivers' results: outcomes, waiting times, and when and where chargers were scarce."""
 
 from collections import Counter, defaultdict
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import UTC, date, datetime, timedelta, tzinfo
 from itertools import pairwise
 from math import ceil, floor, isnan
 
 from sim.measure.databases import NodeDatabase
-from sim.measure.intervals import Interval, union
+from sim.measure.intervals import Interval, mean_number, union
 from sim.measure.points import PointUse
 from sim.measure.timeline import Timeline, bucket_width_s
 from sim.measure.vehicle_outcomes import VehicleOutcomes, VehicleTimes
@@ -211,31 +211,6 @@ def waiting_times(waited_s: Sequence[float]) -> WaitingTimes | None:
     for waited in waited_s:
         counts[min(len(counts) - 1, floor(max(0.0, waited) / width_s))] += 1
     return WaitingTimes(p50_s, p95_s, max_s, width_s, counts)
-
-
-def mean_number(intervals: Iterable[Interval], start: int, width: int, buckets: int) -> list[float]:
-    """Return how many intervals were open in each bucket, on average over its width."""
-    whole = [0] * (buckets + 1)
-    part = [0.0] * (buckets + 1)
-    end = start + width * buckets
-    for begin, until in intervals:
-        low = max(begin, start) - start
-        high = min(until, end) - start
-        if low >= high:
-            continue
-        first = low // width
-        last = high // width
-        # Whole buckets are counted by their edges; the first and the last are corrected by the missing parts.
-        whole[first] += 1
-        whole[last] -= 1
-        part[first] -= (low - first * width) / width
-        part[last] += (high - last * width) / width
-    found = []
-    open_ = 0
-    for at in range(buckets):
-        open_ += whole[at]
-        found.append(round(max(0.0, open_ + part[at]), 3))
-    return found
 
 
 def _shortest(times: Sequence[VehicleTimes], zone: tzinfo) -> Slot | None:

@@ -1,4 +1,4 @@
-"""Half-open intervals ``[from, until)`` of whole milliseconds."""
+"""Half-open intervals ``[from, until)`` of whole numbers, usually milliseconds."""
 
 from collections.abc import Iterable
 
@@ -51,3 +51,28 @@ def on_grid(intervals: Iterable[Interval], origin: int, step: int) -> list[Inter
 def covering_grid(intervals: Iterable[Interval], origin: int, step: int) -> list[Interval]:
     """Return all steps from the origin that the intervals touch, so that no interval disappears."""
     return union(((begin - origin) // step, -((origin - end) // step)) for begin, end in intervals)
+
+
+def mean_number(intervals: Iterable[Interval], start: int, width: int, buckets: int, digits: int = 3) -> list[float]:
+    """Return how many intervals were open in each bucket, on average over its width."""
+    whole = [0] * (buckets + 1)
+    part = [0.0] * (buckets + 1)
+    end = start + width * buckets
+    for begin, until in intervals:
+        low = max(begin, start) - start
+        high = min(until, end) - start
+        if low >= high:
+            continue
+        first = low // width
+        last = high // width
+        # Whole buckets are counted by their edges; the first and the last are corrected by the missing parts.
+        whole[first] += 1
+        whole[last] -= 1
+        part[first] -= (low - first * width) / width
+        part[last] += (high - last * width) / width
+    found = []
+    open_ = 0
+    for at in range(buckets):
+        open_ += whole[at]
+        found.append(round(max(0.0, open_ + part[at]), digits))
+    return found

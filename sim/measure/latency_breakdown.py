@@ -1,16 +1,20 @@
 """Breakdown of request latency into waiting, deciding, writing and network; and the queues in the points' mailboxes.
 
-The mean queue length is the sum of the waiting times divided by the elapsed time (Little, 1961). Trips and searches
-wait in no mailbox.
+The mean queue length is the sum of the waiting times divided by the length of the load (Little, 1961). A wait counts
+from its request's sending, and includes the wait for admission before the mailbox. Trips and searches wait in no mailbox.
 """
 
 from array import array
 from collections import defaultdict
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from heapq import nlargest
+from math import ceil
 
+from nodes.domain.ids import owner_of
 from sim.measure.columns import Operations, Outcome
+from sim.measure.intervals import Interval, mean_number
+from sim.measure.node_record import NodeRecord
 from sim.measure.run_metadata import Gauge
 from sim.util.statistics.samples import percentile
 
@@ -155,9 +159,9 @@ class Queue:
     """Median time for deciding and writing, over the same requests."""
     service_p99_ms: float
     mean_waiting: float
-    """Mean queue length."""
+    """Mean number of requests that waited during the load, before or in a mailbox."""
     deepest: int | None
-    """Greatest length of any mailbox. Known in virtual runs only, otherwise None."""
+    """The longest queue of one point during the load, before or in its mailbox; None if the node gave no figures."""
     bound: int | None
     """Capacity of a mailbox."""
 
@@ -168,31 +172,47 @@ class Queues:
 
     nodes: list[Queue]
     waiting: list[float]
-    """Mean queue length per bucket of the timeline."""
+    """Mean queue length per bucket of the timeline, until the load's end."""
 
 
-def queues(operations: Operations, gauges: Sequence[Gauge], duration_s: float, bucket_s: float, buckets: int) -> Queues:
+def queues(
+    operations: Operations, record: NodeRecord, gauges: Sequence[Gauge], load_s: float, bucket_s: float, buckets: int
+) -> Queues:
     """Return the queues of every node whose points got requests."""
-    waited: defaultdict[str, tuple[array[int], array[int]]] = defaultdict(lambda: (array("i"), array("i")))
+    rows_by_owner: defaultdict[str, array[int]] = defaultdict(lambda: array("I"))
     owners = [point.partition(".")[0] for point in operations.points]
-    waiting = [0.0] * buckets
-    bucket_ns = bucket_s * 1e9
     for row, queue_us in enumerate(operations.queue_us):
         if queue_us >= 0 and operations.point[row]:
-            queue, service = waited[owners[operations.point[row]]]
-            queue.append(queue_us)
-            service.append(operations.decide_us[row] + operations.write_us[row])
-            bucket = int(max(0, operations.sent_ns[row]) / bucket_ns)
-            if bucket < buckets:
-                waiting[bucket] += queue_us / 1e6 / bucket_s
-    depths = {gauge.node: gauge for gauge in gauges if gauge.name == _DEPTH}
-    nodes = [_queue(node, *both, duration_s, depths.get(node)) for node, both in sorted(waited.items())]
-    return Queues(nodes, [round(length, 5) for length in waiting])
+            rows_by_owner[owners[operations.point[row]]].append(row)
+    bounds = {gauge.node: gauge.bound for gauge in gauges if gauge.name == _DEPTH}
+    deepest: dict[str, int] = {}
+    for marks in (*record.lines, *record.mailboxes):
+        for point_id, length in marks.items():
+            deepest[owner_of(point_id)] = max(length, deepest.get(owner_of(point_id), 0))
+    nodes = [
+        _queue(node, operations, rows, load_s, deepest.get(node), bounds.get(node))
+        for node, rows in sorted(rows_by_owner.items())
+    ]
+    waits_us = (wait for rows in rows_by_owner.values() for wait in _waits_us(operations, rows, load_s))
+    buckets = min(buckets, ceil(load_s / bucket_s))
+    return Queues(nodes, mean_number(waits_us, 0, round(bucket_s * 1e6), buckets, digits=5))
 
 
-def _queue(node: str, queue: "array[int]", service: "array[int]", duration_s: float, depth: Gauge | None) -> Queue:
-    ordered = sorted(queue)
-    served = sorted(service)
+def _waits_us(operations: Operations, rows: Sequence[int], load_s: float) -> Iterator[Interval]:
+    """Yield the part of each request's wait that lies in the load."""
+    end_us = round(load_s * 1e6)
+    for row in rows:
+        from_us = operations.sent_ns[row] // 1000
+        if operations.queue_us[row] and from_us < end_us:
+            yield from_us, min(end_us, from_us + operations.queue_us[row])
+
+
+def _queue(
+    node: str, operations: Operations, rows: Sequence[int], load_s: float, deepest: int | None, bound: int | None
+) -> Queue:
+    ordered = sorted(operations.queue_us[row] for row in rows)
+    served = sorted(operations.decide_us[row] + operations.write_us[row] for row in rows)
+    waited_us = sum(until_us - from_us for from_us, until_us in _waits_us(operations, rows, load_s))
     return Queue(
         node=node,
         requests=len(ordered),
@@ -201,7 +221,7 @@ def _queue(node: str, queue: "array[int]", service: "array[int]", duration_s: fl
         max_ms=ordered[-1] / 1000,
         service_p50_ms=percentile(served, 0.5) / 1000,
         service_p99_ms=percentile(served, 0.99) / 1000,
-        mean_waiting=sum(ordered) / 1e6 / max(1e-9, duration_s),
-        deepest=None if depth is None else depth.highest,
-        bound=None if depth is None else depth.bound,
+        mean_waiting=waited_us / 1e6 / max(1e-9, load_s),
+        deepest=deepest,
+        bound=bound,
     )

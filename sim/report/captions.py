@@ -273,7 +273,7 @@ def queues_caption(report: Report) -> str:
     """Title the waiting times in mailboxes."""
     slowest = max(report.queues.nodes, key=lambda queue: queue.p99_ms, default=None)
     figures = [f"p99 {milliseconds(slowest.p99_ms)} ms at {slowest.node}"] if slowest and report.has_waits else []
-    return _title("Waiting time in mailboxes", *figures)
+    return _title("Waiting time before and in mailboxes", *figures)
 
 
 def percentiles_caption(report: Report) -> str:

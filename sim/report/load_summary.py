@@ -7,9 +7,9 @@ from dataclasses import astuple
 from sim.measure.columns import Outcome
 from sim.measure.faults import Fault
 from sim.measure.limits import LimitVerdict
+from sim.measure.node_record import NodeUsage
 from sim.measure.request_figures import RequestFigures
 from sim.measure.run_metadata import FAIL, NO_DATA, PASS
-from sim.measure.usage import NodeUsage
 from sim.report.answers import MISSED, Figure, headline
 from sim.report.findings import LIMITS_NAMED_MAX
 from sim.report.model import Report
@@ -200,7 +200,7 @@ def node_table(report: Report) -> Table:
         "CPU": [cpu.get(node, NOTHING) for node in nodes],
         "p99": [_ms(by_node[node].decided.p99_ms) for node in nodes],
     }
-    if usage:
+    if any(used.peak_cpu_share is not None for used in peaks):
         columns["Peak CPU"] = [
             NOTHING if used.peak_cpu_share is None else share(used.peak_cpu_share, 1) for used in peaks
         ]

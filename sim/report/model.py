@@ -7,6 +7,7 @@ from zoneinfo import ZoneInfo
 from pydantic import BaseModel, ConfigDict
 
 from sim.measure.active_drivers import ActiveDrivers
+from sim.measure.actors import Actors
 from sim.measure.columns import Tally
 from sim.measure.companies import CompanyCharges
 from sim.measure.contention import Concentration, Fairness
@@ -14,11 +15,11 @@ from sim.measure.crowds import CrowdFigures
 from sim.measure.drivers import Activity, Drivers
 from sim.measure.economics import SiteEconomics
 from sim.measure.faults import Fault
-from sim.measure.gossip_counts import GossipRates
 from sim.measure.latency import LatencyPair
 from sim.measure.latency_breakdown import Queues, SlowRequest, WaySpread
 from sim.measure.limits import LimitVerdict
 from sim.measure.lines import LineFigures
+from sim.measure.node_record import GossipRates, Usage
 from sim.measure.nodes import NodeFigures
 from sim.measure.ocpp import OCPP, StationLoad
 from sim.measure.operation_table import OperationCounts, bookings, main_booking
@@ -31,7 +32,6 @@ from sim.measure.run_metadata import MODEL, VIRTUAL, Agreed, Gauge, GeneratorHea
 from sim.measure.staleness import RefusedByView, StalenessFigures
 from sim.measure.throughput import Throughput
 from sim.measure.timeline import Heatmap, LatencyOverTime, Timeline
-from sim.measure.usage import Usage
 from sim.measure.vehicle_outcomes import ClassOutcomes, HourlyService, Service
 from sim.report.control import Control
 from sim.report.diagram import Diagram
@@ -285,11 +285,13 @@ class Report(BaseModel):
     requests: Requests | None = None
     """Counts, rates and latencies of the requests, or None if no node was asked or the file is of an older version."""
     usage: Usage | None = None
-    """CPU and memory of each node over time; None without nodes, without a CPU profile, and in files of older versions."""
+    """CPU, memory, gossip and queues of each node over time; None without nodes, and in files of older versions."""
     gossip: GossipRates | None = None
     """MQTT messages per second over time; None without gossip between nodes, and in files of older versions."""
     active_drivers: ActiveDrivers | None = None
     """Drivers and users over time; None without requests to nodes, and in files of older versions."""
+    actors: Actors | None = None
+    """Mailboxes, suspicions and each node's views; None without requests to nodes, and in files of older versions."""
 
     @property
     def load_s(self) -> float:

@@ -6,6 +6,8 @@ from pathlib import Path
 
 from sim.errors import LaboratoryError, MeasureError
 from sim.measure.databases import NodeDatabase, read_databases
+from sim.measure.economics import arrivals_end_s
+from sim.measure.node_record import NodeRecord, read_node_record
 from sim.measure.ocpp import OCPP, OcppMeasures, measure_stations
 from sim.measure.power import has_sites
 from sim.measure.recording import OnLines, Recording, read_recording
@@ -28,6 +30,11 @@ class RunFiles:
     ocpp: OcppMeasures | None = None
     power: Sequence[Json] = ()
     """The records of ``power.jsonl``, if the scenario has sites."""
+
+    def read_node_record(self) -> NodeRecord:
+        """Read the record of the nodes over time. Raises ``MeasureError``."""
+        load_s = arrivals_end_s(self.scenario, self.recording) / self.recording.begin.scale
+        return read_node_record(self.folder.steps, load_s)
 
 
 def read_run_files(run_dir: Path, on_lines: OnLines = lambda _: None, recording: Recording | None = None) -> RunFiles:

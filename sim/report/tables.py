@@ -13,6 +13,7 @@ from sim.measure.ocpp import OcppAction, StationLoad
 from sim.measure.power import OptimalSchedule, SitePower
 from sim.measure.vehicle_outcomes import VEHICLE_OUTCOMES, ClassOutcomes, Waiting
 from sim.report.model import Report
+from sim.report.steps_table import steps_rows
 
 Row = Mapping[str, Any]
 
@@ -27,6 +28,8 @@ def tables(report: Report) -> dict[str, bytes]:
         "ways_ms": _ways(report),
         "slowest": [asdict(slow) for slow in report.slowest],
         "timeline": _timeline(report),
+        "steps": steps_rows(report),
+        "mailboxes": [asdict(mailbox) for mailbox in report.actors.mailboxes] if report.actors else [],
         "points": [_flat(asdict(point)) for point in report.points],
         "nodes": [_flat(asdict(node)) for node in report.nodes],
         "queues": [asdict(queue) for queue in report.queues.nodes],
@@ -187,7 +190,7 @@ def _timeline(report: Report) -> list[Row]:
         {
             "from_s": round(at * series.bucket_s, 3),
             "civil_ms": series.civil_start_ms + at * series.civil_bucket_ms,
-            **{name: values[at] for name, values in columns.items()},
+            **{name: values[at] if at < len(values) else None for name, values in columns.items()},
         }
         for at in range(len(series.offered))
     ]

@@ -16,6 +16,9 @@ NAMED_TAGS = ("class", "node", "owner")
 Tags = tuple[tuple[str, str], ...]
 """Pairs of a tag and its value (``sim.measure.request_table``)."""
 TOTAL_LATENCY = "total_latency_ms"
+MAILBOX_LENGTH = "mailbox_length"
+MQTT_MESSAGES = "mqtt_messages"
+"""The messages that all nodes published and received. Only their rate exists, which is the broker's load."""
 
 COUNTS: dict[str, str] = {
     "offered": "requests that vehicles sent",
@@ -37,9 +40,10 @@ DISTRIBUTIONS: dict[str, str] = {
     "queue_ms": "of a request's latency, in the mailbox of the point; of a trip, until its coordinator begins it",
     "service_ms": "of that, until the point's owner has decided and written to disk; of a trip, its coordinator",
     "staleness_ms": "age of a node's view of another node's point, when the view was read",
+    MAILBOX_LENGTH: "the longest queue of a point in each step of the load, in its mailbox or in a line before the mailbox",
     "waited_s": "of served vehicles, from the wished start to plugging in",
 }
-"""Descriptions of the figures with a value per request, vehicle or view.
+"""Descriptions of the figures with a value per request, vehicle, view or step.
 
 A limit applies to a percentile, the mean or an extreme of the values.
 """
@@ -117,7 +121,7 @@ OF_USAGE = ("peak_cpu_share", "peak_memory_mb", "memory_growth_mb")
 _OF_NODES = (
     OF_REQUESTS
     | set(OF_STATIONS)
-    | {"unavailable", "unknown", "timed_out", "retried", "goodput", "staleness_ms"}
+    | {"unavailable", "unknown", "timed_out", "retried", "goodput", "staleness_ms", MAILBOX_LENGTH, MQTT_MESSAGES}
     | {name for name, scalar in OF_RUN.items() if scalar.needs != "anything"}
 )
 SCALARS = {name: scalar.description for name, scalar in OF_RUN.items()} | OF_POWER | OF_ECONOMICS
@@ -150,6 +154,7 @@ def figure_names() -> Iterator[str]:
     """Yield the names of all figures, for error messages."""
     yield from COUNTS
     yield from DISTRIBUTIONS
+    yield MQTT_MESSAGES
     yield from SCALARS
     yield from OF_STATIONS
 

@@ -33,6 +33,8 @@ from sim.scenario.limit_terms import (
     COUNTS,
     DISTRIBUTIONS,
     KINDS,
+    MAILBOX_LENGTH,
+    MQTT_MESSAGES,
     NAMED_TAGS,
     OF_REQUESTS,
     OF_STATIONS,
@@ -66,10 +68,13 @@ _MEANT = dict.fromkeys(("availability", "available", "uptime"), "goodput")
 _MEANT |= dict.fromkeys(("rate", "http_req_failed", "fail_ratio"), "error_rate")
 _ERROR_FIGURES = ("errors", "error_rate")
 _OF_TAGGED = (*COUNTS, *sorted(OF_REQUESTS))
+_OVER_TIME = ("staleness_ms", MAILBOX_LENGTH, MQTT_MESSAGES)
+"""The figures besides those of requests that can have a window."""
 _BY_TAG = {
     "site": (*OF_GROUPS, *OF_POWER, *OF_ECONOMICS),
     "class": (*OF_GROUPS, *_OF_TAGGED),
-    **dict.fromkeys(("node", "owner", "point", "route"), _OF_TAGGED),
+    **dict.fromkeys(("node", "route"), _OF_TAGGED),
+    **dict.fromkeys(("owner", "point"), (*_OF_TAGGED, MAILBOX_LENGTH)),
 }
 """The figures that a limit can restrict by each tag."""
 _EXAMPLES = "limits look like p95 < 200ms, error_rate < 1 % or served_share >= 90 %"
@@ -281,14 +286,14 @@ class _Parser:
             raise self._wrong("each tag comes once, and before the kind and the outcome, as in p99(forwarded.reserve)")
         if meant := _MEANT.get(name):
             raise self._wrong(f"there is no figure {name!r}; did you mean {meant!r}?")
-        if name not in COUNTS and name not in DISTRIBUTIONS and name not in SCALARS:
+        if name not in (*COUNTS, *DISTRIBUTIONS, *SCALARS, MQTT_MESSAGES):
             known = [*_ERROR_FIGURES, *figure_names()]
             hint = suggestion(name, known) or "; docs/reference/report.md lists the figures"
             if function is not None or "." in name:
                 hint += " (a class of vehicles is written class.NAME, and a node node.NAME)"
             raise self._wrong(f"there is no figure {name!r}{hint}")
         self._check_measurement(name, function)
-        if name in SCALARS and kind is not None:
+        if name in (*SCALARS, MQTT_MESSAGES) and kind is not None:
             raise self._wrong(f"{name} exists for the whole run only, not for {kind} requests")
         if name in DISTRIBUTIONS and name not in OF_REQUESTS and (kind or outcome):
             raise self._wrong(f"{name} exists for the whole run only, not by kind of request or outcome")
@@ -300,12 +305,14 @@ class _Parser:
         if name in DISTRIBUTIONS or name == "ocpp.latency_ms":
             if function in (None, RATE):
                 raise self._wrong(f"{name} is a distribution; expected a function of it, such as p99({self._next})")
+        elif name == MQTT_MESSAGES:
+            if function != RATE:
+                raise self._wrong(f"{name} exists as a rate only; write rate({name})")
         elif function is not None and not (function == RATE and name in COUNTS):
             raise self._wrong(f"{name} is a single value: it has no {function}")
-        if self._window_s is not None and name not in (*COUNTS, *OF_REQUESTS, "staleness_ms"):
-            raise self._wrong(
-                f"{name} exists for the whole run only; from and until need figures of requests, or staleness_ms"
-            )
+        if self._window_s is not None and name not in (*COUNTS, *OF_REQUESTS, *_OVER_TIME):
+            needed = f"figures of requests, or {', '.join(_OVER_TIME)}"
+            raise self._wrong(f"{name} exists for the whole run only; from and until need {needed}")
 
 
 def _pop_tags(words: list[str]) -> dict[str, str]:

@@ -110,8 +110,8 @@ def _seconds(since_start_s: float, span_s: float) -> str:
 
 
 _TOP = 40.0
-_LEFT = 52.0
-_RIGHT = 8.0
+LEFT = 52.0
+RIGHT = 8.0
 _FOOT = 40.0
 _TICK_HEIGHT = 30
 _HEIGHT = 90.0
@@ -137,7 +137,7 @@ def strip_figure(
     bottom = _TOP + height
     run = report.run
     span_s = span_s or len(values) * report.timeline.bucket_s
-    x = Scale(0, span_s, _LEFT, size.width - _RIGHT)
+    x = Scale(0, span_s, LEFT, size.width - RIGHT)
     ticks = round_ticks(max(values), round(height / _TICK_HEIGHT))
     y = Scale(0, ticks[-1], bottom, _TOP)
     parts: list[str] = [

@@ -11,6 +11,7 @@ from sim.measure.columns import BOOKINGS, Outcome
 from sim.measure.databases import PointLog
 from sim.measure.faults import Fault
 from sim.measure.gossip_counts import GossipCounts
+from sim.measure.node_record import NodeRecord
 from sim.measure.race_count import Claim, count_races, find_races
 from sim.measure.recording import Recording
 from sim.measure.staleness import view_age_ms
@@ -43,7 +44,7 @@ class FrameRecorder:
         *,
         occupancy: Occupancy,
         logs: Mapping[str, PointLog],
-        gossip: GossipCounts,
+        gossip: GossipCounts | NodeRecord,
         frame_s: int,
         zone: tzinfo | None,
     ) -> None:

@@ -6,7 +6,7 @@ from math import inf
 from typing import Any
 
 from sim.measure.databases import NodeDatabase
-from sim.measure.gossip_counts import GossipCounts
+from sim.measure.node_record import read_node_record
 from sim.measure.point_waits import PointPeriod
 from sim.measure.recording import Recording
 from sim.records.history import Json, read_history
@@ -37,7 +37,7 @@ def replay_of(
         recording,
         occupancy=occupancy,
         logs={point_id: log for database in databases for point_id, log in database.logs.items()},
-        gossip=GossipCounts.read(folder.gossip),
+        gossip=read_node_record(folder.steps, recording.duration_s),
         frame_s=frame_s,
         zone=zone,
     )

@@ -12,7 +12,6 @@ from nodes.domain.frozen import statically_frozen
 from sim.measure.columns import BOOKINGS, Outcome
 from sim.measure.databases import NodeDatabase
 from sim.measure.economics import arrivals_end_s, sites_economics, total_of
-from sim.measure.gossip_counts import GossipCounts
 from sim.measure.intervals import Interval, clipped
 from sim.measure.latency import ALL
 from sim.measure.load_samples import (
@@ -26,6 +25,7 @@ from sim.measure.load_samples import (
     series_of,
     totals_of,
 )
+from sim.measure.node_record import NodeRecord
 from sim.measure.points import use_by_point
 from sim.measure.power import SitePower, over_sites, sites_power
 from sim.measure.recording import Recording
@@ -301,7 +301,7 @@ class Records:
     vehicles: list[VehicleRecord]
     power: Sequence[Json] = ()
     """The records of the sites' power."""
-    gossip: GossipCounts = field(default_factory=GossipCounts)
+    nodes: NodeRecord | None = None
 
     @property
     def start_ms(self) -> int:
@@ -313,8 +313,7 @@ def records_of(files: RunFiles) -> Records:
     """Return the records of a run whose files were read. Raises ``OSError``."""
     outcomes = select_history(files.folder.history, ("fate",))
     vehicles = _vehicles_of(outcomes, files.recording)
-    gossip = GossipCounts.read(files.folder.gossip)
-    return Records(files.scenario, files.recording, files.databases, vehicles, files.power, gossip)
+    return Records(files.scenario, files.recording, files.databases, vehicles, files.power, files.read_node_record())
 
 
 def _vehicles_of(outcomes: Iterable[Json], recording: Recording) -> list[VehicleRecord]:
@@ -496,8 +495,8 @@ def _staleness_ms(records: Records, from_s: float) -> Sequence[float]:
 
 def _mqtt_per_s(records: Records, from_s: float, until_s: float) -> float | None:
     scale = records.recording.begin.scale
-    rates = records.gossip.mean_rates(from_s / scale, until_s / scale)
-    return sum(rates) if rates else None
+    rates = None if records.nodes is None else records.nodes.gossip(from_s / scale, until_s / scale)
+    return None if rates is None else rates.mean_per_s
 
 
 def vehicles_present(vehicles: Sequence[VehicleRecord], until_s: float) -> list[float]:

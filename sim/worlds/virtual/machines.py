@@ -3,7 +3,6 @@
 import asyncio
 from collections.abc import Callable
 from dataclasses import replace
-from math import ceil
 from pathlib import Path
 from shutil import rmtree
 
@@ -14,7 +13,6 @@ from nodes.features.points_files.points_file import points_file_of
 from nodes.util.documents import parse_document
 from sim.city.city import City
 from sim.city.power_setup import own_schedulers
-from sim.measure.usage import NodeUsage, Usage, usage_step_s
 from sim.records.archives import FOLDER
 from sim.scenario.faults import ClockJump
 from sim.scenario.quantities import BROKER
@@ -75,7 +73,6 @@ class Machines:
         self._folder = folder
         self._shared = shared
         self._on_commit = on_commit
-        self._usage_step_s = usage_step_s(scenario.time.duration_s)
         self._profile = scenario.virtual.cpu_profile()
         self._cores = None if scenario.virtual.cores is None else Cores(scenario.virtual.cores)
         self._points_near = points_near(city)
@@ -159,19 +156,6 @@ class Machines:
             used[BROKER] = self._shared.broker.busy_s
         return used
 
-    def usage(self, load_s: float) -> Usage:
-        """Return each node's share of a core in each step until ``load_s``. Work beyond a full step moves to the next."""
-        step_s = self._usage_step_s
-        usage = Usage(step_s, {node_id: NodeUsage() for node_id in self.hosts})
-        for node_id, node in usage.nodes.items():
-            cpus = [host.disk.cpu for host in self.all.values() if host.id == node_id and host.disk.cpu is not None]
-            left_s = 0.0
-            for step in range(ceil(load_s / step_s)):
-                left_s += sum(cpu.step_busy_s[step] for cpu in cpus)
-                node.cpu_share.append(round(min(1.0, left_s / step_s), 5))
-                left_s = max(0.0, left_s - step_s)
-        return usage
-
     def collect_databases(self) -> None:
         """Move the databases of nodes that changed machines to where the audit expects them. All processes must have
         ended.
@@ -208,7 +192,7 @@ class Machines:
                 clock.jump(fault.by_s * 1000)
         cpu = None
         if self._profile is not None:
-            cpu = Cpu(shared.loop, node_id, self._profile, self._cores, self._points_near, self._usage_step_s)
+            cpu = Cpu(shared.loop, node_id, self._profile, self._cores, self._points_near)
             shared.connections.cpus[machine] = cpu
         disk = VirtualDisk(
             shared.loop,

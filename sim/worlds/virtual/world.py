@@ -14,6 +14,7 @@ from typing import Any
 from nodes.actors.strategies import MakeTransactions
 from nodes.domain.point import Point
 from nodes.node import Node
+from nodes.util.hooks import Observers
 from sim.city.city import City
 from sim.engine.loop import VirtualLoop
 from sim.engine.randomness import Randomness
@@ -73,6 +74,9 @@ class VirtualWorld:
         """The faults that began without the moment at which they were aimed."""
         self.counts: Counter[str] = Counter()
         self.loop = loop
+        self.on_death: Observers[[Host]] = Observers()
+        """Called with the host of a process that is about to end."""
+        self._on_gauges = on_gauges
         self._has_tabs = scenario.client.tab_share > 0
         self.network = Network(loop, virtual, Chance(scenario.seed, "network"))
         self.broker = VirtualBroker(self.network)
@@ -93,7 +97,7 @@ class VirtualWorld:
             hosts={},
             addresses=Addresses(randomness.stream("addresses")),
             unlisted=frozenset(fault.node for fault in moving if fault.address == "new"),
-            on_death=lambda host, gauges: on_gauges(host.id, gauges),
+            on_death=self._report_death,
             transactions=_transactions(scenario, randomness.stream("own_strategy"), loop),
             companies=companies,
             proxy=proxy if companies else None,
@@ -261,14 +265,6 @@ class VirtualWorld:
             host.kill()
         self.machines.collect_databases()
 
-    def gossip_counters(self) -> dict[str, tuple[int, int]]:
-        """Return how many gossip messages each running node has published, and received."""
-        return {
-            host.id: (node.publisher.published, sum(node.view.counts.values()))
-            for host in self.hosts.values()
-            if (node := host.node) is not None and node.publisher is not None
-        }
-
     def points_of(self, node_id: str) -> list[Point]:
         """Return the points in a node's memory; none while the node is down."""
         node = self.hosts[node_id].node
@@ -303,6 +299,10 @@ class VirtualWorld:
     def _may_crash(self) -> bool:
         """Whether crashes are aimed at commits now. The scenario begins at time 0, and needs all nodes to be ready."""
         return self._crash_share > 0 and not -_CALM_WARM_UP_S < self.loop.time() < 0
+
+    def _report_death(self, host: Host, gauges: list[dict[str, Any]]) -> None:
+        self._on_gauges(host.id, gauges)
+        self.on_death(host)
 
     def _on_commit(self, host: Host, takes_s: float) -> None:
         """Kill a node, with some probability, during or right after a commit, before the node can answer."""

@@ -7,7 +7,8 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from sim.measure.databases import NodeDatabase, PointRecord
-from sim.measure.drivers import Drivers, all_at_once, drivers, mean_number, places_of, waiting_times
+from sim.measure.drivers import Drivers, all_at_once, drivers, places_of, waiting_times
+from sim.measure.intervals import mean_number
 from sim.measure.points import PointUse
 from sim.measure.timeline import Timeline
 from sim.measure.vehicle_outcomes import VehicleOutcomes

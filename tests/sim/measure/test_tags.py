@@ -195,12 +195,8 @@ def test_the_report_shows_stale_views_and_mqtt_messages_while_the_broker_is_down
     assert [limit.result for limit in report.slo] == ["PASS", "FAIL"]
     assert 1_000 < report.slo[1].figure <= 5_100
     assert min(report.gossip.received[:4]) > 0 == max(report.gossip.received[6:9])
-    samples = json.loads((folder / "gossip.json").read_text())
-    last = max(at for at, at_s in enumerate(samples["at_s"]) if at_s <= DURATION_S)
-    totals = [sum(map(sum, samples["counters"][at].values())) for at in (0, last)]
-    assert report.gossip.mean_per_s == pytest.approx((totals[1] - totals[0]) / samples["at_s"][last], rel=0.05)
     page = (folder / "report.html").read_text()
-    assert "Staleness of the views of other nodes" in page
+    assert "stalest view of another node" in page
     assert "MQTT messages of all nodes" in page
 
 

@@ -7,6 +7,7 @@ import pytest
 
 from sim.measure.latency_breakdown import SLOWEST_MAX, latency_breakdown, queues, slowest
 from sim.measure.limits import Measured, judge_limit
+from sim.measure.node_record import NodeRecord
 from sim.measure.recording import Recording, read_recording
 from sim.measure.timeline import heatmap, latency_over_time, timeline
 from sim.scenario.limits import Limit
@@ -36,9 +37,10 @@ def test_whole_trips_and_searches_wait_in_no_mailbox(tmp_path: Path) -> None:
     run.request(3.0, 0.05, way_us=(2_000, 500, 20_000, 3_000))
     operations = _recording(run, tmp_path).operations
     assert [way.kind for way in latency_breakdown(operations)] == ["reserve", "trip", "read"]
-    assert [(queue.node, queue.requests, queue.max_ms) for queue in queues(operations, [], 60.0, 1.0, 60).nodes] == [
-        ("server1", 1, 2.0)
-    ]
+    assert [
+        (queue.node, queue.requests, queue.max_ms)
+        for queue in queues(operations, NodeRecord(1, {}), [], 60.0, 1.0, 60).nodes
+    ] == [("server1", 1, 2.0)]
     slow = slowest(operations)[0]
     assert (slow.kind, slow.forward_ms, slow.network_ms) == ("trip", 300.0, pytest.approx(50.0))
     measured = Measured(_recording(run, tmp_path / "again"))

@@ -4,9 +4,9 @@ import pytest
 
 from sim.measure.limit_figures import Measured
 from sim.measure.limits import judge_limit
+from sim.measure.node_record import NodeRecord, NodeUsage, Usage
 from sim.measure.recording import Recording
 from sim.measure.run_metadata import RunBegin, facts_from
-from sim.measure.usage import NodeUsage, Usage
 from sim.scenario.limits import Limit
 from tests.sim.report.load_tests import cases_of, history, plain, play
 
@@ -43,7 +43,7 @@ def test_a_figure_that_a_node_lacks_is_not_tested_unless_another_node_breaks_the
     restarted = NodeUsage([], [50, 50, 50], last_start=2)
 
     def judged(**nodes):
-        measured = Measured(recording, usage=Usage(1, nodes) if nodes else None)
+        measured = Measured(recording, node_record=NodeRecord(1, nodes))
         verdict = judge_limit(Limit(limit="memory_growth_mb < 20"), measured)
         return verdict.result, verdict.fails_the_run, "restart" in (verdict.note or "")
 

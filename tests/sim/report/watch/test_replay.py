@@ -86,7 +86,7 @@ def test_the_live_view_of_a_history_that_comes_in_pieces_agrees_with_the_databas
 
 def test_a_run_without_samples_of_gossip_shows_none(folder):
     assert any(node["gossip"] for frame in replay_in(folder)["frames"] for node in frame["nodes"])
-    (folder / "gossip.json").unlink()
+    (folder / "steps.json").unlink()
     assert recarga("report", folder).code == 0
     assert not any(node["gossip"] for frame in replay_in(folder)["frames"] for node in frame["nodes"])
 

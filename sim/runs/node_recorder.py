@@ -1,0 +1,133 @@
+"""Turns readings of the nodes into the record of the nodes over time, in virtual time and on real nodes alike."""
+
+from dataclasses import dataclass, field
+from typing import NamedTuple
+
+from nodes.domain.cluster import NodeState
+from nodes.features.load_tests.activity import Activity
+from sim.measure.node_record import NodeRecord, NodeUsage, Suspicion, step_ends_s
+from sim.measure.throughput import grid_step_s
+from sim.scenario.schedules.plan import plan_faults
+from sim.scenario.schema import Scenario
+
+
+class Counters(NamedTuple):
+    """The running totals of a node at one moment of the history. A figure that the node doesn't give is None."""
+
+    at_s: float
+    process: float | None
+    """What tells the node's process from its next one, whose totals begin anew."""
+    cpu_s: float | None
+    messages: tuple[int, int] | None
+    """The MQTT messages that were published, and received."""
+    memory_bytes: float | None = None
+
+
+@dataclass(slots=True)
+class _Followed:
+    """What the recorder remembers of a node."""
+
+    counters: Counters | None = None
+    epoch: int = 0
+    period: int = 0
+    """The number of the last period that was read."""
+    read_s: float = 0.0
+    admission_max: int | None = None
+    mailbox_max: int | None = None
+    suspicions: dict[str, Suspicion] = field(default_factory=dict)
+    """The suspicions that haven't ended, by the suspected peer."""
+
+
+class NodeRecorder:
+    """Collects the record. A sampler reads every node for ``begin``, and for ``end_step`` at each of ``ends_s``."""
+
+    def __init__(self, scenario: Scenario, node_ids: list[str], scale: float) -> None:
+        """``scale``: the scenario's seconds per second of the history."""
+        load_s = scenario.time.duration_s / scale
+        step_s = grid_step_s(load_s, [fault.for_s / scale for fault in plan_faults(scenario)])
+        self.ends_s = step_ends_s(load_s, step_s)
+        self.record = NodeRecord(step_s, {node_id: NodeUsage() for node_id in node_ids})
+        self._nodes = {node_id: _Followed() for node_id in node_ids}
+        self._lines: dict[str, int] = {}
+        self._mailboxes: dict[str, int] = {}
+        self._step_began_s = 0.0
+
+    def last_period(self, node_id: str) -> int:
+        """Return the number of the last period of a node's activity that was added."""
+        return self._nodes[node_id].period
+
+    def add_activity(self, node_id: str, at_s: float, activity: Activity) -> None:
+        """Add the activity that was read from a node at ``at_s`` to the present step. Marks from before the load don't count."""
+        node = self._nodes[node_id]
+        if activity.epoch != node.epoch:
+            self.end_process(node_id)
+        node.epoch = activity.epoch
+        node.read_s = at_s
+        for period in activity.periods:
+            node.period = period.number
+            if at_s > 0:
+                node.admission_max = max(node.admission_max or 0, period.admission)
+                node.mailbox_max = max([node.mailbox_max or 0, *period.mailboxes.values()])
+                _raise_to(self._lines, period.lines)
+                _raise_to(self._mailboxes, period.mailboxes)
+            for change in period.changes:
+                changed_s = max(0.0, round(at_s - (activity.now_s - change.at_s), 3))
+                self._note_change(node_id, change.peer, change.state, changed_s)
+
+    def end_process(self, node_id: str) -> None:
+        """End a node's suspicions at its last reading, because the process that held them is gone."""
+        node = self._nodes[node_id]
+        while node.suspicions:
+            node.suspicions.popitem()[1].until_s = round(node.read_s, 3)
+
+    def begin(self, counters: dict[str, Counters]) -> None:
+        """Begin the first step with the counters of the nodes that gave any."""
+        for node_id, node in self._nodes.items():
+            node.counters = counters.get(node_id)
+
+    def end_step(self, at_s: float, counters: dict[str, Counters]) -> None:
+        """End a step with the counters of the nodes that gave any."""
+        for node_id, node in self._nodes.items():
+            self._append(self.record.nodes[node_id], node, counters.get(node_id), at_s - self._step_began_s)
+            node.counters = counters.get(node_id, node.counters)
+            node.admission_max = node.mailbox_max = None
+        self.record.lines.append(self._lines)
+        self.record.mailboxes.append(self._mailboxes)
+        self._lines = {}
+        self._mailboxes = {}
+        self._step_began_s = at_s
+
+    def _note_change(self, node_id: str, peer: str, state: NodeState, at_s: float) -> None:
+        suspicions = self._nodes[node_id].suspicions
+        if (earlier := suspicions.pop(peer, None)) is not None:
+            earlier.until_s = at_s
+        if state not in (NodeState.ALIVE, NodeState.UNKNOWN):
+            suspicions[peer] = Suspicion(node_id, peer, state.value.lower(), at_s)
+            self.record.suspicions.append(suspicions[peer])
+
+    def _append(self, usage: NodeUsage, node: _Followed, after: Counters | None, step_s: float) -> None:
+        """Append a step to each series of a node. Rates need two readings of one process."""
+        before = node.counters
+        cpu_share = published = received = None
+        if before and after and before.process == after.process:
+            # A reading that came late is followed by one too soon for the 10 ms in which CPU time is counted.
+            passed_s = max(after.at_s - before.at_s, step_s)
+            if before.cpu_s is not None and after.cpu_s is not None:
+                cpu_share = round(max(0.0, after.cpu_s - before.cpu_s) / passed_s, 5)
+            if before.messages and after.messages:
+                published = round((after.messages[0] - before.messages[0]) / passed_s, 3)
+                received = round((after.messages[1] - before.messages[1]) / passed_s, 3)
+        elif after:
+            usage.last_start = len(usage.cpu_share)
+        usage.cpu_share.append(cpu_share)
+        usage.published.append(published)
+        usage.received.append(received)
+        usage.admission_max.append(node.admission_max)
+        usage.mailbox_max.append(node.mailbox_max)
+        usage.memory_mb.append(round(after.memory_bytes / 1e6, 1) if after and after.memory_bytes else None)
+
+
+def _raise_to(marks: dict[str, int], others: dict[str, int]) -> None:
+    for name, length in others.items():
+        if length > marks.get(name, 0):
+            marks[name] = length
