@@ -39,6 +39,8 @@ class NodeUsage:
     """MQTT messages per second that the node received in each step."""
     admission_max: list[int | None] = field(default_factory=list)
     """The most requests that waited for admission, and so before the mailboxes, in each step."""
+    line_max: list[int | None] = field(default_factory=list)
+    """The longest line that these requests formed for one point in each step."""
     mailbox_max: list[int | None] = field(default_factory=list)
     """The greatest length of any of the node's mailboxes in each step."""
 

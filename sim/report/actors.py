@@ -7,6 +7,8 @@ from sim.report.wording import NOTHING, count, duration, listed, milliseconds, w
 
 _SUSPICIONS_MAX = 12
 _OBSERVERS_MAX = 6
+_WAIT_MS_MIN = 1
+"""Shortest wait for which a point is listed although no request met another in its mailbox."""
 
 
 def mailbox_table(report: Report) -> Table:
@@ -16,10 +18,11 @@ def mailbox_table(report: Report) -> Table:
             mailbox.point,
             *map(whole, (mailbox.messages, mailbox.refused, mailbox.turned_away)),
             *map(whole, (mailbox.longest_line, mailbox.greatest_length)),
-            duration(mailbox.waited_s) if report.has_waits else NOTHING,
+            _time(mailbox.waited_s) if report.has_waits else NOTHING,
             f"{milliseconds(mailbox.longest_wait_ms)} ms" if report.has_waits else NOTHING,
         ]
         for mailbox in ([] if report.actors is None else report.actors.mailboxes)
+        if mailbox.longest_wait_ms >= _WAIT_MS_MIN or (mailbox.greatest_length or 0) > 1
     ]
     lengths = ["Most before the mailbox", "Most in the mailbox"]
     columns = ["Point", "Messages", "Refused", "Turned away", *lengths, "Time waited", "Longest wait"]
@@ -41,6 +44,10 @@ def suspicion_words(report: Report, suspicion: SharedSuspicion) -> str:
     """Return a suspicion as a sentence."""
     begin, end = _period(report, suspicion)
     return f"{_observers(suspicion)} held {suspicion.node} to be {suspicion.state} from {begin} until {end}"
+
+
+def _time(seconds: float) -> str:
+    return duration(seconds) if seconds >= 1 else f"{milliseconds(1000 * seconds)} ms"
 
 
 def _observers(suspicion: SharedSuspicion) -> str:

@@ -8,7 +8,7 @@ from sim.report.model import Report
 
 _Column = tuple[str, float, Sequence[float | None]]
 """A column's name, the length of its steps, and its values."""
-_OF_NODES = ("cpu_share", "memory_mb", "admission_max", "mailbox_max", "published", "received")
+_OF_NODES = ("cpu_share", "memory_mb", "admission_max", "line_max", "mailbox_max", "published", "received")
 
 
 def steps_rows(report: Report) -> list[dict[str, Any]]:

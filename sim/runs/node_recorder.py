@@ -33,6 +33,7 @@ class _Followed:
     """The number of the last period that was read."""
     read_s: float = 0.0
     admission_max: int | None = None
+    line_max: int | None = None
     mailbox_max: int | None = None
     suspicions: dict[str, Suspicion] = field(default_factory=dict)
     """The suspicions that haven't ended, by the suspected peer."""
@@ -67,6 +68,7 @@ class NodeRecorder:
             node.period = period.number
             if at_s > 0:
                 node.admission_max = max(node.admission_max or 0, period.admission)
+                node.line_max = max([node.line_max or 0, *period.lines.values()])
                 node.mailbox_max = max([node.mailbox_max or 0, *period.mailboxes.values()])
                 _raise_to(self._lines, period.lines)
                 _raise_to(self._mailboxes, period.mailboxes)
@@ -90,7 +92,7 @@ class NodeRecorder:
         for node_id, node in self._nodes.items():
             self._append(self.record.nodes[node_id], node, counters.get(node_id), at_s - self._step_began_s)
             node.counters = counters.get(node_id, node.counters)
-            node.admission_max = node.mailbox_max = None
+            node.admission_max = node.line_max = node.mailbox_max = None
         self.record.lines.append(self._lines)
         self.record.mailboxes.append(self._mailboxes)
         self._lines = {}
@@ -123,6 +125,7 @@ class NodeRecorder:
         usage.published.append(published)
         usage.received.append(received)
         usage.admission_max.append(node.admission_max)
+        usage.line_max.append(node.line_max)
         usage.mailbox_max.append(node.mailbox_max)
         usage.memory_mb.append(round(after.memory_bytes / 1e6, 1) if after and after.memory_bytes else None)
 

@@ -122,7 +122,7 @@ def check_totals_and_maxima(folder, report):
 
     busiest = report["actors"]["mailboxes"][0]
     assert busiest["greatest_length"] == max(max(known(node["mailbox_max"])) for node in nodes)
-    assert busiest["longest_line"] <= max(max(known(node["admission_max"])) for node in nodes)
+    assert busiest["longest_line"] == max(max(known(node["line_max"])) for node in nodes)
     assert longest == max(known(node["deepest"] for node in report["queues"]["nodes"]))
     assert longest == max(busiest["longest_line"], busiest["greatest_length"])
 
