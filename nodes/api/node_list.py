@@ -20,6 +20,7 @@ def _self_json(node: Core) -> Json:
     return {
         "id": node.id,
         "self": True,
+        "is_other_company": False,
         "state": claim.state if node.forked is None else NodeState.FORKED,
         "epoch": claim.epoch,
         "incarnation": claim.incarnation,
@@ -42,6 +43,7 @@ def _node_json(node: Core, view: NodeView) -> Json:
     return {
         "id": view.node_id,
         "self": False,
+        "is_other_company": node.rivals.includes(view.node_id) or node.roaming.current.has_terms(view.node_id),
         "state": state,
         "epoch": view.epoch,
         "incarnation": view.incarnation,

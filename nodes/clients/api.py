@@ -6,7 +6,8 @@ from collections.abc import AsyncGenerator, Awaitable, Callable, Iterable, Mappi
 from dataclasses import dataclass, replace
 from typing import Any, TypeVar
 
-from nodes.clients.errors import ClientError, InvalidResponse, NotAllowed, NotFound, TemporaryFailure, Unreachable
+from nodes.clients.company import visit_company
+from nodes.clients.errors import ClientError, InvalidResponse, NotFound, TemporaryFailure, Unreachable
 from nodes.clients.event_stream import EventStream
 from nodes.clients.http_client import HttpClient, Query, Reply
 from nodes.clients.objects import (
@@ -34,7 +35,6 @@ _PENDING_POLL_S = 0.3
 """Interval at which a pending trip is read again. Most trips are decided within the first interval."""
 _REQUESTS_MAX = 8
 """Maximum number of concurrent requests of ``look_up``."""
-_GONE = frozenset({"LEFT", "REMOVED"})
 
 
 @dataclass(frozen=True, slots=True)
@@ -369,32 +369,9 @@ class Network:
         return found
 
     async def everywhere(self, ask: Callable[[str], Awaitable[Sequence[T]]]) -> ListResult:
-        """Call ``ask`` for every node that hasn't left the network, and collect the results.
-
-        A dead or unreachable node adds an error to the result. A node that refuses the token is left out silently.
-        If all asked nodes refuse the token, the first node's error is raised.
-        """
-        nodes = [node for node in await self.nodes() if node.state not in _GONE]
-        dead = [node.id for node in nodes if node.state == "DEAD"]
-        results = await asyncio.gather(*(ask(node.id) for node in nodes if node.id not in dead), return_exceptions=True)
-        items: list[Any] = []
-        errors: list[ClientError] = [
-            Unreachable(f"{node_id}: it is down; repeat this when it is back") for node_id in dead
-        ]
-        refusals: list[ClientError] = []
-        for result in results:
-            match result:
-                case NotAllowed():
-                    refusals.append(result)
-                case TemporaryFailure() | Unreachable():
-                    errors.append(result)
-                case BaseException():
-                    raise result
-                case _:
-                    items += result
-        if refusals and len(refusals) == len(results):
-            raise refusals[0]
-        return ListResult(items, errors)
+        """Return the items that ``ask`` gets from each of the company's nodes, and an error for each missing node."""
+        visit = (await visit_company(self, ask)).unrefused()
+        return ListResult([item for items in visit.responses.values() for item in items], list(visit.missing))
 
     async def _command(self, kind: type[T], method: str, path: str, body: Json, key: str | None) -> T:
         return kind.read((await self.client.ask(method, path, body=body, key=key or new_key())).data)

@@ -5,6 +5,7 @@
     ClientError
       BadInput                 an argument, an option or typed text cannot be parsed; no request was sent
       Unreachable              no node answered in time; ``outcome`` says whether the request may have taken effect
+        MissingNode            one of the company's nodes could not be asked
         Undecided              a node has accepted a trip, but not decided about it in time
       InvalidResponse          the response is not one that a node sends
       Problem                  a node answered with an error (RFC 9457)
@@ -18,7 +19,7 @@
 
 from typing import Any
 
-from nodes.clients.texts import find_text
+from nodes.clients.texts import TEXTS, find_text
 from nodes.errors import RecargaError
 
 PROBLEM_PREFIX = "urn:recarga:problem:"
@@ -60,6 +61,15 @@ class Unreachable(ClientError):
         super().__init__(detail)
         self.outcome = outcome
         self.key = key
+
+
+class MissingNode(Unreachable):
+    """One of the company's nodes gave no decision. ``reason``: down, shut_down, no_response or token_refused."""
+
+    def __init__(self, node: str, reason: str, outcome: str = OUTCOME_NONE) -> None:
+        super().__init__(TEXTS[f"missing.{reason}"][0].format(node=node), outcome=outcome)
+        self.node = node
+        self.reason = reason
 
 
 class Undecided(Unreachable):

@@ -8,7 +8,16 @@ from typing import TYPE_CHECKING, Any
 
 import orjson
 
-from nodes.clients.errors import BadInput, ClientError, InvalidResponse, Problem, Refused, Undecided, Unreachable
+from nodes.clients.errors import (
+    BadInput,
+    ClientError,
+    InvalidResponse,
+    MissingNode,
+    Problem,
+    Refused,
+    Undecided,
+    Unreachable,
+)
 from nodes.clients.texts import find_text
 from nodes.clients.times import find_zone, local_time, midnight_ms, moments_of, next_minute_ms
 from nodes.domain.amounts import CURRENCY_SIGNS, minor_digits
@@ -133,6 +142,8 @@ class Localizer:
         """Return an error as a sentence. A problem type without a translation keeps the node's English text."""
         if isinstance(error, BadInput) and find_text(error.text) is not None:
             return self(error.text, **{name: self._typed(value) for name, value in error.values.items()})
+        if isinstance(error, MissingNode):
+            return self(f"missing.{error.reason}", node=plain(error.node))
         if isinstance(error, Unreachable) and not isinstance(error, Undecided):
             return f"{self('unreachable')} ({plain(error)})"
         if isinstance(error, InvalidResponse):

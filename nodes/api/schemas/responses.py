@@ -362,6 +362,9 @@ class NodeAnswer(AnswerModel):
 
     id: NodeId
     self: bool = Field(description="whether this is the responding node")
+    is_other_company: bool = Field(
+        default=False, description="whether the node is a present or former partner, or another company's by the keys"
+    )
     state: NodeState
     epoch: int
     incarnation: int = Field(description="how often, within the epoch, the node has refuted a report that it is down")

@@ -46,8 +46,7 @@ async def _dismiss(
     for alert in named:
         await context.network.client.ask("DELETE", f"/v1/alerts/{quote(alert.id, safe='')}")
         context.print_object(alert, context.localizer("alert_dismissed", subject=plain(alert.subject)))
-    if found.errors:
-        raise found.errors[0]
+    context.fail_if_missing(found.errors)
     if not named:
         raise BadInput("bad.alert", subject=subject)
 
@@ -60,8 +59,7 @@ async def _test(context: CommandContext) -> None:
     for item in found.items:
         outcome = plain(item.error) if item.error else context.localizer("webhook_delivered")
         context.print_line(json_line(item.raw) if context.json else f"{item.node} → {plain(item.receiver)}: {outcome}")
-    if found.errors:
-        raise found.errors[0]
+    context.fail_if_missing(found.errors)
     if not found.items:
         typer.echo(f"recarga: {context.localizer('no_webhooks')}", err=True)
     if not found.items or any(item.error for item in found.items):
@@ -81,8 +79,7 @@ async def _confirm_clock(context: CommandContext) -> None:
         key = "clock_points_ahead" if item.points_ahead else "clock_confirmed"
         points = plain(", ".join(item.points_ahead))
         context.print_object(item, context.localizer(key, node=plain(item.node), points=points))
-    if found.errors:
-        raise found.errors[0]
+    context.fail_if_missing(found.errors)
 
 
 def _alerts_table(items: "Sequence[Alert]", localizer: Localizer, now_ms: int) -> Table:

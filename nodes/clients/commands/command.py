@@ -19,6 +19,7 @@ from nodes.clients.errors import (
     ClientError,
     InvalidRequest,
     InvalidResponse,
+    MissingNode,
     NotAllowed,
     NotFound,
     Problem,
@@ -36,6 +37,7 @@ from nodes.util.redaction import redacted
 
 if TYPE_CHECKING:
     from nodes.clients.api import Network
+    from nodes.clients.company import Visit
     from nodes.clients.objects import ApiObject, Point, Reservation
 
 T = TypeVar("T", bound="ApiObject")
@@ -75,6 +77,8 @@ _EXIT_CODES: tuple[tuple[type[ClientError], ExitCode], ...] = (
 
 def exit_code_of(error: ClientError) -> ExitCode:
     """Return the exit code of a command that fails with this error."""
+    if isinstance(error, MissingNode) and error.reason == "token_refused":
+        return ExitCode.NOT_ALLOWED
     return next((code for kind, code in _EXIT_CODES if isinstance(error, kind)), ExitCode.ERROR)
 
 
@@ -197,7 +201,7 @@ def settings_from(options: dict[str, Any]) -> Settings:
     return Settings(
         shared["node"] or [],
         shared["token_file"],
-        shared["driver"],
+        shared["driver"] and shared["driver"].strip(),
         shared["deadline"],
         shared["language"],
         shared["json"],
@@ -324,7 +328,40 @@ class CommandContext:
     def warn_unavailable(self, errors: Iterable[ClientError]) -> None:
         """Print which nodes are missing from a list, to standard error."""
         for error in errors:
-            self.warn(self.localizer("away_list", url=plain(error)))
+            if isinstance(error, MissingNode):
+                self.warn(self.localizer("list_lacks", why=self.localizer.explain(error, self.now_ms)))
+            else:
+                self.warn(self.localizer("away_list", url=plain(error)))
+
+    def fail_if_missing(self, errors: Sequence[ClientError]) -> None:
+        """Name every node that is missing, and raise if there is one."""
+        for error in errors[:-1]:
+            self.warn(self.localizer.explain(error, self.now_ms))
+        if errors:
+            raise errors[-1]
+
+    def end_change(self, visit: "Visit[Any]", *, arrives_by_itself: bool = False) -> None:
+        """Say where a change of several nodes was made, and what becomes of the change at each other node.
+
+        Raises unless the change is made at all nodes, or ``arrives_by_itself`` at the nodes that are away.
+        """
+        if visit.responses and (len(visit.responses) > 1 or visit.missing or visit.refusals):
+            self.warn(self.localizer("change.made", nodes=plain(", ".join(visit.responses))))
+        for node_id in visit.refusals if visit.responses else ():
+            self.warn(self.localizer("change.refused", node=plain(node_id)))
+        to_repeat = []
+        for missing in visit.missing:
+            why = self.localizer.explain(missing, self.now_ms)
+            if arrives_by_itself and visit.responses and missing.reason != "token_refused":
+                self.warn(self.localizer("change.arrives", why=why))
+            else:
+                self.warn(self.localizer("change.repeat", why=why))
+                to_repeat.append(missing)
+        visit.unrefused()
+        if to_repeat:
+            if self.json:
+                self.print_line(json_line(_problem_object(to_repeat[0])))
+            raise typer.Exit(exit_code_of(to_repeat[0]))
 
     @cached_property
     def _console(self) -> Any:
@@ -415,6 +452,7 @@ def print_error(settings: Settings, error: ClientError) -> None:
 _CLIENT_TYPES: dict[type[ClientError], tuple[str, str]] = {
     BadInput: ("bad-input", "The input is not valid"),
     Unreachable: ("unreachable", "No node answered in time"),
+    MissingNode: ("unreachable", "One of the company's nodes is missing"),
     Undecided: ("unreachable", "No node decided in time"),
     InvalidResponse: ("strange-answer", "The response is not one that a node sends"),
 }

@@ -13,9 +13,10 @@ from rich.text import Text
 
 from nodes.clients.commands.command import CommandContext, ExitCode, Yes, add_command, is_asked
 from nodes.clients.commands.driver_import import import_drivers
+from nodes.clients.commands.driver_names import New, check_name, find_drivers
 from nodes.clients.commands.station import _group
 from nodes.clients.commands.tables import _table
-from nodes.clients.errors import BadInput, ClientError, InvalidResponse, Unreachable
+from nodes.clients.errors import BadInput, InvalidResponse, Unreachable
 from nodes.clients.output import Localizer, json_line, plain
 from nodes.clients.texts import find_text
 
@@ -25,9 +26,6 @@ if TYPE_CHECKING:
 _SILENCE_S = 30.0
 """Read timeout of an export. An exporting node sends data every few seconds."""
 _Name = Annotated[str, typer.Argument(metavar="DRIVER", help="The driver's name.")]
-_New = Annotated[
-    bool, typer.Option("--new", help="Accept the name even if it differs from a known name only in case or accents.")
-]
 
 
 async def _list(
@@ -37,7 +35,7 @@ async def _list(
     ] = None,
 ) -> None:
     """List the drivers of all nodes."""
-    context.print_list(*await _drivers(context, q=part), _drivers_table, "no_drivers")
+    context.print_list(*await find_drivers(context, q=part), _drivers_table, "no_drivers")
 
 
 async def _invite(
@@ -46,14 +44,14 @@ async def _invite(
     url: Annotated[
         str | None, typer.Option(help="The web client's address, as the driver reaches it. Default: the node's own.")
     ] = None,
-    new: _New = False,
+    new: New = False,
     yes: Yes = False,
     mail: Annotated[bool, typer.Option("--mail", help="Also mail the link to the driver's address.")] = False,
 ) -> None:
     """Print a link that signs one device in for 180 days; on a terminal also its QR code. It works once, within 7 days."""
     from nodes.clients.driver_api import Invitation
 
-    drivers, _ = await check_name(context, name, is_new=new)
+    name, drivers, _ = await check_name(context, name, is_new=new)
     if any(driver.id == name for driver in drivers) and is_asked(yes):
         context.confirm(context.localizer("invite_known", name=plain(name)))
     body = {"driver_id": name, "is_new": True, "page_url": url}
@@ -78,30 +76,32 @@ async def _contact(
         str | None,
         typer.Option(metavar="KINDS", help="Kinds of mail not to send, such as full,no-show; '' to send all."),
     ] = None,
-    new: _New = False,
+    new: New = False,
     staff_number: Annotated[str | None, typer.Option(help="The employer's number for the driver; '' for none.")] = None,
 ) -> None:
     """Show or change a driver's address for mail, at all nodes. Omitted options stay unchanged."""
+    from nodes.clients.company import visit_company
     from nodes.clients.driver_api import Contact, contact_path
 
-    await check_name(context, name, is_new=new)
+    name, _, _ = await check_name(context, name, is_new=new)
     muted = None if mute is None else mute.replace(",", " ").split()
     given = {"email": email, "language": mail_language, "muted": muted, "staff_number": staff_number}
     body = {member: value for member, value in given.items() if value is not None}
-    contacts: dict[str, Contact] = {}
 
-    async def ask(node_id: str) -> tuple[()]:
-        method = "PATCH" if body else "GET"
-        contacts[node_id] = await context.network.read(Contact, method, contact_path(name, node_id), body or None)
-        return ()
+    async def ask(node_id: str) -> Contact:
+        return await context.network.read(
+            Contact, "PATCH" if body else "GET", contact_path(name, node_id), body or None
+        )
 
-    errors = (await context.network.everywhere(ask)).errors
-    for node_id, contact in sorted(contacts.items()):
+    visit = await visit_company(context.network, ask)
+    for node_id, contact in visit.responses.items():
         context.print_line(
             json_line(contact.raw | {"node": node_id}) if context.json else _contact_line(node_id, contact)
         )
-    if errors:
-        raise errors[0]
+    if body:
+        context.end_change(visit)
+    else:
+        context.fail_if_missing(visit.unrefused().missing)
 
 
 def _contact_line(node_id: str, contact: "Contact") -> str:
@@ -121,7 +121,7 @@ async def _devices(context: CommandContext, name: _Name) -> None:
     """List a driver's devices and open invitations."""
     from nodes.clients.driver_api import Device
 
-    drivers, errors = await check_name(context, name)
+    name, drivers, errors = await check_name(context, name)
     devices = [Device.read(device) for driver in drivers if driver.id == name for device in driver.raw["devices"]]
     context.print_list(devices, errors, _devices_table, "no_devices")
 
@@ -136,17 +136,19 @@ async def _sign_out(
     await _notify(context, "device_signed_out", "DELETE", f"/v1/devices/{quote(device, safe='')}")
 
 
-async def _block(context: CommandContext, name: _Name, new: _New = False) -> None:
+async def _block(context: CommandContext, name: _Name, new: New = False) -> None:
     """Block a driver at all nodes: cards, devices and tokens. Reservations and a running charge stay."""
-    drivers, _ = await check_name(context, name, is_new=new)
+    name, drivers, _ = await check_name(context, name, is_new=new)
     if not drivers and not new:
         context.warn(context.localizer("driver_unknown", name=plain(name)))
+    if others := [driver.id for driver in drivers if driver.id != name and not driver.blocked]:
+        context.warn(context.localizer("similar_unblocked", names=", ".join(f'"{plain(other)}"' for other in others)))
     await _notify(context, "driver_blocked", "POST", "/v1/blocks", {"driver_id": name, "blocked": True})
 
 
 async def _unblock(context: CommandContext, name: _Name) -> None:
     """End a driver's block."""
-    await check_name(context, name)
+    name, _, _ = await check_name(context, name)
     await _notify(context, "driver_unblocked", "POST", "/v1/blocks", {"driver_id": name, "blocked": False})
 
 
@@ -197,7 +199,7 @@ async def _erase(
     context: CommandContext,
     name: _Name,
     yes: Yes = False,
-    new: _New = False,
+    new: New = False,
 ) -> None:
     """Erase a driver at all nodes, for good. Bills keep their amounts under a pseudonym.
 
@@ -205,7 +207,7 @@ async def _erase(
     """
     from nodes.clients.driver_api import Erasure
 
-    drivers, errors = await check_name(context, name, is_new=new)
+    name, drivers, errors = await check_name(context, name, is_new=new)
     if not drivers and not errors and not new:
         context.warn(context.localizer("driver_unknown", name=plain(name)))
     if not yes:
@@ -247,30 +249,6 @@ async def _notify(
     if notice.pending:
         context.warn(context.localizer("notice_pending", nodes=plain(", ".join(notice.pending))))
     context.print_object(notice, context.localizer(key))
-
-
-async def check_name(
-    context: CommandContext, name: str, *, is_new: bool = False
-) -> tuple[list["Driver"], list[ClientError]]:
-    """Return the drivers with the same or a similar name, and the errors of missing nodes.
-
-    Raises ``BadInput`` if only different spellings are found, unless ``is_new``.
-    """
-    drivers, errors = await _drivers(context, like=name)
-    if drivers and not is_new and all(driver.id != name for driver in drivers):
-        raise BadInput("bad.similar_name", typed=plain(name), known=plain(", ".join(driver.id for driver in drivers)))
-    return drivers, errors
-
-
-async def _drivers(context: CommandContext, **query: str | None) -> tuple[list["Driver"], list[ClientError]]:
-    from nodes.clients.driver_api import Driver
-
-    drivers: list[Driver] = []
-    errors: dict[str, ClientError] = {}
-    async for page in context.network.pages("/v1/drivers", **query):
-        drivers += map(Driver.read, page["items"])
-        errors |= {missing["node"]: Unreachable(missing["node"]) for missing in page["missing"]}
-    return drivers, list(errors.values())
 
 
 def _drivers_table(drivers: "Iterable[Driver]", localizer: Localizer, _now_ms: int) -> Table:

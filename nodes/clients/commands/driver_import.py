@@ -94,10 +94,10 @@ def _read(file: Path) -> "DriverTable":
 
 
 async def _read_nodes(network: "Network") -> list[_NodeData]:
-    """Return the data of all nodes. Raises if a node is down, because that node may have other holders for the cards."""
-    nodes = []
+    """Return the data of all nodes. Raises if a node is missing, because that node may have other holders for the cards."""
+    from nodes.clients.company import visit_company
 
-    async def read_node(node_id: str) -> tuple[()]:
+    async def read_node(node_id: str) -> _NodeData:
         async def by_key(path: str, key: str) -> dict[str, Any]:
             response = await network.client.ask("GET", path, query={"node": node_id})
             return {item[key]: item for item in response.data["items"]}
@@ -106,12 +106,9 @@ async def _read_nodes(network: "Network") -> list[_NodeData]:
         contacts = await by_key("/v1/contacts", "driver_id")
         pages = network.pages("/v1/cards", node=node_id)
         card_holders = {card["id_tag"]: card["driver_id"] async for page in pages for card in page["items"]}
-        nodes.append(_NodeData(node_id, contacts, card_holders, groups))
-        return ()
+        return _NodeData(node_id, contacts, card_holders, groups)
 
-    if errors := (await network.everywhere(read_node)).errors:
-        raise errors[0]
-    return sorted(nodes, key=lambda node: node.node_id)
+    return list((await visit_company(network, read_node)).complete().values())
 
 
 def _known_drivers(drivers: list["Driver"], nodes: list[_NodeData]) -> "KnownDrivers":

@@ -2,6 +2,7 @@
 
 import os
 import sys
+from collections.abc import Awaitable, Callable
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Literal
 from urllib.parse import quote
@@ -25,7 +26,7 @@ _Partner = Annotated[
 _Server = Annotated[str | None, typer.Option(metavar="ID", help="Your node. Default: the node that answers.")]
 _Servers = Annotated[
     str | None,
-    typer.Option("--server", metavar="ID", help="Your node. Default: all nodes that your token is limited to."),
+    typer.Option("--server", metavar="ID", help="Your node. Default: all nodes of your company."),
 ]
 _HubClients = Annotated[
     list[str] | None,
@@ -110,20 +111,27 @@ async def _agree(
     from nodes.clients.partner_api import Partner
 
     offline_s = None if offline_cards is None else parse_duration_s(offline_cards)
-    for node_id in await _own_nodes(context, server):
+
+    async def state_terms(node_id: str) -> Partner:
         known = await context.network.items(Partner, "/v1/partners", node=node_id)
         own = next((known_partner.raw["own"] for known_partner in known if known_partner.node == partner), None) or {}
         is_new = not (own.get("accept_drivers") or own.get("send_drivers"))
         body: Json = {"group": group, "time_zone": time_zone, "offline_cards_s": offline_s}
         for name, given in (("accept_drivers", accept), ("send_drivers", send)):
             body[name] = (is_new or own[name]) if given is None else given
-        await _change(context, "PUT", partner, node_id, body)
+        return await context.network.read(Partner, "PUT", _path(partner), body, {"node": node_id})
+
+    await _change(context, partner, server, state_terms)
 
 
 async def _end(context: CommandContext, partner: _Partner, server: _Servers = None) -> None:
     """End an agreement. Existing bookings can still be started, and are billed."""
-    for node_id in await _own_nodes(context, server):
-        await _change(context, "DELETE", partner, node_id, None)
+    from nodes.clients.partner_api import Partner
+
+    async def end(node_id: str) -> Partner:
+        return await context.network.read(Partner, "DELETE", _path(partner), None, {"node": node_id})
+
+    await _change(context, partner, server, end)
 
 
 async def _connect(
@@ -265,20 +273,18 @@ def _path(partner: str) -> str:
     return f"/v1/partners/{quote(partner, safe='')}"
 
 
-async def _own_nodes(context: CommandContext, server: str | None) -> list[str | None]:
-    """Return the named node, or else the nodes that the token is limited to.
+async def _change(
+    context: CommandContext, partner: str, server: str | None, change: "Callable[[str], Awaitable[Partner]]"
+) -> None:
+    """Change an agreement at the named node, or else at each of the company's nodes that knows the partner."""
+    from nodes.clients.company import visit_company
 
-    ``[None]`` stands for the answering node.
-    """
     if server:
-        return [server]
-    return list((await context.network.identity()).nodes or [None])
-
-
-async def _change(context: CommandContext, method: str, partner: str, node_id: str | None, body: "Json | None") -> None:
-    from nodes.clients.partner_api import Partner
-
-    _print(context, [await context.network.read(Partner, method, _path(partner), body, {"node": node_id})])
+        _print(context, [await change(server)])
+        return
+    visit = await visit_company(context.network, change, own_only=True, without=partner)
+    _print(context, list(visit.where_known().responses.values()))
+    context.end_change(visit)
 
 
 def _print(context: CommandContext, partners: list["Partner"]) -> None:

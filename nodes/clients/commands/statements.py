@@ -11,7 +11,7 @@ from nodes.clients.commands.command import CommandContext, add_command
 from nodes.clients.commands.partners import _Partner, _Server, read_statement
 from nodes.clients.commands.station import _group
 from nodes.clients.commands.tables import _table
-from nodes.clients.errors import BadInput, NotAllowed, TemporaryFailure, Unreachable
+from nodes.clients.errors import BadInput
 from nodes.clients.output import json_line, plain
 from nodes.clients.times import local_zone
 
@@ -46,36 +46,18 @@ async def _nodes_with_statement(context: CommandContext, partner: str, server: s
     """
     if server:
         return [server]
-    token_nodes = (await context.network.identity()).nodes
-    found: list[str | None] = []
-    for node_id in await _company_nodes(context, token_nodes):
-        try:
-            if partner in await _partners_of(context, node_id):
-                found.append(node_id)
-        except NotAllowed:
-            if token_nodes:  # otherwise the node is another company's
-                raise
-        except (Unreachable, TemporaryFailure):
-            context.warn(context.localizer("statement.node_missing", node=node_id))
-            raise
-    return found or [None]
-
-
-async def _company_nodes(context: CommandContext, token_nodes: tuple[str, ...] | None) -> list[str]:
-    """Return the nodes that a token is limited to. Without a limit, return all but the answering node's partners."""
-    node_ids = sorted(node.id for node in await context.network.nodes() if node.state != "REMOVED")
-    if token_nodes:
-        return [node_id for node_id in node_ids if node_id in token_nodes]
-    partners = await _partners_of(context, None)
-    return [node_id for node_id in node_ids if node_id not in partners]
-
-
-async def _partners_of(context: CommandContext, node_id: str | None) -> set[str]:
-    """Return the partners for which a node has ever stated terms."""
+    from nodes.clients.company import visit_company
     from nodes.clients.partner_api import Partner
 
-    partners = await context.network.items(Partner, "/v1/partners", node=node_id)
-    return {partner.node for partner in partners if partner.raw["own"] is not None}
+    async def has_partner(node_id: str) -> bool:
+        partners = await context.network.items(Partner, "/v1/partners", node=node_id)
+        return any(known.node == partner and known.raw["own"] is not None for known in partners)
+
+    visit = (await visit_company(context.network, has_partner, own_only=True, without=partner)).unrefused()
+    if visit.missing:
+        context.warn(context.localizer("statement.node_missing"))
+    context.fail_if_missing(visit.missing)
+    return [node_id for node_id, has_it in visit.responses.items() if has_it] or [None]
 
 
 async def _show(

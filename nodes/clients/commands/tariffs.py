@@ -11,6 +11,7 @@ from rich.table import Table
 from rich.text import Text
 
 from nodes.clients.commands.command import CommandContext, add_command
+from nodes.clients.commands.driver_names import New, check_names
 from nodes.clients.commands.network import check_point_id
 from nodes.clients.commands.site import read
 from nodes.clients.commands.station import _group
@@ -220,6 +221,7 @@ async def _set_group(
     drivers: Annotated[
         list[str] | None, typer.Argument(metavar="[DRIVER]...", help="Drivers' ids; '' for none.")
     ] = None,
+    new: New = False,
 ) -> None:
     """Create a group, or replace all its drivers. Without drivers, an existing group stays unchanged."""
     api = _api(context, group)
@@ -227,7 +229,8 @@ async def _set_group(
         with suppress(NotFound):
             _print_group(context, await api.group("GET", group))
             return
-    _print_group(context, await api.group("PUT", group, body={"drivers": [name for name in drivers or () if name]}))
+    names = await check_names(context, [name for name in drivers or () if name.strip()], is_new=new)
+    _print_group(context, await api.group("PUT", group, body={"drivers": names}))
 
 
 async def _points_group(
@@ -244,8 +247,9 @@ async def _points_group(
     _print_group(context, await api.group("PUT", group, body=body, if_version=present.raw.get("version")))
 
 
-async def _add_group(context: CommandContext, group: _Group, drivers: _Drivers) -> None:
+async def _add_group(context: CommandContext, group: _Group, drivers: _Drivers, new: New = False) -> None:
     """Add drivers to a group."""
+    drivers = await check_names(context, drivers, is_new=new)
     _print_group(context, [await _api(context, group).group("PUT", group, "drivers", driver) for driver in drivers][-1])
 
 

@@ -115,9 +115,12 @@ def _as_announced(copy: Card, state: CardState | None) -> Card:
     """Return a copy in the state that a notice announces, as far as the notice's hashes allow.
 
     The notice doesn't name a new driver, so the copy is then blocked. For a new group, the copy leaves the old group.
+    A block changes only the status, because its writer may not have seen this copy.
     """
     own = state_of(copy)
     if state is None or state.driver != own.driver:
         return replace(copy, status=CardStatus.BLOCKED)
+    if state.status is CardStatus.BLOCKED:
+        return replace(copy, status=state.status)
     parent = copy.parent if state.parent == own.parent else None
     return replace(copy, status=state.status, expires_ms=state.expires_ms, concurrent=state.concurrent, parent=parent)

@@ -31,6 +31,10 @@ class Process:
         ready: dict[str, Any] = json.loads(line)
         return ready
 
+    @property
+    def pid(self) -> int:
+        return self._process.pid
+
     def kill(self) -> None:
         if self._process is not None:
             self._process.kill()

@@ -78,7 +78,7 @@ async def test_no_statement_of_a_company_is_left_out(three, tmp_path, limit):
     assert "each of server2, server3 has its own statement" in await recarga(export, str(file), code=2)
 
     await three.stop(C)
-    assert "server3 doesn't respond" in await recarga(f"{export} --deadline 5", str(file), code=6)
+    assert "server3 is shut down" in await recarga(f"{export} --deadline 5", str(file), code=6)
     await recarga(f"{export} --server {B}", str(file))
     assert "server2.b1" in file.read_text()
 
@@ -90,7 +90,7 @@ async def test_a_token_for_all_nodes_does_not_take_a_partner_for_the_own_company
     assert json.loads(shown)["node"] == A
 
 
-async def test_a_node_that_refuses_the_token_is_another_companys_unless_the_token_names_it(three):
+async def test_a_node_that_refuses_the_token_is_missing(three):
     await agree(three, A, B)
     await agree(three, C, B)
     await three.stop(C)
@@ -99,6 +99,7 @@ async def test_a_node_that_refuses_the_token_is_another_companys_unless_the_toke
     write_key_file(file, [*node_keys, new_key(Algorithm.EDDSA, [Role.OPERATOR], None, [C])], is_new=False)
     await three.start(C)
     await until(lambda: three.nodes[A].view.nodes[C].state == "ALIVE")
-    shown = await command(three, A, three.token(Role.OPERATOR, "ana"), f"statement show {B} --json")
+    for token_nodes in ((), (A, C)):
+        await command(three, A, three.token(Role.OPERATOR, "ana", *token_nodes), f"statement show {B}", code=3)
+    shown = await command(three, A, three.token(Role.OPERATOR, "ana"), f"statement show {B} --server {A} --json")
     assert json.loads(shown)["node"] == A
-    await command(three, A, three.token(Role.OPERATOR, "ana", A, C), f"statement show {B}", code=3)
