@@ -1,5 +1,6 @@
 """Pages say what they lack while a node doesn't respond or their tab is hidden, and recover by themselves."""
 
+import re
 from collections.abc import Iterator
 from contextlib import ExitStack
 from typing import Any
@@ -85,7 +86,9 @@ def test_unread_lists_are_neither_empty_nor_old_and_return_with_their_node(
         day.get_by_text("server2 does not respond").wait_for()
         assert day.locator(".empty:visible").count() == 0
         sites = user.open(url, "/ui/#/operator/points", expects=is_connection_error)
-        sites.get_by_role("region", name="Sites").get_by_text("server2 does not respond").wait_for()
+        sites.get_by_role("region", name="Sites").get_by_text(
+            re.compile("server2 (does not respond|is down)")
+        ).wait_for()
         charges = user.open(url, "/ui/#/charges", driver="Rui", expects=is_connection_error)
         charges.get_by_text("does not respond").wait_for()
         assert not charges.get_by_text("No charges yet").is_visible()

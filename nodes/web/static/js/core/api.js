@@ -79,7 +79,7 @@ export async function call(
 ) {
   for (;;) {
     const response = await send(method, path, { body, key, headers, timeoutMs });
-    if (response.status === 401 && signsIn && onUnauthenticated !== null) {
+    if (response.status === 401 && signsIn && onUnauthenticated !== null && !(await isStillSignedIn(path))) {
       await onUnauthenticated();
       if (mayRepeat()) continue;
     }
@@ -93,11 +93,17 @@ export async function call(
   }
 }
 
+/** Whether a 401 is only that of the node that `path` names: the page's own node still accepts the token. */
+const isStillSignedIn = async (path) => /[?&]node=/.test(path) && (await send("GET", "/v1/session")).ok;
+
 /** Report the nodes that don't respond: those in a list's `missing`, or the node of a problem. */
 function reportMissing(data) {
   const problems = Array.isArray(data?.missing) ? data.missing : [data];
-  for (const problem of problems) if (problem?.node && NO_RESPONSE.test(problem.type)) onMissing(problem.node);
+  for (const problem of problems) if (silentNodeOf(problem)) onMissing(problem.node);
 }
+
+/** Return the node that, according to a problem's body, doesn't respond; null for any other problem. */
+export const silentNodeOf = (problem) => (problem?.node && NO_RESPONSE.test(problem.type) ? problem.node : null);
 
 /** Return the data of a GET request; `values` are those of its query. */
 export const get = async (path, values = {}, options = {}) => (await call("GET", path + query(values), options)).data;
@@ -131,7 +137,7 @@ export const joinPages = (pages) => ({
   missing: [...new Set(pages.flatMap(missingNodes))],
 });
 
-async function send(method, path, { body, key, headers, timeoutMs }) {
+async function send(method, path, { body = undefined, key = undefined, headers = {}, timeoutMs = TIMEOUT_MS } = {}) {
   const all = { Accept: "application/json", ...headers };
   if (method !== "GET") all["Recarga-Client"] = "web"; // CSRF protection: a form of another site cannot send headers
   const isFile = body instanceof Blob;

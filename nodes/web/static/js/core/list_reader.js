@@ -8,7 +8,7 @@ import { missing, onMissingNode } from "./missing_nodes.js";
  * Return `{read, end}`. An incomplete list is read again when a node or the connection returns, until `end()`.
  *
  * - `key()` returns what selects the list, such as its filters.
- * - `load()` resolves to the list: an object whose `missing` has the ids of the nodes that it lacks.
+ * - `load()` resolves to the list: an object whose `missing` has the nodes that it lacks.
  * - `show(list, state)` draws the list. `state` is `whole` or `partial`; or `loading` or `failed`, with a null list.
  * - `note` is the `statusNote` that says what the list lacks.
  * @param {{key?: Function, load: Function, show: Function, note: any}} parts
@@ -35,8 +35,7 @@ export function listReader({ key = () => "", load, show, note }) {
     } catch (error) {
       if (turn !== turns) return;
       enter("failed");
-      if (missing.has(error.body?.node)) note.missing([error.body.node]);
-      else note.failed(error);
+      note.failed(error);
     }
   }
 

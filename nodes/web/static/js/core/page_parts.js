@@ -1,6 +1,6 @@
 // Pieces that pages with lists and figures share.
 
-import { query as queryText } from "./api.js";
+import { query as queryText, silentNodeOf } from "./api.js";
 import { connection, onConnection } from "./connection.js";
 import {
   actionButton,
@@ -22,7 +22,7 @@ import { joinWords } from "./format.js";
 import { t } from "./i18n.js";
 import { backLink, icon, warningNote } from "./icons.js";
 import { addStyles } from "./lazy_view.js";
-import { explain, toastError } from "./problems.js";
+import { explain, missingText, toastError } from "./problems.js";
 
 await addStyles("page_parts.css");
 
@@ -249,7 +249,10 @@ export function busyButton(content, act, props = {}, onError = toastError) {
   return button;
 }
 
-/** Return `{element, missing(nodeIds), failed(error), clear()}`: a note on what a page lacks. `nameOf` names a node. */
+/**
+ * Return `{element, missing(nodes), failed(error), clear()}`: a note on what a page lacks. A missing node is
+ * `{node, reason}`, or the id of a node that doesn't respond. `nameOf` names a node.
+ */
 export function statusNote(nameOf = (node) => node) {
   const text = h("p", {});
   const element = warningNote(text, { role: "status", hidden: true });
@@ -257,11 +260,14 @@ export function statusNote(nameOf = (node) => node) {
     element.hidden = words === "";
     setText(text, words);
   }
+  function missing(nodes = []) {
+    const named = nodes.map((entry) => ({ node: nameOf(entry.node ?? entry), reason: entry.reason ?? "no_response" }));
+    say(named.length > 0 ? t("missing", { n: named.length, why: missingText(named) }) : "");
+  }
   return {
     element,
-    missing: (nodes) =>
-      say(nodes?.length ? t("missing", { n: nodes.length, nodes: nodes.map(nameOf).join(", ") }) : ""),
-    failed: (error) => say(explain(error)),
+    missing,
+    failed: (error) => (silentNodeOf(error.body) ? missing([error.body.node]) : say(explain(error))),
     clear: () => say(""),
   };
 }

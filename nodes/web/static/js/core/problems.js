@@ -15,6 +15,9 @@ import { toast } from "./toast.js";
 export function explain(error, zone) {
   if (!(error instanceof Problem)) return t("problem.unreachable");
   const { body, kind } = error;
+  // This type's own text advises a driver to choose another point.
+  if (kind === "owner-unreachable" && body.node && location.hash.startsWith("#/operator"))
+    return missingError([{ node: body.node, reason: "no_response" }]).message;
   const at =
     body.start_from_ms ??
     body.cancel_until_ms ??
@@ -75,6 +78,20 @@ export function alternative(error) {
   const { next_free_start_ms: start, next_free_end_ms: end } = error instanceof Problem ? error.body : {};
   return Number.isFinite(start) && Number.isFinite(end) ? [start, end] : null;
 }
+
+/** Return why nodes `{node, reason}` are missing, such as "hill is shut down". */
+export function missingText(missing) {
+  const reasons = [...new Set(missing.map(({ reason }) => reason))];
+  function clauseOf(reason) {
+    const nodes = missing.filter((entry) => entry.reason === reason).map(({ node }) => node);
+    return t(`absent.${reason}`, { n: nodes.length, nodes: nodes.join(", ") });
+  }
+  return reasons.map(clauseOf).join("; ");
+}
+
+/** Return the error of a request that can't do without these missing nodes. */
+export const missingError = (missing) =>
+  new Problem(503, { type: "nodes-missing", detail: t("absent.try_later", { why: missingText(missing) }) }, null);
 
 /** Show an error as a notification. */
 export const toastError = (error) => toast(explain(error), "bad");

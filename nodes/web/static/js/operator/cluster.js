@@ -3,7 +3,6 @@
 import { get } from "../core/api.js";
 import { emitter } from "../core/emitter.js";
 import { onEvent } from "../core/event_stream.js";
-import { mayManage } from "../core/identity.js";
 import { poll } from "../core/page_parts.js";
 
 const POLL_MS = 5_000;
@@ -15,11 +14,8 @@ let ends = [];
 /** Return the nodes as they were last read. */
 export const nodes = () => known;
 
-/** Return the ids of the nodes that can be asked. */
-export const present = () => known.filter(({ state }) => ["ALIVE", "SUSPECT"].includes(state)).map(({ id }) => id);
-
-/** Return the ids of the user's nodes that have crashed, whose data is missing. */
-export const down = () => known.filter(({ id, state }) => state === "DEAD" && mayManage(id)).map(({ id }) => id);
+/** Return a text that changes whenever a node comes, goes or changes its state. */
+export const nodeStates = () => known.map(({ id, state }) => `${id} ${state}`).join();
 
 /** Read the nodes now. */
 export async function readNodes() {
@@ -39,12 +35,4 @@ export function followNodes(listener) {
   return () => {
     if (unsubscribe() && --followers === 0) for (const end of ends) end();
   };
-}
-
-/** Return the items of all these nodes' lists; nodes that don't respond are missing. Throws if none responds. */
-export async function itemsOfNodes(nodes, path, values = {}) {
-  /** @type {{status: string, value?: any, reason?: any}[]} */
-  const results = await Promise.allSettled(nodes.map((node) => get(path, { node, ...values })));
-  if (results.length > 0 && results.every(({ status }) => status === "rejected")) throw results[0].reason;
-  return results.flatMap(({ value }) => value?.items ?? []);
 }

@@ -39,6 +39,7 @@ const URGENCY = [
   "no_standby",
   "archive_unwritable",
   "disk_filling",
+  "blocks_missing",
   "database_restored",
   "rival_claim",
   "node_cut_off",

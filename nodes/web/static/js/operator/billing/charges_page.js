@@ -41,7 +41,7 @@ import {
 import { onPoints, points } from "../../core/point_store.js";
 import { now } from "../../core/server_time.js";
 import { localText, midnight, OWN_ZONE, zoneOf } from "../../core/zones.js";
-import { followNodes, present } from "../cluster.js";
+import { followNodes, nodeStates } from "../cluster.js";
 import { companyFilter } from "../company_filter.js";
 import { readSites } from "../sites/sites.js";
 import { totalsTable } from "./totals_table.js";
@@ -226,10 +226,9 @@ function listView(root, asked) {
 
   let sitesOf = "";
   async function offerSites() {
-    const nodes = present().filter(mayManage);
-    if (sitesOf === nodes.join()) return;
-    sitesOf = nodes.join();
-    const sites = await readSites(nodes).catch(() => []);
+    if (sitesOf === nodeStates()) return;
+    sitesOf = nodeStates();
+    const { items: sites } = await readSites().catch(() => ({ items: [] }));
     bar.offer("site", [...any("site"), ...byName(sites)]);
     showFields();
   }

@@ -3,12 +3,12 @@
 import { get } from "../../core/api.js";
 import { askForFields, askWithForm, confirm } from "../../core/dialog.js";
 import { actionButton, h, setChildren } from "../../core/dom.js";
+import { tellChange } from "../../core/everywhere.js";
 import { formField, needed } from "../../core/form_field.js";
 import { t } from "../../core/i18n.js";
 import { addStyles } from "../../core/lazy_view.js";
 import { explain } from "../../core/problems.js";
 import { now } from "../../core/server_time.js";
-import { toast } from "../../core/toast.js";
 import { localText } from "../../core/zones.js";
 import { CARD_TAG } from "../stations/stations.js";
 import { findCards, saveCard } from "./cards.js";
@@ -20,15 +20,11 @@ const SUGGESTED = 8;
 const TYPING_MS = 250;
 
 /** Save a card on all nodes, and say what came of it. Throws. */
-export async function saveAndTell(wanted, ifNew = false) {
-  const { card, missing } = await saveCard(wanted, ifNew);
-  toast(
-    t({ ACCEPTED: "card.accepted", EXPIRED: "card.has_expired" }[card.status] ?? "card.blocked", {
-      tag: card.id_tag,
-      driver: card.driver_id,
-    }),
-  );
-  if (missing.length > 0) toast(t("card.missed", { nodes: missing.join(", ") }), "bad");
+export async function saveAndTell(wanted) {
+  const result = await saveCard(wanted);
+  const card = result.answers[0].data;
+  const key = { ACCEPTED: "card.accepted", EXPIRED: "card.has_expired" }[card.status] ?? "card.blocked";
+  tellChange(t(key, { tag: card.id_tag, driver: card.driver_id }), result, wanted.status !== "ACCEPTED");
 }
 
 /** Whether the operator wants to replace these copies of a card, if that needs a question. */
@@ -125,7 +121,7 @@ export function cardFields(prefix, given = {}) {
         concurrent: atOnce.input.value === "several" || (!isAtOnceChosen && kept?.concurrent === true),
       };
       if (known !== undefined && !(await mayReplace(known.copies, card))) return false;
-      await saveAndTell(card, known === undefined);
+      await saveAndTell(card);
       return true;
     } catch (error) {
       (given.tag === undefined ? tag : driver).refuse(explain(error));

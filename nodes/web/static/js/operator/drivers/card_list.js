@@ -3,6 +3,7 @@
 import { confirm } from "../../core/dialog.js";
 import { actionButton, emptyText, h, linkTo, setChildren, setText } from "../../core/dom.js";
 import { endAll } from "../../core/emitter.js";
+import { tellChange } from "../../core/everywhere.js";
 import { joinFacts, quantity } from "../../core/format.js";
 import { language, t } from "../../core/i18n.js";
 import { icon, iconButton } from "../../core/icons.js";
@@ -18,9 +19,8 @@ import {
   tag,
   twoLines,
 } from "../../core/page_parts.js";
-import { toastError } from "../../core/problems.js";
+import { missingError, toastError } from "../../core/problems.js";
 import { now } from "../../core/server_time.js";
-import { toast } from "../../core/toast.js";
 import { addCard, editCard, saveAndTell } from "./card_dialogs.js";
 import { deleteCard, findCards } from "./cards.js";
 
@@ -99,8 +99,9 @@ export function cardTable(filter) {
   /** Change the card as it is now: another operator may have changed it since it was shown. */
   async function changeCard(number, change) {
     try {
-      const [card] = (await findCards({ tags: [number] })).cards;
-      if (card !== undefined) await change(card);
+      const { cards, missing } = await findCards({ tags: [number] });
+      if (cards.length > 0) await change(cards[0]);
+      else if (missing.length > 0) throw missingError(missing);
     } catch (error) {
       toastError(error);
     }
@@ -111,9 +112,7 @@ export function cardTable(filter) {
 
   async function remove({ id_tag: number, driver_id: driver }) {
     if (!(await confirm(t("card.delete_ask", { tag: number, driver }), t("card.delete")))) return;
-    const missing = await deleteCard(number);
-    toast(t("card.deleted", { tag: number }));
-    if (missing.length > 0) toast(t("card.not_deleted", { nodes: missing.join(", ") }), "bad");
+    tellChange(t("card.deleted", { tag: number }), await deleteCard(number), true);
   }
 
   function show(list, state) {

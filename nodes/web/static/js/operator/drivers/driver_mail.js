@@ -8,7 +8,7 @@ import { everywhere } from "../../core/everywhere.js";
 import { formField } from "../../core/form_field.js";
 import { joinWords } from "../../core/format.js";
 import { t } from "../../core/i18n.js";
-import { busyButton, section } from "../../core/page_parts.js";
+import { busyButton, section, statusNote } from "../../core/page_parts.js";
 import { explain } from "../../core/problems.js";
 import { toast } from "../../core/toast.js";
 import { mailInvitation } from "./invite_dialog.js";
@@ -21,12 +21,14 @@ const LANGUAGES = [
 /** Fill `root` with the section. Returns a function that reads the address again. */
 export function mailSection(root, driverId) {
   let contact = { email: "", staff_number: "", language: "en" };
+  let copies = [];
+  const note = statusNote();
   const address = softText();
   const failure = errorText();
   const staffNumber = softText();
   const inviting = busyButton(t("mail.invite"), invite, { hidden: true });
   const actions = [inviting, actionButton(t("mail.change"), edit)];
-  setChildren(root, section(t("mail.contact"), { actions }, address, staffNumber, failure));
+  setChildren(root, section(t("mail.contact"), { actions }, note.element, address, staffNumber, failure));
 
   async function invite() {
     await mailInvitation(driverId);
@@ -35,10 +37,16 @@ export function mailSection(root, driverId) {
 
   async function read() {
     try {
-      const { answers: copies } = await everywhere((node) => get(contactPath(driverId, node)));
+      const { answers, missing } = await everywhere((node) => get(contactPath(driverId, node)));
+      copies = answers;
+      note.missing(missing);
       const lastError = copies.find((copy) => copy.last_error)?.last_error;
       const hasMail = copies.some((copy) => copy.has_mail);
-      contact = copies.find((copy) => copy.email) ?? copies.find((copy) => copy.staff_number) ?? copies[0];
+      const numbered = copies.find((copy) => copy.staff_number);
+      contact = {
+        ...(copies.find((copy) => copy.email) ?? numbered ?? copies[0]),
+        staff_number: numbered?.staff_number,
+      };
       inviting.hidden = !hasMail || !contact.email;
       showText(staffNumber, contact.staff_number && `${t("drivers.staff_number")}: ${contact.staff_number}`);
       setText(address, joinWords([contact.email || t("mail.none"), !hasMail && t("mail.off")]));
@@ -64,7 +72,10 @@ export function mailSection(root, driverId) {
         value: contact.staff_number ?? "",
       }),
     };
-    await askForFields(driverId, t("mail.hint"), fields, t("save"), (body) => saveContact(driverId, body));
+    // Only what differs from a copy is sent: a node that wasn't read may have values that the form doesn't show.
+    const differs = ([member, value]) => [contact, ...copies].some((copy) => (copy[member] ?? "") !== value);
+    const save = (values) => saveContact(driverId, Object.fromEntries(Object.entries(values).filter(differs)));
+    await askForFields(driverId, t("mail.hint"), fields, t("save"), save);
     await read();
   }
 

@@ -34,7 +34,7 @@ import { invite } from "./invite_dialog.js";
 const PAGE = 50;
 const POLL_MS = 5_000;
 
-export const view = (root, { id, query }) => (id === null ? listView(root, query) : driverView(root, id));
+export const view = (root, { id, query }) => (id === null ? listView(root, query) : driverView(root, id.trim()));
 
 const isUsed = (device) => device.signed_in_ms !== null;
 

@@ -4,6 +4,7 @@ import { call, get } from "../../core/api.js";
 import { contactPath } from "../../core/contacts.js";
 import { askWithForm, inform } from "../../core/dialog.js";
 import { errorText, h, setChildren, setText, smallText, statusText } from "../../core/dom.js";
+import { partlyText } from "../../core/everywhere.js";
 import { formField } from "../../core/form_field.js";
 import { t } from "../../core/i18n.js";
 import { warningNote } from "../../core/icons.js";
@@ -72,9 +73,9 @@ export function importDrivers() {
     setText(error, "");
     setText(progress, t("import.writing"));
     try {
-      const missing = await writeDrivers(drivers);
-      if (missing.length > 0) {
-        report(t("mail.missing", { nodes: missing.join(", ") }));
+      const result = await writeDrivers(drivers);
+      if (result.missing.length > 0) {
+        report(partlyText(result));
         return null;
       }
       toast(t("import.done", { count: drivers.length }));

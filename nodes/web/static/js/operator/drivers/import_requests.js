@@ -5,14 +5,13 @@ import { contactPath } from "../../core/contacts.js";
 import { changeEverywhere } from "../../core/everywhere.js";
 import { mailInvitation } from "./invite_dialog.js";
 
-/** Write the drivers of a preview to all nodes. Resolves to the nodes that didn't get everything; throws if a node refuses. */
-export async function writeDrivers(drivers) {
-  const { missing } = await changeEverywhere(async (node) => {
+/** Write the drivers of a preview to all nodes. Resolves and throws as `changeEverywhere` does. */
+export function writeDrivers(drivers) {
+  return changeEverywhere(async (node) => {
     await addContacts(node, drivers); // first, so that a repeated import finds each driver by staff number
     await addCards(node, drivers);
     await addMemberships(node, drivers);
   });
-  return missing;
 }
 
 async function addContacts(node, drivers) {

@@ -2,8 +2,9 @@
 
 import { call, get, Problem, query } from "../../core/api.js";
 import { askForFields, confirm } from "../../core/dialog.js";
+import { everywhere, partlyText } from "../../core/everywhere.js";
 import { formField } from "../../core/form_field.js";
-import { duration } from "../../core/format.js";
+import { duration, joinWords } from "../../core/format.js";
 import { t } from "../../core/i18n.js";
 import { explain } from "../../core/problems.js";
 
@@ -14,17 +15,16 @@ const OFFLINE_CARDS_S = [0, 3_600, 86_400, 604_800];
  * requests are idempotent, so the operator can repeat them all.
  */
 async function atEach(nodes, method, partner, body) {
-  const failures = [];
-  for (const node of nodes) {
-    await call(method, `/v1/partners/${partner}${query({ node })}`, { body }).catch((error) => {
-      if (method === "DELETE" && error.kind === "unknown-partner") return; // this node has no agreement to end
-      if (nodes.length === 1) throw error;
-      const why = error.isPassing ? t("partners.try_again") : (error.body?.errors?.[0].message ?? explain(error));
-      failures.push(`${node}: ${why}`);
+  const send = (node) =>
+    call(method, `/v1/partners/${partner}${query({ node })}`, { body }).catch((error) => {
+      const hasNothingToEnd = method === "DELETE" && error.kind === "unknown-partner";
+      if (!hasNothingToEnd) throw error;
     });
-  }
-  if (failures.length > 0) throw new Problem(503, { detail: t("partners.not_all", { why: failures.join(" ") }) }, null);
-  return true;
+  const result = await everywhere(send, nodes);
+  if (result.missing.length === 0) return true;
+  const refusal = result.missing.find(({ reason }) => reason === "refused")?.error;
+  const why = refusal && (refusal.body.errors?.[0].message ?? explain(refusal));
+  throw new Problem(503, { detail: joinWords([partlyText(result), why]) }, null);
 }
 
 /** Ask for the terms, beginning with those of the node `at`, and state them at all `nodes`. */

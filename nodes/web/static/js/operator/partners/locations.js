@@ -2,6 +2,7 @@
 
 import { allItems, call, get, query } from "../../core/api.js";
 import { askForFields } from "../../core/dialog.js";
+import { everywhere } from "../../core/everywhere.js";
 import { formField, needed, optional } from "../../core/form_field.js";
 import { t } from "../../core/i18n.js";
 import { busyButton, dataTable, section, statusNote, tableColumn, twoLines } from "../../core/page_parts.js";
@@ -44,10 +45,11 @@ export function locationsSection(ownNodes, atNode) {
   async function read() {
     const own = ownNodes();
     const readAt = async (node) => (await allItems("/v1/locations", { node })).map((item) => ({ ...item, node }));
-    const lists = await Promise.all(own.map((node) => readAt(node).catch(() => null)));
+    const result = await everywhere(readAt, own).catch((error) => error);
     if (String(own) !== String(ownNodes())) return;
-    status.missing(own.filter((_, at) => lists[at] === null));
-    locations = lists.flatMap((list) => list ?? []);
+    if (result instanceof Error) status.failed(result);
+    else status.missing(result.missing);
+    locations = result.answers?.flat() ?? [];
     table.show(locations);
   }
 

@@ -14,6 +14,7 @@ import {
   statusText,
 } from "../../core/dom.js";
 import { endAll } from "../../core/emitter.js";
+import { everywhere } from "../../core/everywhere.js";
 import { formField } from "../../core/form_field.js";
 import { compareTexts, moment } from "../../core/format.js";
 import { t } from "../../core/i18n.js";
@@ -34,7 +35,7 @@ import { onPoints, points } from "../../core/point_store.js";
 import { matches } from "../../core/point_text.js";
 import { toast } from "../../core/toast.js";
 import { zoneOf } from "../../core/zones.js";
-import { followNodes, nodes, present } from "../cluster.js";
+import { followNodes, nodes } from "../cluster.js";
 import { siteList } from "../sites/site_list.js";
 import { newPointPage, pointPage } from "./point_page.js";
 import { fillRow, newRow } from "./point_row.js";
@@ -141,7 +142,7 @@ export function view(root, { id, query }) {
     onPoints(draw),
     sites.end,
     followNodes(() => {
-      sites.read(present());
+      sites.read();
       companies.read();
     }),
   ];
@@ -177,12 +178,10 @@ function companyList() {
     ],
     key: (node) => node,
   });
-  const draw = () =>
-    table.show(
-      nodes()
-        .map(({ id }) => id)
-        .filter(mayManage),
-    );
+  const ownNodes = () =>
+    nodes()
+      .map(({ id }) => id)
+      .filter(mayManage);
 
   async function change(node) {
     const company = companies.get(node);
@@ -201,9 +200,10 @@ function companyList() {
     await read([node]);
   }
 
-  async function read(asked = present().filter((node) => mayManage(node) && !companies.has(node))) {
-    await Promise.allSettled(asked.map(async (node) => companies.set(node, await get(path(node)))));
-    draw();
+  async function read(asked = ownNodes().filter((node) => !companies.has(node))) {
+    const readAt = async (node) => companies.set(node, await get(path(node)));
+    if (asked.length > 0) await everywhere(readAt, asked).catch(() => {}); // the sites' note names the missing nodes
+    table.show(ownNodes());
   }
 
   return { element: table.element, read };

@@ -67,7 +67,7 @@ export function view(root, { query }) {
   const lineSection = section(t("site_day.line"), {}, line.element);
   const dayPart = stack(note.element, chart.element, lineSection, hint);
   const reader = listReader({ key: () => [group?.id, shown.fromMs], load, show, note });
-  const search = driverSearch(() => filters.values().driver);
+  const search = driverSearch(() => filters.values().driver.trim());
 
   /** Offer the groups of points, and set `group` and `shown` from the filters. */
   function chooseDay() {

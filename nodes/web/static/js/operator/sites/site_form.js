@@ -61,7 +61,7 @@ export async function editSite(chosen, nodes) {
   const nodeOf = (id) => id.split(".")[0];
   let sites;
   try {
-    sites = await readSites(chosen === null ? nodes : [nodeOf(chosen.id)]);
+    sites = (await readSites(chosen === null ? nodes : [nodeOf(chosen.id)])).items;
   } catch (error) {
     toastError(error);
     return null;
@@ -230,7 +230,7 @@ export async function editSite(chosen, nodes) {
       });
     }
     try {
-      const present = await readSites([node.input.value]); // prices, or a colleague's change, may have come while the dialog was open
+      const { items: present } = await readSites([node.input.value]); // prices, or a colleague's change, may have come while the dialog was open
       const id = site.id ?? freeId(node.input.value, fields.name.input.value, present);
       const base = present.find((each) => each.id === id) ?? site;
       const before = new Map(base.points.map((each) => [each.point_id, each]));

@@ -1,25 +1,23 @@
 // Operator's sites: a choice of them, the chosen one's view, and a button for a new one.
 
-import { get } from "../../core/api.js";
 import { actionButton, h, keyed, setChildren, setProp, setText, statusText } from "../../core/dom.js";
-import { everywhere } from "../../core/everywhere.js";
-import { compareTexts } from "../../core/format.js";
 import { t } from "../../core/i18n.js";
 import { icon } from "../../core/icons.js";
-import { mayManage } from "../../core/identity.js";
 import { listReader } from "../../core/list_reader.js";
 import { statusNote } from "../../core/page_parts.js";
+import { nodeStates } from "../cluster.js";
 import { editSite } from "./site_form.js";
 import { siteView } from "./site_view.js";
-import { siteLabels } from "./sites.js";
+import { readSites, siteLabels } from "./sites.js";
 
 const READ_MS = 30_000; // a site may have a year of prices
 let chosenId = null;
 
-/** Return `{element, read, end}`. `read(nodes)` reads the sites when they are due, or when the running nodes have changed; `chosen`: the site to show first. */
+/** Return `{element, read, end}`. `read()` reads the sites when they are due, or when the running nodes have changed; `chosen`: the site to show first. */
 export function siteList({ chosen: wanted = chosenId }) {
   chosenId = wanted;
   let nodes = [];
+  let states = "";
   let sites = [];
   let readMs = 0;
   let view = null;
@@ -47,14 +45,15 @@ export function siteList({ chosen: wanted = chosenId }) {
     view?.read();
   }
 
-  async function load() {
+  function load() {
     readMs = Date.now();
-    const { answers, missing } = await everywhere((node) => get("/v1/sites", { node }));
-    return { items: answers.flatMap(({ items }) => items), missing };
+    states = nodeStates();
+    return readSites();
   }
 
   function show(list, state) {
-    sites = (list?.items ?? []).sort((a, b) => compareTexts(a.name, b.name));
+    sites = list?.items ?? [];
+    nodes = list?.reached ?? [];
     const isEmpty = state === "whole" && sites.length === 0;
     setText(hint, state === "loading" ? t("site.loading") : isEmpty ? t("site.empty") : "");
     draw();
@@ -98,10 +97,8 @@ export function siteList({ chosen: wanted = chosenId }) {
 
   return {
     element,
-    read(from) {
-      const before = String(nodes);
-      nodes = from.filter(mayManage);
-      if (String(nodes) !== before || Date.now() - readMs > READ_MS) reader.read();
+    read() {
+      if (nodeStates() !== states || Date.now() - readMs > READ_MS) reader.read();
     },
     end() {
       reader.end();

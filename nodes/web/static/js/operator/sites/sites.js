@@ -1,9 +1,10 @@
 // Requests about sites, and names of sites, that several pages share.
 
+import { get } from "../../core/api.js";
+import { everywhere } from "../../core/everywhere.js";
 import { compareTexts, joinFacts, zoneNote } from "../../core/format.js";
 import { companyOf } from "../../core/point_store.js";
 import { zoneOf } from "../../core/zones.js";
-import { itemsOfNodes } from "../cluster.js";
 
 /**
  * Return the labels of sites `{id, name, time_zone}`, by id. A label names a time zone other than the browser's. Sites of
@@ -19,8 +20,9 @@ export function siteLabels(sites) {
   return new Map(sites.map((site) => [site.id, labelOf(site)]));
 }
 
-/** Return the sites of these nodes, by name. */
-export async function readSites(nodes) {
-  const found = await itemsOfNodes(nodes, "/v1/sites");
-  return found.sort((a, b) => compareTexts(a.name, b.name));
+/** Return `{items, reached, missing}`: the sites of these nodes, or of all, by name. */
+export async function readSites(nodes = null) {
+  const { answers, reached, missing } = await everywhere((node) => get("/v1/sites", { node }), nodes);
+  const items = answers.flatMap((page) => page.items).sort((a, b) => compareTexts(a.name, b.name));
+  return { items, reached, missing };
 }

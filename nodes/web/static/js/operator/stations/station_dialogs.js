@@ -9,7 +9,7 @@ import { identity, mayManage } from "../../core/identity.js";
 import { address } from "../../core/page_parts.js";
 import { points } from "../../core/point_store.js";
 import { explain } from "../../core/problems.js";
-import { present } from "../cluster.js";
+import { nodes } from "../cluster.js";
 import { stationAddress } from "./station_address.js";
 import { CARD_TAG, changeStation, readStations } from "./stations.js";
 
@@ -140,7 +140,7 @@ export function askToAttach(stations) {
   const open = openField({});
   const error = errorText();
   function showAddress() {
-    where.show(connectors.node() ?? present()[0], "");
+    where.show(connectors.node() ?? nodes()[0]?.id, "");
   }
   showAddress();
   return askWithForm(
@@ -168,7 +168,8 @@ export function askToAttach(stations) {
 
 /** Ask for the charging points of a station's connectors. Resolves to the body for the API, or to null. */
 export async function askForPoints(station) {
-  const fields = connectorFields(station, await readStations([station.node]).catch(() => [])); // the node refuses a taken point, too
+  const { items } = await readStations([station.node]).catch(() => ({ items: [] })); // the node refuses a taken point, too
+  const fields = connectorFields(station, items);
   const password = passwordField();
   const nameBefore = station.certificate_name ?? "";
   const certificate = formField({

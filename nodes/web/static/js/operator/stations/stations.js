@@ -1,8 +1,8 @@
 // Requests about charging stations (OCPP) and drivers' cards. Each belongs to a node; any node passes the request on.
 
 import { call, query } from "../../core/api.js";
+import { listEverywhere } from "../../core/everywhere.js";
 import { compareTexts } from "../../core/format.js";
-import { itemsOfNodes } from "../cluster.js";
 
 const COMMAND_MS = 70_000; // nodes give a station 30 s to respond, and as long for a call before
 export const CARD_TAG = /^[ -~]{1,36}$/; // of a trimmed text
@@ -16,11 +16,11 @@ export const stationPath = ({ id, node }, more = "", values = {}) =>
 export const patient = { timeoutMs: COMMAND_MS, headers: { "Recarga-Timeout-Ms": String(COMMAND_MS) } };
 const isOld = ({ protocol }) => protocol === null || protocol === "ocpp1.6";
 
-/** Return the stations of these nodes: first those that wait to be accepted. */
-export async function readStations(nodes) {
-  const found = await itemsOfNodes(nodes, "/v1/stations");
+/** Return `{items, missing}`: the stations of these nodes, or of all. Those that wait to be accepted come first. */
+export async function readStations(nodes = null) {
+  const { items, missing } = await listEverywhere("/v1/stations", {}, nodes);
   const waits = ({ registration }) => Number(registration === "PENDING");
-  return found.sort((a, b) => waits(b) - waits(a) || compareTexts(a.id, b.id));
+  return { items: items.sort((a, b) => waits(b) - waits(a) || compareTexts(a.id, b.id)), missing };
 }
 
 // The following change a station. They return null, or why it has refused: in OCPP's words, or empty if it said nothing.
@@ -74,7 +74,7 @@ export function start(station, connector, card) {
 
 /** Return the cards of these nodes, each once. */
 export async function readCards(nodes) {
-  const found = await itemsOfNodes(nodes, "/v1/cards", { limit: CARDS_MOST });
+  const { items: found } = await listEverywhere("/v1/cards", { limit: CARDS_MOST }, nodes);
   return [...new Map(found.map((card) => [card.id_tag, card])).values()].sort((a, b) =>
     a.id_tag.localeCompare(b.id_tag),
   );

@@ -13,10 +13,10 @@ import {
   statusText,
 } from "../../core/dom.js";
 import { endAll } from "../../core/emitter.js";
-import { ago, compareTexts, folded, joinFacts, joinWords } from "../../core/format.js";
+import { listEverywhere } from "../../core/everywhere.js";
+import { ago, folded, joinFacts, joinWords } from "../../core/format.js";
 import { t } from "../../core/i18n.js";
 import { emptyState, icon } from "../../core/icons.js";
-import { mayManage } from "../../core/identity.js";
 import { addStyles } from "../../core/lazy_view.js";
 import {
   address,
@@ -29,10 +29,10 @@ import {
   twoLines,
 } from "../../core/page_parts.js";
 import { nameOfPoint, onPoints, points } from "../../core/point_store.js";
-import { toastError } from "../../core/problems.js";
+import { missingError, toastError } from "../../core/problems.js";
 import { now } from "../../core/server_time.js";
 import { toast } from "../../core/toast.js";
-import { down, followNodes, present } from "../cluster.js";
+import { followNodes, nodes } from "../cluster.js";
 import { stationAddress } from "./station_address.js";
 import { connectorState, stateTag, stationCard } from "./station_card.js";
 import { acceptStation, askForPoints, askToAttach } from "./station_dialogs.js";
@@ -52,7 +52,6 @@ const STATES = {
   REJECTED: ({ registration }) => registration === "REJECTED",
 };
 
-const managed = () => present().filter(mayManage);
 const modelOf = ({ vendor, model }) => joinWords([vendor, model]);
 const textOf = (station) =>
   folded(
@@ -76,7 +75,7 @@ function follow(read) {
     isReading = true;
     await read().finally(() => (isReading = false));
   }
-  if (present().length > 0) readAlone();
+  if (nodes().length > 0) readAlone();
   return followNodes(readAlone);
 }
 
@@ -159,7 +158,7 @@ function listView(root, query) {
   }
 
   async function onAttach() {
-    const station = await askToAttach(stations ?? (await readStations(managed()).catch(() => [])));
+    const station = await askToAttach(stations ?? (await readStations().catch(() => ({ items: [] }))).items);
     if (station !== null) location.hash = address("stations", station.id, { node: station.node });
   }
 
@@ -177,23 +176,19 @@ function listView(root, query) {
   }
 
   async function read() {
-    const nodes = managed();
-    const ask = (path, values) =>
-      Promise.allSettled(
-        nodes.map(async (node) => (await get(path, { node, ...values })).items.map((item) => ({ node, ...item }))),
-      );
-    const [lists, events] = await Promise.all([
-      ask("/v1/stations"),
-      ask("/v1/station-events", { kind: "card", limit: REFUSALS_SHOWN }),
-    ]);
-    const itemsOf = (results) => results.flatMap(({ value }) => value ?? []);
-    missing = [...down(), ...nodes.filter((_, at) => lists[at].status === "rejected")];
+    let events;
+    try {
+      [{ items: stations, missing }, events] = await Promise.all([
+        readStations(),
+        listEverywhere("/v1/station-events", { kind: "card", limit: REFUSALS_SHOWN }),
+      ]);
+    } catch (error) {
+      status.failed(error);
+      return;
+    }
     status.missing(missing);
-    stations = itemsOf(lists).sort(
-      (a, b) => Number(STATES.PENDING(b)) - Number(STATES.PENDING(a)) || compareTexts(a.id, b.id),
-    );
     refused.show(
-      itemsOf(events)
+      events.items
         .filter(({ last_ms: ms }) => now() - ms < DAY_MS)
         .sort((a, b) => b.last_ms - a.last_ms)
         .slice(0, REFUSALS_SHOWN),
@@ -222,11 +217,12 @@ function stationView(root, id, query) {
 
   /** Return the station, or null. A link may not know its node. */
   async function find() {
-    const node =
-      station?.node ??
-      query.node ??
-      (await readStations(managed())).filter((each) => each.id === id).sort((a, b) => b.connected - a.connected)[0]
-        ?.node;
+    let node = station?.node ?? query.node;
+    if (node === undefined) {
+      const { items, missing } = await readStations();
+      node = items.filter((each) => each.id === id).sort((a, b) => b.connected - a.connected)[0]?.node;
+      if (node === undefined && missing.length > 0) throw missingError(missing);
+    }
     try {
       return node === undefined ? null : await get(stationPath({ id, node }));
     } catch (error) {

@@ -21,6 +21,7 @@ import { points, refreshPoints, storePoint } from "../../core/point_store.js";
 import { matches } from "../../core/point_text.js";
 import { explain } from "../../core/problems.js";
 import { OWN_ZONE } from "../../core/zones.js";
+import { settledName } from "../drivers/driver_name.js";
 import { pointsField } from "../points_field.js";
 import { readSites } from "../sites/sites.js";
 import { nameField } from "./tariff_form.js";
@@ -64,7 +65,7 @@ export const groupsText = ({ groups }) =>
 /** Choose the sites and points of a tariff. Resolves to true once all changes are saved, or to null. */
 export async function assignTariff(node, tariff) {
   const { name } = tariff;
-  const sites = await readSites([node]);
+  const { items: sites } = await readSites([node]);
   const own = points
     .all()
     .filter((point) => point.node === node && point.currency === tariff.currency)
@@ -197,6 +198,13 @@ export function editGroup({ node, groups }, group) {
     points: pointsField("group", t("groups.points"), node, group?.points ?? []),
   };
   return askForFields(group?.name ?? t("groups.new"), null, fields, t("save"), async ({ name, ...body }) => {
+    const drivers = new Set();
+    for (const typed of body.drivers) {
+      const driver = group?.drivers.includes(typed) ? typed : await settledName(typed);
+      if (driver === null) return null;
+      drivers.add(driver);
+    }
+    body.drivers = [...drivers];
     const path = `/v1/groups/${node}.${group?.name ?? name}?if_version=${group?.version ?? 0}`;
     return (await call("PUT", path, { body })).data;
   });

@@ -16,6 +16,7 @@ import {
   softText,
 } from "../../core/dom.js";
 import { tariffLine } from "../../core/estimate.js";
+import { everywhere } from "../../core/everywhere.js";
 import { formField } from "../../core/form_field.js";
 import { joinFacts } from "../../core/format.js";
 import { t } from "../../core/i18n.js";
@@ -163,9 +164,8 @@ export function view(root, { id: wanted }) {
       server.offer(nodes.map(({ id }) => [id, id]));
       server.fill(node);
       server.element.hidden = nodes.length < 2;
-      const [ofTariffs, ofGroups] = await Promise.all(
-        ["tariffs", "groups"].map((kind) => get(`/v1/${kind}`, { node })),
-      );
+      const readAt = () => Promise.all(["tariffs", "groups"].map((kind) => get(`/v1/${kind}`, { node })));
+      const [[ofTariffs, ofGroups]] = (await everywhere(readAt, [node])).answers;
       catalog = { node, tariffs: ofTariffs.items, groups: ofGroups.items };
     } catch (failure) {
       setText(error, explain(failure));

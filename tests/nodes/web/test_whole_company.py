@@ -1,0 +1,115 @@
+"""Every page and change of an operator names a node of the company that is missing."""
+
+import re
+from collections.abc import Iterator
+from contextlib import contextmanager
+from typing import Any
+
+import pytest
+
+from tests.nodes.web.browser_user import BrowserUser
+from tests.nodes.web.companies import Companies, running_companies
+from tests.support.waiting import wait_until
+
+pytestmark = [pytest.mark.system, pytest.mark.long, pytest.mark.timeout(300)]
+
+REASONS = {"stop": "is shut down", "kill": "(is down|does not respond)"}
+
+
+@pytest.fixture(scope="module")
+def companies(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Companies]:
+    with running_companies(tmp_path_factory.mktemp("whole")) as running:
+        yield running
+
+
+@contextmanager
+def without_server3(companies: Companies, user: BrowserUser, ending: str) -> Iterator[Any]:
+    """End Sol's second node, and yield the page of Sol's operator. Afterwards the node is back."""
+    process = companies.nodes["server3"]
+    getattr(process, ending)()
+    try:
+        yield companies.open(user, "sol", "operator", "operator", expects=lambda text: "status of" in text)
+    finally:
+        process.start()
+        wait_until(lambda: {node["state"] for node in companies.send("sol", "GET", "nodes")["items"]} == {"ALIVE"})
+
+
+@pytest.mark.parametrize("ending", REASONS)
+def test_every_page_names_the_missing_node(companies: Companies, user: BrowserUser, ending: str) -> None:
+    with without_server3(companies, user, ending) as page:
+        links = page.locator(".operator-nav a")
+        links.first.wait_for()
+        for address in [link.get_attribute("href") for link in links.all()]:
+            page.locator(f".operator-nav a[href='{address}']").click()
+            page.wait_for_selector(f".operator-nav a[href='{address}'][aria-current]")
+            if address.endswith("servers"):
+                page.get_by_text("2 of 3").wait_for()
+                continue
+            if address.endswith("tariffs"):  # the page shows one node at a time
+                page.locator("#tariffs-node").select_option("server3")
+            if address.endswith("reservations"):  # a day belongs to one site, but a search asks all nodes
+                page.locator("[name=driver]").fill("ana")
+            note = page.get_by_text(re.compile("server3 (is shut down|is down|does not respond)"))
+            note.locator("visible=true").first.wait_for()
+
+
+@pytest.mark.parametrize("ending", REASONS)
+def test_every_change_names_the_missing_node(companies: Companies, user: BrowserUser, ending: str) -> None:
+    why = f"server3 {REASONS[ending]}"
+    repeat = f"only at server1, because {why}. Repeat it later for server3"
+    arrives = rf"Done at server1. Not yet confirmed by server3 \({why}\); the change will arrive"
+    name = f"dora-{ending}"
+    tag = ending.upper()
+    with without_server3(companies, user, ending) as page:
+
+        def press(button: str, then: str | None = None) -> None:
+            page.get_by_role("button", name=button, exact=True).last.click()
+            if then is not None:
+                page.get_by_text(re.compile(then)).wait_for()
+
+        page.get_by_role("link", name="Cards", exact=True).click()
+        page.get_by_label("Card number").fill(tag)
+        page.get_by_role("textbox", name="Driver").fill(f" {name} ")
+        press("Save card", f"^{name} can charge with {tag}.*{repeat}")
+        page.get_by_role("switch", name=f"{tag} may charge").click()
+        page.get_by_text(re.compile(f"{tag} is blocked. {arrives}")).wait_for()
+        press(f"Delete {tag}")
+        page.wait_for_selector("dialog[open]")
+        press("Delete", f"{tag} has been deleted. {arrives}")
+
+        page.evaluate("address => { location.hash = address }", f"#/operator/drivers/{name}%20")
+        press("Change contact")
+        page.get_by_label("Mail address").fill(f"{name}@example.org")
+        press("Save", f"Saved.*{repeat}")
+
+        page.get_by_role("link", name="Partners").click()
+        press("Make an offer")
+        press("Save", f"^This applies {repeat}")
+        press("Cancel")
+        press("End")
+        page.wait_for_selector("dialog[open]")
+        press("End", f"^This applies {repeat}")
+
+
+def test_a_contact_that_was_not_read_keeps_what_the_operator_did_not_change(
+    companies: Companies, user: BrowserUser
+) -> None:
+    companies.send("sol", "PATCH", "contacts/rui?node=server3", {"staff_number": "17"})
+    with without_server3(companies, user, "stop") as page:
+        page.evaluate("location.hash = '#/operator/drivers/rui'")
+        page.get_by_text("server3 is shut down").first.wait_for()
+        page.get_by_role("button", name="Change contact").click()
+        page.get_by_label("Mail address").fill("rui@example.org")
+    page.get_by_role("button", name="Save", exact=True).click()
+    page.get_by_text("Saved.", exact=True).wait_for()
+    contact = companies.send("sol", "GET", "contacts/rui?node=server3")
+    assert (contact["email"], contact["staff_number"]) == ("rui@example.org", "17")
+
+
+def test_a_node_that_refuses_the_token_is_named_and_signs_nobody_out(companies: Companies, user: BrowserUser) -> None:
+    page = companies.open(user, "sol", "operator", "operator")
+    refusal = {"type": "urn:recarga:problem:unauthenticated"}
+    page.route(re.compile("[?&]node=server3"), lambda route: route.fulfill(status=401, json=refusal))
+    page.get_by_role("link", name="Cards", exact=True).click()
+    page.get_by_text("server3 refuses your token: its data is missing here.").wait_for()
+    assert page.locator("dialog[open]").count() == 0
