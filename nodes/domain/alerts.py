@@ -71,6 +71,8 @@ class AlertKind(StrEnum):
     """A station's clock differs from the node's. The subject is the station. `fault` gives the lag."""
     NODE_CUT_OFF = "node_cut_off"
     """A peer refuses the node, because the peer has met a later process of the node. `fault` names the remedy."""
+    BLOCKS_MISSING = "blocks_missing"
+    """The node may lack blocks, because no other node of its company has responded since the node's start."""
     STATION_UNPROTECTED = "station_unprotected"
     """An accepted station has no credentials, and no operator has chosen that. The subject is the station."""
     STATION_LOCKED_OUT = "station_locked_out"

@@ -293,6 +293,10 @@ _SENTENCES = {
     AlertKind.BILLS_MISDATED: "A wrong clock has dated {details.fault}. Check the prices, and dismiss this alert",
     AlertKind.BROKER_FAILING: "Node {subject} cannot gossip: {details.fault}",
     AlertKind.NODE_CUT_OFF: "Node {subject} is cut off: {details.fault}",
+    AlertKind.BLOCKS_MISSING: (
+        "Node {subject} may lack blocks of cards and drivers, because it has reached no other node of its company "
+        "since its start. Start one of those nodes"
+    ),
     AlertKind.DATABASE_RESTORED: (
         "Node {subject} was restored from a backup, or has lost its write-ahead log, and has its data of {details.fault}. "
         "Check the bookings, cards, blocks, tariffs and bills since then, and dismiss this alert"

@@ -14,7 +14,7 @@ from pydantic import BaseModel, Field, ValidationError
 
 from nodes.auth.authenticator import Authenticator
 from nodes.auth.grants import SEPARATOR, Authority, Signed, check_source, is_witnessed, read_chain, read_signed
-from nodes.cluster.gossip.view import View
+from nodes.cluster.gossip.view import NodeView
 from nodes.domain.drivers import LEEWAY_MS, CardState, DriverNotice
 from nodes.domain.fields import MS_MAX
 from nodes.domain.stations.station import CardStatus
@@ -101,14 +101,15 @@ class Notices:
         await self._blocks.take(verified)
         return refused
 
-    async def catch_up(self, view: View, peers: Peers, node_id: str, page_timeout_ms: int) -> None:
-        """Fetch the configured peers' notices before this node serves.
+    async def fetch(self, nodes: Sequence[NodeView], peers: Peers, node_id: str, page_timeout_ms: int) -> set[str]:
+        """Fetch the notices of other nodes. Returns the ids of the nodes that have delivered all their notices.
 
         Only each page has a time limit, so a peer that keeps responding delivers all its notices. A peer that doesn't
         respond sends its notices later.
         """
+        delivered = set()
 
-        async def fetch(peer_id: str, url: str) -> None:
+        async def fetch_from(peer_id: str, url: str) -> None:
             cursor: int | None = 0
             with suppress(RequestError, ValidationError, TimeoutError):
                 for _ in range(_PAGES_MAX):
@@ -118,9 +119,11 @@ class Notices:
                         page = await _ask_for_page(peers, peer_id, url, call, page_timeout_ms)
                     await self.receive(page.items, peer_id, is_fetched=True)
                     if (cursor := page.next_cursor) is None:
+                        delivered.add(peer_id)
                         break
 
-        await asyncio.gather(*(fetch(node.node_id, node.url) for node in view.nodes.values() if node.url is not None))
+        await asyncio.gather(*(fetch_from(node.node_id, node.url) for node in nodes if node.url is not None))
+        return delivered
 
     def _read(self, text: str, sender: str | None, is_fetched: bool) -> DriverNotice:
         """Parse and verify another node's notice. Raises ``Unauthenticated`` or ``ValidationError``."""

@@ -6,9 +6,12 @@ from itertools import count
 import pytest
 
 from nodes.errors import NodeBusy
-from nodes.features.drivers import notices
+from nodes.features.drivers import catch_up, notices
+from nodes.features.drivers.blocks import Blocks
 from nodes.features.drivers.routes import accounts
 from tests.nodes.features.drivers.companies import companies
+from tests.nodes.running import running_node
+from tests.support.waiting import until
 
 pytestmark = pytest.mark.slow
 
@@ -61,3 +64,32 @@ async def test_a_peer_whose_pages_never_end_does_not_keep_a_node_from_serving(tm
         async with asyncio.timeout(60):
             await net.start("server2")
         assert (await net.caller(at="server2").get("/readyz")).status == 200
+
+
+def _alerts_of(node):
+    """Return the kinds of the problems that a node would report after the time of grace."""
+    now_ms = node.clock.now_ms()
+    times_ms = now_ms, now_ms + catch_up._GRACE_MS
+    return {found.kind for at_ms in times_ms for source in node.condition_sources for found in source(at_ms)}
+
+
+async def test_a_node_that_starts_alone_serves_and_warns_until_it_has_caught_up(tmp_path, monkeypatch):
+    monkeypatch.setattr(Blocks, "start", lambda _: None)  # no node passes notices on by itself
+    async with companies(tmp_path, NODES) as net:
+        await _miss_blocks(net, ["ines"])
+        await net.stop("server1")
+        await net.start("server2")
+        late = net.nodes["server2"]
+        assert (await net.caller(at="server2").get("/readyz")).status == 200
+        assert "blocks_missing" in _alerts_of(late)
+        assert not late.drivers.is_blocked("ines")
+
+        await net.start("server1")
+        await until(lambda: "blocks_missing" not in _alerts_of(late))
+        assert late.drivers.is_blocked("ines")
+        assert "blocks_missing" not in _alerts_of(net.nodes["server1"])
+
+
+async def test_a_single_node_lacks_no_blocks(tmp_path):
+    async with running_node(tmp_path) as client:
+        assert "blocks_missing" not in _alerts_of(client.node)
