@@ -35,6 +35,10 @@ class Rivals:
         limits = self._key_limits()
         return self._is_one_company(peer) if None in limits else bool(limits)
 
+    def is_other_company(self, peer: str) -> bool:
+        """Whether a peer is a rival, or a partner of this node although this node has no keys and so no rivals."""
+        return self._has_terms(peer) or self.includes(peer)
+
     def shares_drivers(self, peer: str) -> bool:
         """Whether a driver's token may be for both nodes, so that a name means the same person there and here."""
         limits = [] if self._key_limits is None else self._key_limits()

@@ -23,6 +23,7 @@ from nodes.api.middleware.ignored_parameters import IgnoredParameters
 from nodes.api.middleware.journal_deadline import JournalDeadline
 from nodes.api.middleware.mount import Mount
 from nodes.api.middleware.reads import ReadRequests
+from nodes.api.middleware.right_peer import RightPeerOnly
 from nodes.api.request_handler import RequestHandler
 from nodes.api.routes.docs_page import docs_routes
 from nodes.api.routes.documents import document_routes
@@ -129,8 +130,7 @@ def create_app(
     app.add_middleware(FairShare, node=node, routes=app.router.routes)
     limits = node.config.limits
     app.add_middleware(BodyLimit, bytes_max=limits.body_bytes_max, guest_bytes_max=limits.guest_body_bytes_max)
-    own_url = node.url if authenticator is None else None
-    app.add_middleware(CsrfProtection, own_url=own_url, refused=node.metrics.refused)
+    app.add_middleware(CsrfProtection, refused=node.metrics.refused, checks_host=authenticator is None)
     if authenticator is not None:
         node.events.keys_given(authenticator)
         app.add_middleware(AuthMiddleware, authenticator=authenticator, node=node)
@@ -138,6 +138,7 @@ def create_app(
         for prefix, create in feature.applications().items():
             app.add_middleware(Mount, prefix=prefix, create=partial(_for_parties, create, node))
     app.add_middleware(JournalDeadline, node=node)
+    app.add_middleware(RightPeerOnly, node=node)
     app.add_middleware(ReadRequests)
     errors.install(app)
     handler = RequestHandler(node, authenticator)

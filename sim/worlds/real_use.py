@@ -4,8 +4,21 @@ from collections.abc import Iterable
 
 import aiohttp
 
+from nodes.clients.errors import PROBLEM_PREFIX
 from sim.errors import TargetError
 from sim.util.wording import listed
+
+_START_BYTES = 4_096
+
+
+async def is_recarga(session: aiohttp.ClientSession, url: str) -> bool:
+    """Whether a server answers the question about real use as a node does, or refuses the question as a node does."""
+    try:
+        async with session.get(f"{url}/v1/load-tests", allow_redirects=False) as response:
+            start = await response.content.read(_START_BYTES)
+    except aiohttp.ClientError:  # the test itself then says what is wrong with the server
+        return False
+    return b'"real_use"' in start or PROBLEM_PREFIX.encode() in start
 
 
 async def read_real_use(session: aiohttp.ClientSession, url: str) -> list[str]:

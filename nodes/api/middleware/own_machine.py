@@ -5,6 +5,7 @@ from collections.abc import Awaitable, Callable
 from starlette.types import ASGIApp, Receive, Scope, Send
 
 from nodes.api.request_handler import respond
+from nodes.api.server.cross_origin import ALLOWED_ORIGIN_KEY
 from nodes.api.server.locality import is_from_elsewhere
 from nodes.errors import Forbidden
 from nodes.responses.problems import error_answer
@@ -25,7 +26,7 @@ class OwnMachineOnly:
 
     def __call__(self, scope: Scope, receive: Receive, send: Send) -> Awaitable[None]:
         """Serve a request or a connection."""
-        if not is_from_elsewhere(scope.get("headers", ())):
+        if not is_from_elsewhere(scope.get("headers", ()), is_page_allowed=ALLOWED_ORIGIN_KEY in scope):
             return self._app(scope, receive, send)
         self._refused(Forbidden.__name__)
         return respond(error_answer(Forbidden(_REFUSAL)))(scope, receive, send)

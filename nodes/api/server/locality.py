@@ -1,11 +1,15 @@
-"""Tells from a request's headers whether the caller is on this machine.
+"""Tells from a request's address and headers whether the caller is on this machine.
 
 Behind a reverse proxy, every connection comes from loopback. Only the headers show that the caller is elsewhere.
 """
 
 import re
+import sys
 from collections.abc import Iterable
-from functools import lru_cache
+from contextlib import suppress
+from functools import cache, lru_cache
+from ipaddress import IPv4Address
+from pathlib import Path
 
 from nodes.api.server.forwarded import FORWARDED_FOR, address_of
 
@@ -16,6 +20,11 @@ _CALLER_HEADERS = frozenset((FORWARDED_FOR, b"x-real-ip", b"forwarded"))
 _PROXY_HEADERS = _CALLER_HEADERS | {b"x-forwarded-host", b"x-forwarded-proto", b"via"}
 _FOR_PARAMETER = re.compile(r'for="?([^;,"]*)', re.IGNORECASE)
 """A caller in the header ``Forwarded`` (RFC 7239)."""
+_PAGE_HOST = re.compile(rb"https?://([^/?#]+)")
+_CONTAINER_MARKS = ("/.dockerenv", "/run/.containerenv")
+_ROUTES = Path("/proc/net/route")
+_DOCKER_DESKTOP = IPv4Address("192.168.65.1")
+"""The address from which Docker Desktop may pass on its host's requests."""
 
 
 def is_direct_to_localhost(headers: Headers) -> bool:
@@ -25,20 +34,37 @@ def is_direct_to_localhost(headers: Headers) -> bool:
     )
 
 
-def is_from_elsewhere(headers: Headers) -> bool:
+def is_own_machine(caller: str) -> bool:
+    """Whether an address is loopback, or in a container the gateway from which the host's requests come."""
+    address = address_of(caller)
+    return address is not None and (address.is_loopback or address in _gateways_of_container())
+
+
+def is_from_elsewhere(headers: Headers, *, is_page_allowed: bool = False) -> bool:
     """Whether a request that has arrived on loopback was passed on for another machine.
 
-    A proxy that names no caller may serve anybody. Some proxies show only by a ``Host`` that other machines use.
+    A proxy that names no caller may serve anybody. Some proxies show only by a ``Host`` that other machines use, or by
+    the address of the page that has sent the request. A link from another site doesn't count as such a page.
     """
     callers: list[str] = []
+    page_hosts: list[str] = []
+    host = b""
     shows_proxy = False
     for name, value in headers:
         if name == b"host":
-            shows_proxy |= _is_public(value)
+            host = value
+            shows_proxy |= is_public(value)
+        elif name in (b"origin", b"referer") and (page := _PAGE_HOST.match(value.lower())):
+            page_hosts.append(host_name(page[1]))
+        elif name == b"sec-fetch-mode":
+            is_page_allowed |= value == b"navigate"
         elif name in _PROXY_HEADERS:
             shows_proxy = True
             callers += _callers_in(name, value.decode("latin-1"))
-    return not all(map(_is_localhost, callers)) if callers else shows_proxy
+    if callers:
+        return not all(map(_is_localhost, callers))
+    is_page_elsewhere = any(name != host_name(host) and not _is_localhost(name) for name in page_hosts)
+    return shows_proxy or (is_page_elsewhere and not is_page_allowed)
 
 
 def forwarded_for(headers: Headers, caller: str) -> str:
@@ -56,6 +82,20 @@ def host_name(host: bytes) -> str:
     return name.rstrip(".")
 
 
+@cache
+def _gateways_of_container() -> frozenset[IPv4Address]:
+    """Return the default gateways of a container. Outside a container the gateway is a router, and so none is returned."""
+    if not any(Path(mark).exists() for mark in _CONTAINER_MARKS):
+        return frozenset()
+    gateways = {_DOCKER_DESKTOP}
+    with suppress(OSError):
+        for route in _ROUTES.read_text(encoding="ascii").splitlines()[1:]:
+            _, destination, gateway, *_ = route.split()
+            if not int(destination, 16):
+                gateways.add(IPv4Address(int(gateway, 16).to_bytes(4, sys.byteorder)))
+    return frozenset(gateways)
+
+
 def _callers_in(name: bytes, value: str) -> list[str]:
     if name == b"forwarded":
         return _FOR_PARAMETER.findall(value)
@@ -70,7 +110,7 @@ def _is_localhost(name: str) -> bool:
 
 
 @lru_cache(maxsize=64)
-def _is_public(host: bytes) -> bool:
+def is_public(host: bytes) -> bool:
     """Whether a ``Host`` is an address or a full domain name, other than this machine's loopback."""
     name = host_name(host)
     return ("." in name or ":" in name) and not _is_localhost(name)

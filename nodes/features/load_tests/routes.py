@@ -7,7 +7,7 @@ from fastapi import Request as HttpRequest
 from pydantic import BaseModel, Field
 
 from nodes.actors.admission import Source
-from nodes.api.operations import OPERATORS, Operations
+from nodes.api.operations import EVERYBODY, OPERATORS, Operations
 from nodes.api.request_handler import RequestHandler, ok
 from nodes.features.load_tests.activity import Activity, ActivityLog
 from nodes.features.load_tests.queries import find_real_use
@@ -39,6 +39,7 @@ def load_tests_router(handler: RequestHandler, activity: ActivityLog) -> APIRout
         OPERATORS,
         RealUseAnswer,
         is_forwarded=False,
+        legacy_roles=EVERYBODY,  # whoever can send load by the legacy API must be able to ask first
     )
     async def get_real_use(http: HttpRequest) -> Response:
         """The list is empty at a sample node, and at a node that only registered load tests have used."""
@@ -70,7 +71,13 @@ def load_tests_router(handler: RequestHandler, activity: ActivityLog) -> APIRout
         return await handler.answer_at(http, None, answer, ignores_lock=True)
 
     @api.put(
-        "/load-tests/{id}", "registerLoadTest", "Register a load test", OPERATORS, LoadTestAnswer, is_forwarded=False
+        "/load-tests/{id}",
+        "registerLoadTest",
+        "Register a load test",
+        OPERATORS,
+        LoadTestAnswer,
+        is_forwarded=False,
+        legacy_roles=EVERYBODY,
     )
     async def register(
         http: HttpRequest,

@@ -29,7 +29,7 @@ from sim.studies.outside.seed import ADVICE, Seed
 from sim.studies.outside.servers import Servers, together
 from sim.studies.outside.supply import PLACES_MAX, Supply
 from sim.worlds.containers.running_project import RunningProject
-from sim.worlds.real_use import read_real_use, refuse_real_use, register_load_test
+from sim.worlds.real_use import is_recarga, read_real_use, refuse_real_use, register_load_test
 
 _REAL_USE_S = 5.0
 _TRIAL_S = 30.0
@@ -189,16 +189,24 @@ async def tried_servers(
 async def _register_at_nodes(
     session: aiohttp.ClientSession, targets: list[str], test_id: str, *, live_nodes: bool
 ) -> None:
-    """Register the test at the targets that are nodes of Recarga. Raises ``TargetError`` if one is in real use."""
-    real_use: dict[str, list[str]] = {}
+    """Register the test at the targets that are nodes of Recarga.
+
+    Without ``live_nodes``, raises ``TargetError`` unless each of these nodes says that it is unused.
+    """
     for url in filter(is_http_url, targets):
-        with suppress(TargetError, TimeoutError):  # another kind of server
+        try:
             async with asyncio.timeout(_REAL_USE_S):
-                real_use[url] = await read_real_use(session, url)
-    if not live_nodes:
-        for url, kinds in real_use.items():
+                if not await is_recarga(session, url):
+                    continue
+                kinds = await read_real_use(session, url)
+        except (TargetError, TimeoutError) as error:
+            if live_nodes:
+                continue
+            reason = str(error) or f"{url}: doesn't say in time whether it is a node in real use"
+            raise TargetError(f"{reason}. To test this server all the same, add --live-nodes") from error
+        if not live_nodes:
             refuse_real_use(url, kinds)
-    await register_load_test(session, real_use, test_id)
+        await register_load_test(session, [url], test_id)
 
 
 class _Trial:

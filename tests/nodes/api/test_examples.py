@@ -32,7 +32,7 @@ inviteDriver listDrivers openInvitation signOutDevice blockDriver takeNotices li
 changeContact getContact listContacts previewDriverImport exportDriver exportDriverPage eraseDriver getErasure
 takeHomeMessage takePartnerMessage putPartner getPartner listPartners getRoaming getStatement listStatementBills disputeBill withdrawDispute endPartner
 putLocation getLocation listLocations connectParty repeatRefused setHubClients renewCredentials
-isAlive isReady getMetrics exportTable getRealUse registerLoadTest whoAmI signIn signOut
+isAlive isReady getMetrics exportTable getRealUse getActivity registerLoadTest whoAmI signIn signOut
 """
 """All operations, so that each finds what it needs. Without the event stream, which doesn't end."""
 REFUSED = {

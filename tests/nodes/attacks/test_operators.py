@@ -149,6 +149,7 @@ REQUESTS: dict[str, tuple[str, str, Any]] = {
 ABOUT_THE_NODE_ASKED = (
     "exportTable",
     "getRealUse",
+    "getActivity",
     "registerLoadTest",
     "getMetrics",
     "criarPonto",

@@ -9,6 +9,7 @@ import pytest
 import pytest_asyncio
 
 from nodes.auth.permissions import LegacyApi
+from nodes.errors import ConfigError
 from sim.worlds.process import free_port
 from tests.nodes.attacks.network import NodesWithKeys, network
 from tests.nodes.running import Client, running_node
@@ -95,7 +96,7 @@ async def test_our_own_pages_and_everybody_who_is_no_page_go_on(net: NodesWithKe
             "X-Forwarded-Host": "outer.localhost, inner:8001",
             "X-Forwarded-For": "::1",
         },
-        {"Origin": "http://outer", "Recarga-Client": "web"},
+        {"Origin": "http://outer.localhost", "Recarga-Client": "web"},
     ]
     for number, headers in enumerate(ours):
         assert (await ask(alone.url, "POST", CREATE.format(f"Bem {number}"), headers))[0] == 200, headers
@@ -132,11 +133,11 @@ async def test_a_strange_name_that_leads_here_leads_nowhere(alone: Client, metho
         )[0] == 403
 
 
-async def test_a_node_may_have_a_name_of_its_own(tmp_path: Path) -> None:
-    """The one that it tells the others."""
+async def test_a_node_without_keys_refuses_an_address_that_it_would_not_serve(tmp_path: Path) -> None:
+    with pytest.raises(ConfigError, match="--url"):
+        async with running_node(tmp_path, url="http://node-1.company.example:9000"):
+            pass
     port = free_port()
-    async with running_node(tmp_path, url="http://node-1.company.example:9000", port=port):
-        for host, status in (("node-1.company.example:9000", 200), ("node-2.company.example:9000", 403)):
-            assert (
-                await ask(f"http://127.0.0.1:{port}", "GET", "/healthz", {"Host": host, "X-Forwarded-For": "127.0.0.1"})
-            )[0] == status
+    async with running_node(tmp_path, url="http://node-1:9000", port=port):
+        address = f"http://127.0.0.1:{port}"
+        assert (await ask(address, "GET", "/healthz", {"Host": "node-1:9000"}))[0] == 200

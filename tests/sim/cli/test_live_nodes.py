@@ -143,3 +143,15 @@ def test_up_continues_with_a_folder_of_its_own_that_has_no_sign(tmp_path: Path) 
         database.execute("update node set is_sample = null")
     with sample_network(tmp_path, "--no-stations") as url:
         assert send(url, "GET", "load-tests") == {"real_use": []}
+
+
+@pytest.mark.parametrize("contract", ["local", "token"])
+def test_a_race_runs_at_a_node_with_keys_only_if_the_node_says_that_it_is_unused(tmp_path: Path, contract: str) -> None:
+    assert recarga("keys", "new", tmp_path / "keys.json").code == 0
+    (tmp_path / "race.yaml").write_text("name: race\ntime: {duration_s: 5}\nrace: {crowd: 4, budget_s: 1}\n")
+    options = "--id", "server1", "--auth-keys", "keys.json", "--seed-contract", contract
+    with serving(tmp_path, "node", *options, until="is ready") as url:
+        for attempt in ("first", "second"):
+            said = recarga("run", tmp_path / "race.yaml", "--target", url, "--out", tmp_path / attempt)
+            assert ("--live-nodes" in said.err) == (contract == "token"), said.err
+            assert ("at most one driver wins a point" in said.out) == (contract == "local")

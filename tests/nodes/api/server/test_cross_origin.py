@@ -25,6 +25,6 @@ async def test_other_origins_are_refused_as_without_the_option(tmp_path):
     async with running_node(tmp_path, limits=Limits(allowed_origins=(APP,))) as client:
         for origin in ("null", f"{APP}.test", f"{APP}:8443", "http://app.example.org"):
             headers = {"Origin": origin, "Access-Control-Request-Method": "POST"}
-            for method, status in (("OPTIONS", 405), ("POST", 403)):
+            for method, status in (("OPTIONS", 405 if origin == "null" else 403), ("POST", 403)):
                 reply = await client.send(method, "/v1/points", {"id": "a", **POINT}, headers=headers)
                 assert (reply.status, "Access-Control-Allow-Origin" in reply.headers) == (status, False)

@@ -1,7 +1,10 @@
 """What a request's headers say about the caller's machine."""
 
+import sys
+
 import pytest
 
+from nodes.api.server import locality
 from nodes.api.server.locality import forwarded_for, is_direct_to_localhost, is_from_elsewhere
 
 
@@ -44,3 +47,32 @@ def test_a_request_is_told_by_its_headers(text):
 def test_a_further_proxy_on_this_machine_hides_nothing(text):
     passed_on = f"Host: localhost | X-Forwarded-For: {forwarded_for(headers(text), '127.0.0.1')}"
     assert is_from_elsewhere(headers(passed_on)) == (text in ELSEWHERE)
+
+
+@pytest.mark.parametrize(
+    ("text", "is_elsewhere"),
+    [
+        ("Origin: https://charging.example", True),
+        ("Referer: http://office-pc/ui/", True),
+        ("Origin: http://localhost:5173 | Referer: http://127.0.0.1:9000/docs", False),
+        ("Origin: null", False),
+        ("Referer: https://manual.example/tutorial | Sec-Fetch-Mode: navigate", False),
+        ("Origin: https://charging.example | X-Forwarded-For: 127.0.0.1", False),
+    ],
+)
+def test_a_page_shows_a_proxy_that_adds_no_header(text, is_elsewhere):
+    sent = headers(f"Host: 127.0.0.1:9000 | {text}")
+    assert is_from_elsewhere(sent) == is_elsewhere
+    assert not is_from_elsewhere(sent, is_page_allowed=True)
+
+
+@pytest.mark.parametrize("is_container", [False, True])
+def test_only_a_containers_gateway_counts_as_its_machine(is_container, tmp_path, monkeypatch):
+    routes = tmp_path / "route"
+    gateway = int.from_bytes(bytes([172, 18, 0, 1]), sys.byteorder)
+    routes.write_text(f"Iface Destination Gateway\neth0 00000000 {gateway:08X} 0003\neth0 000012AC 00000000 0001\n")
+    monkeypatch.setattr(locality, "_ROUTES", routes)
+    monkeypatch.setattr(locality, "_CONTAINER_MARKS", [routes] if is_container else [])
+    monkeypatch.setattr(locality, "_gateways_of_container", locality._gateways_of_container.__wrapped__)
+    callers = ("127.0.0.1", "::1", "172.18.0.1", "172.18.0.5", "0.0.0.0", "unknown")
+    assert [locality.is_own_machine(caller) for caller in callers] == [True, True, is_container, False, False, False]

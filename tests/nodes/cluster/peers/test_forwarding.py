@@ -225,12 +225,12 @@ async def test_invalid_headers_of_the_owner_are_not_passed_on(tmp_path: Path) ->
 
 @pytest.mark.slow
 async def test_nodes_that_take_each_other_for_the_owner_forward_once(tmp_path: Path) -> None:
-    """The second one responds ``misdirected``."""
+    """The second one refuses, so the owner is unreachable."""
     async with running_node(tmp_path, "server1") as one, running_node(tmp_path, "server2") as two:
         one.node.view.configure("server9", two.url)
         two.node.view.configure("server9", one.url)
         reply = await one.reserve(point_id="server9.a")
-        assert (reply.status, reply.problem, reply.body["owner"]) == (421, "misdirected", "server9")
+        assert (reply.status, reply.problem) == (503, "owner-unreachable")
         handed_on = [client.node.metrics.text().count(b"recarga_answers_total{") for client in (one, two)]
         assert handed_on == [1, 1]
         assert b'operation="reserve",status="421"} 1.0' in two.node.metrics.text()
@@ -240,8 +240,8 @@ async def test_a_node_configured_as_its_own_peer_forwards_once(tmp_path: Path) -
     async with running_node(tmp_path, "server1") as node:
         node.node.view.configure("server9", node.url)
         reply = await node.reserve(point_id="server9.a")
-        assert (reply.status, reply.problem) == (421, "misdirected")
-        assert b'operation="reserve",status="421"} 2.0' in node.node.metrics.text()
+        assert (reply.status, reply.problem) == (503, "owner-unreachable")
+        assert b'operation="reserve",status="421"} 1.0' in node.node.metrics.text()
 
 
 @pytest.mark.slow

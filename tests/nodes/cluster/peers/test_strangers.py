@@ -1,0 +1,25 @@
+"""A process that has taken over a node's address gets none of that node's requests."""
+
+import pytest
+
+from nodes.cluster.peers.http_peers import HttpPeers
+from nodes.errors import PeerUnreachable
+from nodes.requests.request import CallApi, Request
+from tests.nodes.running import ok, running_node
+
+
+@pytest.mark.parametrize(("cluster", "node_id"), [("recarga", "server1"), ("trial", "server1"), ("recarga", "quay")])
+async def test_only_the_named_node_of_the_named_cluster_executes_a_request(tmp_path, caplog, cluster, node_id):
+    is_meant = (cluster, node_id) == ("recarga", "server1")
+    peers = HttpPeers("mill", requests_max=1, cluster=cluster)
+    async with running_node(tmp_path) as client:
+        request = Request(node_id, CallApi("PUT", "/v1/cards/04A1", {"driver_id": "ines"}))
+        try:
+            status = (await peers.ask(node_id, client.node.url, request, 30_000)).status
+        except PeerUnreachable:
+            status = None
+        finally:
+            await peers.close()
+        cards = (await ok(client, "GET", "/v1/cards"))["items"]
+    assert (status, len(cards)) == ((200, 1) if is_meant else (None, 0))
+    assert (f"'{cluster}/{node_id}' is refused" in caplog.text) != is_meant
