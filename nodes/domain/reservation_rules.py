@@ -68,7 +68,7 @@ def reserve(point: Point, command: Reserve, now_ms: int) -> ReservationReserved 
         return window_taken(point, start_ms, end_ms, now_ms)
     price_minor, currency, tariff_id, zone, _ = offer(point.tariffs, point.spec, command.driver_id, start_ms)
     return ReservationReserved(
-        reservation_id=ids.reservation_id(point.id, point.epoch, point.seq + 1),
+        reservation_id=ids.reservation_id(point.id, point.id_epoch, point.seq + 1),
         driver_id=command.driver_id,
         start_ms=start_ms,
         end_ms=end_ms,

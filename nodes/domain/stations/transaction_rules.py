@@ -87,8 +87,8 @@ def _begin(point: Point, command: BeginTransaction, now_ms: int) -> Sequence[Eve
     price_minor, currency, tariff_id, zone, _ = price
     return [
         SessionRecorded(
-            session_id=ids.session_id(point.id, point.epoch, point.seq + 1),
-            reservation_id=ids.reservation_id(point.id, point.epoch, point.seq + 1),
+            session_id=ids.session_id(point.id, point.id_epoch, point.seq + 1),
+            reservation_id=ids.reservation_id(point.id, point.id_epoch, point.seq + 1),
             driver_id=command.driver_id,
             start_ms=now_ms,
             began_ms=began_ms,

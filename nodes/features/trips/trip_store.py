@@ -83,7 +83,7 @@ class TripStore:
         forgets the trip, and so aborts it.
         """
         self._count += 1
-        identifier = trip_id(self._node_actor.config.node_id, self._node_actor.epoch, self._count)
+        identifier = trip_id(self._node_actor.config.node_id, self._node_actor.id_epoch, self._count)
         active = ActiveTrip(begin(identifier, key, self._node_actor.epoch, event), self._timing(), begun=event)
         self.admit(active)
         self._by_key[key] = active

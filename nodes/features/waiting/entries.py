@@ -110,7 +110,7 @@ class Entries:
         self._made += 1
         node_actor = self._node_actor
         entry = WaitingEntry(
-            id=ids.entry_id(node_actor.config.node_id, node_actor.epoch, self._made),
+            id=ids.entry_id(node_actor.config.node_id, node_actor.id_epoch, self._made),
             created_ms=self._clock.now_ms(),
             epoch=node_actor.epoch,
             number=self._made,

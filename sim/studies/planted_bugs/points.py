@@ -124,10 +124,11 @@ def clock_leap_believed(original: Callable[..., int], self: TrustedClock, machin
 
 
 @planted_bug("nodes.actors.node_actor:NodeActor._restore", "P8", budget_seeds=20, scenario=("crash",))
-def restart_excuses_nobody(original: Callable[..., None], node_actor: Any, point: Point, now_ms: int) -> None:
+def restart_excuses_nobody(original: Callable[..., None], node_actor: Any, recovered: Any, now_ms: int) -> None:
     """A driver who came while the node was down is a no-show. Reported as ``fee-for-outage``."""
-    original(node_actor, point, now_ms)
-    point.restored_ms = 0
+    original(node_actor, recovered, now_ms)
+    for point in recovered.points.values():
+        point.restored_ms = 0
 
 
 @planted_bug(

@@ -138,7 +138,7 @@ class PointTransaction:
                 seen = {key: held for key, held in point.reservations.items() if key not in overlooked}
                 point.calendar = Overlapping(point.reservations, point.overdue)
                 self._envelope.assumed = replace(point, reservations=seen, calendar=Overlapping(seen, point.overdue))
-            own_id = reservation_id(point.id, point.epoch, point.seq + 1)
+            own_id = reservation_id(point.id, point.id_epoch, point.seq + 1)
             actor.handle(self._envelope)
         except Exception as error:  # noqa: BLE001 - an error of the node's code is no mistake of the strategy
             asyncio.get_running_loop().call_exception_handler({"message": "a commit failed", "exception": error})

@@ -57,6 +57,7 @@ def write_older(place: Place, version: int, subject: str = "") -> None:
         place.mkdir(exist_ok=True)
         with closing(sqlite3.connect(place / "server1.db")) as file:
             file.executescript(dump)
+            file.execute("PRAGMA journal_mode = WAL")  # as every version did; any other file is a copy
         return
     with closing(sqlite3.connect(":memory:")) as memory, connected(place) as target:
         memory.executescript(dump)

@@ -5,7 +5,7 @@ import re
 import shutil
 import sqlite3
 from contextlib import closing
-from datetime import UTC, datetime
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from typing import Any
 
@@ -16,6 +16,7 @@ from nodes.errors import StoreFurther
 from nodes.store.backup import back_up, restore
 from nodes.store.check import check_database
 from nodes.store.database import SqliteDatabase
+from nodes.store.losses import highest
 from nodes.store.models import Row
 from nodes.store.schema_version import SCHEMA_VERSION
 from tests.nodes.running import Client, ok, running_node
@@ -35,6 +36,7 @@ HARMLESS = {
     "node_run": "uptime",
     "old_charge": "a migration derives it from sessions",
     "restore": "the last bill's number is passed on",
+    "restore_mark": "only PostgreSQL uses it",
     "retention": "the node archives the same events again",
     "sent_mail": "at worst, a mail is sent again",
     "station_event": "a log that grows with every connection",
@@ -162,7 +164,7 @@ async def test_no_number_of_a_bill_is_issued_twice(tmp_path: Path) -> None:
             put_back(copy, tmp_path, discards_newer=True)
 
 
-@pytest.mark.parametrize("present", ["nothing", "a damaged file", "a new database", "an older backup"])
+@pytest.mark.parametrize("present", ["nothing", "a damaged file", "a new database", "an older backup", "the backup"])
 async def test_bills_that_no_database_knows_keep_their_numbers(tmp_path: Path, present: str) -> None:
     async with running_node(tmp_path) as client:
         await client.create()
@@ -178,10 +180,93 @@ async def test_bills_that_no_database_knows_keep_their_numbers(tmp_path: Path, p
         await idle(data)
     elif present == "an older backup":
         (data / "server1.db").write_bytes(older.read_bytes())
+    elif present == "the backup":
+        shutil.copy(copy, data / "server1.db")
     put_back(copy, data, discards_newer=True)
     async with running_node(data) as client:
         assert await new_bill(client) > lost
     assert check_database(data / "server1.db", "server1").findings == []
+
+
+@pytest.mark.parametrize("tool", ["recarga backup", "VACUUM INTO"])
+async def test_a_copy_that_is_put_into_place_counts_as_one_restore(tmp_path: Path, tool: str) -> None:
+    data = tmp_path / "new"
+    data.mkdir()
+    async with running_node(tmp_path) as client:
+        await client.create()
+    if tool == "VACUUM INTO":
+        execute(tmp_path, f"VACUUM INTO '{data}/server1.db'")
+    else:
+        back_up(tmp_path / "server1.db", data / "server1.db")
+    assert len(await idle(data)) == 1
+    async with running_node(data) as client:
+        assert await new_bill(client) == 10_001
+
+
+async def test_a_refused_restore_and_a_moved_folder_are_no_restores(tmp_path: Path) -> None:
+    data = tmp_path / "data"
+    async with running_node(data) as client:
+        copy = backup(data)
+        await client.create()
+    with pytest.raises(StoreFurther):
+        put_back(copy, data)
+    assert await idle(shutil.copytree(data, tmp_path / "moved")) == []
+
+
+async def test_no_id_is_given_twice_and_the_epoch_stays_low(tmp_path: Path) -> None:
+    async def new_ids(data: Path) -> list[str]:
+        async with running_node(data) as client:
+            body = {"driver_id": "ana"}
+            session = await ok(client, "POST", "/v1/points/server1.centro-01/start", body)
+            await ok(client, "POST", f"/v1/sessions/{session['id']}/stop", {"energy_wh": 5})
+            reservation = (await client.reserve(key=f"after-{session['id']}")).body
+            await ok(client, "DELETE", f"/v1/reservations/{reservation['id']}")
+            assert client.node.actor.epoch < 10
+        return [session["id"], reservation["id"]]
+
+    def restored(copy: Path, minute: int) -> Path:
+        data = tmp_path / f"minute-{minute}"
+        with copy.open("rb") as file:
+            restore(file, data / "server1.db", datetime.now(UTC) + timedelta(minutes=minute))
+        return data
+
+    async with running_node(tmp_path) as client:
+        await client.create()
+    first = backup(tmp_path)
+    ids = await new_ids(tmp_path)
+    ids += await new_ids(restored(first, 1))
+    data = restored(first, 2)
+    ids += await new_ids(data)
+    second = backup(data)
+    ids += await new_ids(data)
+    ids += await new_ids(restored(second, 3))
+    assert len(set(ids)) == len(ids)
+
+
+@pytest.mark.parametrize(
+    "change",
+    [
+        "UPDATE node SET created_ms = 1",
+        "UPDATE node SET ver = 1",
+        f"INSERT INTO clock_mark (id, at_ms) VALUES ('a', {10**13})",
+    ],
+    ids=["of another origin", "with more events", "used after the backup"],
+)
+def test_a_database_that_started_before_the_backup_can_still_have_losses(tmp_path: Path, change: str) -> None:
+    open_once(tmp_path)
+    copy = backup(tmp_path)
+    card = drawn_insert(Row.metadata.tables["card"], random.Random(1))
+    execute(tmp_path, f"UPDATE node SET started_ms = 1; {card}; {change}")
+    with pytest.raises(StoreFurther, match="cards: 1"):
+        put_back(copy, tmp_path)
+
+
+def test_a_locked_table_does_not_pass_for_an_empty_one(tmp_path: Path) -> None:
+    path = tmp_path / "locked.db"
+    with closing(sqlite3.connect(path)) as writer, closing(sqlite3.connect(path, timeout=0)) as reader:
+        writer.executescript("CREATE TABLE bill (number); BEGIN EXCLUSIVE")
+        with pytest.raises(sqlite3.OperationalError, match="locked"):
+            highest(reader, "bill", "number")
 
 
 async def test_the_alert_has_the_backups_time_and_lasts_until_it_is_dismissed(tmp_path: Path) -> None:

@@ -24,6 +24,7 @@ from nodes.store.postgres.schema import PostgresSchema
 from nodes.store.queries import find_answer, journal_after
 from nodes.util.supervisor import Supervisor
 from tests.nodes.contracts.author import NOW, numbered_batch
+from tests.nodes.store.older_databases import write_older
 from tests.nodes.store.postgres_stores import store_at
 from tests.support.waiting import until
 
@@ -244,8 +245,8 @@ async def test_another_nodes_schema_is_refused(postgres_server: Postgres, url: U
 AS_SCHEMA_15 = """
     drop index card_driver, driver_notice_driver, invitation_holder, journal_driver;
     drop index idempotency_key_driver, idempotency_key_caller;
-    drop table clock_mark, restore, known_node, load_test;
-    alter table node drop is_sample;
+    drop table clock_mark, restore, known_node, load_test, restore_mark;
+    alter table node drop is_sample, drop id_epoch;
     alter table station drop clock_shift_ms;
     alter table station drop suspected_lag_ms;
     alter table station drop without_credentials;
@@ -423,6 +424,45 @@ async def test_a_backup_is_restored_with_the_servers_own_tools(postgres_server: 
     await store.close()
     recorded = "select last_issued_bill, kind from recarga_server1.restore, recarga_server1.alert"
     assert sql(postgres_server, url, recorded).split() == ["10000|database_restored"]
+
+
+_REWRITE_WITH_A_MARKS_ID = """
+    update recarga_server1.restore_mark set transaction_id = case transaction_id
+    when (select min(transaction_id) from recarga_server1.restore_mark) then txid_current() else transaction_id end
+"""
+"""Imitates a restore whose transaction has the id that a mark holds, as can happen on a new server."""
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("change", "restores"),
+    [("vacuum (full, freeze) recarga_server1.restore_mark", 0), (_REWRITE_WITH_A_MARKS_ID, 1)],
+    ids=["vacuum", "same transaction id"],
+)
+async def test_only_rewritten_rows_count_as_a_restore(
+    postgres_server: Postgres, url: URL, change: str, restores: int
+) -> None:
+    await filled(url)
+    postgres_server.sql(change, url.database or "")
+    assert await _restores_after_a_start(postgres_server, url) == restores
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("restores", [0, 1])
+async def test_an_upgrade_judges_by_the_former_comment_once(postgres_server: Postgres, url: URL, restores: int) -> None:
+    write_older(url, 31)
+    oid = int(sql(postgres_server, url, "select 'recarga_server1.node'::regclass::oid"))
+    comment = f"Recarga recognises a restore by this comment. OID {oid + restores}"
+    sql(postgres_server, url, f"comment on table recarga_server1.node is '{comment}'")
+    for _ in range(2):
+        assert await _restores_after_a_start(postgres_server, url) == restores
+
+
+async def _restores_after_a_start(server: Postgres, url: URL) -> int:
+    store = store_at(url)
+    store.open(NOW, LOADERS)
+    await store.close()
+    return int(sql(server, url, "select count(*) from recarga_server1.restore"))
 
 
 def _end_sessions(server: Postgres, url: URL, more: str = "") -> None:

@@ -41,6 +41,12 @@ def urls_of(primary: Postgres) -> list[URL]:
     return [make_url(primary.new_database("of_superuser")), plain]
 
 
+def wait_for(primary: Postgres, standbys: str) -> None:
+    primary.sql(f"ALTER SYSTEM SET synchronous_standby_names = '{standbys}'")
+    primary.sql("SELECT pg_reload_conf()")
+    wait_until(lambda: primary.sql("SHOW synchronous_standby_names") == standbys)
+
+
 async def start(url: URL, **changes: Any) -> None:
     async with running(Settings(NodeConfig("server1"), port=0, database=url, **changes)):
         pass
@@ -57,10 +63,31 @@ async def test_an_asynchronous_replica_is_refused_until_it_is_accepted_or_synchr
             with pytest.raises(StoreFailed, match=r"has a replica.*synchronous_standby_names.*--accept-async-replica"):
                 await start(url, standby=standby)
         await start(urls[0], standby=standby, accepts_async_replica=True)
-        primary.sql("ALTER SYSTEM SET synchronous_standby_names = '*'")
-        primary.sql("SELECT pg_reload_conf()")
+        wait_for(primary, "*")
+        with pytest.raises(StoreFailed, match=r'logical subscriber.*"walreceiver"'):
+            await start(urls[1], standby=standby)
+        wait_for(primary, '"walreceiver"')
         wait_until(lambda: primary.sql("select sync_state from pg_stat_replication") == "sync")
         await start(urls[1], standby=standby)
+
+
+async def test_the_name_of_a_subscriber_that_is_away_is_refused(primary: Postgres) -> None:
+    _, url = urls_of(primary)
+    primary.sql("select pg_create_logical_replication_slot('reports', 'pgoutput')")
+    wait_for(primary, 'ANY 1 (db2,"Reports")')
+    with pytest.raises(StoreFailed, match="logical subscriber"):
+        await start(url)
+
+
+async def test_the_wildcard_is_accepted_where_no_subscriber_can_connect(primary: Postgres) -> None:
+    _, url = urls_of(primary)
+    physical = SMALL | {"wal_level": "replica"}
+    primary.stop()
+    primary.start(**physical)
+    with _started(programs(), primary, physical):
+        wait_for(primary, "*")
+        wait_until(lambda: primary.sql("select sync_state from pg_stat_replication") == "sync")
+        await start(url)
 
 
 async def test_several_hosts_are_refused_while_the_replica_is_down(primary: Postgres, tmp_path: Path) -> None:
