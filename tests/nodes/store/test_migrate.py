@@ -23,8 +23,8 @@ from nodes.store.sql_store import SqlStore
 from nodes.store.sqlite import file as sqlite_file
 from tests.nodes.contracts.author import NOW, Author
 from tests.nodes.contracts.trip_author import HOUR, OVER, UNDER_WAY, TripAuthor
+from tests.nodes.store.older_databases import write_older
 
-SCHEMA_1 = Path(__file__).with_name("schema_1.sql").read_text(encoding="utf-8")
 LATER = NOW + HOUR // 4 + 60_000
 TABLES = ("charging_point", "idempotency_key", "journal", "node", "reservation", "session")
 
@@ -33,9 +33,7 @@ TABLES = ("charging_point", "idempotency_key", "journal", "node", "reservation",
 def old(tmp_path: Path) -> Path:
     """A folder with a database of schema 1."""
     folder = tmp_path / "old"
-    folder.mkdir()
-    with closing(sqlite3.connect(folder / "server1.db")) as connection:
-        connection.executescript(SCHEMA_1)
+    write_older(folder, 1)
     return folder
 
 
@@ -83,7 +81,7 @@ async def test_nothing_of_an_older_database_is_lost(old: Path) -> None:
     await store.close()
 
     (node,) = before["node"]
-    node |= {"schema_version": SCHEMA_VERSION, "epoch": 2, "started_ms": LATER, "is_sample": False}
+    node |= {"schema_version": SCHEMA_VERSION, "epoch": 2, "id_epoch": 2, "started_ms": LATER, "is_sample": False}
     for name, after in rows(old).items():
         assert after == [dict.fromkeys(row) | kept for row, kept in zip(after, before[name], strict=True)], name
     first, second = recovered.points.values()
@@ -100,9 +98,7 @@ async def test_nothing_of_an_older_database_is_lost(old: Path) -> None:
 async def test_nothing_of_an_older_database_with_trips_is_lost(tmp_path: Path, schema: int, opened_ms: int) -> None:
     """Every row is as it was; columns that came later are empty."""
     folder = tmp_path / "old"
-    folder.mkdir()
-    with closing(sqlite3.connect(folder / "server1.db")) as connection:
-        connection.executescript(Path(__file__).with_name(f"schema_{schema}.sql").read_text(encoding="utf-8"))
+    write_older(folder, schema)
     before = {}
     tables = (*TABLES, "trip")
     for name in tables:
@@ -113,7 +109,7 @@ async def test_nothing_of_an_older_database_with_trips_is_lost(tmp_path: Path, s
     store = store_in(folder)
     recovered = store.open(opened_ms, LOADERS)
     await store.close()
-    node |= {"schema_version": SCHEMA_VERSION, "epoch": 2, "started_ms": opened_ms, "is_sample": False}
+    node |= {"schema_version": SCHEMA_VERSION, "epoch": 2, "id_epoch": 2, "started_ms": opened_ms, "is_sample": False}
     for name in tables:
         with closing(read(folder)) as connection:
             after = [dict(row) for row in connection.execute(f"SELECT * FROM {name} ORDER BY 1")]
