@@ -109,7 +109,7 @@ class Corrections:
     """Energy to bill in addition to the metered energy."""
     driver_id: str | None = None
     refund_minor: int = 0
-    """The refunded amount, including taxes."""
+    """The amount refunded to the bill's driver, including taxes."""
     is_free: bool = False
     """Whether the whole amount is refunded."""
 
@@ -132,15 +132,21 @@ class Correction:
     driver_id: str | None = None
     refund_minor: int = 0
     is_free: bool = False
+    revokes_refunds: bool = False
 
-    def added_to(self, earlier: Corrections) -> Corrections:
-        """Return the earlier corrections with this correction added."""
+    def added_to(self, earlier: Corrections, of_payer: Corrections | None) -> Corrections:
+        """Return the earlier corrections with this correction added.
+
+        A refund belongs to the driver who got it. So earlier refunds come only from ``of_payer``: the corrections of
+        the charge's last bill to the driver who pays after this correction, if there are any.
+        """
+        kept = Corrections() if of_payer is None or self.revokes_refunds else of_payer
         return Corrections(
             earlier.energy_wh if self.energy_wh is None else self.energy_wh,
             earlier.assigned_wh,
             self.driver_id or earlier.driver_id,
-            earlier.refund_minor + self.refund_minor,
-            earlier.is_free or self.is_free,
+            kept.refund_minor + self.refund_minor,
+            kept.is_free or self.is_free,
         )
 
 

@@ -81,14 +81,16 @@ class BillOperator:
         former, replaced_by = found
         if former.kind is BillKind.CREDIT:
             return _invalid("id", f"{bill_id} is the credit of {former.credits}; correct the bill that follows it")
-        corrections = correction.added_to(former.corrections or Corrections())
+        of_payer = await self._corrections_for(correction.driver_id or former.driver_id, former)
+        corrections = correction.added_to(former.corrections or rules.NONE, of_payer)
         if replaced_by is not None:
             later = await self._bill(number_of(replaced_by))
-            if (later.issued_by, later.reason, later.corrections) == (by, correction.reason, corrections):
+            if (later.issued_by, later.reason, later.corrections or rules.NONE) == (by, correction.reason, corrections):
                 return _preview(later, former) if is_preview else await self._repeated(later)
             detail = f"{bill_id} was replaced by {replaced_by}; look at that one, and correct it if need be"
             return problem(_REPLACED, detail, replaced_by=replaced_by)
-        if correction.refund_minor > former.incl_minor:
+        unrefunded_minor = sum(line.incl_minor for line in former.lines if line.kind != rules.REFUND)
+        if correction.refund_minor and (corrections.is_free or corrections.refund_minor > unrefunded_minor):
             return _invalid("refund_minor", "it is more than the bill's total")
         if correction.energy_wh is not None and former.session_id is None and former.reservation_id is not None:
             return _invalid("energy_wh", "the bill is of a reservation without a charge")
@@ -97,9 +99,20 @@ class BillOperator:
             return _invalid("id", "the bill would stay as it is; give another energy or driver, or a refund")
         if is_preview:
             return _preview(draft, former)
-        is_refund = correction.energy_wh is None and correction.driver_id is None
+        is_refund = correction.energy_wh is None and correction.driver_id is None and not correction.revokes_refunds
         cause = BillCause.REFUND if is_refund else BillCause.CORRECTION
         return _issued(*self._issuer.issue(draft, cause, former, by, correction.reason))
+
+    async def _corrections_for(self, driver_id: str, bill: Bill) -> Corrections | None:
+        """Return the corrections of a charge's last bill to a driver, searching back from ``bill``.
+
+        Drivers are compared by the names on the bills, so an erased driver's refunds stay with the pseudonym.
+        """
+        while bill.driver_id != driver_id:
+            if bill.replaces is None:
+                return None
+            bill = await self._bill(number_of(bill.replaces))
+        return bill.corrections
 
     async def _assign(self, station_id: str, number: int, assignment: Assignment, by: str, is_preview: bool) -> Answer:
         station = self._stations.registry.stations.get(station_id)

@@ -108,12 +108,14 @@ def bills_router(handler: RequestHandler, billing: Billing) -> APIRouter:
     )
     async def correct_bill(http: HttpRequest, bill_id: BillPath, body: CorrectionBody) -> Response:
         """Issues a credit and a new bill. A bill is replaced once: the same request gets the same response again."""
-        correction = Correction(body.reason, body.energy_wh, body.driver_id, body.refund_minor or 0, body.refund_all)
+        correction = Correction(
+            body.reason, body.energy_wh, body.driver_id, body.refund_minor or 0, body.refund_all, body.revokes_refunds
+        )
         return await handler.answer_at(
             http,
             owner_of(bill_id),
             lambda: billing.operator.correct(bill_id, correction, _operator(http), is_preview=body.preview),
-            body.model_dump(),
+            body.model_dump(exclude_defaults=True),  # the owner may be of a version that lacks a member
         )
 
     @api.post(

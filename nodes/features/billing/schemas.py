@@ -57,7 +57,7 @@ _LAST_MS = 7_258_118_400_000
 
 
 class CorrectionBody(Body):
-    """Changes to a bill. Earlier corrections of the same charge stay."""
+    """Changes to a bill. Earlier corrections of the same charge stay, but a refund applies only to the driver who got it."""
 
     reason: _Reason
     energy_wh: EnergyWh | None = Field(
@@ -71,14 +71,18 @@ class CorrectionBody(Body):
         description="the amount to take off the bill's total, including taxes, in the currency's minor unit",
     )
     refund_all: StrictBool = False
+    revokes_refunds: StrictBool = Field(
+        default=False, description="whether to take back the paying driver's earlier refunds of this charge"
+    )
     preview: _Preview = False
 
     @model_validator(mode="after")
     def _changes_something(self) -> Self:
         if self.refund_all and self.refund_minor is not None:
             raise ValueError("expected refund_minor or refund_all, not both")
-        if not self.refund_all and (self.energy_wh, self.driver_id, self.refund_minor) == (None, None, None):
-            raise ValueError("expected one of energy_wh, driver_id, refund_minor and refund_all")
+        has_value = (self.energy_wh, self.driver_id, self.refund_minor) != (None, None, None)
+        if not (has_value or self.refund_all or self.revokes_refunds):
+            raise ValueError("expected one of energy_wh, driver_id, refund_minor, refund_all and revokes_refunds")
         return self
 
 

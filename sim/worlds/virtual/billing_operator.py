@@ -121,9 +121,12 @@ class BillingOperator:
             {"driver_id": rng.choice(self._drivers_at(node_id) or ["stranger"])},
             {"refund_minor": rng.randint(1, max(1, bill["incl_minor"]))},
             {"is_free": True},
+            {"revokes_refunds": True},
         )
         asked = rng.choice(changes)
         body = {"refund_all": True} if "is_free" in asked else asked
+        if "driver_id" in asked:
+            asked = asked | {"has_own_refunds": True}  # tells the audit that the former driver's refunds don't apply
         await self._issue(node_id, f"/v1/bills/{bill['id']}/corrections", body, asked)
 
     async def _assign(self, node_id: str) -> None:

@@ -87,3 +87,16 @@ def test_drivers_read_only_their_own_bills_and_correct_none(protected: Protected
     correction = ("correct", "server1.b1", "--kwh", "1", "--reason", "why")
     assert run(Role.DRIVER, "ana", *correction)[0] == 3
     assert [each["issued_by"] for each in run(Role.OPERATOR, "support", *correction)[1]] == ["support", "support"]
+
+
+def test_a_wrong_refund_is_taken_back(protected: ProtectedNode) -> None:
+    def last(*arguments: str, group: str = "bills") -> Any:
+        result = protected.run(*arguments, role=Role.OPERATOR, sub="support", group=group)
+        return json.loads(result.stdout.splitlines()[-1])
+
+    session = last("start", "server1.a", "--driver", "ana", group="client")
+    last("stop", session["id"], "--kwh", "0", "--driver", "ana", group="client")
+    billed = last("correct", last("show", session["id"])["id"], "--kwh", "1", "--reason", "meter")
+    refunded = last("refund", billed["id"], "all", "--reason", "cable")
+    revoked = last("correct", refunded["id"], "--revoke-refunds", "--reason", "wrong charge")
+    assert refunded["incl_minor"] == 0 < revoked["incl_minor"] == billed["incl_minor"]

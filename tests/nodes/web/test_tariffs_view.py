@@ -89,13 +89,19 @@ def test_a_driver_finds_a_price_and_a_receipt_in_three_taps_and_an_operator_refu
     page.keyboard.press("Enter")
     page.get_by_role("button", name="Issue receipt").click()
     page.locator(".total", has_text="R$2.75").wait_for()
+    page.get_by_role("button", name="Correct").click()
+    page.get_by_label("Take back the refund").check()
+    page.get_by_label("Reason").fill("Wrong charge")
+    page.keyboard.press("Enter")
+    page.get_by_role("button", name="Issue receipt").click()
+    page.locator(".total", has_text="R$4.00").wait_for()
     page.locator(".note", has_text="Replaces").get_by_role("link").click()
     page.get_by_text("This receipt has been cancelled").wait_for()
     page.emulate_media(media="print")
     assert page.locator("button:visible, nav:visible").count() == 0
     page.emulate_media(media="screen")
     page.get_by_role("link", name="My charging").click()
-    page.locator(".past-list", has_text="R$2.75").wait_for()
+    page.locator(".past-list", has_text="R$4.00").wait_for()
 
 
 def test_an_operator_writes_assigns_and_changes_tariffs(server: Process, user: BrowserUser) -> None:

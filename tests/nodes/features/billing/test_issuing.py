@@ -140,7 +140,7 @@ def test_of_two_operators_one_corrects_and_a_repetition_has_no_effect(tmp_path: 
             ("ana", "ANA1", -600, -720, "server1.b1", None, "support"),
             ("ana", "ANA1", 500, 600, None, "server1.b1", "support"),
             ("ana", "ANA1", -500, -600, "server1.b3", None, "support"),
-            ("bia", None, 200, 240, None, "server1.b3", "support"),
+            ("bia", None, 300, 360, None, "server1.b3", "support"),
         ]
         for lines, taxes, excl_minor, incl_minor in await bills(place, "lines", "taxes", "excl_minor", "incl_minor"):
             assert (sum(each.excl_minor for each in lines), sum(each.incl_minor for each in lines)) == (

@@ -55,11 +55,13 @@ async function issue({
   if (issued !== null) onIssued(issued.bill);
 }
 
-/** Change a bill's energy or driver. */
+/** Change a bill's energy or driver, or take back its refunds. */
 function correct(bill, onIssued) {
+  const revoke = field("revoke", { type: "checkbox", check: () => (revoke.input.checked ? { value: true } : {}) });
   const fields = {
     energy_wh: energyField(bill.energy_wh),
     driver_id: field("driver", { check: needed, maxlength: 100, value: bill.driver_id }),
+    ...(bill.lines.some((line) => line.kind === "refund") && { revokes_refunds: revoke }),
   };
   function bodyOf({ reason, ...values }) {
     const changes = Object.entries(values).filter(([name, value]) => value !== bill[name]);
