@@ -1,12 +1,34 @@
 """Cost and energy in whole numbers: watt-hours, watts, and the currency's minor unit (cents, centavos)."""
 
 from collections.abc import Iterable
+from difflib import get_close_matches
 
 CURRENCY_PATTERN = r"^[A-Z]{3}$"
 NO_CURRENCY = "XXX"
 """ISO 4217's code for "no currency". Used for a simulated point that was given no price."""
 _NO_MINOR_UNIT = frozenset("BIF CLP DJF GNF ISK JPY KMF KRW PYG RWF UGX UYI VND VUV XAF XOF XPF".split())  # noqa: SIM905 - one line
 _THREE_DIGITS = frozenset("BHD IQD JOD KWD LYD OMR TND".split())  # noqa: SIM905
+_CODES = frozenset(
+    """
+    AED AFN ALL AMD ANG AOA ARS AUD AWG AZN BAM BBD BDT BGN BHD BIF BMD BND BOB BOV BRL BSD BTN BWP BYN BZD CAD CDF
+    CHE CHF CHW CLF CLP CNY COP COU CRC CUC CUP CVE CZK DJF DKK DOP DZD EGP ERN ETB EUR FJD FKP GBP GEL GHS GIP GMD
+    GNF GTQ GYD HKD HNL HRK HTG HUF IDR ILS INR IQD IRR ISK JMD JOD JPY KES KGS KHR KMF KPW KRW KWD KYD KZT LAK LBP
+    LKR LRD LSL LYD MAD MDL MGA MKD MMK MNT MOP MRU MUR MVR MWK MXN MXV MYR MZN NAD NGN NIO NOK NPR NZD OMR PAB PEN
+    PGK PHP PKR PLN PYG QAR RON RSD RUB RWF SAR SBD SCR SDG SEK SGD SHP SLE SLL SOS SRD SSP STN SVC SYP SZL THB TJS
+    TMT TND TOP TRY TTD TWD TZS UAH UGX USD USN UYI UYU UYW UZS VED VES VND VUV WST XAD XAF XAG XAU XBA XBB XBC XBD
+    XCD XCG XDR XOF XPD XPF XPT XSU XTS XUA XXX YER ZAR ZMW ZWG ZWL
+    """.split()  # noqa: SIM905
+)
+"""The codes of ISO 4217 (as of 2026), including some that were withdrawn in recent years."""
+
+
+def why_no_currency(code: str) -> str | None:
+    """Return why a code is refused for a new point or tariff, or None if the code is in ISO 4217."""
+    if code in _CODES:
+        return None
+    swapped = [known for known in sorted(_CODES) if sorted(known) == sorted(code)]
+    near = swapped or get_close_matches(code, CURRENCY_SIGNS, 1)
+    return f"{code} is no currency code of ISO 4217" + (f"; did you mean {' or '.join(near)}?" if near else "")
 
 
 def minor_digits(currency: str) -> int:

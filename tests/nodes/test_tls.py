@@ -30,7 +30,7 @@ from tests.sim.cli.commands import recarga
 from tests.support import refusing
 from tests.support.waiting import until
 
-POINT = {"id": "a", "name": "A", "max_power_w": 22_000, "price_per_kwh_minor": 189}
+POINT = {"id": "a", "name": "A", "max_power_w": 22_000, "price_per_kwh_minor": 189, "currency": "BRL"}
 
 
 @pytest.fixture

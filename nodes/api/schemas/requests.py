@@ -120,7 +120,7 @@ class PointBody(ModelOf[_NewPoint, PointSpec, _point_field]):
     currency: Currency | None = Field(
         default=None,
         description="the point's currency. Default: that of its tariff, or else the only currency of the node's points; "
-        "BRL for a node's first point if that is in Brazil or has no location",
+        "BRL for a node's first point if that is in Brazil",
     )
     terms: TermsBody = TermsBody()
     time_zone: TimeZone | None = None

@@ -15,6 +15,7 @@ def with_currencies(entries: Sequence[PointEntry], stored: Mapping[str, Point]) 
 
     A stored point keeps its currency. A new point takes the only currency of the node's and the file's other points.
     If no other point has a currency, a point in Brazil is in BRL. Otherwise ``DocumentError`` asks for the currency.
+    A code that isn't in ISO 4217 also raises ``DocumentError``, unless the point has been imported with that code.
     """
     others = currencies_of(stored.values()) | {entry.spec.currency for entry in entries if not entry.without_currency}
     return [(entry.slug, _with_currency(entry, stored.get(entry.slug), others)) for entry in entries]
@@ -23,6 +24,9 @@ def with_currencies(entries: Sequence[PointEntry], stored: Mapping[str, Point]) 
 def _with_currency(entry: PointEntry, point: Point | None, others: set[str]) -> PointSpec:
     spec = entry.spec
     draft = entry.without_currency
+    is_stored = point is not None and (point.spec.currency == spec.currency or point.spec.file_digest == entry.digest)
+    if entry.unknown_currency is not None and not is_stored:
+        raise DocumentError([entry.unknown_currency])
     if draft is None:
         return spec
     # This digest doesn't depend on the chosen currency, and changes as soon as the file names one.

@@ -11,7 +11,7 @@ from pathlib import Path as FilePath
 
 import orjson
 
-from nodes.domain.amounts import NO_CURRENCY
+from nodes.domain.amounts import NO_CURRENCY, why_no_currency
 from nodes.domain.fields import NAME_CHARS_MAX
 from nodes.domain.point import Connector, PointSpec
 from nodes.features.points_files.columns import is_required, option_of
@@ -59,6 +59,8 @@ class PointEntry:
     """The point's description as read by earlier versions, if different."""
     without_currency: Draft | None = field(default=None, compare=False, repr=False)
     """The entry's draft if the file gives it no currency. ``spec`` is then in BRL, until ``with_currencies`` decides."""
+    unknown_currency: Problem | None = field(default=None, compare=False, repr=False)
+    """The problem if the currency isn't in ISO 4217. A node accepts such a code only for a point that has it stored."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -458,7 +460,9 @@ def _entry(draft: Draft, tariffs: TariffsReader, problems: list[Problem]) -> Poi
         problems.append(draft.document.problem(draft.origin(at), message))
         return None
     without_currency = None if "currency" in draft.fields else draft
-    return PointEntry(result.id, replace(spec, file_digest=digest), digest, _former(draft), without_currency)
+    reason = why_no_currency(spec.currency)
+    unknown = None if reason is None else draft.document.problem(draft.origin(("currency",)), reason)
+    return PointEntry(result.id, replace(spec, file_digest=digest), digest, _former(draft), without_currency, unknown)
 
 
 def _former(draft: Draft) -> PointSpec | None:

@@ -4,6 +4,7 @@ import json
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, field
 
+from nodes.domain.amounts import why_no_currency
 from nodes.domain.ids import is_slug
 from nodes.domain.tariffs.catalog import TariffVersion, definition_of
 from nodes.domain.tariffs.pricing import Tariff, gap, read_tariff, without_groups
@@ -30,7 +31,14 @@ class TariffEntry:
     """What is valid, but most likely not meant: a tax written as a fraction, or a gap in the prices."""
 
     def new_slips(self, present: TariffVersion | None) -> tuple[Finding, ...]:
-        """Return the slips for which a node refuses the entry: none if the same tariff is in force already."""
+        """Return the slips for which a node refuses the entry: none if the same tariff is in force already.
+
+        A currency that isn't in ISO 4217 counts as a slip, unless the version in force has that currency too.
+        """
+        currency = None if self.tariff is None else self.tariff.currency
+        has_new_currency = present is None or present.tariff.currency != currency
+        if currency and has_new_currency and (reason := why_no_currency(currency)):
+            return (Finding(("currency",), reason),)
         is_in_force = (
             present is not None and self.tariff is not None and present.definition == definition_of(self.tariff)
         )

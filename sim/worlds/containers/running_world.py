@@ -38,7 +38,7 @@ class RunningProjectWorld(RemoteWorld):
                     continue
                 filled.append(node_id)
                 for entry in entries:
-                    async with session.post(f"{url}/v1/points", json=entry) as answer:
+                    async with session.post(f"{url}/v1/points", json={"currency": "BRL"} | entry) as answer:
                         if not answer.ok:
                             raise RemoteError(
                                 f"{node_id} has no points, and refuses the scenario's: {await answer.text()}"

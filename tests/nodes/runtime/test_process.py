@@ -53,7 +53,7 @@ async def test_it_says_where_it_is_and_stops_in_order(tmp_path: Path) -> None:
     """SIGTERM: finish, flush, leave, with exit code 0 and nothing to recover."""
     async with node_process(tmp_path) as (process, url):
         async with aiohttp.ClientSession() as session:
-            point = {"id": "a", "name": "A", "max_power_w": 1, "price_per_kwh_minor": 1}
+            point = {"id": "a", "name": "A", "max_power_w": 1, "price_per_kwh_minor": 1, "currency": "BRL"}
             async with session.post(f"{url}/v1/points", json=point) as response:
                 assert response.status == 201
         process.send_signal(signal.SIGTERM)
@@ -70,7 +70,7 @@ async def test_a_node_that_is_stopped_gives_up_a_locked_database(tmp_path: Path)
     async with node_process(tmp_path) as (process, url), aiohttp.ClientSession() as session:
         with closing(sqlite3.connect(tmp_path / "server1.db", isolation_level=None)) as browser:
             browser.execute("BEGIN IMMEDIATE")
-            point = {"id": "a", "name": "A", "max_power_w": 1, "price_per_kwh_minor": 1}
+            point = {"id": "a", "name": "A", "max_power_w": 1, "price_per_kwh_minor": 1, "currency": "BRL"}
             async with session.post(f"{url}/v1/points", json=point) as response:
                 assert response.status == 504
             assert b"holds the write lock" in await process.stderr.readline()
@@ -85,7 +85,7 @@ async def test_requests_under_way_are_finished_before_it_stops(tmp_path: Path) -
     """Nobody who was let in is thrown out."""
     async with node_process(tmp_path) as (process, url):
         async with aiohttp.ClientSession() as session:
-            point = {"id": "a", "name": "A", "max_power_w": 1, "price_per_kwh_minor": 1}
+            point = {"id": "a", "name": "A", "max_power_w": 1, "price_per_kwh_minor": 1, "currency": "BRL"}
             await session.post(f"{url}/v1/points", json=point)
 
             async def ask() -> int:
@@ -249,7 +249,13 @@ async def test_a_disk_that_fills_up_stops_the_node(small_disk: Path) -> None:
         async with aiohttp.ClientSession() as session:
             with suppress(aiohttp.ClientError):
                 for number in range(20_000):
-                    point = {"id": f"p{number}", "name": "x" * 200, "max_power_w": 1, "price_per_kwh_minor": 1}
+                    point = {
+                        "id": f"p{number}",
+                        "name": "x" * 200,
+                        "max_power_w": 1,
+                        "price_per_kwh_minor": 1,
+                        "currency": "BRL",
+                    }
                     async with session.post(f"{url}/v1/points", json=point) as response:
                         if response.status != 201:
                             assert response.status == 503

@@ -24,7 +24,7 @@ from tests.support import refusing
 pytestmark = pytest.mark.slow
 
 SECRET = "s3cret-pass/word"
-POINT = {"id": "a", "name": "A", "max_power_w": 1, "price_per_kwh_minor": 1}
+POINT = {"id": "a", "name": "A", "max_power_w": 1, "price_per_kwh_minor": 1, "currency": "BRL"}
 NODE = ("node", "--id", "server1", "--port", "0", "--log-level", "debug")
 
 

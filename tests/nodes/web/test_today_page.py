@@ -85,7 +85,14 @@ def test_a_new_network_gets_first_steps_then_figures_and_charges_that_can_be_sto
 
 
 def test_a_charge_shows_its_present_power_and_a_doubtful_end_as_an_alert(url: str, user: BrowserUser) -> None:
-    point = {"id": "a", "name": "A", "max_power_w": 22_000, "price_per_kwh_minor": 150, "connector": "IEC_62196_T2"}
+    point = {
+        "id": "a",
+        "name": "A",
+        "max_power_w": 22_000,
+        "price_per_kwh_minor": 150,
+        "currency": "BRL",
+        "connector": "IEC_62196_T2",
+    }
     ask(f"{url}/v1/points", "POST", point)
     ask(f"{url}/v1/stations/CP1", "PUT", {"connectors": {"1": "server1.a"}})
     ask(f"{url}/v1/cards/TAG1", "PUT", {"driver_id": "Ana"})
@@ -124,7 +131,14 @@ def test_a_charge_shows_its_present_power_and_a_doubtful_end_as_an_alert(url: st
 
 
 def test_a_new_network_shows_no_map_on_a_phone_until_a_point_has_a_position(url: str, user: BrowserUser) -> None:
-    point = {"id": "a", "name": "A", "max_power_w": 22_000, "price_per_kwh_minor": 150, "connector": "IEC_62196_T2"}
+    point = {
+        "id": "a",
+        "name": "A",
+        "max_power_w": 22_000,
+        "price_per_kwh_minor": 150,
+        "currency": "BRL",
+        "connector": "IEC_62196_T2",
+    }
     assert ask(f"{url}/v1/points", "POST", point).status == 201
     page = user.open(url, "/ui/#/", width=390)
     page.wait_for_selector(".points .row")

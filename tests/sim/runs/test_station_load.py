@@ -332,7 +332,13 @@ async def test_remote_runs_leave_what_others_have_and_use_their_own_points_again
                     return [{name: each[name] for name in SETTINGS_OF_POINTS} for each in items]
                 return items
 
-            point = {"id": "loadtest-2", "name": "Theirs", "max_power_w": 11_000, "price_per_kwh_minor": 1}
+            point = {
+                "id": "loadtest-2",
+                "name": "Theirs",
+                "max_power_w": 11_000,
+                "price_per_kwh_minor": 1,
+                "currency": "BRL",
+            }
             await session.post("/v1/points", json=point, headers={"Idempotency-Key": "theirs"})
             await session.put(
                 "/v1/stations/server1-cp1", json={"connectors": {"1": "server1.p1"}, "without_credentials": True}

@@ -22,6 +22,7 @@ from nodes.api.request_handler import RequestHandler, ok
 from nodes.api.schemas.fields import TimeZone
 from nodes.core.core import Core
 from nodes.domain.ids import NODE_ID_PATTERN, SLUG_PATTERN
+from nodes.domain.point_rules import currencies_of
 from nodes.domain.tariffs.catalog import TariffVersion, name_in
 from nodes.domain.tariffs.pricing import write_tariff
 from nodes.domain.tariffs.pricing.tariff_output import NO_PARTY, party_members
@@ -221,6 +222,9 @@ async def _put(
         raise invalid_body(findings)
     others = {version.name: version.tariff for version in node.actor.tariffs.all_current()}
     warnings += untaxed_groups(entry.tariff, groups, others)
+    currencies = currencies_of(node.actor.points())
+    if currencies and entry.tariff.currency not in currencies:
+        warnings.append(f"currency: no point of {node.id} is in {entry.tariff.currency}, so none can have this tariff")
     tariffs.put([replace(entry, groups=groups)], operator(http))
     version = node.actor.tariffs.last[own]
     await tariffs.settled()

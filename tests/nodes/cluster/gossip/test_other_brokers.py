@@ -34,7 +34,7 @@ from tests.nodes.running import ok, running_node
 from tests.support.waiting import until
 
 ONLY_GOSSIP = Limits(broker_retry_ms=(10, 40), anti_entropy_ms=3_600_000)
-POINT = {"id": "quay", "name": "Quay", "max_power_w": 22_000, "price_per_kwh_minor": 40}
+POINT = {"id": "quay", "name": "Quay", "max_power_w": 22_000, "price_per_kwh_minor": 40, "currency": "BRL"}
 TOPICS = check_topics("recarga", "check")
 
 

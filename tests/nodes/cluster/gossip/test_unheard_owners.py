@@ -15,7 +15,7 @@ from tests.support.waiting import until
 QUICK = Limits(probe_interval_ms=100, anti_entropy_ms=100, broker_retry_ms=(10, 40))
 ALWAYS_BUSY = replace(QUICK, point_gossip_ms=3_600_000)
 """After two changes of a point, the publisher has something left to send for an hour."""
-POINT = {"id": "quay", "name": "Quay", "max_power_w": 22_000, "price_per_kwh_minor": 40}
+POINT = {"id": "quay", "name": "Quay", "max_power_w": 22_000, "price_per_kwh_minor": 40, "currency": "BRL"}
 
 
 def shown(client):

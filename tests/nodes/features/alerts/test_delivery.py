@@ -83,7 +83,7 @@ async def test_an_alert_is_signed_repeated_listed_and_counted(tmp_path: Path, re
 async def test_a_locked_database_is_waited_for_and_reported_meanwhile(tmp_path: Path, receiver: Receiver) -> None:
     (tmp_path / "secret").write_text(SECRET)
     hooks = {"webhooks": (f"{receiver.url}/hook",), "webhook_secret_file": tmp_path / "secret"}
-    point = {"name": "A", "max_power_w": 1, "price_per_kwh_minor": 1}
+    point = {"name": "A", "max_power_w": 1, "price_per_kwh_minor": 1, "currency": "BRL"}
     async with running_node(tmp_path, limits=QUICK, **hooks) as node:
         with closing(sqlite3.connect(tmp_path / "server1.db", isolation_level=None)) as browser:
             browser.execute("BEGIN IMMEDIATE")

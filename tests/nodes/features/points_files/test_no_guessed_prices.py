@@ -63,6 +63,17 @@ def test_a_stored_point_keeps_its_currency_and_its_operators_changes(read):
         assert with_currencies(file.entries, stored([("a", changed)]))[0] == ("a", changed)
 
 
+def test_a_code_that_is_not_in_iso_4217_is_refused_unless_the_point_has_it(read):
+    file = read({"id": "a", "currency": "BLR"})
+    with pytest.raises(DocumentError, match=r"points\[0].currency: .*did you mean BRL"):
+        with_currencies(file.entries, {})
+    spec = file.entries[0].spec
+    assert currencies(file, stored([("a", spec)])) == ["BLR"]
+    assert currencies(read({"id": "a", "currency": "BLR", "name": "Gate"}), stored([("a", spec)])) == ["BLR"]
+    mended_by_operator = stored([("a", replace(spec, currency="BRL"))])
+    assert with_currencies(file.entries, mended_by_operator) == [("a", spec)]  # unchanged, so it isn't imported
+
+
 def test_a_files_new_tariff_with_a_gap_is_refused_unless_it_is_an_import(read):
     own = read({"id": "a"}, tariffs={"slow": GAP}).catalog
     with pytest.raises(DocumentError, match=r"tariffs.slow: energy has no price, and is free, from 22 kW"):

@@ -20,7 +20,13 @@ async def place(tmp_path: Path, kind: Any, monkeypatch: pytest.MonkeyPatch) -> A
     async with site(tmp_path) as before:
         await before.accept()
         for name in ("CP2", "NEW"):
-            spec = {"id": name.lower(), "name": name, "max_power_w": 22_000, "price_per_kwh_minor": 100}
+            spec = {
+                "id": name.lower(),
+                "name": name,
+                "max_power_w": 22_000,
+                "price_per_kwh_minor": 100,
+                "currency": "BRL",
+            }
             await before.accept(name, connectors={"1": (await before.ask("POST", "/v1/points", 201, **spec))["id"]})
         for name in ("CP1", "CP2"):
             async with connected(before.url, name, kind) as station:
