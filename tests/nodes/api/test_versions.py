@@ -68,9 +68,11 @@ async def typed(client, monkeypatch, answer, *arguments):
 async def test_the_terminal_asks_before_it_corrects_a_bill(client, monkeypatch):
     bill = await charge(client, "server1.a", "Otília", 1_000)
     correction = ("bills", "correct", bill["id"], "--kwh", "20500", "--to", "otilia", "--reason", "x")
+    assert "no driver otilia, but Otília" in (await typed(client, monkeypatch, "y\n", *correction)).output
+    correction += ("--new",)
     refused = await typed(client, monkeypatch, "\n", *correction)
     assert refused.exit_code == 2
-    for part in ("otilia would be a new driver, beside Otília", "can deliver only", "41,000.00", "nothing was changed"):
+    for part in ("can deliver only", "41,000.00", "nothing was changed"):
         assert part in refused.output
     assert (await typed(client, monkeypatch, "y\n", *correction)).exit_code == 0
 
