@@ -132,16 +132,15 @@ def _text(progress: "RunProgress", speed: float | None) -> str:
     if not progress.total_s:
         return ""
     if progress.stations and not progress.vehicles:
-        return f"{progress.civil_s:,.0f} s, {progress.stations}"
+        return f"{duration(round(progress.civil_s))}, {progress.stations}"
     if (recent := progress.recent) is not None:
         p99 = f"p99 {milliseconds(recent.p99_ms)} ms"
         done = f"{progress.departed:,}/{count(progress.vehicles, 'vehicle')} done"
         done = done if progress.vehicles else f"{progress.reserved:,} reserved"
         done += f"; {progress.stations}" if progress.stations else ""
         return f"{recent.requests_per_s:,.0f} requests/s, {p99}, {count(recent.errors, 'error')}, {done}"
-    hours, minutes = divmod(int(progress.civil_s) // 60, 60)
     parts = [
-        f"{hours}:{minutes:02d} h" if hours or minutes else f"{progress.civil_s:.0f} s",
+        duration(round(progress.civil_s)),
         *([] if speed is None else [f"{speed:,.0f}x"]),
         *([f"{progress.departed:,}/{count(progress.vehicles, 'vehicle')} done"] if progress.vehicles else []),
         count(progress.requests, "request"),
@@ -273,7 +272,5 @@ class SweepDisplay(Display):
         return self._schedule.left_s(monotonic() - self._started_s, self._slots)
 
     def _left(self) -> str | None:
-        from sim.report.wording import duration
-
         left_s = self._left_s()
         return None if left_s is None else duration(left_s)

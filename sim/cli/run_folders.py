@@ -208,6 +208,7 @@ def show(
         Literal["points", "sessions", "load", "solar", "prices"] | None,
         typer.Option("--as", help="What the file holds. By default, the columns decide."),
     ] = None,
+    _details: Annotated[bool, typer.Option("--details", help="A run is shown with its details anyway.")] = False,
 ) -> None:
     """Show how Recarga reads a file: a scenario, charging points, recorded sessions, a time series, or a run's summary."""
     from sim.cli.show_file import show_file, show_file_as

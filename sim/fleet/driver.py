@@ -28,6 +28,9 @@ _SITE_SEARCH_LIMIT = 1_000
 """Result limit of a search at a site: the nodes' maximum, because a driver at a site sees all of its chargers."""
 _REQUESTS_PER_LANE = 1_000_000
 """Distance between the lanes' numbers of keys and of processes."""
+_STOP_PATIENCE_S = 900
+_STOP_PAUSE_S = 30
+"""For how long, and how often, a driver's app tries to end a charge whose node is out of reach, in the drivers' time."""
 _MS = 1000
 _id_of = itemgetter("id")
 
@@ -112,9 +115,10 @@ class Driver:
 
         A ``patient`` driver also retries when the owner is unreachable or overloaded; others choose another point. A
         request that the node has accepted but not decided (202) is not repeated, because the caller can poll for the
-        decision.
+        decision. A stop is repeated also beyond ``client.retries_max``.
         """
         client = self.client
+        began_s = self.now_s
         attempt = 0
         while True:
             seen = self._observed.get(request.point_id) if f == "reserve" else None
@@ -135,12 +139,27 @@ class Driver:
                 self._use_next_node()
             elif not (patient and outcome.may_be_retried):
                 return outcome
-            if attempt == client.scenario.client.retries_max:
+            if attempt < client.scenario.client.retries_max:
+                yield client.environment.timeout(max(outcome.retry_after_s, self._backoff_s(attempt)) * client.scale)
+            elif f == "stop" and self._still_tries_to_stop(self.now_s - began_s):
+                pause_s = max(outcome.retry_after_s * client.scale, _STOP_PAUSE_S)
+                yield client.environment.timeout(pause_s) | client.closing
+            else:
                 return outcome
-            yield client.environment.timeout(max(outcome.retry_after_s, self._backoff_s(attempt)) * client.scale)
             attempt += 1
             if request.key is None:  # the history shows other retries by their key
                 value = value | {"retry": True}
+
+    def _still_tries_to_stop(self, tried_s: float) -> bool:
+        """Whether the driver's app sends a stop once more, after the usual retries have failed.
+
+        An outage that outlasts the scenario's duration counts as final, so that a short test stays short. The drivers of
+        explorations give up, because an abandoned session is one more thing for the nodes to get right.
+        """
+        scenario = self.client.scenario
+        if not scenario.client.retries_max or scenario.virtual.shuffle or self.client.closing.triggered:
+            return False
+        return tried_s < min(_STOP_PATIENCE_S, scenario.time.duration_s)
 
     def _backoff_s(self, earlier_pauses: int) -> float:
         """Draw the pause before a retry, in seconds of the wall clock."""

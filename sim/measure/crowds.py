@@ -39,7 +39,7 @@ class CrowdFigures:
     """Number of drivers who got no answer from the point's owner for another reason, such as a timeout."""
     p50_ms: float | None
     p99_ms: float | None
-    """99th percentile of the drivers' latency, from the time at which each request was due."""
+    """99th percentile of the decided requests' latency, from the time at which each request was due."""
 
 
 def crowd_figures(scenario: Scenario, recording: Recording) -> list[CrowdFigures]:
@@ -66,8 +66,8 @@ def _figures(
     outcomes = Counter(operations.outcome[row] for row in rows)
     too_many = {operations.errors.get(error) for error in _TOO_MANY}
     turned_away = sum(operations.error[row] in too_many for row in rows)
-    completed = (row for row in rows if operations.done_ns[row] >= 0)
-    latencies_ms = sorted((operations.done_ns[row] - operations.intended_ns[row]) / 1e6 for row in completed)
+    decided = (row for row in rows if operations.outcome[row] in (Outcome.ACCEPTED, Outcome.REFUSED))
+    latencies_ms = sorted((operations.done_ns[row] - operations.intended_ns[row]) / 1e6 for row in decided)
     sending_ms = ((operations.sent_ns[crowd[-1]] - operations.sent_ns[crowd[0]]) / 1e6 for crowd in crowds)
     return CrowdFigures(
         key=key,

@@ -249,7 +249,8 @@ class VehicleOutcomes:
         """Add one vehicle; ``ended_ms`` is the scenario's time at its end."""
         keys = value.get("limited_by", ())
         for key in keys:
-            self.limited_by[key][class_name] += 1
+            if key != NO_ANSWER_KEY or wanted_charge(value):  # counts the same drivers as ``unanswered``
+                self.limited_by[key][class_name] += 1
         if not wanted_charge(value):
             self.looks_ms.append((value["decided_ms"], ended_ms or value["decided_ms"]))
             return

@@ -13,7 +13,7 @@ The subpackage ``watch`` is the live view. This package may import the runs and 
 ``figures``      one module for each type of chart
 ``captions``     titles of the charts, with their main figures
 ``tables``       tables as CSV and Parquet
-``terminal``     the summary after a run
+``terminal``     the summary after a run, made of ``terminal_blocks``
 ``wording``      formats numbers, times and money; the glossary; explanations of errors
 ``json_schema``  the JSON Schema of ``report.json``
 ===============  =================================================================================

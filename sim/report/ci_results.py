@@ -3,7 +3,7 @@
 from pathlib import Path
 
 from sim.measure.run_metadata import FAIL, INVALID, MODEL, PASS
-from sim.report import load_summary
+from sim.report import load_summary, routes
 from sim.report.challenges import why_untested
 from sim.report.ci_files import Case, case_table, write_ci_files
 from sim.report.findings import VERDICTS
@@ -35,10 +35,10 @@ def write_ci_results(report: Report, run_dir: Path) -> None:
         load_summary.limit_table(report),
         *(f"Warning: {text}" for text in report.warnings),
         load_summary.kind_table(report),
-        load_summary.class_table(report),
         load_summary.error_table(report),
         load_summary.whole_wait_table(report),
-        load_summary.node_table(report),
+        routes.group_table(report),
+        load_summary.usage_table(report),
         load_summary.fault_table(report),
         case_table("Promise", shown),
     ]

@@ -136,12 +136,6 @@ def kind_table(report: Report) -> Table:
     return request_table("Requests by kind", "Request", {request_name(name): kinds[name] for name in kinds})
 
 
-def class_table(report: Report) -> Table:
-    """Return the figures of ``kind_table`` for each class of senders; no rows if all requests came from one class."""
-    classes = {} if report.requests is None else report.requests.by_class
-    return request_table("Requests by class", "Class", classes if len(classes) > 1 else {})
-
-
 def request_table(title: str, subject: str, groups: Mapping[str, RequestFigures]) -> Table:
     """Return a row for each group of requests. Latencies are those of decided requests, but for a last column."""
     rows = [_request_row(name, figures) for name, figures in groups.items()]
@@ -182,24 +176,19 @@ def error_table(report: Report) -> Table:
     return Table("Reasons of errors", ["Reason of errors", "Requests", "Count"], rows, words=2)
 
 
-def node_table(report: Report) -> Table:
-    """Return the requests that were sent to each node, their p99, and the node's use of a core and of memory."""
-    by_node = {} if report.requests is None else report.requests.by_node
+def usage_table(report: Report) -> Table:
+    """Return each node's use of a core and of memory; no rows if that use is unknown."""
     usage = {} if report.usage is None else report.usage.nodes
     busy_shares = {node: used.mean_cpu_share for node, used in usage.items()}
     busy_shares |= {used.name: used.busy_share for used in report.resources if used.busy_share is not None}
     cpu = {used.name: f"{figure(used.cpu_s)} s" for used in report.resources}
     cpu |= {node: share(busy_share, 1) for node, busy_share in busy_shares.items() if busy_share is not None}
-    slowest = sorted(by_node, key=lambda node: -(by_node[node].p99_ms or 0))[:_ROWS_MAX]
-    nodes = sorted(slowest, key=lambda node: (len(node), node))
+    asked = [node for node in (report.requests.by_node if report.requests else ()) if node in cpu or node in usage]
+    busiest = sorted(asked, key=lambda node: -(busy_shares.get(node) or 0))[:_ROWS_MAX]
+    nodes = sorted(busiest, key=lambda node: (len(node), node))
     peaks = [usage.get(node, NodeUsage()) for node in nodes]
-    of_all = f" (slowest {len(nodes)} of {len(by_node):,})" if len(nodes) < len(by_node) else ""
-    columns = {
-        f"Node{of_all}": nodes,
-        "Requests": [whole(by_node[node].outcomes.offered) for node in nodes],
-        "CPU": [cpu.get(node, NOTHING) for node in nodes],
-        "p99": [_ms(by_node[node].decided.p99_ms) for node in nodes],
-    }
+    of_all = f" (busiest {len(nodes)} of {len(asked):,})" if len(nodes) < len(asked) else ""
+    columns = {f"Node{of_all}": nodes, "CPU": [cpu.get(node, NOTHING) for node in nodes]}
     if any(used.peak_cpu_share is not None for used in peaks):
         columns["Peak CPU"] = [
             NOTHING if used.peak_cpu_share is None else share(used.peak_cpu_share, 1) for used in peaks
@@ -208,7 +197,7 @@ def node_table(report: Report) -> Table:
         columns["Peak memory"] = [
             f"{used.peak_memory_mb:,.0f} MB" if used.peak_memory_mb else NOTHING for used in peaks
         ]
-    return Table("Requests by node", list(columns), [list(row) for row in zip(*columns.values(), strict=True)])
+    return Table("CPU and memory", list(columns), [list(row) for row in zip(*columns.values(), strict=True)])
 
 
 def fault_table(report: Report) -> Table:

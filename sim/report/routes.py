@@ -1,6 +1,7 @@
-"""Latency and errors by the node that was asked, by the point's owner and by route, and which node is slow or fails."""
+"""Latency and errors by class, by the node that was asked, by the point's owner and by route, and which node is slow or fails."""
 
 from collections.abc import Iterator
+from dataclasses import replace
 from statistics import median, median_low
 
 from sim.measure.request_figures import RequestFigures, Requests
@@ -9,7 +10,7 @@ from sim.report.model import Report
 from sim.report.text_table import Table
 from sim.report.wording import milliseconds, share
 
-_NODES_MAX = 12
+_ROWS_MAX = 12
 _SLOW_NODES_MAX = 3
 _REQUESTS_MIN = 30
 """Number of requests below which a node's share of errors may be luck."""
@@ -19,13 +20,17 @@ _ERROR_SHARE_MIN = 0.01
 """A node stands out if its figure is ``_FACTOR`` times the other nodes' median, and beyond these two amounts."""
 
 
-def route_table(report: Report) -> Table:
-    """Return a row for each route, and for each of the slowest nodes and owners; no rows for a single node."""
+def group_table(report: Report) -> Table:
+    """Return the requests by class, node, owner and route, as groups of rows. Of a large group, the worst rows are shown."""
     rows: dict[str, RequestFigures] = {}
-    for groups in _tags(report):
-        slowest = sorted(groups, key=lambda name: (-_error_share(groups[name]), -(groups[name].p99_ms or 0)))
-        rows |= {name: groups[name] for name in sorted(slowest[:_NODES_MAX], key=lambda name: (len(name), name))}
-    return request_table("Latency and errors by node and by route", "Requests", rows)
+    headings: dict[int, str] = {}
+    for heading, group in _groups(report):
+        worst = sorted(group, key=lambda name: (-_error_share(group[name]), -(group[name].p99_ms or 0)))[:_ROWS_MAX]
+        headings[len(rows)] = (
+            heading if len(worst) == len(group) else f"{heading} (worst {len(worst)} of {len(group):,})"
+        )
+        rows |= {name: group[name] for name in sorted(worst, key=lambda name: (len(name), name))}
+    return replace(request_table("Requests by class, node and route", "Requests", rows), headings=headings)
 
 
 def outlier_words(report: Report) -> str:
@@ -63,17 +68,18 @@ def _forwarded_words(forwarded_ms: float | None, local_ms: float, usual_ms: floa
     return f" Requests that were forwarded to it {effect}, with {milliseconds(forwarded_ms)} ms."
 
 
-def _tags(report: Report) -> list[dict[str, RequestFigures]]:
-    """Return the groups of each tag, by their names in limits."""
+def _groups(report: Report) -> Iterator[tuple[str, dict[str, RequestFigures]]]:
+    """Yield the heading and the rows of each tag that divides the requests. Rows have their names in limits."""
     requests = report.requests
-    if requests is None or len(requests.by_node | requests.by_owner) < 2:
-        return []
-    return [
-        {f"node.{name}": figures for name, figures in requests.by_node.items()},
-        {f"owner.{name}": figures for name, figures in requests.by_owner.items()},
-        dict(requests.by_route),
-        {f"{route}.reserve": figures for route, figures in requests.reserve_by_route.items()},
-    ]
+    if requests is None:
+        return
+    if len(requests.by_class) > 1:
+        yield "By the driver's class", {f"class.{name}": figures for name, figures in requests.by_class.items()}
+    if len(requests.by_node | requests.by_owner) > 1:
+        yield "By the node that was asked", {f"node.{name}": figures for name, figures in requests.by_node.items()}
+        yield "By the point's owner", {f"owner.{name}": figures for name, figures in requests.by_owner.items()}
+        reserving = {f"{route}.reserve": figures for route, figures in requests.reserve_by_route.items()}
+        yield "By route", dict(requests.by_route) | reserving
 
 
 def _error_outliers(requests: Requests) -> Iterator[tuple[float, str]]:

@@ -1,7 +1,7 @@
 """A table whose cells are formatted, for the page, the terminal and Markdown."""
 
-from collections.abc import Sequence
-from dataclasses import dataclass
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
 
 
 @dataclass(frozen=True, slots=True)
@@ -12,3 +12,5 @@ class Table:
     columns: Sequence[str]
     rows: Sequence[Sequence[str]]
     words: int = 1
+    headings: Mapping[int, str] = field(default_factory=dict)
+    """Headings of groups of rows, by the index of each group's first row. Only the page shows them."""

@@ -16,7 +16,7 @@ from sim.report.wording import count, duration, figure, listed, sentence, share,
 from sim.scenario.limit_terms import Number
 from sim.scenario.limit_units import shown_unit
 from sim.scenario.limits import parse_limit
-from sim.util.wording import percent
+from sim.util.wording import numeral
 
 NOT_TESTED = LimitResult.NOT_TESTED.value
 NOT_REACHED = LimitResult.NOT_REACHED.value
@@ -28,6 +28,7 @@ _LINES_MAX = 40
 Longer descriptions are cut, but are whole in ``report.json``.
 """
 _LINE_MAX = 400
+_DIGITS_MAX = 12
 _EXCUSES = {
     "fee-waived": ("fee", "rightly waived"),
     "released-unasked": ("booking", "ended by a site or station"),
@@ -413,8 +414,21 @@ def limit_value(limit: LimitVerdict, value: float | None) -> str:
     unit = shown_unit(comparison)
     are_shares = all(side is not None and abs(side) <= 1 for side in (limit.figure, limit.bound))
     if unit == "%" or (not unit and "%" in limit.limit and are_shares):
-        return percent(value, 4)
-    return f"{figure(value)} {unit}".rstrip().replace(" /", "/")
+        return f"{numeral(round(100 * value, 9), _telling_digits(limit, 4, factor=100))} %"
+    return f"{numeral(round(value, 9), _telling_digits(limit, 3))} {unit}".rstrip().replace(" /", "/")
+
+
+def _telling_digits(limit: LimitVerdict, usual: int, factor: int = 1) -> int:
+    """Return how many significant digits show on which side of its bound a limit's figure is."""
+    if limit.figure is None or limit.bound is None:
+        return usual
+    value, bound = round(factor * limit.figure, 9), round(factor * limit.bound, 9)
+    for digits in range(usual, _DIGITS_MAX):
+        shown, shown_bound = (float(numeral(side, digits, grouped=False)) for side in (value, bound))
+        # People see the bound as it is written in the limit, or rounded like the figure.
+        if all((shown > seen, shown < seen) == (value > bound, value < bound) for seen in (bound, shown_bound)):
+            return digits
+    return _DIGITS_MAX
 
 
 def _not_twice(kept: Sequence[str], reserve: Tally, trips: Tally, points: int) -> str:

@@ -1,6 +1,7 @@
 """Settings that are valid, but probably mistakes, such as a number in another unit than the key names."""
 
 from collections.abc import Iterator
+from itertools import product
 
 from nodes.features.points_files.draft import USUAL_POWER_W_MIN
 from nodes.util.documents import Path
@@ -36,6 +37,7 @@ def probable_mistakes(scenario: Scenario) -> Iterator[Finding]:
     yield from tariff_mistakes(scenario)
     yield from _amounts(scenario)
     yield from _energy_prices(scenario)
+    yield from _links(scenario)
     for number, limit in enumerate(scenario.slo):
         yield from ((("slo", number), warning) for warning in limit_warnings(limit, scenario))
 
@@ -45,6 +47,19 @@ def _powers(scenario: Scenario) -> Iterator[Finding]:
         if kind.max_power_w < USUAL_POWER_W_MIN:
             message = f"{kind.max_power_w} W is below 1 kW; the unit is watts, not kilowatts"
             yield ("network", *keys, "max_power_w"), message
+
+
+def _links(scenario: Scenario) -> Iterator[Finding]:
+    """Yield a finding for each entry of ``virtual.links`` all of whose messages an earlier entry takes."""
+    first_entries: dict[tuple[str, str], int] = {}
+    for number, link in enumerate(scenario.virtual.links):
+        deciding = {first_entries.setdefault(pair, number) for pair in product(link.from_, link.to)}
+        if number not in deciding:
+            message = (
+                f"has no effect, because only the first entry for a link applies, here links[{min(deciding)}]; "
+                "write all settings of a link in one entry"
+            )
+            yield ("virtual", "links", number), message
 
 
 def _amounts(scenario: Scenario) -> Iterator[Finding]:

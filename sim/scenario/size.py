@@ -79,7 +79,9 @@ def _numbers(scenario: Scenario) -> dict[str, float]:
     network = scenario.network
     duration_s = scenario.time.duration_s
     site_rates = (site.arrival_rates(scenario.time.start, duration_s, scenario.time.zone) for site in network.sites)
-    vehicles = fleet.mean_vehicles(duration_s) + sum(mean_arrivals(rates, duration_s) for rates in site_rates)
+    vehicles = sum(mean_arrivals(rates, duration_s) for rates in site_rates)
+    if not (fleet.user_ramp and any(kind.behaviour for kind in fleet.classes)):  # only a run shows such users' pace
+        vehicles += fleet.mean_vehicles(duration_s)
     listed = sum(crowd.drivers * crowd.count(duration_s) for crowd in fleet.crowds)
     points = len(network.node_ids) * (network.points_per_node or 0)
     vehicles = vehicles if fleet.only is None else len(fleet.only)

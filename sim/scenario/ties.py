@@ -12,7 +12,8 @@ def ties_of(scenario: Scenario) -> list[str]:
     ties = {
         "trips": any(kind.trip_share for kind in classes),
         "requests for a site or a place in line": bool(scenario.asking_classes),
-        "moved reservations": any(kind.move_share or kind.behaviour for kind in classes),
+        "moved reservations": any(kind.move_share for kind in classes),
+        "behaviours": any(kind.behaviour for kind in classes),
         "limits per driver": bool(terms.max_reservations or terms.max_reserved_s),
         "stations": bool(network.stations.per_node),
         "companies and outside parties": bool(network.companies or network.parties),

@@ -253,7 +253,7 @@ def compare_sides(one: dict[str, Side], other: dict[str, Side], tolerance: float
         is_of_load_tests=are_load_tests,
         runs=runs,
         still_failing={
-            late.label: run.explanation for _, late in matched if are_load_tests for run in late.failed.values()
+            late.label: run.why_failed for _, late in matched if are_load_tests for run in late.failed.values()
         },
         invalid_runs=[words for both in matched for words in _invalid_runs(*both)],
     )

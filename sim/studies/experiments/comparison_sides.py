@@ -136,7 +136,7 @@ class Side:
     def why_newly_broken(self, before: "Side") -> str:
         """Return why a run newly fails, or else, in a load test, what newly fails in a run that failed before too."""
         if (run := self.newly_failed(before)) is not None:
-            return run.explanation
+            return run.why_failed
         known = {name for run in before.runs for name in run.failures}
         new = (words for run in self.runs for name, words in run.failures.items() if name not in known)
         return next(new, "") if known and self.is_load_test else ""

@@ -18,6 +18,7 @@ from sim.measure.load_samples import (
 from sim.measure.request_groups import is_slice
 from sim.report.wording import request_name
 from sim.scenario.limit_terms import KINDS, ROUTES, Number
+from sim.scenario.limit_units import shown_unit
 from sim.scenario.limits import parse_limit
 from sim.studies.experiments.measuring import (
     ALL_P99,
@@ -180,7 +181,10 @@ def _of_limit(name: str, text: str) -> LoadFigure | None:
     comparison = parse_limit(text)
     if not isinstance(comparison.right, Number) or not comparison.right.value or comparison.relation == "==":
         return None
-    figure = _of_run(name, f"figure of the limit {text}", "", 2, abs(comparison.right.value))
+    unit = shown_unit(comparison)
+    figure = _of_run(
+        name, f"figure of the limit {text}", SHARE if unit == "%" else unit, 2, abs(comparison.right.value)
+    )
     if "<" in comparison.relation:
         return figure
     return replace(figure, measure=replace(figure.measure, better=1), floor_share=0.5, floor_margin=0)

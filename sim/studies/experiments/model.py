@@ -81,6 +81,11 @@ class RunRow:
     The many figures of groups and limits are only in the replication's file.
     """
 
+    @property
+    def why_failed(self) -> str:
+        """What has failed, without the promises that were kept."""
+        return " ".join(self.failures.values()) or self.explanation
+
 
 @dataclass(frozen=True, slots=True)
 class CellRow:

@@ -57,7 +57,10 @@ def _leaders(rivals: Sequence[CellRow]) -> str:
     if not others:
         return f"{names[0]} had the highest goodput"
     clause = f"{listed(names)} can't be told apart by goodput"
-    return f"{clause}, and {names[0]} had the lowest p99" if all(map(quickest.is_below, others)) else clause
+    if not all(map(quickest.is_below, others)):
+        return clause
+    among = "" if len(leaders) == len(rivals) else " of these"
+    return f"{clause}, and{among} {names[0]} had the lowest p99"
 
 
 def _figures(cell: CellRow) -> str:

@@ -369,7 +369,11 @@ def _judge(schedule: Schedule, *, has_nodes: bool) -> tuple[str, str]:
 
 
 def _worst_run(schedule: Schedule) -> str:
-    """Return a clause, after a semicolon, about the first run with the worst finding; empty if no finding counts."""
+    """Return a clause, after a semicolon, about the worst run; empty if no finding counts.
+
+    Among the runs with the worst kind of finding, the worst is the run that misses a limit by most. If these runs have
+    no such order, the first is named as an example.
+    """
     runs = []
     for state in schedule.cells:
         # With rare arrivals, a run in which nobody comes is a valid sample among the setting's other runs.
@@ -377,5 +381,10 @@ def _worst_run(schedule: Schedule) -> str:
         runs += [(result, state.cell) for result in with_arrivals or state.in_order if result.verdict != "PASS"]
     if not runs:
         return ""
-    worst, cell = min(runs, key=lambda run: rank(run[0].worst_finding))
-    return f"; the worst ({_run_label(_label(cell), worst)}): {worst.explanation}"
+    worst_rank = min(rank(result.worst_finding) for result, _ in runs)
+    runs = [run for run in runs if rank(run[0].worst_finding) == worst_rank]
+    missed = {limit for result, _ in runs for limit, margin in result.margins.items() if margin and margin < 0}
+    is_ordered = len(missed) == 1 and runs[0][0].worst_finding == "failed_limit"  # two limits have no common scale
+    shown, cell = min(runs, key=lambda run: run[0].margins.get(min(missed)) or 0) if is_ordered else runs[0]
+    which = "the worst" if is_ordered or len(runs) == 1 else "for example"
+    return f"; {which} ({_run_label(_label(cell), shown)}): {shown.explanation}"

@@ -24,7 +24,10 @@ def shipped(request, tmp_path_factory):
     folder = tmp_path_factory.mktemp(name) / "run"
     said = recarga("run", name, "--out", folder)
     assert said.code == 0, said.out + said.err
-    return name, folder, said.out + said.err
+    summary = [line for line in said.out.splitlines() if not line.startswith(("starting", "driving"))]
+    assert len(summary) <= 40
+    assert "more lines" not in said.out
+    return name, folder, said.out + said.err + recarga("show", folder).out
 
 
 def head_and_drivers(folder):
@@ -64,9 +67,9 @@ def check_requests(folder, text, page):
     assert (errors in text, errors in page) == (True, True)
     assert float(re.search(r"([\d.]+) ms p99 latency", text)[1]) == pytest.approx(percentile(requests, 99), rel=0.01)
     for name, number in Counter(request["class"] for request in requests).items():
-        assert re.search(rf"^  {name} +{number:,} ", text, re.MULTILINE)
-        assert f" {name} {number:,} " in page
-    results = Counter(re.findall(r"^  P\d+ .*? (PASS|not tested) ", text, re.MULTILINE))
+        assert re.search(rf"^  class.{name} +{number:,} ", text, re.MULTILINE)
+        assert f" class.{name} {number:,} " in page
+    results = Counter(dict(re.findall(r"^  (P\d+) .*? (PASS|not tested) ", text, re.MULTILINE)).values())
     assert f"kept the {results['PASS']} promises" in page
     untested = f", {results['not tested']} not tested" if results["not tested"] else ""
     assert f"{results['PASS']} promises kept{untested};" in plain((folder / "report.html").read_text())
@@ -110,7 +113,7 @@ def test_drivers_who_cancel_want_no_charge_and_are_not_active_until_their_later_
 
 def test_the_advice_on_absent_drivers_can_be_followed(tmp_path):
     classes = [*LOOKERS, {"name": "canceller", "cancel_share": 1}, {"name": "booker", "lead_s": 0, "cancel_share": 0}]
-    text, _ = play(tmp_path / "run", 1, fleet={"rate_per_s": 3, "classes": classes})
+    text, _ = play(tmp_path / "run", 1, "--details", fleet={"rate_per_s": 3, "classes": classes})
     assert "set fleet.classes.2.no_show_share" in text
 
 
@@ -147,7 +150,9 @@ def test_the_use_of_points_refers_to_the_load_however_short(tmp_path):
     ids=["calm", "errors", "slow", "failed limit"],
 )
 def test_only_a_run_without_strain_is_told_to_raise_the_load(tmp_path, faults, slo, is_advised):
-    text, _ = play(tmp_path / "run", 4, faults=faults, slo=slo, fleet={"rate_per_s": 10, "classes": LOOKERS})
+    text, _ = play(
+        tmp_path / "run", 4, "--details", faults=faults, slo=slo, fleet={"rate_per_s": 10, "classes": LOOKERS}
+    )
     assert ("raise the load" in text, "no node was overloaded" in text) == (is_advised, is_advised)
 
 
@@ -189,7 +194,7 @@ def test_limits_and_tables_tell_a_hot_point_from_the_other_drivers(tmp_path):
     assert [limit["figure"] for limit in report["slo"][:5]] == pytest.approx(expected, abs=0.001)
     assert report["slo"][5]["figure"] == pytest.approx(len(of("planner")) / 4, rel=0.1)
     assert report["requests"]["by_class"]["crowd"]["p95_ms"] == pytest.approx(expected[0], abs=0.001)
-    assert "| crowd |" in (tmp_path / "run" / "summary.md").read_text()
+    assert "| class.crowd |" in (tmp_path / "run" / "summary.md").read_text()
 
 
 @pytest.mark.parametrize(

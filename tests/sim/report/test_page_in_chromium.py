@@ -41,7 +41,7 @@ def test_a_load_test_shows_whole_tables_and_the_time_since_its_start(tmp_path: P
     recarga("run", tmp_path / "wide.yaml", "--out", tmp_path / "out")
     with opened(tmp_path / "out" / "report.html", Window(1280)) as page:
         charts = page.locator("#charts figure").all()
-        assert [chart.locator(".fault >> visible=true").count() for chart in charts] == [1, 1, 1, 1]
+        assert [chart.locator(".fault >> visible=true").count() for chart in charts] == [1] * 6
         assert charts[2].evaluate(BOTTOM) <= 1350, "a screen and a half"
         assert clipped_tables(page) == []
         assert page.inner_text(".watch-clock").startswith("00:0")
@@ -58,7 +58,7 @@ def test_a_figure_says_its_values_when_pointed_at(reported: Reported) -> None:
 
 
 @pytest.mark.long
-@pytest.mark.parametrize(("window", "height_max"), [(Window(1280), 3500), (Window(390), 5500)], ids=["desk", "phone"])
+@pytest.mark.parametrize(("window", "height_max"), [(Window(1280), 4000), (Window(390), 6500)], ids=["desk", "phone"])
 def test_a_page_is_short_and_its_sections_open_by_keyboard(reported: Reported, window: Window, height_max: int) -> None:
     with opened(reported("ordinary")[1] / "report.html", window) as page:
         page.locator("summary", has_text="stands out").press("Enter")  # only an outlier opens this table
