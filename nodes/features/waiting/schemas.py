@@ -5,7 +5,7 @@ from typing import Annotated, Any
 
 from pydantic import Field, model_validator
 
-from nodes.api.schemas.fields import WHO_DRIVES, DriverId
+from nodes.api.schemas.fields import WHO_DRIVES, DriverId, EnergyWh
 from nodes.api.schemas.requests import PlaceBody
 from nodes.api.schemas.responses import AnswerModel, EntryAnswer, MissingAnswer, ReservationAnswer
 from nodes.domain.sites.site import Weekday
@@ -35,6 +35,7 @@ class WeeklyBody(PlaceBody):
     end: _TimeOfDay
     first_day: _Day
     last_day: _Day
+    wanted_wh: EnergyWh | None = Field(default=None, description="the energy that the driver wants on each day, in Wh")
 
     @model_validator(mode="after")
     def _has_few_days(self) -> "WeeklyBody":

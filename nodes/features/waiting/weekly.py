@@ -55,7 +55,7 @@ class Weekly:
 
     async def _reserve(self, request: Request, weekly: ReserveWeekly, window: Window) -> Answer:
         if weekly.site_id is None and not weekly.wait:
-            reserve = Reserve(weekly.driver_id, *window, by_operator=weekly.by_operator)
+            reserve = Reserve(weekly.driver_id, *window, wanted_wh=weekly.wanted_wh, by_operator=weekly.by_operator)
             return await self._node_actor.handle(replaced(request, action=reserve))
         place = weekly.site_id, weekly.point_id
         wish = ReserveAny(
@@ -64,6 +64,7 @@ class Weekly:
             *window,
             connector=weekly.connector,
             wait=weekly.wait,
+            wanted_wh=weekly.wanted_wh,
             by_operator=weekly.by_operator,
             preferred_point_id=weekly.preferred_point_id,
         )

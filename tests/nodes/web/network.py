@@ -114,9 +114,9 @@ class WebNetwork:
         broker = f"mqtt://127.0.0.1:{free_port()}"
         self._add(Process("broker", "--port", broker.rpartition(":")[2]))
         titles = {slug: f"{slug.capitalize()} um" for slug in SLUGS}
-        self.server1 = self._add(node(self.folder, "server1", titles, "--broker", broker))
+        self.server1 = self._add(node(self.folder, "server1", titles, "--broker", broker, port=free_port()))
         titles = {slug: f"{slug.capitalize()} dois" for slug in SLUGS}
-        self.server2 = self._add(node(self.folder, "server2", titles, "--broker", broker))
+        self.server2 = self._add(node(self.folder, "server2", titles, "--broker", broker, port=free_port()))
         first = self.server1.url
         second = self.server2.url
         self.client_1 = self._add(Process("web", "--port", "0", "--node", first, "--node", second))

@@ -239,7 +239,7 @@ def test_an_invitation_for_another_driver_clears_all_tabs(protected: ProtectedNo
         assert_is_fresh(page, "sara")
 
 
-def test_another_name_clears_all_tabs_where_nobody_signs_in(user: BrowserUser, tmp_path: Path) -> None:
+def test_another_name_clears_all_tabs_but_the_form_it_was_typed_in(user: BrowserUser, tmp_path: Path) -> None:
     keyless = node(tmp_path, "server1", {"farol": "Farol"})
     try:
         first = user.open(keyless.url, "/ui/#/", expects=is_connection_error)
@@ -250,8 +250,15 @@ def test_another_name_clears_all_tabs_where_nobody_signs_in(user: BrowserUser, t
         second.locator("#trip-driver").fill("Bia")
         second.keyboard.press("Tab")
         second.get_by_role("button", name="Change the driver").click()
+        first.wait_for_selector(".who >> text=Bia")
+        assert first.url.endswith("#/")
+        assert first.evaluate("localStorage['recarga.outbox'] ?? '[]'") == "[]"
+        assert second.locator(".stop").count() == 1
+        second.locator(".who").click()
+        second.locator("#driver-name").fill("Caio")
+        second.keyboard.press("Enter")
         for page in (first, second):
-            assert_is_fresh(page, "Bia")
+            assert_is_fresh(page, "Caio")
             page.close()
     finally:
         keyless.stop()

@@ -1,13 +1,11 @@
 """The web client while its server is down, and after its return."""
 
-import time
 from pathlib import Path
-from typing import Any
 
 import pytest
 
 from sim.worlds.process import free_port
-from tests.nodes.web.browser_user import BrowserUser, is_connection_error, press_and_confirm, wait_until
+from tests.nodes.web.browser_user import BrowserUser, is_connection_error
 from tests.nodes.web.driver_page import reserved_windows, slot, to_tomorrow, wait_for_class
 from tests.nodes.web.network import HOUR_MS, Process, WebNetwork, ask, node
 
@@ -53,76 +51,6 @@ def test_an_outage_keeps_the_input_and_the_request(tmp_path: Path, user: Browser
         assert again.json["type"].endswith("idempotency-key-reused")  # it was this key that reserved
     finally:
         alone.stop()
-
-
-def store_request(page: Any, start_ms: int) -> None:
-    """Store a request in the outbox, as if the page had been closed before the response."""
-    body = {"point_id": "server1.farol", "driver_id": "Ana", "start_ms": start_ms, "end_ms": start_ms + HOUR_MS}
-    entry = {"key": "from-before", "kind": "reserve", "method": "POST", "path": "/v1/reservations", "body": body}
-    page.evaluate(
-        "entry => { localStorage['recarga.outbox'] = JSON.stringify([{...entry, note: {}, madeMs: Date.now()}]); }",
-        entry,
-    )
-
-
-def test_a_request_continues_after_a_reload(tmp_path: Path, user: BrowserUser) -> None:
-    """Its result is shown even if the view appears later than the result."""
-    port = free_port()
-    alone = node(tmp_path, "server1", {"farol": "Farol"}, port=port)
-    try:
-        page = user.open(alone.url, "/ui/#/point/server1.farol", expects=is_connection_error)
-        start_ms = int(time.time() * 1000) + 24 * HOUR_MS
-        store_request(page, start_ms)
-        withheld: list[Any] = []
-        is_open = False
-        # without its point there is no view
-        page.route("**/v1/points**", lambda each: each.continue_() if is_open else withheld.append(each))
-        page.reload()
-        wait_until(page, "localStorage['recarga.outbox'] === '[]'")
-        is_open = True
-        for each in withheld:
-            each.continue_()
-        page.wait_for_selector(".note.good")
-        page.reload()
-        page.wait_for_selector(".light.live")
-        assert reserved_windows(alone.url, "server1.farol") == [[start_ms, start_ms + HOUR_MS]]
-    finally:
-        alone.stop()
-
-
-def test_the_result_of_an_earlier_request_is_shown_in_any_view(tmp_path: Path, user: BrowserUser) -> None:
-    alone = node(tmp_path, "server1", {"farol": "Farol"})
-    try:
-        page = user.open(alone.url, "/ui/#/mine", expects=lambda text: "409" in text)
-        start_ms = int(time.time() * 1000) + 24 * HOUR_MS
-        store_request(page, start_ms)
-        page.reload()
-        page.wait_for_selector(".toast.good >> text=Done.")
-        store_request(page, start_ms)
-        page.evaluate(
-            "() => { localStorage['recarga.outbox'] = localStorage['recarga.outbox'].replace('from-before', 'again'); }"
-        )
-        page.reload()
-        page.wait_for_selector(".requests >> text=That time is taken")
-        assert reserved_windows(alone.url, "server1.farol") == [[start_ms, start_ms + HOUR_MS]]
-    finally:
-        alone.stop()
-
-
-def test_after_the_user_stops_the_retries_the_page_says_that_the_outcome_is_not_known_yet(
-    tmp_path: Path, user: BrowserUser
-) -> None:
-    alone = node(tmp_path, "server1", {"farol": "Farol"})
-    body = {"point_id": "server1.farol", "driver_id": "Ana", "duration_s": 600}
-    assert ask(f"{alone.url}/v1/reservations", "POST", body, Idempotency_Key="k").status == 201
-    page = user.open(alone.url, "/ui/#/mine", expects=is_connection_error)
-    cancel = page.locator(".booking").get_by_role("button", name="Cancel", exact=True)
-    cancel.wait_for()
-    alone.kill()
-    press_and_confirm(cancel)
-    page.get_by_role("button", name="Stop trying").click()
-    page.wait_for_selector(".booking .error >> text=The request is withdrawn.")
-    page.wait_for_selector(".requests >> text=Waiting for the server")
 
 
 def test_nodes_that_are_missing_from_the_bookings_are_named(tmp_path: Path, user: BrowserUser) -> None:

@@ -11,7 +11,7 @@ from aiosmtpd.controller import Controller
 from sim.worlds.process import free_port
 from tests.nodes.web.browser_user import BrowserUser, assert_accessible, is_conflict, press_and_confirm
 from tests.nodes.web.driver_page import press, slot
-from tests.nodes.web.network import HOUR_MS, ask, done, node
+from tests.nodes.web.network import HOUR_MS, ask, done, node, point
 from tests.support.waiting import wait_until
 
 pytestmark = [pytest.mark.system, pytest.mark.long, pytest.mark.timeout(900)]
@@ -190,3 +190,30 @@ def test_an_operator_sets_an_address_and_sees_its_error_and_the_driver_mutes_a_k
     page.get_by_label("your car has stopped charging").uncheck()
     assert wait_until(lambda: done(f"{url}/v1/contacts/Mia")["muted"]) == ["full"]
     assert_accessible(page)
+
+
+def test_a_place_in_line_that_runs_out_leaves_a_row_also_after_a_reload(url: str, user: BrowserUser) -> None:
+    book(url, "Rui", 30)
+    book(url, "Rita", 30)
+    page = user.open(url, "/ui/#/mine", width=390, zone="UTC", driver="Nina")
+    entry = book(url, "Nina", 30, wait_until_ms=int(datetime.now(UTC).timestamp() * 1000) + 4_000)
+    page.reload()
+    page.locator(".entry").wait_for()
+    wait_until(lambda: done(f"{url}/v1/waiting/{entry['id']}")["status"] == "EXPIRED")
+    page.reload()
+    assert SITE_NAME in page.locator(".past").filter(has_text="Wait ended").inner_text()
+
+
+def test_a_series_keeps_the_energy_and_the_limit_after_a_corrected_name(url: str, user: BrowserUser) -> None:
+    limited = point("lane", "Lane", time_zone="UTC", terms={"max_reservations": 5, "max_reserved_s": 4 * 3600})
+    done(f"{url}/v1/points", "POST", limited)
+    page = user.open(url, "/ui/#/point/server1.lane", width=390, zone="UTC", driver="Otto")
+    choose_morning(page, 1)
+    page.locator("fieldset .needs summary").click()
+    page.locator("#booking-wanted").fill("12")
+    page.get_by_label("Driver", exact=True).fill("Oto")
+    press(page, "Repeat every week")
+    page.get_by_text("allow you 4 more").wait_for()
+    press(page, "Reserve")
+    page.get_by_text("Reserved: 4. Waiting: 0. Refused: 0.").wait_for()
+    assert [item["wanted_wh"] for item in done(f"{url}/v1/reservations?driver_id=Oto")["items"]] == [12_000] * 4

@@ -7,7 +7,7 @@ import { followEvents, retryNow } from "./core/event_stream.js";
 import { loadTexts, t } from "./core/i18n.js";
 import { authenticate, identity, isOperator, onIdentity } from "./core/identity.js";
 import { lazyView } from "./core/lazy_view.js";
-import { resumeRequests } from "./core/outbox.js";
+import { stopRequests } from "./core/outbox.js";
 import { followPoints, refreshPoints, searchFor } from "./core/point_store.js";
 import { followBookings } from "./driver/bookings.js";
 import { bookingsView } from "./driver/bookings_view.js";
@@ -68,8 +68,9 @@ function restoreScroll(view) {
   for (const [at, element] of scrollers().entries()) element.scrollTop = tops[at];
 }
 
-/** End the present view and remember how far it was scrolled. */
+/** End the present view with its requests, and remember how far it was scrolled. */
 function leave() {
+  stopRequests();
   endView();
   endView = () => {};
   if (shownRoute !== null)
@@ -127,7 +128,6 @@ let isAuthenticated = false;
 async function begin() {
   try {
     await authenticate();
-    if (!isAuthenticated) resumeRequests();
     isAuthenticated = true;
   } catch {
     // no node responds: `onConnection` tries again

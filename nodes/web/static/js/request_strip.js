@@ -1,81 +1,148 @@
-// Strip on every page: the requests that are not settled yet, and the results that no view has shown.
+// Strip on every page: slow requests, a notice for each request without a response, and responses that came late.
 
-import { pause } from "./core/backoff.js";
-import { actionButton, h, keyed, setText } from "./core/dom.js";
+import { Problem, Unreachable } from "./core/api.js";
+import { confirm } from "./core/dialog.js";
+import { actionButton, buttonRow, h, keyed, needsRedraw, setChildren, setText } from "./core/dom.js";
 import { emitter } from "./core/emitter.js";
+import { windowText } from "./core/format.js";
 import { t } from "./core/i18n.js";
-import { isOpen, markReported, onOutbox, unsettledRequests, withdraw } from "./core/outbox.js";
+import { identity, onIdentity } from "./core/identity.js";
+import {
+  dismiss,
+  foundEffects,
+  isOpen,
+  onOutbox,
+  openRequests,
+  stop,
+  submit,
+  unconfirmedRequests,
+} from "./core/outbox.js";
+import { nameOfPoint, zoneAt } from "./core/point_store.js";
 import { explainFailure } from "./core/problems.js";
-import { describeRequest } from "./core/request_kinds.js";
+import { cancellationOf, describeRequest, kindOf, subjectOf } from "./core/request_kinds.js";
+import { now } from "./core/server_time.js";
 import { toast } from "./core/toast.js";
 import { refreshBookings } from "./driver/bookings.js";
 import { noticeBar } from "./driver/notices.js";
+import { placeName, wantedTime } from "./driver/waiting.js";
 
 const QUICK_MS = 1_000; // a request that is answered sooner isn't listed, so that the page doesn't jump
-const VIEW_REPORTS_MS = 3_000; // time for the request's own view to show the result
+const CHECK_MS = 3_000;
+const RECENT_MS = 120_000; // a node that was frozen may answer a check before it executes the request in its socket
+const CHECK_OLD_MS = 30_000;
 
-const slow = new WeakSet(); // entries that have been there for `QUICK_MS`
-const failures = new Set(); // entries whose bad result stays until the user closes it
+const lateFailures = new Set(); // entries whose views had stopped waiting; each stays until the user closes it
+const nextChecksMs = new Map(); // by key; Infinity while a check is under way
 const changed = emitter();
 
 /** Start to follow the outbox's requests. */
 export function followRequests() {
-  const followed = new WeakSet();
   onOutbox((entry) => {
-    if (!followed.has(entry)) follow(entry);
-    followed.add(entry);
-    changed.emit();
+    if (entry.state === "done") nextChecksMs.clear(); // the request may have changed what a notice shows
+    if (entry.isLate) refreshBookings();
+    if (entry.isLate && entry.state === "done") toast(lineOf(entry));
+    else if (entry.isLate) lateFailures.add(entry);
+    else if (entry.state === "unsent") toast(lineOf(entry), "bad");
   });
+  onIdentity(() => lateFailures.clear());
+  setInterval(() => {
+    if (document.hidden) return;
+    if (identity.isRead) unconfirmedRequests().forEach(check);
+    changed.emit();
+  }, QUICK_MS / 2);
 }
 
-async function follow(entry) {
-  await pause(QUICK_MS).done;
-  slow.add(entry);
-  changed.emit();
-  await entry.settled;
-  const wasAnswered = ["done", "refused"].includes(entry.state);
-  if (wasAnswered) await pause(VIEW_REPORTS_MS).done;
-  if (wasAnswered && !markReported(entry)) return;
+/** Ask an unconfirmed request's node for the request's effects, if that is due. This only reads. */
+async function check(request) {
+  const { key } = request;
+  const { effects } = kindOf(request);
+  if (effects === undefined || Date.now() < nextChecksMs.get(key)) return;
+  nextChecksMs.set(key, Infinity);
+  const isSettled = foundEffects.has(key) && now() > request.madeMs + RECENT_MS;
+  try {
+    const found = await effects(request);
+    if (found.length !== foundEffects.get(key)?.length) refreshBookings();
+    foundEffects.set(key, found);
+  } catch (error) {
+    if (!(error instanceof Problem || error instanceof Unreachable)) throw error;
+  }
+  nextChecksMs.set(key, Date.now() + (isSettled ? CHECK_OLD_MS : CHECK_MS));
+}
+
+function lineOf(request) {
+  return `${describeRequest(request)}: ${newsOf(request)}`;
+}
+
+function newsOf(request) {
+  if (isOpen(request)) return t("outbox.open");
+  if (request.state === "done") return t(request.answer?.status === "WAITING" ? "outbox.in_line" : "outbox.done");
+  if (request.state === "refused" || request.state === "unsent") return explainFailure(request);
+  const subject = subjectOf(request);
+  const found = foundEffects.get(request.key);
+  if (found === undefined) return t(`outbox.maybe.${subject}`);
+  if (found.length === 0) return t(`outbox.none.${subject}`);
+  if (subject !== "booking") return t(`outbox.found.${subject}`);
+  return t("outbox.found.booking", { n: found.length, first: describeBooking(found[0]) });
+}
+
+/** Return the places and times of a trip, a reservation or a place in line. */
+function describeBooking(booking) {
+  if (booking.stops) return booking.stops.map(describeBooking).join("; ");
+  if (booking.status === "WAITING") return t("outbox.entry", { name: placeName(booking), when: wantedTime(booking) });
+  return `${nameOfPoint(booking.point_id)}, ${windowText(booking.start_ms, booking.end_ms, zoneAt(booking.point_id))}`;
+}
+
+/** Cancel the bookings that a notice shows, after a question that lists them. */
+async function cancelFound(request) {
+  const found = foundEffects.get(request.key);
+  const lines = found.map((booking) => h("li", {}, describeBooking(booking)));
+  const list = h("ul", { class: "day-list", tabindex: 0 }, lines);
+  const question = t("outbox.cancel_ask", { n: found.length });
+  if (!(await confirm(question, t("outbox.cancel_yes"), t("outbox.keep"), list))) return;
+  const pressedMs = Date.now();
+  for (const booking of found) {
+    const entry = await submit({ ...cancellationOf(booking, request), pressedMs }).finished;
+    if (entry.state === "refused") lateFailures.add(entry);
+    if (entry.state !== "done") return;
+  }
+  toast(t("reservation.CANCELED"));
+  close(request);
   refreshBookings();
-  const isAsWished = entry.state === "done" || (!entry.hasExpired && ["dropped", "undone"].includes(entry.state));
-  if (isAsWished) toast(lineOf(entry));
-  else failures.add(entry);
+}
+
+function close(request) {
+  if (!lateFailures.delete(request)) dismiss(request);
   changed.emit();
 }
 
-function lineOf(entry) {
-  let news = t("outbox.open");
-  if (entry.state === "done") news = t(entry.answer?.status === "WAITING" ? "outbox.in_line" : "outbox.done");
-  else if (entry.state === "withdrawn") news = t("outbox.checking");
-  else if (!isOpen(entry)) news = explainFailure(entry);
-  return `${describeRequest(entry)}: ${news}`;
+function buttonsOf(request) {
+  if (isOpen(request)) return actionButton(t("outbox.stop"), () => stop(request));
+  const closing = (label) => actionButton(t(label), () => close(request));
+  const isFound = foundEffects.get(request.key)?.length > 0 && !lateFailures.has(request);
+  if (isFound && subjectOf(request) === "booking")
+    return [actionButton(t("mine.cancel"), () => cancelFound(request)), closing("outbox.keep")];
+  const isCharging = isFound && subjectOf(request) === "charge";
+  return [isCharging && h("a", { class: "button", href: "#/mine" }, t("booking.see")), closing("close")];
 }
 
 /** Return `{element, end}`. */
 export function requestStrip() {
   const element = h("div", { class: "requests" });
+  const newRow = () => noticeBar("", "clock", h("p", {}), buttonRow());
 
-  function newRow(entry) {
-    function act() {
-      withdraw(entry);
-      failures.delete(entry);
-      draw();
-    }
-    return noticeBar("", "clock", h("p", {}), actionButton("", act));
-  }
-
-  function fillRow(row, entry) {
-    const [, text, button] = row.children;
+  function fillRow(row, request) {
+    const [, text, buttons] = row.children;
     row.hidden = false;
-    row.classList.toggle("pending", !failures.has(entry));
-    setText(text, lineOf(entry));
-    setText(button, t(isOpen(entry) ? "outbox.withdraw" : "close"));
-    button.hidden = entry.state === "withdrawn";
+    row.classList.toggle("pending", isOpen(request));
+    setText(text, lineOf(request));
+    if (needsRedraw(buttons, newsOf(request))) setChildren(buttons, buttonsOf(request));
   }
 
   function draw() {
-    const entries = [...failures, ...unsettledRequests().filter((entry) => slow.has(entry))];
-    keyed(element, entries, ({ key }) => key, newRow, fillRow);
+    const slow = openRequests().filter(({ madeMs }) => now() > madeMs + QUICK_MS);
+    const requests = [...slow, ...lateFailures, ...unconfirmedRequests().toReversed()];
+    const rowKey = (request) => `${request.key} ${isOpen(request)} ${lateFailures.has(request)}`;
+    keyed(element, requests, rowKey, newRow, fillRow);
   }
 
   draw();

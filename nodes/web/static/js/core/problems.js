@@ -5,7 +5,7 @@ import { setText } from "./dom.js";
 import { duration, joinWords, moment, windowText } from "./format.js";
 import { t, tOrNull } from "./i18n.js";
 import { zoneAt } from "./point_store.js";
-import { placeOf } from "./request_kinds.js";
+import { placeOf, subjectOf } from "./request_kinds.js";
 import { toast } from "./toast.js";
 
 /**
@@ -64,10 +64,11 @@ export function showRefusal(error, byPath, rest) {
   return null;
 }
 
-/** Return why a request of the outbox isn't done: it was refused, or it was withdrawn, and what came of that. */
+/** Return why a request of the outbox isn't done: it was refused, or it was stopped without a response. */
 export function explainFailure(entry) {
   if (entry.state === "refused") return explain(entry.problem, zoneAt(placeOf(entry)));
-  return joinWords([entry.hasExpired && t("outbox.expired"), t(`outbox.${entry.state}`)]);
+  if (entry.state === "unconfirmed") return t(`outbox.maybe.${subjectOf(entry)}`);
+  return joinWords([entry.problem && explain(entry.problem), t("outbox.unsent")]);
 }
 
 /**

@@ -1,31 +1,33 @@
-// What the outbox knows about each kind of request: how to name it, how to find its effects, and how to undo them.
+// What the outbox knows about each kind of request: how to name it, and how to find its effects.
 
 import { get, missingNodes, Problem, Unreachable } from "./api.js";
 import { joinFacts, time, windowText } from "./format.js";
 import { t, tOrNull } from "./i18n.js";
 import { points, zoneAt } from "./point_store.js";
-import { now } from "./server_time.js";
 import { zoneOf } from "./zones.js";
 
 const LISTED_MAX = 500;
 const CLOCK_ERROR_MS = 3_000; // of `now()` against a node's clock
-const JUST_BEGUN_MS = 60_000;
 
 /**
  * `effects(entry)` resolves to what a request has brought about, and throws as `get` does while that can't be known.
- * `undo(effect, entry)` returns the request that undoes one effect, or null if the user has to decide.
- * `mayCost(effect)` returns whether an effect may be billed although it is undone.
+ * `subject`: what these effects are, a `booking` or a `charge`.
  * `refusal(answer)` returns the problem that a successful response amounts to, or null.
  * `isStepwise`: a failed attempt may have done a part of the work, whatever its response says.
+ * `isIdempotent`: the request does no harm if it is executed twice.
  */
 const KINDS = {
-  reserve: { effects: newBookings, undo: cancelBooking },
-  book_for: { effects: newBookings, undo: cancelBooking },
-  weekly: { effects: newBookings, undo: cancelBooking, isStepwise: true },
-  trip: { effects: newTrips, undo: cancelTrip },
-  move: { effects: movedReservations, undo: moveBack },
-  plug_in: { effects: newSessions, undo: stopSession, mayCost: isBillable },
-  start: { effects: newSessions }, // a stop would end the reservation too
+  reserve: { effects: newBookings, subject: "booking" },
+  book_for: { effects: newBookings, subject: "booking" },
+  weekly: { effects: newBookings, subject: "booking", isStepwise: true },
+  trip: { effects: newTrips, subject: "booking" },
+  move: { effects: movedReservations },
+  plug_in: { effects: newSessions, subject: "charge" },
+  start: { effects: newSessions, subject: "charge" },
+  stop: { effects: stoppedSessions },
+  relocate: { effects: relocated },
+  needs: { isIdempotent: true },
+  change: { effects: changedPoints, isIdempotent: true },
   cancel: { effects: cancelled, refusal: movedMeanwhile },
   cancel_trip: { effects: cancelled },
   leave: { effects: cancelled },
@@ -34,12 +36,15 @@ const KINDS = {
 /** Return what is known about a request's kind; for some kinds, nothing. */
 export const kindOf = (entry) => KINDS[entry.kind] ?? {};
 
+/** Return what a request brings about: a `booking`, a `charge`, or another `change`. */
+export const subjectOf = (entry) => kindOf(entry).subject ?? "change";
+
 /** Return the id of the point or site that a request concerns. Ids of reservations and sessions begin with the point's. */
 export const placeOf = ({ path, body }) =>
   body?.point_id ?? body?.site_id ?? body?.stops?.[0].point_id ?? path.match(/[a-z0-9-]+\.[a-z0-9-]+/)?.[0];
 
 /** Return the id of the node that carries out a request. */
-export const ownerOf = (entry) => placeOf(entry)?.split(".")[0];
+const ownerOf = (entry) => placeOf(entry)?.split(".")[0];
 
 const pointAtSite = (siteId) => points.all().find((point) => point.site_id === siteId);
 
@@ -81,16 +86,12 @@ function isAskedFor(item, body) {
   return item.end_ms === body.end_ms;
 }
 
-/** Whether cancelling a reservation is allowed, and certainly costs nothing. */
-function isFreeToCancel(item) {
-  const mayHaveFee = Boolean(item.tariff_id) && item.start_ms <= now() && !item.entry_id;
-  return !mayHaveFee && now() <= (item.cancel_until_ms ?? Infinity);
-}
-
-function cancelBooking(item, { kind }) {
+/** Return the request that cancels a trip, a reservation or a place in line that a request of this `kind` has booked. */
+export function cancellationOf({ id, status, stops }, { kind }) {
+  if (stops) return { kind: "cancel_trip", method: "DELETE", path: `/v1/trips/${id}` };
   const author = kind === "book_for" ? "?by=operator" : "";
-  if (item.status === "WAITING") return { method: "DELETE", path: `/v1/waiting/${item.id}${author}` };
-  return author || isFreeToCancel(item) ? { method: "DELETE", path: `/v1/reservations/${item.id}${author}` } : null;
+  if (status === "WAITING") return { kind: "leave", method: "DELETE", path: `/v1/waiting/${id}${author}` };
+  return { kind: "cancel", method: "DELETE", path: `/v1/reservations/${id}${author}` };
 }
 
 async function newTrips(entry) {
@@ -98,10 +99,6 @@ async function newTrips(entry) {
   if (trips.some(({ status }) => status === "PENDING")) throw new Unreachable("a trip is not decided yet");
   const route = (stops) => stops.map((stop) => `${stop.point_id} ${stop.end_ms}`).join();
   return trips.filter(({ status, stops }) => status === "CONFIRMED" && route(stops) === route(entry.body.stops));
-}
-
-function cancelTrip({ id, stops }) {
-  return stops.every(isFreeToCancel) ? { method: "DELETE", path: `/v1/trips/${id}` } : null;
 }
 
 async function movedReservations(entry) {
@@ -113,29 +110,35 @@ async function movedReservations(entry) {
   );
 }
 
-function moveBack(item, { before, body, path }) {
-  const window = { start_ms: item.start_ms === before.start_ms ? undefined : before.start_ms, end_ms: before.end_ms };
-  return { method: "PATCH", path: path.replace(before.id, item.id), body: { ...body, ...window } };
-}
-
 async function newSessions(entry) {
   const running = await listed("sessions", entry, { active: true });
   return running.filter((session) => session.point_id === placeOf(entry) && isSince(entry, session.started_ms));
 }
 
-/** A charge that has drawn energy for a while goes on: the driver may have started that charge in another way. */
-function stopSession({ id, energy_wh: energyWh, started_ms: startedMs }) {
-  const isUnused = energyWh === 0 || now() < startedMs + JUST_BEGUN_MS;
-  return isUnused ? { method: "POST", path: `/v1/sessions/${id}/stop`, body: {} } : null;
-}
-
-function isBillable(session) {
-  return session.energy_wh > 0 || Boolean(session.tariff_id);
+async function stoppedSessions({ path }) {
+  const session = await get(path.replace(/\/stop$/, ""));
+  return session.ended_ms === null ? [] : [session];
 }
 
 async function cancelled({ path }) {
   const booking = await get(path.split("?")[0]);
   return booking.status === "CANCELED" && booking.reason !== "relocated" ? [booking] : [];
+}
+
+async function relocated({ path }) {
+  const reservation = await get(path.replace(/\/[^/]+$/, ""));
+  return reservation.reason === "relocated" ? [reservation] : [];
+}
+
+async function changedPoints({ path, body }) {
+  const point = await get(path, { fresh: true });
+  return hasValues(point, body) ? [point] : [];
+}
+
+/** Whether an object has all values of another, at any depth. */
+function hasValues(actual, wanted) {
+  if (wanted === null || typeof wanted !== "object") return (actual ?? null) === wanted;
+  return Object.entries(wanted).every(([name, value]) => hasValues(actual?.[name], value));
 }
 
 /** Nodes confirm the cancellation of a relocated reservation, although the reservation that replaces it stays. */

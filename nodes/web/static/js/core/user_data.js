@@ -1,7 +1,7 @@
-// What the browser stores for its present user, such as open requests and a trip's draft.
+// What the browser stores for its present user, such as unconfirmed requests and a trip's draft.
 //
 // One rule keeps this data, and all that the page shows, from the next user: when the user changes, the data is deleted
-// and every tab loads the page anew.
+// and every tab loads the page anew. Only a tab in whose form a driver has just typed another name goes on.
 
 import { rootPath } from "./api.js";
 import { keep, recall, storedNames } from "./settings.js";
@@ -40,6 +40,12 @@ export function noteUser(next, { signsIn = false } = {}) {
     keep(USER, next);
   }
   return !isLeaving;
+}
+
+/** Let this tab go on for another user. The stored data is deleted, and the other tabs are loaded anew. */
+export function handOver(next) {
+  clearFor(next);
+  user = next;
 }
 
 function ownNames() {

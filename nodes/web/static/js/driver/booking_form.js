@@ -23,11 +23,11 @@ import { capital, duration, moment, windowText, zoneName } from "../core/format.
 import { t } from "../core/i18n.js";
 import { icon, warningNote } from "../core/icons.js";
 import { driver, driverInput, identity, onIdentity, setDriver } from "../core/identity.js";
-import { submit, unreported } from "../core/outbox.js";
+import { submit } from "../core/outbox.js";
 import { isUnusable } from "../core/point_facts.js";
 import { onPoints, points } from "../core/point_store.js";
 import { alternative } from "../core/problems.js";
-import { showProgress, withdrawnNote } from "../core/progress.js";
+import { failureText, showProgress } from "../core/progress.js";
 import { now } from "../core/server_time.js";
 import { isOutOfService } from "../core/status.js";
 import { isElsewhere, midnight, zoneOf } from "../core/zones.js";
@@ -248,13 +248,14 @@ export function bookingForm(point, { onTrip }) {
   }
 
   async function askToRepeat() {
-    if (!form.reportValidity()) return;
+    if (!form.reportValidity() || needs.read() === null) return;
     if (!identity.authentication && !setDriver(name.value)) return;
     if (place.isAny() && !(await acceptsOthers())) return;
-    await repeatDialog(point, place.members(), { startMs: draft.startMs, endMs: chosenWindow().end_ms }, zone);
+    const members = { ...place.members(), wanted_wh: needs.wantedWh() };
+    await repeatDialog(point, members, { startMs: draft.startMs, endMs: chosenWindow().end_ms }, zone);
   }
 
-  const acceptsOthers = () => acceptsAnyPoint(point, draft.startMs, draft.lengthMs, needs.wantedWh());
+  const acceptsOthers = (onAgreed) => acceptsAnyPoint(point, draft.startMs, draft.lengthMs, needs.wantedWh(), onAgreed);
 
   /** Request the chosen length from now on, or from when a point becomes free. */
   async function askForNextFree() {
@@ -275,18 +276,20 @@ export function bookingForm(point, { onTrip }) {
     if (stated === null || isSending) return;
     if (!identity.authentication && !setDriver(name.value)) return;
     const members = { ...place.members(), ...wish };
-    const startsNow = window.start_ms <= now();
+    const press = { atMs: Date.now(), choice: JSON.stringify(draft) };
     function post(more) {
       const body = { driver_id: driver(), ...stated, ...more };
       const path = `/v1/reservations${more.site_id ? `?prefer=${point.id}` : ""}`;
-      return watch(submit({ kind: "reserve", method: "POST", path, body, startsNow }));
+      const entry = submit({ kind: "reserve", method: "POST", path, body, pressedMs: press.atMs });
+      return watch(entry, () => request(window, wish));
     }
     if (members.site_id && otherPrices(point).length > 0 && !isUnusable(point) && !holdsOtherPoint(window)) {
       const { state, problem } = await post({ point_id: point.id, ...window });
       const mayTryOthers = state === "refused" && POINT_REFUSALS.includes(problem.kind);
       if (!mayTryOthers || isOver || ownObstacle(problem, point.id)) return;
     }
-    if (!members.site_id || (await acceptsOthers())) await post(members);
+    if (members.site_id && !(await acceptsOthers(() => (press.atMs = Date.now())))) return;
+    if (!isOver && press.choice === JSON.stringify(draft)) await post(members); // prices may have taken a while
   }
 
   /** Whether the driver has another point of the site in a window. Nodes refuse that only if the site is asked. */
@@ -298,8 +301,8 @@ export function bookingForm(point, { onTrip }) {
     );
   }
 
-  /** Show a request's progress and result. Resolves to its entry. */
-  async function watch(entry) {
+  /** Show a request's progress and result. Resolves to its entry. `again()` repeats the press. */
+  async function watch(entry, again) {
     isSending = true;
     const progress = showProgress(outcome, entry);
     showOffer();
@@ -312,7 +315,7 @@ export function bookingForm(point, { onTrip }) {
     if (isOver) return entry;
     if (entry.state === "done") confirmed(entry);
     else if (entry.state === "refused") refused(entry);
-    else setChildren(outcome, withdrawnNote(entry));
+    else setChildren(outcome, warningNote(h("p", {}, failureText(entry, again)), { role: "alert" }));
     fields.show();
     showOffer();
     readCalendar();
@@ -364,8 +367,6 @@ export function bookingForm(point, { onTrip }) {
   showPlace();
   showZone();
   readCalendar();
-  const isForHere = ({ body }) => (body.site_id ? body.site_id === point.site_id : body.point_id === point.id);
-  unreported("reserve").filter(isForHere).forEach(watch);
   setProp(form, "aria-label", t("booking.title"));
   return {
     element: form,

@@ -1,14 +1,17 @@
-// Store of the driver's reservations, waiting entries, charging sessions and trips. They are read from the nodes, so
-// that all of a driver's devices show the same; the browser stores none of it.
+// Store of the driver's reservations, waiting entries and charging sessions. They are read from the nodes, so that all
+// of a driver's devices show the same. The browser stores only the ids of waiting entries, since nodes list no ended ones.
 
 import { get, missingNodes, Problem } from "../core/api.js";
 import { emitter } from "../core/emitter.js";
 import { onEvent, onReconnect, watchDriver, watchPoints } from "../core/event_stream.js";
 import { driver, onIdentity } from "../core/identity.js";
 import { onMissingNode } from "../core/missing_nodes.js";
+import { now } from "../core/server_time.js";
+import { keepOwn, recallOwn } from "../core/user_data.js";
 
 const OPEN_MAX = 500;
 const PAST_MAX = 60;
+const EXPIRED_SHOWN_MS = 7 * 86_400_000;
 const DEBOUNCE_MS = 200; // one change often causes several events
 const INTERVAL_PENDING_MS = 1_000; // while a trip is being decided
 const INTERVAL_WAITING_MS = 15_000; // positions in line change without an event
@@ -16,7 +19,6 @@ const INTERVAL_MS = 60_000; // no event tells of a booking that was made through
 const PATHS = {
   reservations: "/v1/reservations",
   sessions: "/v1/sessions",
-  trips: "/v1/trips",
   waiting: "/v1/waiting",
 };
 const OPEN_LISTS = [
@@ -27,9 +29,8 @@ const OPEN_LISTS = [
 const PAST_LISTS = [
   ["reservations", { active: false, limit: PAST_MAX }],
   ["sessions", { active: false, limit: PAST_MAX }],
-  ["trips", { limit: PAST_MAX }],
 ];
-const ENDED = ["FULFILLED", "CANCELED", "NO_SHOW", "REJECTED", "COMPLETED", "INVALID", "ABORTED", "BOOKED", "EXPIRED"];
+const ENDED = ["FULFILLED", "CANCELED", "NO_SHOW", "REJECTED", "COMPLETED", "INVALID", "BOOKED", "EXPIRED"];
 
 const changed = emitter();
 let store = emptyStore("");
@@ -37,7 +38,7 @@ let scheduled = null; // {atMs, timer} of the next read
 let readMs = 0; // time of the last read
 
 function emptyStore(driverId) {
-  return { driverId, reservations: {}, sessions: {}, trips: {}, waiting: {}, missing: [], isRead: false };
+  return { driverId, reservations: {}, sessions: {}, waiting: {}, missing: [], isRead: false };
 }
 
 /** Return the store, emptied if the driver has changed. Responses to requests of another driver's store are dropped. */
@@ -49,7 +50,7 @@ function currentStore() {
 /** Call `listener` when any booking has changed. */
 export const onBookings = changed.subscribe;
 
-/** Return the driver's bookings of a kind (`reservations`, `waiting`, `sessions` or `trips`), newest first. */
+/** Return the driver's bookings of a kind (`reservations`, `waiting` or `sessions`), newest first. */
 export const bookings = (kind) => Object.values(currentStore()[kind]).sort((a, b) => startOf(b) - startOf(a));
 
 const startOf = (item) => item.start_ms ?? item.started_ms ?? item.created_ms;
@@ -76,17 +77,19 @@ export function storeBooking(kind, item) {
 function insert(kind, item) {
   if (item.driver_id !== store.driverId) return;
   store[kind][item.id] = item;
-  if (kind === "trips")
-    for (const stop of item.stops) store.reservations[stop.id] ??= { ...stop, released_ms: null, reason: null };
+  if (kind !== "waiting") return;
+  const hasJustExpired = item.status === "EXPIRED" && now() < item.ended_ms + EXPIRED_SHOWN_MS;
+  const otherIds = recallOwn("waiting", []).filter((id) => id !== item.id);
+  keepOwn("waiting", !isOver(item) || hasJustExpired ? [item.id, ...otherIds].slice(0, PAST_MAX) : otherIds);
 }
 
 /** Start to update the store by events. */
 export function followBookings() {
   onEvent(({ type, subject, data: { data: news } }) => {
-    const { reservations, sessions, trips } = currentStore();
+    const { reservations, sessions } = currentStore();
     const changes = [...(news?.reservations ?? []), ...(news?.sessions ?? [])].map(({ id }) => id);
     const ids = [subject, news?.reservation_id, news?.session_id, ...changes];
-    const isKnown = ids.some((id) => id in reservations || id in sessions || id in trips);
+    const isKnown = ids.some((id) => id in reservations || id in sessions);
     const isAtKnownPoint = news?.truncated && openPoints().includes(subject); // the event names only some changes
     if (type === "bookings.changed" || isKnown || isAtKnownPoint) schedule(0);
     if (type === "reservation.reserved" && waitingEntries().length > 0) schedule(INTERVAL_PENDING_MS);
@@ -94,7 +97,7 @@ export function followBookings() {
   });
   onBookings(() => {
     watchPoints("bookings", openPoints());
-    const isPending = Object.values(store.trips).some(({ status }) => status === "PENDING");
+    const isPending = Object.values(store.reservations).some(({ status }) => status === "PENDING");
     schedule(isPending ? INTERVAL_PENDING_MS : INTERVAL_MS);
     if (waitingEntries().length > 0) schedule(INTERVAL_WAITING_MS);
   });
@@ -139,6 +142,9 @@ async function readCompletedBills(news) {
 /** Read all bookings again. */
 export async function refreshBookings() {
   await Promise.allSettled([readOpen(), readLists(PAST_LISTS)]);
+  const endedIds = recallOwn("waiting", []).filter((id) => !(id in store.waiting));
+  await Promise.allSettled(endedIds.map((id) => readOne("waiting", { id })));
+  changed.emit();
 }
 
 /** Schedule a read of the open bookings, at least `intervalMs` after the last one. */
@@ -158,11 +164,10 @@ async function readOpen() {
   const before = currentStore();
   const listed = await readLists(OPEN_LISTS);
   if (store !== before) return;
-  const hasEnded = (kind, item) =>
-    !isOver(item) && !listed.has(item.id) && (kind !== "trips" || item.status === "PENDING"); // trips are not listed
+  const hasEnded = (item) => !isOver(item) && !listed.has(item.id);
   const reads = Object.keys(PATHS).flatMap((kind) =>
     Object.values(store[kind])
-      .filter((item) => hasEnded(kind, item))
+      .filter(hasEnded)
       .map((item) => readOne(kind, item)),
   );
   await Promise.allSettled(reads);

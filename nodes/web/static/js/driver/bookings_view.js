@@ -44,7 +44,7 @@ import { moveButton, requestButton } from "./request_buttons.js";
 import { groupSeries, seriesCard } from "./series_card.js";
 import { cancelDaysDialog } from "./series_dialogs.js";
 import { sessionCard } from "./session_card.js";
-import { beginning, fillEntry, newEntry } from "./waiting.js";
+import { beginning, fillEntry, newEntry, placeName, wantedTime } from "./waiting.js";
 
 const HISTORY_MOST = 40;
 const STOP_NOTE_MS = 86_400_000; // later an unconfirmed stop is only marked in the history
@@ -127,16 +127,11 @@ export function bookingsView(place) {
     const outsideTrips = ahead.filter((item) => !item.trip_id);
     drawCards(upcoming, groupSeries(outsideTrips));
     daysOff.hidden = outsideTrips.length < 2;
-    keyed(
-      trips,
-      bookings("trips").filter((trip) => isAhead(trip, reservations)),
-      ({ id }) => id,
-      newTrip,
-      (element, trip) => fillTrip(element, trip, reservations),
-    );
+    keyed(trips, groupTrips(reservations), ({ id }) => id, newTrip, fillTrip);
     const over = [
       ...sessions.filter(isOver),
       ...reservations.filter((item) => isOver(item) && item.status !== "FULFILLED"),
+      ...bookings("waiting").filter(({ status }) => status === "EXPIRED"),
     ];
     readBills(over);
     keyed(
@@ -223,14 +218,16 @@ function newSessionCard(item) {
   return card.element;
 }
 
-function isAhead(trip, reservations) {
-  if (trip.status === "PENDING") return true;
-  return (
-    trip.status === "CONFIRMED" &&
-    trip.stops
-      .map((stop) => reservations.find(({ id }) => id === stop.id) ?? stop)
-      .some((stop) => !isOver(stop) && stop.end_ms > now() - 86_400_000)
-  );
+/**
+ * Return `{id, stops}` of the trips that have a stop ahead, soonest first. Only the reservations are needed for that, so a
+ * stop is listed also while its trip's coordinator is down.
+ */
+function groupTrips(reservations) {
+  const stops = reservations
+    .filter((item) => item.trip_id && item.reason !== "relocated")
+    .sort((a, b) => a.start_ms - b.start_ms);
+  const ids = new Set(stops.filter((stop) => !isOver(stop)).map((stop) => stop.trip_id));
+  return [...ids].map((id) => ({ id, stops: stops.filter((stop) => stop.trip_id === id) }));
 }
 
 function newReservation(item) {
@@ -268,7 +265,6 @@ function controls(held) {
       method: "POST",
       path: `/v1/reservations/${id}/start`,
       body: { driver_id: driver() },
-      startsNow: true,
     }),
     (answer) => {
       storeBooking("sessions", answer);
@@ -356,8 +352,7 @@ function newTrip(trip) {
   const cancel = requestButton(
     t("trip.cancel"),
     () => ({ kind: "cancel_trip", method: "DELETE", path: `/v1/trips/${trip.id}` }),
-    (answer) => {
-      storeBooking("trips", answer);
+    () => {
       refreshBookings();
       toast(t("trip.canceled"));
     },
@@ -370,12 +365,12 @@ function newTrip(trip) {
   );
 }
 
-function fillTrip(element, trip, reservations) {
+function fillTrip(element, trip) {
   const [title, list] = element.firstChild.children;
-  const first = reservations.find(({ id }) => id === trip.stops[0]?.id) ?? trip.stops[0];
+  const [first] = trip.stops;
   setText(
     title,
-    trip.status === "PENDING"
+    trip.stops.every(({ status }) => status === "PENDING")
       ? t("trip.pending")
       : t("trip.of", { n: trip.stops.length, day: day(first.start_ms, zoneAt(first.point_id)) }),
   );
@@ -398,25 +393,24 @@ function fillTrip(element, trip, reservations) {
       return Object.assign(line, { show });
     },
     (line, stop) => {
-      const current = reservations.find(({ id }) => id === stop.id) ?? stop;
       setText(line.firstChild.firstChild, nameOfPoint(stop.point_id));
       showWhenKnown(
         line.firstChild.lastChild,
         stop.id,
         "",
-        bookedLine(current).then((price) =>
+        bookedLine(stop).then((price) =>
           joinFacts([
-            capital(windowText(current.start_ms, current.end_ms, zoneAt(stop.point_id))),
+            capital(windowText(stop.start_ms, stop.end_ms, zoneAt(stop.point_id))),
             points.get(stop.point_id)?.location.address,
             price,
-            current.status !== "RESERVED" && t(`reservation.${current.status}`),
+            stop.status !== "RESERVED" && t(`reservation.${stop.status}`),
           ]),
         ),
       );
       line.tick = () => {
-        line.children[1].hidden = current.status !== "RESERVED";
-        setText(line.children[1], hint(current));
-        line.show(current);
+        line.children[1].hidden = stop.status !== "RESERVED";
+        setText(line.children[1], hint(stop));
+        line.show(stop);
       };
       line.tick();
     },
@@ -429,12 +423,19 @@ function pastRows(over, bills) {
   const rows = new Map(over.map((item) => [item.id, { key: item.id, item, bill: null }]));
   for (const bill of bills)
     rows.set(bookingOf(bill), { key: bookingOf(bill), item: bill, ...rows.get(bookingOf(bill)), bill });
-  const atMs = ({ item }) => item.started_ms ?? item.start_ms;
+  const atMs = ({ item }) => item.started_ms ?? beginning(item);
   return [...rows.values()].sort((a, b) => atMs(b) - atMs(a)).slice(0, HISTORY_MOST);
 }
 
 function fillPast({ firstChild: link }, { item, bill }) {
   const [what, when] = link.children;
+  if (item.status === "EXPIRED") {
+    setText(what.firstChild, placeName(item));
+    setText(what.lastChild, wantedTime(item));
+    setText(when.firstChild, t("waiting.expired"));
+    setText(when.lastChild, t("waiting.none_free"));
+    return;
+  }
   const isCharge = "started_ms" in item;
   const hasReceipt = bill !== null || (isCharge && item.status !== "INVALID");
   setProp(link, "href", hasReceipt ? `#/receipt/${(bill ?? item).id}` : null);

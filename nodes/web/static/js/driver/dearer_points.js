@@ -13,8 +13,8 @@ export function otherPrices(point) {
   return [...new Map(others.map((other) => [priceKey(other), other])).values()];
 }
 
-/** Resolve to whether any point like `point` may be booked: none is dearer, or the driver agrees. */
-export async function acceptsAnyPoint(point, startMs, lengthMs, wantedWh) {
+/** Resolve to whether any point like `point` may be booked: none is dearer, or the driver agrees, which calls `onAgreed`. */
+export async function acceptsAnyPoint(point, startMs, lengthMs, wantedWh, onAgreed = () => {}) {
   const [shown, ...quotes] = await Promise.all(
     [point, ...otherPrices(point)].map((each) => estimate(each, startMs, lengthMs, wantedWh)),
   );
@@ -22,5 +22,7 @@ export async function acceptsAnyPoint(point, startMs, lengthMs, wantedWh) {
   const [dearest] = quotes.sort((a, b) => costOf(b) - costOf(a));
   if (dearest === undefined || costOf(dearest) <= (shown?.cost_minor ?? 0)) return true;
   const question = t("place.dearer", { site: point.site_name, name: point.name, cost: await estimateText(dearest) });
-  return confirm(question, t("place.dearer_yes"));
+  const agrees = await confirm(question, t("place.dearer_yes"));
+  if (agrees) onAgreed();
+  return agrees;
 }

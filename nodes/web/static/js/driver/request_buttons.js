@@ -5,8 +5,7 @@ import { actionButton, errorText, outcomeArea, setChildren } from "../core/dom.j
 import { t } from "../core/i18n.js";
 import { icon } from "../core/icons.js";
 import { submit } from "../core/outbox.js";
-import { explainFailure } from "../core/problems.js";
-import { showProgress } from "../core/progress.js";
+import { failureText, showProgress } from "../core/progress.js";
 import { toast } from "../core/toast.js";
 
 /**
@@ -23,13 +22,16 @@ export function requestButton(label, request, onDone, { className = "", symbol =
       return;
     }
     if (question !== null && !(await confirm(...question()))) return;
+    await send(prepared);
+  }
+  async function send(prepared) {
     button.disabled = true;
     const entry = submit(prepared);
     await showProgress(outcome, entry);
     button.disabled = false;
     setChildren(outcome);
     if (entry.state === "done") onDone(entry.answer);
-    else refuse(explainFailure(entry));
+    else refuse(failureText(entry, () => send(prepared)));
   }
   const refuse = (why) => setChildren(outcome, errorText(why));
   return { button, outcome };

@@ -2,16 +2,17 @@
 
 import { Problem } from "../core/api.js";
 import { askForFields, confirm, inform } from "../core/dialog.js";
-import { actionButton, h, setProp, setText } from "../core/dom.js";
+import { actionButton, h, setChildren, setProp, setText } from "../core/dom.js";
 import { formField, needed } from "../core/form_field.js";
-import { capital, day, time, weekday } from "../core/format.js";
+import { capital, day, joinWords, time, weekday } from "../core/format.js";
 import { t } from "../core/i18n.js";
 import { driver } from "../core/identity.js";
 import { submit } from "../core/outbox.js";
 import { explainFailure } from "../core/problems.js";
-import { showProgress } from "../core/progress.js";
+import { failureText, showProgress } from "../core/progress.js";
+import { now } from "../core/server_time.js";
 import { localText, midnight } from "../core/zones.js";
-import { bookings, refreshBookings } from "./bookings.js";
+import { bookings, isOver, refreshBookings } from "./bookings.js";
 import { explainRefusal } from "./own_booking.js";
 import { beginning, placeName, positionText, wantedTime, zoneOfBooking } from "./waiting.js";
 
@@ -30,24 +31,41 @@ const dayLine = (title, text, kind) => h("li", { class: kind }, h("strong", {}, 
 const dayList = (lines) => h("ul", { class: "day-list", tabindex: 0 }, lines);
 
 /** Send a request through the outbox, with its progress in `place`. Resolves to the finished entry. */
-async function send(place, kind, method, path, body) {
-  const request = submit({ kind, method, path, body });
+async function send(place, prepared) {
+  const request = submit(prepared);
   await showProgress(place, request);
   return request;
 }
 
 /**
- * Ask for weekdays and a last day, reserve the window on each, and show the results. `place`: members of the request.
- * At a site, the node tries `point` first.
+ * Ask for weekdays and a last day, reserve the window on each, and show the results. `members`: the request's place and
+ * energy. At a site, the node tries `point` first.
  */
-export async function repeatDialog(point, place, { startMs, endMs }, zone) {
+export async function repeatDialog(point, members, { startMs, endMs }, zone) {
   const times = { start: time(startMs, zone), end: time(endMs, zone) };
   const dayAfter = (days) => dateText(midnight(startMs, days, zone), zone);
-  const checkLastDay = (value) =>
-    dayAfter(0) <= value && value < dayAfter(DAYS_MAX) ? { value } : { flaw: t("repeat.range", { most: DAYS_MAX }) };
+  const days = weekdayField(dayAfter(0));
+  const held = heldAtNode(point);
+  const room = roomFor(endMs - startMs, point.terms, held);
+  const limitText = room < DAYS_MAX && t("repeat.limit", { n: room });
+
+  /** Return the chosen days up to a last day, without those for which the driver has a booking at the node. */
+  function newDates(lastDay) {
+    const heldDates = held.map((item) => dateText(beginning(item), zone));
+    const dates = Array.from({ length: DAYS_MAX }, (_, at) => dayAfter(at));
+    return dates.filter((date) => date <= lastDay && days.chosen.has(weekdayOf(date)) && !heldDates.includes(date));
+  }
+
+  function checkLastDay(value) {
+    if (value < dayAfter(0) || value >= dayAfter(DAYS_MAX)) return { flaw: t("repeat.range", { most: DAYS_MAX }) };
+    return newDates(value).length > room ? { flaw: limitText } : { value };
+  }
+
+  const usualDates = newDates(dayAfter(FURTHER_DAYS));
+  const lastDay = usualDates.length > room ? (usualDates[room - 1] ?? dayAfter(0)) : dayAfter(FURTHER_DAYS);
   const fields = {
-    days: weekdayField(dayAfter(0)),
-    last_day: dateField("last-day", t("series.last"), checkLastDay, dayAfter(FURTHER_DAYS)),
+    days,
+    last_day: dateField("last-day", t("series.last"), checkLastDay, lastDay),
     wait: formField({
       id: "if-full",
       label: t("repeat.if_full"),
@@ -58,18 +76,18 @@ export async function repeatDialog(point, place, { startMs, endMs }, zone) {
       ],
     }),
   };
-  const hint = t("repeat.hint", { ...times, day: day(startMs, zone) });
+  const hint = joinWords([t("repeat.hint", { ...times, day: day(startMs, zone) }), limitText]);
   const items = await askForFields(t("repeat.title"), hint, fields, t("booking.reserve"), async (values, error) => {
-    const body = { ...place, ...times, ...values, driver_id: driver(), first_day: dayAfter(0) };
-    const path = `/v1/reservations/weekly${place.site_id ? `?prefer=${point.id}` : ""}`;
-    const request = await send(error, "weekly", "POST", path, body);
+    const body = { ...members, ...times, ...values, driver_id: driver(), first_day: dayAfter(0) };
+    const path = `/v1/reservations/weekly${members.site_id ? `?prefer=${point.id}` : ""}`;
+    const request = await send(error, { kind: "weekly", method: "POST", path, body });
     if (request.state === "done") return request.answer.items;
     const lacksZone = request.state === "refused" && request.problem.message.includes("time_zone");
-    setText(error, lacksZone ? t("repeat.no_zone") : explainFailure(request));
+    setChildren(error, lacksZone ? t("repeat.no_zone") : failureText(request));
     return null;
   });
   if (items === null) return;
-  refreshBookings();
+  await refreshBookings(); // so that a refusal recognises the driver's own booking
   const count = (status) => items.filter((item) => item.status === status).length;
   const booked = count(201);
   const waiting = count(202);
@@ -77,9 +95,26 @@ export async function repeatDialog(point, place, { startMs, endMs }, zone) {
   await inform(totals, dayList(items.map((item) => resultLine(item, point.id))));
 }
 
-/** Return a form field whose value is the chosen weekdays: at first Monday to Friday, or only a `firstDay` at the weekend. */
+/** Return the driver's reservations and places in line that count towards the limits of a point's node. */
+const heldAtNode = (point) =>
+  [...bookings("reservations"), ...bookings("waiting")].filter(
+    (item) => !isOver(item) && item.id.startsWith(`${point.node}.`),
+  );
+
+/** Return how many more reservations of a length the terms allow beside the `held` bookings. */
+function roomFor(lengthMs, { max_reservations: most, max_reserved_s: mostS }, held) {
+  const leftMs = (item) => (item.end_ms ? item.end_ms - Math.max(item.start_ms, now()) : item.duration_s * 1000);
+  const heldMs = held.reduce((sum, item) => sum + Math.max(0, leftMs(item)), 0);
+  const byCount = most ? most - held.length : Infinity;
+  const byTime = mostS ? Math.floor((mostS * 1000 - heldMs) / lengthMs) : Infinity;
+  return Math.max(0, Math.min(byCount, byTime));
+}
+
+const weekdayOf = (date) => WEEKDAYS.at(new Date(date).getUTCDay() - 1);
+
+/** Return a form field whose value is the `chosen` weekdays: at first Monday to Friday, or only a `firstDay` at the weekend. */
 function weekdayField(firstDay) {
-  const first = WEEKDAYS.at(new Date(firstDay).getUTCDay() - 1);
+  const first = weekdayOf(firstDay);
   const workdays = WEEKDAYS.slice(0, WORKDAY_COUNT);
   const chosen = new Set(workdays.includes(first) ? workdays : [first]);
   const field = formField({
@@ -98,7 +133,7 @@ function weekdayField(firstDay) {
     return chip;
   });
   field.element.firstChild.after(h("div", { class: "chips", role: "group", "aria-label": t("repeat.days") }, chips));
-  return field;
+  return { ...field, chosen };
 }
 
 function resultLine({ day: date, status, body }, pointId) {
@@ -140,9 +175,11 @@ async function cancelAll(chosen, progressArea) {
   const list = dayList(chosen.map((item) => dayLine(wantedTime(item), placeName(item))));
   if (!(await confirm(t("days_off.ask"), t("days_off.yes"), t("days_off.no"), list))) return null;
   const lines = [];
+  const pressedMs = Date.now();
   for (const item of chosen) {
     const collection = item.status === "WAITING" ? "waiting" : "reservations";
-    const request = await send(progressArea, "cancel", "DELETE", `/v1/${collection}/${item.id}`);
+    const path = `/v1/${collection}/${item.id}`;
+    const request = await send(progressArea, { kind: "cancel", method: "DELETE", path, pressedMs });
     if (request.state === "done") lines.push(dayLine(wantedTime(item), t("reservation.CANCELED")));
     else lines.push(dayLine(wantedTime(item), explainFailure(request), "refused"));
     if (!["done", "refused"].includes(request.state)) break;

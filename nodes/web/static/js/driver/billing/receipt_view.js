@@ -12,6 +12,7 @@ import { explain } from "../../core/problems.js";
 import { zoneOf } from "../../core/zones.js";
 
 const BILL_ID = /^[a-z0-9-]+\.b\d+$/;
+const APP_TAG = /^APP[A-Z2-7]{13}$/; // a node makes such an identifier up to start a station for a driver without a card
 
 const kwh = (wh) => `${quantity(wh / 1000)} kWh`;
 
@@ -82,12 +83,13 @@ function details(bill) {
     " ",
     h("small", { class: "soft offset" }, zoneName(ms, timeZone, "shortOffset")),
   ];
+  const isByCard = Boolean(bill.id_tag) && !APP_TAG.test(bill.id_tag);
   return billFacts([
     ["company", joinFacts([bill.place.company ?? companyOf(bill.id.split(".")[0]), bill.company_address])],
     ["tax_number", bill.tax_number],
     ["issued", at(bill.issued_ms)],
     ["point", joinFacts([bill.place.name, bill.place.address, bill.point_id])],
-    ["driver", joinFacts([bill.driver_id, bill.id_tag && t("unassigned.card", { tag: bill.id_tag })])],
+    ["driver", joinFacts([bill.driver_id, isByCard && t("unassigned.card", { tag: bill.id_tag })])],
     ["start", at(bill.started_ms)],
     ["end", at(bill.ended_ms)],
     ["energy", kwh(bill.energy_wh)],

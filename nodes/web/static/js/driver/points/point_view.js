@@ -6,6 +6,7 @@ import {
   definition,
   emptyText,
   h,
+  insteadOfDefault,
   labelled,
   needsRedraw,
   outcomeArea,
@@ -25,7 +26,7 @@ import { directionsTo } from "../../core/outside_links.js";
 import { onPoints, points, refreshPoint } from "../../core/point_store.js";
 import { connectorName } from "../../core/point_text.js";
 import { explain } from "../../core/problems.js";
-import { showProgress, withdrawnNote } from "../../core/progress.js";
+import { failureText, showProgress } from "../../core/progress.js";
 import { now } from "../../core/server_time.js";
 import { shown, statusChip } from "../../core/status.js";
 import { zoneOf } from "../../core/zones.js";
@@ -193,8 +194,8 @@ function plugIn() {
   const needs = needsFields("charge");
   const plugged = h("p", {}, t("point.plugged"));
   const element = h(
-    "div",
-    { class: "plug-in", hidden: true, onchange: showEnd },
+    "form",
+    { class: "plug-in", hidden: true, onchange: showEnd, onsubmit: insteadOfDefault(() => {}) }, // Enter starts no charge
     plugged,
     h("div", { class: "fields" }, labelled(t("point.length"), length.select), button),
     end,
@@ -228,7 +229,6 @@ function plugIn() {
       method: "POST",
       path: `/v1/points/${point.id}/start`,
       body: { driver_id: driver(), duration_s: length.ms() / 1000, ...stated },
-      startsNow: true,
     });
     await showProgress(outcome, entry);
     button.disabled = false;
@@ -237,8 +237,8 @@ function plugIn() {
       if (element.isConnected) location.hash = "#/mine";
       return;
     }
-    if (entry.state !== "refused") setChildren(outcome, withdrawnNote(entry));
-    else setChildren(outcome, warningNote(h("p", {}, explainRefusal(entry.problem, point.id)), { role: "alert" }));
+    const why = entry.state === "refused" ? explainRefusal(entry.problem, point.id) : failureText(entry, start);
+    setChildren(outcome, warningNote(h("p", {}, why), { role: "alert" }));
   }
 
   return {

@@ -23,16 +23,16 @@ import { duration, power, windowText, zoneName } from "../../core/format.js";
 import { t } from "../../core/i18n.js";
 import { emptyState, icon, iconButton, warningNote } from "../../core/icons.js";
 import { driver, driverInput, identity, onIdentity, setDriver } from "../../core/identity.js";
-import { openRequests, submit, unreported, withdraw } from "../../core/outbox.js";
+import { openRequests, submit } from "../../core/outbox.js";
 import { whyNotTheirs, whyOut } from "../../core/point_facts.js";
 import { companyOf, nameOfPoint, onPoints, points, zoneAt } from "../../core/point_store.js";
 import { connectorName } from "../../core/point_text.js";
 import { alternative, explain } from "../../core/problems.js";
-import { showProgress, withdrawnNote } from "../../core/progress.js";
+import { failureText, showProgress } from "../../core/progress.js";
 import { now } from "../../core/server_time.js";
 import { isOutOfService } from "../../core/status.js";
 import { isElsewhere, zoneOf } from "../../core/zones.js";
-import { storeBooking } from "../bookings.js";
+import { refreshBookings } from "../bookings.js";
 import { lengthSelect } from "../length_select.js";
 import { explainRefusal } from "../own_booking.js";
 import { timeInput } from "../time_input.js";
@@ -221,7 +221,6 @@ export function tripView(place) {
   async function discard() {
     if (!(await confirm(t("trip.clear_ask"), t("trip.clear"), t("trip.clear_no")))) return;
     if (draftStops().length === 0) return; // the trip was reserved during the question, and its confirmation stays
-    openRequests("trip").forEach(withdraw);
     refusal = null;
     setStops([]);
     setChildren(outcome);
@@ -238,7 +237,7 @@ export function tripView(place) {
   async function watch(entry) {
     await showProgress(outcome, entry);
     if (entry.state === "done") {
-      storeBooking("trips", entry.answer);
+      refreshBookings();
       setStops([]);
       setChildren(
         outcome,
@@ -275,14 +274,19 @@ export function tripView(place) {
           role: "alert",
         }),
       );
-    } else setChildren(outcome, withdrawnNote(entry));
+    } else setChildren(outcome, warningNote(h("p", {}, failureText(entry)), { role: "alert" }));
     draw();
     if (refusal !== null) list.children[refusal.at]?.querySelector(".flaw button")?.focus();
   }
 
-  const unsubscribes = [onDraft(draw), onPoints(draw), onIdentity(draw)];
+  const unsubscribes = [
+    onDraft(draw),
+    onDraft(() => form.dispatchEvent(new Event("input"))), // also a change from outside the form stops its request
+    onPoints(draw),
+    onIdentity(draw),
+    onIdentity(() => setStops(draftStops())), // another name has deleted the stored draft
+  ];
   draw();
-  unreported("trip").forEach(watch);
   return endAll(unsubscribes);
 }
 

@@ -21,8 +21,8 @@ import { submit } from "../../core/outbox.js";
 import { metresBetween } from "../../core/point_facts.js";
 import { points } from "../../core/point_store.js";
 import { CONNECTOR_IDS, connectorName } from "../../core/point_text.js";
-import { explain, explainFailure } from "../../core/problems.js";
-import { showProgress } from "../../core/progress.js";
+import { explain } from "../../core/problems.js";
+import { failureText, showProgress } from "../../core/progress.js";
 import { OWN_ZONE } from "../../core/zones.js";
 import { tariffOfPrice } from "./exact_price.js";
 
@@ -222,7 +222,7 @@ export function pointForm({ nodes = () => [], point = null, onSaved }) {
       );
       await showProgress(outcome, entry);
       setChildren(outcome);
-      if (entry.state !== "done") refuse(explainFailure(entry));
+      if (entry.state !== "done") refuse(failureText(entry));
       else {
         if (point === null) forgetDraft();
         onSaved(entry.answer);

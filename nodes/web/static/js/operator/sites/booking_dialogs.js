@@ -3,14 +3,14 @@
 
 import { call, get } from "../../core/api.js";
 import { askForFields, closingButton, confirm, showDialog } from "../../core/dialog.js";
-import { buttonRow, h, setText, softText } from "../../core/dom.js";
+import { buttonRow, h, setChildren, setText, softText } from "../../core/dom.js";
 import { formField, needed } from "../../core/form_field.js";
 import { capital, joinFacts, windowText } from "../../core/format.js";
 import { t } from "../../core/i18n.js";
 import { submit } from "../../core/outbox.js";
 import { nameOfPoint, points } from "../../core/point_store.js";
 import { explainFailure, toastError } from "../../core/problems.js";
-import { showProgress } from "../../core/progress.js";
+import { failureText, showProgress } from "../../core/progress.js";
 import { now } from "../../core/server_time.js";
 import { toast } from "../../core/toast.js";
 import { localText, timesOf } from "../../core/zones.js";
@@ -190,7 +190,7 @@ async function send(prepared, error) {
   const request = submit(prepared);
   await showProgress(error, request);
   if (request.state === "done") return request.answer;
-  setText(error, explainFailure(request));
+  setChildren(error, failureText(request));
   return null;
 }
 

@@ -1,0 +1,186 @@
+"""A request without a response is repeated only briefly, and leaves a notice in which the user decides."""
+
+from collections.abc import Iterator
+from typing import Any
+from uuid import uuid4
+
+import pytest
+
+from tests.nodes.web.browser_user import BrowserUser, assert_accessible, is_connection_error, press_and_confirm
+from tests.nodes.web.car_park import time_ms
+from tests.nodes.web.conftest import wait_for_points
+from tests.nodes.web.driver_page import plan, press, to_tomorrow
+from tests.nodes.web.network import WebNetwork, ask, done
+
+pytestmark = [pytest.mark.system, pytest.mark.long, pytest.mark.timeout(900)]
+
+MAYBE = "Not confirmed. It may have been booked."
+NO_STORAGE = "Object.defineProperty(window, 'localStorage', { get() { throw new Error('blocked'); } });"
+HIDE = """() => {
+    Object.defineProperty(document, "hidden", { value: true });
+    document.dispatchEvent(new Event("visibilitychange"));
+}"""
+
+
+@pytest.fixture(scope="module")
+def network(tmp_path_factory: pytest.TempPathFactory) -> Iterator[WebNetwork]:
+    """A network of this module's own, because its tests freeze and kill ``server2``."""
+    running = WebNetwork(tmp_path_factory.mktemp("unconfirmed"))
+    try:
+        running.start()
+        wait_for_points(running)
+        yield running
+    finally:
+        running.stop()
+
+
+def open_page(network: WebNetwork, user: BrowserUser, path: str, driver: str) -> Any:
+    url = network.server1.url
+    return user.open(url, f"/ui/#/{path}", width=390, zone="UTC", driver=driver, expects=is_connection_error)
+
+
+def choose_ten(page: Any) -> None:
+    to_tomorrow(page)
+    page.get_by_label("Start", exact=True).fill("10:00")
+
+
+def notice(page: Any, text: str) -> Any:
+    row = page.locator(".requests .notice").filter(has_text=text)
+    row.wait_for()
+    return row
+
+
+def lose_responses(page: Any, pattern: str) -> None:
+    """Let the node execute the matching requests, and drop their responses."""
+    page.route(pattern, lambda route: (route.fetch(), route.abort()))
+
+
+def statuses(network: WebNetwork, driver: str, collection: str = "reservations") -> list[str]:
+    page = done(f"{network.server1.url}/v1/{collection}?driver_id={driver}")
+    return [item["status"] for item in page["items"]]
+
+
+def test_a_notice_outlasts_a_reload_and_cancels_its_booking_only_when_pressed(
+    network: WebNetwork, user: BrowserUser
+) -> None:
+    page = open_page(network, user, "point/server1.farol", "Ana")
+    choose_ten(page)
+    lose_responses(page, "**/v1/reservations")
+    page.route("**/v1/waiting?*", lambda route: route.abort())
+    press(page, "Reserve")
+    press(page, "Stop trying")
+    page.reload()
+    notice(page, MAYBE)
+    page.unroute("**/v1/waiting?*")
+    row = notice(page, "Farol um, tomorrow 10:00")
+    assert_accessible(page)
+    assert statuses(network, "Ana") == ["RESERVED"]
+    press_and_confirm(row.get_by_role("button", name="Cancel"))
+    row.wait_for(state="detached")
+    assert statuses(network, "Ana") == ["CANCELED"]
+
+
+def test_trying_again_after_30_seconds_reuses_the_key(network: WebNetwork, user: BrowserUser) -> None:
+    page = open_page(network, user, "point/server1.porto", "Bia")
+    page.clock.install()
+    choose_ten(page)
+    lose_responses(page, "**/v1/reservations")
+    press(page, "Reserve")
+    page.locator(".progress").get_by_text("Trying again").wait_for()
+    page.clock.fast_forward(30_000)
+    page.get_by_role("button", name="Try again").wait_for()
+    page.unroute("**/v1/reservations")
+    press(page, "Try again")
+    page.wait_for_selector(".note.good")
+    page.locator(".requests .notice").wait_for(state="detached")
+    assert statuses(network, "Bia") == ["RESERVED"]
+
+
+@pytest.mark.parametrize("ending", ["input", "calendar", "hidden tab", "closed dialog"])
+def test_the_repeating_ends_when_the_user_turns_away(network: WebNetwork, user: BrowserUser, ending: str) -> None:
+    page = open_page(network, user, "point/server1.lagoa", "Caio")
+    choose_ten(page)
+    page.route("**/v1/reservations{,/weekly}", lambda route: route.abort())
+    if ending == "closed dialog":
+        press(page, "Repeat every week")
+        page.get_by_label("Last day").wait_for()
+    press(page, "Reserve")
+    page.locator(".progress").get_by_text("Trying again").wait_for()
+    endings = {
+        "input": lambda: page.get_by_label("Start", exact=True).fill("11:00"),
+        "calendar": page.locator(".days button").nth(2).click,
+        "hidden tab": lambda: page.evaluate(HIDE),
+        "closed dialog": lambda: page.keyboard.press("Escape"),
+    }
+    endings[ending]()
+    page.locator(".progress .spinner").wait_for(state="detached", timeout=10_000)
+    assert page.evaluate("JSON.parse(localStorage['recarga.outbox']).map(({ untilMs }) => untilMs)") == [0]
+
+
+def test_a_notice_says_that_nothing_is_booked_also_without_storage(network: WebNetwork, user: BrowserUser) -> None:
+    page = open_page(network, user, "point/server1.praca", "")
+    page.add_init_script(NO_STORAGE)
+    page.reload()
+    choose_ten(page)
+    page.get_by_label("Driver", exact=True).fill("Davi")
+    page.route("**/v1/reservations", lambda route: route.abort())
+    press(page, "Reserve")
+    press(page, "Stop trying")
+    row = notice(page, "no such booking")
+    row.get_by_role("button", name="Close").click()
+    row.wait_for(state="detached")
+    assert statuses(network, "Davi") == []
+
+
+def test_a_response_that_comes_after_leaving_is_announced(network: WebNetwork, user: BrowserUser) -> None:
+    page = open_page(network, user, "point/server2.farol", "Eva")
+    choose_ten(page)
+    with network.server2.frozen():
+        with page.expect_request("**/v1/reservations"):
+            press(page, "Reserve")
+        page.evaluate("location.hash = '#/trip'")
+        row = notice(page, MAYBE)
+    page.locator(".toast").get_by_text("Done.").wait_for()
+    row.wait_for(state="detached")
+    assert statuses(network, "Eva") == ["RESERVED"]
+
+
+def test_a_charge_that_may_have_started_goes_on_and_has_a_notice(network: WebNetwork, user: BrowserUser) -> None:
+    page = open_page(network, user, "point/server1.arena", "Gil")
+    lose_responses(page, "**/start")
+    press(page, "Charge now")
+    press(page, "Stop trying")
+    notice(page, "The charge has started.").get_by_role("link").click()
+    page.locator(".card.charge").wait_for()
+    assert statuses(network, "Gil", "sessions") == ["ACTIVE"]
+
+
+def test_an_operators_change_has_a_notice(network: WebNetwork, user: BrowserUser) -> None:
+    page = open_page(network, user, "operator/points", "Olga")
+    lose_responses(page, "**/v1/points/server1.campus")
+    press_and_confirm(page.get_by_role("switch", name="Campus um in service"))
+    press(page, "Stop trying")
+    assert "Campus um" in notice(page, "It has taken effect.").inner_text()
+
+
+def test_a_dead_node_hides_no_other_stop_and_gets_a_trip_only_once(network: WebNetwork, user: BrowserUser) -> None:
+    for day in (3, 2):
+        stops = [
+            {"point_id": point_id, "start_ms": time_ms(day, hour), "end_ms": time_ms(day, hour + 1)}
+            for point_id, hour in (("server2.mercado", 8), ("server1.mercado", 10 + day))
+        ]
+        body = {"driver_id": "Hugo", "stops": stops}
+        assert ask(f"{network.server2.url}/v1/trips", "POST", body, Idempotency_Key=uuid4().hex).status == 201
+    planner = open_page(network, user, "trip", "Iris")
+    plan(planner, "Largo um", "Largo dois")
+    network.server2.kill()
+    try:
+        page = open_page(network, user, "mine", "Hugo")
+        page.locator(".stop-line").nth(1).wait_for()
+        page.locator(".trip").first.get_by_text("12:00 \N{EN DASH} 13:00").wait_for()
+
+        press(planner, "Reserve all stops")
+        planner.get_by_text("so nothing was reserved").wait_for()
+        assert statuses(network, "Iris", "trips") == ["ABORTED"]
+    finally:
+        network.server2.start()
