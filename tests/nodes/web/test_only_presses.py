@@ -21,6 +21,7 @@ pytestmark = [pytest.mark.system, pytest.mark.long, pytest.mark.timeout(900)]
 REPEAT_MS = 30_000
 ROUNDS = 8
 HOURS = (8, 10, 12)
+TRIP_HOURS = ((14, 16), (18, 20))
 NAMES = {"server1.farol": "Farol um", "server2.farol": "Farol dois"}
 CHARGERS = {"server1.porto": "Porto um", "server2.porto": "Porto dois"}
 
@@ -71,13 +72,16 @@ class Device:
 
     def start_logging(self) -> None:
         context = self.page.context
-        context.expose_function("logRequest", self._log)
-        context.expose_function("logConfirmation", lambda request: self.confirmed.append(request))
+        context.expose_function("logRequest", self._log_request)
+        context.expose_function("logConfirmation", self._log_confirmation)
         context.add_init_script(LOG_REQUESTS)
         context.clock.install()
         self.reload()
 
-    def _log(self, request: dict[str, Any], at_ms: int) -> None:
+    def _log_confirmation(self, request: dict[str, Any]) -> None:
+        self.confirmed.append(request)
+
+    def _log_request(self, request: dict[str, Any], at_ms: int) -> None:
         self.sent.append(request)
         if self.last_press is None or not self.last_press.allows(request, at_ms):
             self.unasked.append(request)
@@ -105,9 +109,11 @@ class Device:
         return self.page.locator("main, dialog").get_by_role("button", name=name, exact=True).last
 
     def go(self, view: str) -> None:
-        for path in ("", view):
-            self.page.evaluate(f"location.hash = '#/{path}'")
-            self._end_press() if path == view else self.page.locator("#search").wait_for()
+        """Open a view anew, by way of the map."""
+        self.page.evaluate("location.hash = '#/'")
+        self.page.locator("#search").wait_for()
+        self._end_press()
+        self.page.evaluate(f"location.hash = '#/{view}'")
 
     def _choose(self, point_id: str, hour: int) -> dict[str, Any]:
         self.go(f"point/{point_id}")
@@ -121,11 +127,12 @@ class Device:
 
     def reserve_trip(self) -> None:
         self.go("trip")
+        self.page.get_by_role("heading", name="Plan a trip").wait_for()
         while self.page.locator(".stop").count() > 0:
             press(self.page, "Remove stop 1")
         stops = []
-        for point_id, hour in zip(self.random.sample(list(NAMES), 2), (14, 16), strict=True):
-            stops.append(self._choose(point_id, hour + self.random.choice((0, 4)) * (hour == 16)))
+        for point_id, hour in zip(self.random.sample(list(NAMES), 2), self.random.choice(TRIP_HOURS), strict=True):
+            stops.append(self._choose(point_id, hour))
             press(self.page, "Add to a trip")
             self.page.locator(".stop").nth(len(stops) - 1).wait_for()
         self._press(Press("POST", "/v1/trips", {"stops": stops}), self._button("Reserve all stops"))
@@ -166,7 +173,6 @@ class Device:
             self._press(self.last_press, self._button("Try again"))
 
     def reload(self) -> None:
-        self.page.evaluate("dispatchEvent(new Event('pagehide'))")  # before the connection returns
         self.page.context.set_offline(False)
         self.page.reload()
         self._end_press()

@@ -201,7 +201,7 @@ def test_a_place_in_line_that_runs_out_leaves_a_row_also_after_a_reload(url: str
     page.locator(".entry").wait_for()
     wait_until(lambda: done(f"{url}/v1/waiting/{entry['id']}")["status"] == "EXPIRED")
     page.reload()
-    assert SITE_NAME in page.locator(".past").filter(has_text="Wait ended").inner_text()
+    page.locator(".past").filter(has_text="Wait ended").get_by_text(SITE_NAME).wait_for()
 
 
 def test_a_series_keeps_the_energy_and_the_limit_after_a_corrected_name(url: str, user: BrowserUser) -> None:
