@@ -287,7 +287,7 @@ class StationOperator:
             self._gateway.on_cards_changed(card.driver_id)
         if known is not None and known.driver_id != card.driver_id:
             self._gateway.on_cards_changed(known.driver_id)
-        return Answer(200, orjson.dumps(record_json(card.at(self._clock.now_ms()))))
+        return Answer(200, orjson.dumps(self._listed_card(card)))
 
     async def delete_card(self, id_tag: str, announce: Callable[[], None] | None = None) -> Answer:
         """Delete a card, and return the deleted card. ``announce`` is called in the transaction that deletes it."""

@@ -219,7 +219,7 @@ class CardAnswer(ModelOf[AnswerModel, Card, response_field]):
 
 
 class ListedCard(CardAnswer):
-    """A card in a list, with the version and the state at the stations."""
+    """A card with its version and the state at the stations."""
 
     version: Version = None
     stations_behind: int = Field(

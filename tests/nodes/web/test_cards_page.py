@@ -47,6 +47,28 @@ def test_a_known_card_changes_its_owner_only_after_a_question(network: WebNetwor
     assert _copies(network, "SECOND") == [("Tiago", "ACCEPTED")] * 2
 
 
+def test_no_message_lets_a_blocked_driver_charge(network: WebNetwork, user: BrowserUser) -> None:
+    url = network.server1.url
+    page = user.open(network.client_1.url, "/#/operator/cards")
+    assert ask(f"{url}/v1/blocks", "POST", {"driver_id": "Ugo", "blocked": True}).status == 200
+    page.get_by_label("Card number").fill("UGO1")
+    page.get_by_role("textbox", name="Driver").fill("Ugo")
+    page.get_by_role("button", name="Save card").click()
+    page.get_by_text("UGO1 can't charge while Ugo is blocked.").wait_for()
+
+    point = {"id": "ugo", "name": "Ugo's", "max_power_w": 22_000, "price_per_kwh_minor": 1, "currency": "BRL"}
+    assert ask(f"{url}/v1/points", "POST", point).status == 201
+    assert (
+        ask(f"{url}/v1/points/server1.ugo/start", "POST", {"driver_id": "Vito"}, Idempotency_Key="vito").status == 201
+    )
+    ask(f"{url}/v1/erasures", "POST", {"driver_id": "Vito"})  # which waits for the charge
+    page.goto(f"{network.client_1.url}/#/operator/drivers/Vito")
+    page.get_by_text("This driver is being erased").wait_for()
+    page.get_by_role("button", name="Unblock").click()
+    page.locator("dialog .primary").click()
+    page.get_by_text("Vito stays blocked until the erasure is finished.").wait_for()
+
+
 def test_a_refused_card_is_registered(network: WebNetwork, user: BrowserUser) -> None:
     url = network.server2.url
     assert ask(f"{url}/v1/stations/GATE", "PUT", {}).status == 200

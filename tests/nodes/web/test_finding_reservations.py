@@ -68,5 +68,43 @@ def test_the_drivers_page_leads_to_reservations_of_all_days_and_nodes_with_reaso
     ahead.get_by_role("button", name="Change").click()
     cancel_in_dialog(page)
     ahead.get_by_text("by the operator").wait_for()
-    page.get_by_label("Search by driver").fill("Inês")
-    page.get_by_text("No reservations under exactly this name.").wait_for()
+    page.get_by_label("Search by driver").fill("nes s")
+    page.get_by_text("No reservations under such a name.").wait_for()
+    page.get_by_label("Match").select_option(label="Part of the name")
+    ahead.get_by_text("Inês Sá").wait_for()
+
+
+def test_at_points_in_no_site_a_visitor_is_booked_and_moved_off_a_broken_point(
+    tmp_path: Path, user: BrowserUser
+) -> None:
+    server = node(tmp_path, "server1", {"gate": "Gate", "shop": "Shop", "yard": "Yard"})
+    try:
+        done(f"{server.url}/v1/points", "POST", point("fast", "Fast", connector="CHADEMO"))
+        reserve(server.url, "server1.shop", "Rui", 9)
+        path = f"/ui/#/operator/reservations?day={DAY:%Y-%m-%d}"
+        page = user.open(server.url, path, width=390, zone="UTC", expects=lambda text: "409" in text)
+        dialog = page.locator("dialog")
+        page.get_by_role("button", name="Book for a visitor").click()
+        dialog.get_by_label("Name").fill("Noa")
+        dialog.locator("select").select_option("server1.gate")
+        dialog.locator(".primary").click()
+        page.get_by_text("Reserved for Noa: Gate").wait_for()
+        done(f"{server.url}/v1/points/server1.gate", "PATCH", {"fault": "cable cut"})
+
+        def statuses() -> dict[str, str]:
+            items = done(f"{server.url}/v1/reservations?driver_id=Noa")["items"]
+            return {item["point_id"]: item["status"] for item in items}
+
+        page.get_by_role("button", name="Noa").click()
+        dialog.get_by_role("button", name="Move to another point").click()
+        dialog.locator("select").wait_for()
+        assert dialog.locator("option").all_inner_texts() == ["Shop", "Yard"]
+        dialog.locator(".primary").click()
+        dialog.get_by_text("That time is taken").wait_for()
+        assert statuses() == {"server1.gate": "RESERVED"}
+        dialog.locator("select").select_option("server1.yard")
+        dialog.locator(".primary").click()
+        page.get_by_text("Reserved for Noa: Yard").wait_for()
+        assert statuses() == {"server1.gate": "CANCELED", "server1.yard": "RESERVED"}
+    finally:
+        server.stop()

@@ -36,8 +36,14 @@ def test_a_new_station_is_accepted_and_starts_a_charge(
         page.wait_for_selector(f".toast >> text={name}: the connector is unlocked.")
 
         assert ask(f"{network.server2.url}/v1/cards/CARD-{width}", "PUT", {"driver_id": "Bia"}).status == 200
+        ask(f"{network.server2.url}/v1/cards/LOST-{width}", "PUT", {"driver_id": "Bia", "status": "BLOCKED"})
         station.get_by_role("button", name=f"{name}, connector 2: start charging").click()
-        page.get_by_role("dialog").get_by_label("Card number").fill(f"CARD-{width}")
+        card = page.get_by_role("dialog").get_by_label("Card number")
+        assert card.input_value() == ""
+        card.fill(f"lost-{width}")
+        page.locator("dialog .primary").click()
+        page.get_by_role("dialog").get_by_text(f"LOST-{width} is blocked.").wait_for()
+        card.fill(f"CARD-{width}")
         page.locator("dialog .primary").click()
         page.wait_for_selector(f".toast >> text={name} starts charging")
         press_and_confirm(station.get_by_role("button", name="Restart"))

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 from websockets.sync.client import connect
 
-from tests.nodes.charging_station import call
+from tests.nodes.charging_station import accept_call, call
 from tests.nodes.web.browser_user import BrowserUser, assert_accessible
 from tests.nodes.web.network import ask, node
 
@@ -128,6 +128,30 @@ def test_a_charge_shows_its_present_power_and_a_doubtful_end_as_an_alert(url: st
     page.get_by_role("button", name="Dismiss").click()
     page.get_by_role("dialog").get_by_role("button", name="Dismiss").click()
     link.wait_for(state="detached")
+
+
+def test_stop_and_the_charge_tell_of_an_idle_fee_until_the_car_is_unplugged(url: str, user: BrowserUser) -> None:
+    ask(f"{url}/v1/tariffs/city", "PUT", {"currency": "BRL", "energy": 1, "idle": {"after_min": 10, "per_min": 0.5}})
+    point = {"id": "a", "name": "A", "max_power_w": 22_000, "price_per_kwh_minor": 150, "currency": "BRL"}
+    assert ask(f"{url}/v1/points", "POST", point | {"tariff": "city"}).status == 201
+    ask(f"{url}/v1/stations/CP1", "PUT", {"connectors": {"1": "server1.a"}})
+    ask(f"{url}/v1/cards/TAG1", "PUT", {"driver_id": "Ana"})
+    with connect(f"{url.replace('http', 'ws')}/ocpp/CP1", subprotocols=["ocpp1.6"]) as connection:
+        began = (datetime.now(UTC) - timedelta(minutes=20)).isoformat()
+        started = call(connection, "StartTransaction", connectorId=1, idTag="TAG1", meterStart=0, timestamp=began)
+        session_id = ask(f"{url}/v1/points/server1.a").json["session_id"]
+        page = user.open(url, f"/ui/#/operator/charges/{session_id}", width=390)
+        page.get_by_role("button", name="Stop the charge").click()
+        page.get_by_role("dialog").get_by_text("The fee runs until the car is unplugged").wait_for()
+        page.get_by_role("dialog").get_by_role("button", name="Stop the charge").click()
+        stop = accept_call(connection, "RemoteStopTransaction")
+        assert stop["transactionId"] == started["transactionId"]
+        ended = datetime.now(UTC).isoformat()
+        call(connection, "StopTransaction", **stop, meterStop=2_000, timestamp=ended, reason="Remote")
+        call(connection, "StatusNotification", connectorId=1, errorCode="NoError", status="Finishing")
+        page.get_by_text("The car is still plugged in").wait_for()
+        call(connection, "StatusNotification", connectorId=1, errorCode="NoError", status="Available")
+        page.get_by_role("heading", name="Bill server1.b1").wait_for()
 
 
 def test_a_new_network_shows_no_map_on_a_phone_until_a_point_has_a_position(url: str, user: BrowserUser) -> None:

@@ -15,8 +15,9 @@ import { toast } from "./toast.js";
 export function explain(error, zone) {
   if (!(error instanceof Problem)) return t("problem.unreachable");
   const { body, kind } = error;
+  const isForOperator = location.hash.startsWith("#/operator");
   // This type's own text advises a driver to choose another point.
-  if (kind === "owner-unreachable" && body.node && location.hash.startsWith("#/operator"))
+  if (kind === "owner-unreachable" && body.node && isForOperator)
     return missingError([{ node: body.node, reason: "no_response" }]).message;
   const at =
     body.start_from_ms ??
@@ -33,7 +34,8 @@ export function explain(error, zone) {
     nodes: Array.isArray(body.nodes) ? body.nodes.join(", ") : "?",
     detail: Array.isArray(body.errors) ? `: ${body.errors.map(({ field }) => field).join(", ")}` : "",
   };
-  const text = tOrNull(`problem.${kind}`, values) ?? error.message;
+  const aboutDriver = isForOperator ? tOrNull(`about_driver.${kind}`, values) : null; // the type's own text says "you"
+  const text = aboutDriver ?? tOrNull(`problem.${kind}`, values) ?? error.message;
   const { no_show_ms: noShowMs } = body;
   return Number.isFinite(noShowMs) ? `${text} ${t("problem.unless_used", { when: moment(noShowMs, zone) })}` : text;
 }

@@ -73,10 +73,12 @@ export function view(root, id, listAddress) {
       const charge = await find();
       missing.hidden = charge !== undefined;
       if (charge === undefined) return;
-      const [measured, receipt] = await Promise.all([
+      const [measured, receipt, session] = await Promise.all([
         charge.session_id && get(`/v1/sessions/${charge.session_id}/readings`),
         charge.bill_id && get(`/v1/bills/${charge.bill_id}`),
+        charge.status === "waiting" && get(`/v1/sessions/${charge.session_id}`),
       ]);
+      charge.isPluggedIn = Number.isFinite(session?.idle_fee_from_ms);
       status.clear();
       const readings = measured?.readings ?? [];
       draw(charge, powers(charge.started_ms, readings), receipt, measured?.archived);
@@ -109,7 +111,7 @@ export function view(root, id, listAddress) {
         steps.map(([ms]) => ms),
         steps.map(([, watts]) => watts),
       );
-    if (!needsRedraw(facts, `${charge.status} ${charge.bill_id}`)) return;
+    if (!needsRedraw(facts, `${charge.status} ${charge.bill_id} ${charge.isPluggedIn}`)) return;
     const link = (text, filter) => linkTo(address("charges", null, filter), text);
     const at = (ms) => `${dateTime(ms, zone)} ${zoneName(ms, zone, "shortOffset")}`;
     const state = stateTag(charge);
@@ -126,7 +128,8 @@ export function view(root, id, listAddress) {
       ]),
     );
     if (!receipt) {
-      setChildren(bill, section(t("charges.bill"), {}, card(softText(t(`charges.why.${charge.status}`)))));
+      const why = t(`charges.why.${charge.isPluggedIn ? "plugged_in" : charge.status}`);
+      setChildren(bill, section(t("charges.bill"), {}, card(softText(why))));
       return;
     }
     const actions = [

@@ -2,7 +2,8 @@
 
 import { call, get } from "../../core/api.js";
 import { confirm } from "../../core/dialog.js";
-import { actionButton, buttonRow, h } from "../../core/dom.js";
+import { actionButton, buttonRow, h, softText, stack } from "../../core/dom.js";
+import { readTariff } from "../../core/estimate.js";
 import { energy } from "../../core/format.js";
 import { t } from "../../core/i18n.js";
 import { nameOfPoint, refreshPoint } from "../../core/point_store.js";
@@ -23,7 +24,8 @@ export async function stopCharge(sessionId) {
     if (session.status === "ACTIVE") {
       const link = await linkOf(session);
       const effect = h("p", { class: link === "offline" ? "note bad" : "soft" }, t(`stop.${link}`, values));
-      if (!(await confirm(t("stop.ask", values), t("stop.button"), t("stop.no"), effect))) return false;
+      const fee = link === "online" && (await hasIdleFee(session)) && softText(t("stop.idle_fee"));
+      if (!(await confirm(t("stop.ask", values), t("stop.button"), t("stop.no"), stack(effect, fee)))) return false;
       await call("POST", `${path}/stop?by=operator`, { body: {} });
       toast(t(link === "offline" ? "stop.done_offline" : "stop.done", values));
     } else toast(t("stop.over", values));
@@ -42,6 +44,12 @@ async function linkOf({ station_id: stationId, point_id: pointId }) {
     () => null,
   );
   return station?.connected ? "online" : "offline";
+}
+
+/** Whether a session's tariff has a price for idle time. */
+async function hasIdleFee({ tariff_id: tariffId }) {
+  const tariff = tariffId && (await readTariff(tariffId));
+  return Boolean(tariff?.summary.prices.some(({ kind, price }) => kind === "idle" && Number(price) > 0));
 }
 
 /** Return the button. `label` names it for screen readers; `onStopped` is called when the charge is over. */

@@ -11,7 +11,7 @@ import { explain } from "../../core/problems.js";
 import { now } from "../../core/server_time.js";
 import { localText } from "../../core/zones.js";
 import { CARD_TAG } from "../stations/stations.js";
-import { findCards, saveCard } from "./cards.js";
+import { cardRefusal, findCards, saveCard } from "./cards.js";
 import { settledName } from "./driver_name.js";
 
 await addStyles("alerts.css");
@@ -23,8 +23,8 @@ const TYPING_MS = 250;
 export async function saveAndTell(wanted) {
   const result = await saveCard(wanted);
   const card = result.answers[0].data;
-  const key = { ACCEPTED: "card.accepted", EXPIRED: "card.has_expired" }[card.status] ?? "card.blocked";
-  tellChange(t(key, { tag: card.id_tag, driver: card.driver_id }), result, wanted.status !== "ACCEPTED");
+  const text = cardRefusal(card) ?? t("card.accepted", { tag: card.id_tag, driver: card.driver_id });
+  tellChange(text, result, wanted.status !== "ACCEPTED");
 }
 
 /** Whether the operator wants to replace these copies of a card, if that needs a question. */

@@ -108,7 +108,7 @@ function driverView(root, name) {
   );
   const reservations = h(
     "a",
-    { class: "button", href: address("reservations", null, { driver: name }) },
+    { class: "button", href: address("reservations", null, { driver: name, match: "whole" }) },
     icon("clock"),
     t("page.reservations"),
   );
@@ -182,16 +182,18 @@ function driverView(root, name) {
     if (!(await confirm(t(`drivers.${kind}_ask`, values), t(`drivers.${kind}`), t("cancel"), where))) return;
     try {
       const { pending } = (await call(method, path, { body })).data;
+      await read();
+      const staysBlocked = kind === "unblock" && isBlocked && erasureText(erasure ?? [], true) !== null;
       toast(
         joinWords([
-          t(`drivers.${kind}_done`, values),
+          t(staysBlocked ? "drivers.stays_blocked" : `drivers.${kind}_done`, values),
           pending.length > 0 && t("drivers.pending", { nodes: pending.join(", ") }),
         ]),
       );
     } catch (error) {
       toast(explainForDrivers(error), "bad");
+      await read();
     }
-    await read();
   }
 
   function switchBlock() {

@@ -1,11 +1,11 @@
-// Dialogs in which an operator cancels, moves or makes drivers' bookings at a site. Their argument `day` is the day that
-// the page shows: `{zone, fromMs, untilMs, sitePoints}`.
+// Dialogs in which an operator cancels, moves or makes drivers' bookings. Their argument `day` is the day that the page
+// shows: `{zone, fromMs, untilMs, groupPoints}`.
 
 import { call, get } from "../../core/api.js";
 import { askForFields, closingButton, confirm, showDialog } from "../../core/dialog.js";
 import { buttonRow, h, setChildren, setText, softText } from "../../core/dom.js";
 import { formField, needed } from "../../core/form_field.js";
-import { capital, joinFacts, windowText } from "../../core/format.js";
+import { capital, compareTexts, joinFacts, windowText } from "../../core/format.js";
 import { t } from "../../core/i18n.js";
 import { submit } from "../../core/outbox.js";
 import { nameOfPoint, points } from "../../core/point_store.js";
@@ -21,13 +21,14 @@ const MINUTE_MS = 60_000;
 const HOUR_MS = 3_600_000;
 const VISIT_START_MS = 9 * HOUR_MS; // after midnight; proposed for days other than today
 const VISIT_MS = 2 * HOUR_MS;
+const CONTRACT_ID = /^C[A-Z2-7]{19}@/; // a partner's driver
 
 /** Show a reservation with the actions that its status allows, and carry out the chosen action. */
 export async function manageReservation(reservation, day) {
   const isReserved = reservation.status === "RESERVED";
   const buttons = buttonRow(
     (isReserved || reservation.status === "ACTIVE") && closingButton(t("mine.move"), "move"),
-    isReserved && day.sitePoints.length > 1 && closingButton(t("site_day.relocate"), "relocate"),
+    isReserved && otherPoints(reservation).length > 0 && closingButton(t("site_day.relocate"), "relocate"),
     isReserved && closingButton(t("mine.cancel_yes"), "cancel"),
     closingButton(t("close"), "", { autofocus: true }),
   );
@@ -41,10 +42,12 @@ async function cancelReservation(reservation, day) {
   const question = t("site_day.cancel_ask", { name: reservation.driver_id });
   if (!(await confirm(question, t("mine.cancel_yes"), t("mine.cancel_no"), softText(describe(reservation, day)))))
     return;
-  const request = submit({ kind: "cancel", method: "DELETE", path: `/v1/reservations/${reservation.id}?by=operator` });
+  const request = submit(cancellation(reservation));
   await request.finished;
   if (request.state === "refused") toast(explainFailure(request), "bad");
 }
+
+const cancellation = ({ id }) => ({ kind: "cancel", method: "DELETE", path: `/v1/reservations/${id}?by=operator` });
 
 function moveReservation(reservation, day) {
   const fields = windowFields(reservation.start_ms, reservation.end_ms, day.zone);
@@ -55,12 +58,38 @@ function moveReservation(reservation, day) {
   });
 }
 
+/** Return the points to which a reservation can go: those of its site, or else its node's points with the same connector. */
+function otherPoints(reservation) {
+  const own = points.get(reservation.point_id);
+  const mustStay = reservation.trip_id || CONTRACT_ID.test(reservation.driver_id);
+  if (own === undefined || mustStay) return [];
+  const fits = (point) =>
+    own.site_id ? point.site_id === own.site_id : point.node === own.node && point.connector === own.connector;
+  const others = points.all().filter((point) => point.id !== own.id && fits(point));
+  return others.sort((a, b) => compareTexts(a.name, b.name));
+}
+
 function relocateReservation(reservation, day) {
-  const others = day.sitePoints.filter((point) => point.id !== reservation.point_id);
-  const fields = { point_id: pointField(others, []) };
+  const fields = { point_id: pointField(otherPoints(reservation), []) };
   const path = `/v1/reservations/${reservation.id}/relocate`;
   const relocate = (body, error) => send({ kind: "relocate", method: "POST", path, body }, error);
-  return askForFields(t("site_day.relocate"), describe(reservation, day), fields, t("site_day.relocate_yes"), relocate);
+  let booking = null;
+
+  /** Nodes relocate only within a site. Book first and cancel then, so that a failure never leaves the driver with nothing. */
+  async function rebook({ point_id }, error) {
+    const pressedMs = Date.now();
+    const { driver_id, start_ms, end_ms, departure_ms, wanted_wh } = reservation;
+    booking ??= await book({ point_id, driver_id, ...restOf({ start_ms, end_ms }), departure_ms, wanted_wh }, error);
+    if (booking === null) return null;
+    fields.point_id.input.disabled = true;
+    if (await send({ ...cancellation(reservation), pressedMs }, error)) return announce(booking, day);
+    error.prepend(t("site_day.has_both", { name: driver_id, point: nameOfPoint(booking.point_id) }), " ");
+    if (!error.closest("dialog").open) toast(error.firstChild.textContent, "bad");
+    return null;
+  }
+
+  const move = points.get(reservation.point_id).site_id ? relocate : rebook;
+  return askForFields(t("site_day.relocate"), describe(reservation, day), fields, t("site_day.relocate_yes"), move);
 }
 
 /** Take a waiting entry out of the line, after a question. */
@@ -108,8 +137,8 @@ export function moveEntry(entry, day) {
 const overlap = (one, other) => one.start_ms < other.end_ms && other.start_ms < one.end_ms;
 
 /** Resolve to why the node would refuse a waiting driver's new window; empty if no reason is known. */
-async function obstacle(entry, window, { sitePoints }) {
-  const ids = sitePoints.map(({ id }) => id);
+async function obstacle(entry, window, { groupPoints }) {
+  const ids = groupPoints.map(({ id }) => id);
   const lengthS = (window.end_ms - restOf(window).start_ms) / 1000;
   function allows(id) {
     const { min_window_s: leastS = 0, max_window_s: mostS = Infinity } = points.get(id)?.terms ?? {};
@@ -125,18 +154,19 @@ async function obstacle(entry, window, { sitePoints }) {
 
 /** Ask for a name, a time and a point, and reserve. */
 export function bookForVisitor(day) {
+  const siteId = day.groupPoints[0].site_id;
   const isFuture = day.fromMs > now();
   const startMs = isFuture ? day.fromMs + VISIT_START_MS : Math.ceil(now() / HOUR_MS) * HOUR_MS;
   const fields = {
     driver_id: formField({ id: "visitor", label: t("drivers.name"), check: needed, maxlength: 100 }),
     ...windowFields(startMs, startMs + VISIT_MS, day.zone),
-    point_id: pointField(day.sitePoints, [["", t("site_day.any_point")]]),
+    point_id: pointField(day.groupPoints, siteId ? [["", t("site_day.any_point")]] : []),
   };
 
   async function reserve({ driver_id: typedName, point_id: pointId, ...window }, error) {
     const name = await settledName(typedName);
     if (name === null) return null;
-    const place = pointId ? { point_id: pointId } : { site_id: day.sitePoints[0].site_id };
+    const place = pointId ? { point_id: pointId } : { site_id: siteId };
     const body = { ...place, ...restOf(window), driver_id: name };
     return announce(await book(body, error), day);
   }

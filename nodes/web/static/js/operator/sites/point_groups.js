@@ -39,11 +39,10 @@ function groupsAt(id, members) {
   return groups;
 }
 
-/** Return `{zone, fromMs, untilMs, sitePoints}`: a group's local day around a time, as the dialogs take it. */
+/** Return `{zone, fromMs, untilMs, groupPoints}`: a group's local day around a time, as the dialogs take it. */
 export function dayOf(group, ms) {
   const zone = group?.time_zone;
-  const sitePoints = group?.isSite ? group.points : [];
-  return { zone, fromMs: midnight(ms, 0, zone), untilMs: midnight(ms, 1, zone), sitePoints };
+  return { zone, fromMs: midnight(ms, 0, zone), untilMs: midnight(ms, 1, zone), groupPoints: group?.points ?? [] };
 }
 
 /** Return `{items, has_more}`: the reservations of a group's points within `span`, which is `{from_ms, until_ms}`. */

@@ -23,15 +23,20 @@ const ENTRIES_MAX = 1_000; // the API's limit
 
 /** Show the page; returns a function that ends it. */
 export function view(root, { query }) {
-  let shown = null; // {zone, fromMs, untilMs, sitePoints} of the latest request
+  let shown = null; // {zone, fromMs, untilMs, groupPoints} of the latest request
   let group; // the chosen group of points, if there is one
   const note = statusNote();
   const hint = smallText();
+  const matchOptions = [
+    ["", t("charges.match_part")],
+    ["whole", t("charges.match_whole")],
+  ];
   const filters = filterBar(
     [
       { name: "site", label: t("charges.site"), options: [], isWide: true },
       { name: "day", label: t("calendar.days"), type: "date" },
-      { name: "driver", label: t("site_day.search"), type: "search", placeholder: t("site_day.whole_name") },
+      { name: "driver", label: t("site_day.search"), type: "search", placeholder: t("charges.driver_hint") },
+      { name: "match", label: t("charges.match"), options: matchOptions },
     ],
     query,
     read,
@@ -67,7 +72,7 @@ export function view(root, { query }) {
   const lineSection = section(t("site_day.line"), {}, line.element);
   const dayPart = stack(note.element, chart.element, lineSection, hint);
   const reader = listReader({ key: () => [group?.id, shown.fromMs], load, show, note });
-  const search = driverSearch(() => filters.values().driver.trim());
+  const search = driverSearch(() => ({ name: filters.values().driver.trim(), match: filters.values().match }));
 
   /** Offer the groups of points, and set `group` and `shown` from the filters. */
   function chooseDay() {
@@ -104,9 +109,9 @@ export function view(root, { query }) {
     const isSearch = filters.values().driver !== "";
     const dayFields = ["site", "day"].map((name) => filters.field(name).closest("label"));
     for (const element of [dayPart, ...dayFields, ...dayButtons]) element.hidden = isSearch;
-    search.element.hidden = !isSearch;
+    for (const element of [search.element, filters.field("match").closest("label")]) element.hidden = !isSearch;
     if (points.isLoaded) chooseDay();
-    visitorButton.hidden = isSearch || !group?.isSite;
+    visitorButton.hidden = isSearch || group === undefined;
     if (isSearch) await search.read();
     else if (shown !== null) await reader.read();
   }

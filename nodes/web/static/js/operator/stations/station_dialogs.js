@@ -1,5 +1,6 @@
 // Dialogs for charging stations: a new one, the points of its connectors, and the card for a remote start.
 
+import { get } from "../../core/api.js";
 import { askWithForm, inform } from "../../core/dialog.js";
 import { caption, errorText, h, linkButton, linkTo, setChildren } from "../../core/dom.js";
 import { formField } from "../../core/form_field.js";
@@ -10,6 +11,7 @@ import { address } from "../../core/page_parts.js";
 import { points } from "../../core/point_store.js";
 import { explain } from "../../core/problems.js";
 import { nodes } from "../cluster.js";
+import { cardRefusal } from "../drivers/cards.js";
 import { stationAddress } from "./station_address.js";
 import { CARD_TAG, changeStation, readStations } from "./stations.js";
 
@@ -218,7 +220,7 @@ export async function askForPoints(station) {
 
 /** Ask for the card that pays for a charge. Resolves to its identifier, or to null. */
 export function askForCard(station, number, cards) {
-  const usable = cards.filter(({ status }) => status === "ACCEPTED");
+  const usable = cards.filter((card) => cardRefusal(card) === null);
   const field = formField({
     id: "start-card",
     label: t("card.tag"),
@@ -227,16 +229,23 @@ export function askForCard(station, number, cards) {
     spellcheck: "false",
     autocapitalize: "characters",
   });
-  if (usable.length > 0) field.fill(usable[0].id_tag);
   const list = h(
     "datalist",
     { id: "start-cards" },
     usable.map(({ id_tag: tag, driver_id: driver }) => h("option", { value: tag }, driver)),
   );
-  return askWithForm(
-    t("station.start_ask", { id: station.id, number }),
-    [field.element, list],
-    t("station.start"),
-    () => field.read().value ?? null,
-  );
+
+  /** An unknown card passes, because it may be a partner's. The node checks every card again when the station starts. */
+  async function readCard() {
+    const { value: tag } = field.read();
+    if (tag === undefined) return null;
+    const { items } = await get("/v1/cards", { node: station.node, id_tag: tag }).catch(() => ({ items: [] }));
+    const card = items.find(({ id_tag: known }) => known === tag.toUpperCase());
+    const refusal = card && cardRefusal(card);
+    field.refuse(refusal ?? "");
+    return refusal ? null : tag;
+  }
+
+  const title = t("station.start_ask", { id: station.id, number });
+  return askWithForm(title, [field.element, list], t("station.start"), readCard);
 }
