@@ -10,6 +10,7 @@ from aiosmtpd.controller import Controller
 
 from sim.worlds.process import free_port
 from tests.nodes.web.browser_user import BrowserUser, assert_accessible, is_conflict, press_and_confirm
+from tests.nodes.web.car_park import time_ms
 from tests.nodes.web.driver_page import press, slot
 from tests.nodes.web.network import HOUR_MS, ask, done, node, point
 from tests.support.waiting import wait_until
@@ -207,13 +208,15 @@ def test_a_place_in_line_that_runs_out_leaves_a_row_also_after_a_reload(url: str
 def test_a_series_keeps_the_energy_and_the_limit_after_a_corrected_name(url: str, user: BrowserUser) -> None:
     limited = point("lane", "Lane", time_zone="UTC", terms={"max_reservations": 5, "max_reserved_s": 4 * 3600})
     done(f"{url}/v1/points", "POST", limited)
+    book(url, "Oto", 1, site_id=None, point_id="server1.bay-2", end_ms=time_ms(1, 9))
     page = user.open(url, "/ui/#/point/server1.lane", width=390, zone="UTC", driver="Otto")
     choose_morning(page, 1)
     page.locator("fieldset .needs summary").click()
     page.locator("#booking-wanted").fill("12")
     page.get_by_label("Driver", exact=True).fill("Oto")
     press(page, "Repeat every week")
-    page.get_by_text("allow you 4 more").wait_for()
+    page.get_by_text("allow you 3 more").wait_for()
     press(page, "Reserve")
-    page.get_by_text("Reserved: 4. Waiting: 0. Refused: 0.").wait_for()
-    assert [item["wanted_wh"] for item in done(f"{url}/v1/reservations?driver_id=Oto")["items"]] == [12_000] * 4
+    page.get_by_text("Reserved: 3. Waiting: 0. Refused: 0.").wait_for()
+    held = done(f"{url}/v1/reservations?driver_id=Oto")["items"]
+    assert [item["wanted_wh"] for item in held if item["point_id"] == "server1.lane"] == [12_000] * 3

@@ -43,6 +43,7 @@ export function followRequests() {
     if (entry.isLate && entry.state === "done") toast(lineOf(entry));
     else if (entry.isLate) lateFailures.add(entry);
     else if (entry.state === "unsent") toast(lineOf(entry), "bad");
+    changed.emit();
   });
   onIdentity(() => lateFailures.clear());
   setInterval(() => {

@@ -49,9 +49,11 @@ export async function repeatDialog(point, members, { startMs, endMs }, zone) {
   const room = roomFor(endMs - startMs, point.terms, held);
   const limitText = room < DAYS_MAX && t("repeat.limit", { n: room });
 
-  /** Return the chosen days up to a last day, without those for which the driver has a booking at the node. */
+  /** Return the chosen days up to a last day, without those for which the driver has booked this time already. */
   function newDates(lastDay) {
-    const heldDates = held.map((item) => dateText(beginning(item), zone));
+    const heldDates = held
+      .filter((item) => time(beginning(item), zone) === times.start)
+      .map((item) => dateText(beginning(item), zone));
     const dates = Array.from({ length: DAYS_MAX }, (_, at) => dayAfter(at));
     return dates.filter((date) => date <= lastDay && days.chosen.has(weekdayOf(date)) && !heldDates.includes(date));
   }
