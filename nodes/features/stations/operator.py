@@ -259,11 +259,15 @@ class StationOperator:
         return {"items": items, "next_cursor": ids[limit - 1] if len(ids) > limit else None}
 
     def _listed_card(self, card: Card) -> Json:
-        json = record_json(card.at(self._clock.now_ms()))
+        json = self._card_json(card)
         withdrawals = self._gateway.withdrawals
         json["version"] = self.card_version(card.id_tag)
         if behind := withdrawals.stations_behind(card.id_tag):
             json["stations_behind"] = behind
+        return json
+
+    def _card_json(self, card: Card) -> Json:
+        json = record_json(card.at(self._clock.now_ms()))
         if self._gateway.registry.is_blocked(card.driver_id):
             json["driver_blocked"] = True
         return json
@@ -287,7 +291,7 @@ class StationOperator:
             self._gateway.on_cards_changed(card.driver_id)
         if known is not None and known.driver_id != card.driver_id:
             self._gateway.on_cards_changed(known.driver_id)
-        return Answer(200, orjson.dumps(self._listed_card(card)))
+        return Answer(200, orjson.dumps(self._card_json(card)))
 
     async def delete_card(self, id_tag: str, announce: Callable[[], None] | None = None) -> Answer:
         """Delete a card, and return the deleted card. ``announce`` is called in the transaction that deletes it."""

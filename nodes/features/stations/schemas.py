@@ -217,15 +217,16 @@ class CardBody(Body):
 class CardAnswer(ModelOf[AnswerModel, Card, response_field]):
     """A registered card, with which a driver charges at stations."""
 
+    driver_blocked: bool = Field(default=False, description="whether the card is refused because its driver is blocked")
+
 
 class ListedCard(CardAnswer):
-    """A card with its version and the state at the stations."""
+    """A card in a list, with the version and the state at the stations."""
 
     version: Version = None
     stations_behind: int = Field(
         default=0, description="number of stations that have yet to remove the card from their cache and local list"
     )
-    driver_blocked: bool = Field(default=False, description="whether the card is refused because its driver is blocked")
 
 
 class CardPage(AnswerModel):

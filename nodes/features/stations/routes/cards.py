@@ -22,7 +22,7 @@ from nodes.features.drivers.routes.accounts import authority_of
 from nodes.features.stations.card_notices import CardNotices, card_subject, state_of
 from nodes.features.stations.gateway import StationGateway
 from nodes.features.stations.operator import StationOperator
-from nodes.features.stations.schemas import CardAnswer, CardBody, CardPage, ListedCard
+from nodes.features.stations.schemas import CardAnswer, CardBody, CardPage
 from nodes.responses.answer import Answer
 from nodes.responses.record_json import record_json
 
@@ -98,7 +98,7 @@ def cards_router(
         return await handler.answer_at(http, asked, answer)
 
     @api.put(
-        "/cards/{id:card}", "putCard", "Add or change a card", OPERATORS, ListedCard, "card-exists", "record-changed"
+        "/cards/{id:card}", "putCard", "Add or change a card", OPERATORS, CardAnswer, "card-exists", "record-changed"
     )
     async def put_card(
         http: HttpRequest,
