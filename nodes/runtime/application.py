@@ -146,7 +146,7 @@ def create_app(
     if seed_contract is not LegacyApi.OFF:
         app.router.routes.extend(legacy_router(handler).routes)
     app.router.routes.extend(web_routes("/ui", web_broker, web_tiles))
-    app.router.routes.extend(document_routes(app, node))
+    app.router.routes.extend(document_routes(app, node, node.stations.registry.station_at))
     app.router.routes.extend(docs_routes())
     if authenticator is not None:
         guard(app, node, seed_contract)

@@ -55,8 +55,11 @@ class Page:
         async with http.get(f"{url}/docs/{audience}.json", raise_for_status=True) as response:
             return cls(http, url, await response.json())
 
-    async def execute(self, name, **changes):
-        """Send an example, and return the status and the body. ``changes`` replace members of the example's body."""
+    async def execute(self, name, path_values=None, **changes):
+        """Send an example, and return the status and the body.
+
+        ``path_values`` replace parameters of the example's path, and ``changes`` replace members of its body.
+        """
         method, path, operation = self.operations[name]
         sent = {"path": {}, "query": {}, "header": {}}
         for parameter in operation["parameters"]:
@@ -68,9 +71,9 @@ class Page:
             sent["path"]["id"] = self._ids[kind]
         headers = {"Idempotency-Key": uuid4().hex} if sent["header"] else {}  # the page renews a key that was sent
         body = example_body(operation) | changes if changes else example_body(operation)
-        url = self._url + path.format_map(sent["path"])
+        url = self._url + path.format_map(sent["path"] | (path_values or {}))
         async with self._http.request(method, url, json=body, params=sent["query"], headers=headers) as response:
-            answer = await response.json(content_type=None)
+            answer = await (response.json() if response.content_type.endswith(("/json", "+json")) else response.read())
         if response.ok and isinstance(answer, dict):
             self._remember_ids(name, answer)
         return response.status, answer
@@ -109,7 +112,7 @@ async def take_first_steps(page):
     await page.succeed("stop")
     if promises_bill:
         await until(is_billed, every_s=0.2)
-    (charge,) = (await page.succeed("listCharges"))["items"]
+    charge = (await page.succeed("listCharges"))["items"][0]
     assert (charge["session_id"], bool(charge["cost_minor"])) == (session["id"], promises_bill), charge
     return promises_bill
 

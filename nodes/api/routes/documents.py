@@ -1,6 +1,7 @@
 """The routes of the OpenAPI documents: the complete ``/openapi.json``, and the parts that ``/docs`` shows."""
 
 import asyncio
+from collections.abc import Callable
 from functools import lru_cache
 from typing import Any
 
@@ -16,15 +17,18 @@ from nodes.config import Metering
 from nodes.core.core import Core
 from nodes.core.point_search.index import Filters
 from nodes.domain.calendar import Window
+from nodes.domain.stations.station import Station
 from nodes.requests.principal import Principal, Role
 from nodes.util.long_work import in_thread
 
 _HOUR_MS = 3_600_000
 _CANDIDATES_MAX = 50
 """Number of points among which the examples' points are chosen. The search runs for each request."""
+_StationAt = Callable[[str], Station | None]
+"""Returns the station of a point, by the point's id."""
 
 
-def document_routes(app: FastAPI, node: Core) -> list[CostlyRoute]:
+def document_routes(app: FastAPI, node: Core, station_at: _StationAt) -> list[CostlyRoute]:
     """Return the routes of the documents. Each document is built once an hour, because its examples have times."""
     building = asyncio.Lock()
 
@@ -42,7 +46,7 @@ def document_routes(app: FastAPI, node: Core) -> list[CostlyRoute]:
         if audience is not None:
             document = await in_thread(with_new_keys, document, node.clock.now_ms())
         identity = identity_of(request)
-        context, notice = _context(node, None if identity is None else identity.principal, audience)
+        context, notice = _context(node, station_at, None if identity is None else identity.principal, audience)
         document = await in_thread(with_context, document, context)
         if notice is not None:
             document = await in_thread(with_notice, document, notice)
@@ -51,10 +55,13 @@ def document_routes(app: FastAPI, node: Core) -> list[CostlyRoute]:
     return [CostlyRoute(path, serve, include_in_schema=False) for path in ("/openapi.json", "/docs/{audience}.json")]
 
 
-def _context(node: Core, principal: Principal | None, audience: str | None) -> tuple[ExampleContext, str | None]:
+def _context(
+    node: Core, station_at: _StationAt, principal: Principal | None, audience: str | None
+) -> tuple[ExampleContext, str | None]:
     """Return the context of a caller's examples, and a notice if the first steps can't end with a bill.
 
-    ``principal`` is None at a node without keys. A guest learns nothing about the node's points.
+    ``principal`` is None at a node without keys. A guest learns nothing about the node's points, and only an operator
+    learns a station's id.
     """
     role = None if principal is None else principal.role
     own_driver = principal.sub if principal is not None and role is Role.DRIVER else None
@@ -67,7 +74,9 @@ def _context(node: Core, principal: Principal | None, audience: str | None) -> t
     elif not has_station and not may_report_energy:
         notice = NO_METER
     reports_energy = may_report_energy and not has_station
-    return ExampleContext(node.id, points, own_driver, audience == "drivers", reports_energy), notice
+    is_operator = principal is None or (role is Role.OPERATOR and principal.is_for(node.id))
+    station = station_at(points[0]["id"]) if has_station and is_operator else None
+    return ExampleContext(node.id, points, own_driver, audience == "drivers", reports_energy, station), notice
 
 
 def _example_points(node: Core) -> list[dict[str, Any]]:
@@ -75,7 +84,7 @@ def _example_points(node: Core) -> list[dict[str, Any]]:
 
     def drawbacks(point: dict[str, Any]) -> tuple[bool, ...]:
         is_unusable = bool(point.get("is_restricted") or point.get("station_state"))
-        return is_unusable, not _has_station(node, point), not point.get("time_zone")
+        return is_unusable, not _has_station(node, point), not point.get("time_zone"), bool(point.get("site_id"))
 
     now_ms = node.clock.now_ms()
     free = Filters(node=node.id, available=True, free=Window(now_ms, now_ms + _HOUR_MS))

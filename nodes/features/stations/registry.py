@@ -128,6 +128,11 @@ class StationRegistry:
         """Return a station, even if nobody has accepted the station."""
         return self.stations.get(station_id) or self.unknown.get(station_id)
 
+    def station_at(self, point_id: str) -> Station | None:
+        """Return the station of which a point is a connector."""
+        place = self.connectors.get(point_id)
+        return None if place is None else self.find(place[0])
+
     def welcome(self, station_id: str, connected: Iterable[str], forget: Callable[[str], object]) -> Station:
         """Return the record of a connecting station, creating a ``PENDING`` record for a new station.
 

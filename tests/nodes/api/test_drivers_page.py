@@ -1,4 +1,4 @@
-"""Every example of the drivers' page, sent with real ids to each shipped set-up that needs no Docker.
+"""Every example of the drivers' page, and on ``recarga up`` of the operators' page too, sent with real ids to each shipped set-up that needs no Docker.
 
 The duo and the trio get the same walk in ``tests/deploy``.
 """
@@ -9,7 +9,6 @@ from contextlib import AsyncExitStack
 from pathlib import Path
 from uuid import uuid4
 
-import aiohttp
 import pytest
 
 from nodes.config import Metering, NodeConfig
@@ -17,11 +16,11 @@ from nodes.requests.principal import Role
 from nodes.runtime.assembly import Settings
 from nodes.runtime.process import running
 from sim.worlds.process import free_port
+from tests.nodes.api.example_walk import REFUSED_TO_OPERATORS, walk_operators_page
 from tests.nodes.auth.ring import Ring
 from tests.nodes.running import running_node
 from tests.sim.cli.commands import command, free_ports
 from tests.support.drivers_page import ALWAYS_REFUSED, Page, create_point, example_body, walk
-from tests.support.waiting import until
 
 pytestmark = pytest.mark.slow
 
@@ -86,19 +85,13 @@ async def test_a_node_without_points_says_so_and_its_examples_work_with_the_firs
 @pytest.mark.system
 @pytest.mark.long
 @pytest.mark.timeout(600)
-async def test_every_example_works_on_recarga_up(tmp_path):
-    port = free_ports(2)
-    url = f"http://127.0.0.1:{port}"
-    with command(tmp_path, "up", "--nodes", "2", "--port", str(port), "--data", "data") as started:
+async def test_every_example_works_at_each_node_of_recarga_up(tmp_path):
+    port = free_ports(3)
+    with command(tmp_path, "up", "--port", str(port), "--data", "data") as started:
         await asyncio.to_thread(started.wait_for_line, "Ctrl-C stops everything")
-        async with aiohttp.ClientSession() as http:
-
-            async def has_ready_station():
-                page = await Page.open(http, url)
-                return "energy_wh" not in example_body(page.operations["stop"][2])
-
-            await until(has_ready_station, every_s=0.5)
-        assert await walk(url) - {"meter"} == ALWAYS_REFUSED
+        for url in (f"http://127.0.0.1:{port + number}" for number in range(3)):
+            assert await walk_operators_page(url) == REFUSED_TO_OPERATORS, url
+            assert await walk(url) - {"meter"} == ALWAYS_REFUSED, url
 
 
 async def test_the_examples_prefer_a_point_with_a_time_zone_and_change_no_real_tariff(client):

@@ -8,6 +8,7 @@ from uuid import uuid4
 import pytest
 
 from nodes.requests.principal import Role
+from tests.nodes.api.example_walk import ORDER
 from tests.nodes.attacks.network import network
 from tests.nodes.running import Client, running_node
 
@@ -15,26 +16,6 @@ pytestmark = pytest.mark.slow
 
 IDS = {"reservation": "server1.centro-01.r2-17", "session": "server1.centro-01.s2-18", "trip": "server1.trip.t2-5"}
 """Ids that nodes give, as they are in the examples."""
-ORDER = """
-createPoint criarPonto listPoints getPointSummary getPoint changePoint getCalendar listarPontos reservar
-reserve getReservation moveReservation relocateReservation startReservation getSession stateNeeds followPower meter stop plugIn stop cancelReservation
-getReadings getSignedValues listBills listCharges getBill correctBill listTotals getFigures
-listReservations listSessions planTrip getTrip getDecision listTrips cancelTrip prepareStop getStop commitStop abortStop
-listNodes ping removeNode getAttested searchHeldPoints getJournal getSnapshot
-putStation listAllStationEvents listStationEvents listStationMessages getStationUptime getConfiguration changeConfiguration
-getStation listStations commandStation assignUnassigned dismissUnassigned putCard listCards deleteCard deleteStation
-listAlerts dismissAlert confirmClock testWebhooks putCompany getCompany
-putSite getSite getSitePower getSiteCheck checkSite listSites pushSiteMeter putGridLimit deleteGridLimit
-reserveWeekly listWaiting getEntry leaveLine listSiteReservations deleteSite
-previewTariff putTariff getTariff listTariffs listVersions getQuote deleteTariff
-putGroup getGroup listGroups addToGroup removeFromGroup deleteGroup
-inviteDriver listDrivers openInvitation signOutDevice blockDriver takeNotices listNotices
-changeContact getContact listContacts previewDriverImport exportDriver exportDriverPage eraseDriver getErasure
-takeHomeMessage takePartnerMessage putPartner getPartner listPartners getRoaming getStatement listStatementBills disputeBill withdrawDispute endPartner
-putLocation getLocation listLocations connectParty repeatRefused setHubClients renewCredentials
-isAlive isReady getMetrics exportTable getRealUse getActivity registerLoadTest whoAmI signIn signOut
-"""
-"""All operations, so that each finds what it needs. Without the event stream, which doesn't end."""
 REFUSED = {
     "getConfiguration": 409,
     "changeConfiguration": 409,
