@@ -208,9 +208,9 @@ def _booking(person: Person, row: Json, table: str) -> Json:
     if "folded_driver" in row and new["driver_id"] != row["driver_id"]:
         new["folded_driver"] = folded(new["driver_id"])
     if table == "bill" and row["reason"] is not None:
-        if row["issued_by"] is not None and person.is_about(row):
-            new["reason"] = ERASED  # an operator may have written anything about them
-        elif person.text(row["driver_id"]) == row["driver_id"]:  # else the word means this bill's driver, Ana Paula
+        is_written_about_them = row["issued_by"] is not None and person.is_about(row)
+        may_mean_own_driver = person.text(row["driver_id"]) != row["driver_id"]  # "Ana" on a bill of Ana Paula
+        if is_written_about_them or not may_mean_own_driver:
             new["reason"] = person.text(row["reason"])
     if row.get("corrections") and new["driver_id"] != row["driver_id"]:
         new["corrections"] = _json_without(person, row["corrections"], 0)

@@ -131,7 +131,7 @@ async def live(place: Site, station: Any) -> None:
     await charge(station, LOST, 5_000)
     await station.call(call16.StopTransaction(90_000, ago(seconds=-2), 77, id_tag=CARD))
     await station.call(call16.StatusNotification(2, "ReaderFailure", "Faulted", info=f"card {CARD} stuck"))
-    await place.ask("POST", "/v1/bills/server1.b1/corrections", 201, reason="Zu has complained", refund_minor=1)
+    await place.ask("POST", "/v1/bills/server1.b1/corrections", 201, reason=f"{NAME} says {CARD} stuck", refund_minor=1)
     await place.ask("POST", "/v1/bills/server1.b2/corrections", 201, reason=f"as for {NAME.upper()}", refund_minor=1)
     await place.ask("POST", "/v1/bills/server1.b7/corrections", 201, reason="her charge", driver_id=NAME)
     await charge(station, NEW, 7_000)  # before anybody knows whose it is
@@ -234,6 +234,9 @@ async def test_all_is_exported_and_then_nothing_is_left_but_the_amounts(tmp_path
         personal = dict.fromkeys(("driver_id", "id_tag", "reason", "corrections", "signed_values"))
         assert [each | personal for each in after["items"]] == [each | personal for each in before["items"]]
         assert after["totals"] == before["totals"]
+        assert {"erased says erased stuck", "as for erased", "her charge"} <= {
+            bill["reason"] for bill in after["items"]
+        }
         payers = {
             each["driver_id"]
             for old, each in zip(before["items"], after["items"], strict=True)
