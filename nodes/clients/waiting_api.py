@@ -3,6 +3,7 @@
 from collections.abc import Sequence
 from contextlib import suppress
 from datetime import date
+from functools import cached_property
 from typing import Any
 
 from nodes.clients.api import ListResult, Network, PointFilters, new_key, read_items
@@ -20,7 +21,7 @@ class DayResult(ApiObject):
     status: int
     body: Json
 
-    @property
+    @cached_property
     def outcome(self) -> Reservation | Entry | Problem:
         """The day's result, as a single request for the day would have returned or raised it."""
         if self.status >= 400:
@@ -61,17 +62,21 @@ class Waiting:
         try:
             reply = await self._client.ask("POST", "/v1/reservations", body=body, key=key or new_key())
         except Refused as refusal:
-            if refusal.kind == "window-taken" and "point_id" in place:
-                with suppress(ClientError):  # the refusal matters more than a failure to explain it
-                    refusal.is_own_booking = await self._holds(driver_id, place["point_id"], refusal)
+            await self._mark_own_bookings([refusal], place, driver_id)
             raise
         return _read_booking(reply.status, reply.data)
 
-    async def _holds(self, driver_id: str, point_id: str, refusal: Refused) -> bool:
-        """Return whether the window that a refusal names as taken is the driver's own reservation."""
-        filters: dict[str, str | bool] = {"driver_id": driver_id, "point_id": point_id, "active": True}
-        held = await self._network.collect(Reservation, "/v1/reservations", filters)
-        return any(reservation.end_ms == refusal.body.get("taken_end_ms") for reservation in held.items)
+    async def _mark_own_bookings(self, outcomes: Sequence[object], place: Json, driver_id: str) -> None:
+        """Set ``is_own_booking`` of each refusal whose taken window is the driver's own reservation."""
+        refusals = [outcome for outcome in outcomes if isinstance(outcome, Refused) and outcome.kind == "window-taken"]
+        if not refusals or "point_id" not in place:
+            return
+        filters: dict[str, str | bool] = {"driver_id": driver_id, "point_id": place["point_id"], "active": True}
+        with suppress(ClientError):  # the refusals matter more than a failure to explain them
+            held = await self._network.collect(Reservation, "/v1/reservations", filters)
+            own_ends_ms = {reservation.end_ms for reservation in held.items}
+            for refusal in refusals:
+                refusal.is_own_booking = refusal.body.get("taken_end_ms") in own_ends_ms
 
     async def weekly(
         self,
@@ -90,7 +95,9 @@ class Waiting:
         body = {**place, "driver_id": driver_id, "days": days, "start": start, "end": end}
         body |= {"first_day": first_day, "last_day": last_day, "wait": wait}
         reply = await self._client.ask("POST", "/v1/reservations/weekly", body=body, key=key or new_key())
-        return read_items(DayResult, reply.data)
+        results = read_items(DayResult, reply.data)
+        await self._mark_own_bookings([result.outcome for result in results], place, driver_id)
+        return results
 
     async def entries(self, driver_id: str) -> ListResult:
         """Return a driver's waiting entries on all nodes, oldest first."""

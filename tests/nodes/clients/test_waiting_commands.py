@@ -59,6 +59,16 @@ def test_each_day_has_its_own_result_and_a_range_is_cancelled(client: CommandRun
     assert client.lines("waiting") == []
 
 
+def test_a_series_over_the_drivers_own_series_blames_no_other_driver(client: CommandRunner) -> None:
+    week = ("repeat", "server2.b", "--days", "mon,tue,wed,thu,fri,sat,sun", "--from", "8:00", "--until", "17:00")
+    client.run(*week, "--first-day", day(9), "--last-day", day(9), "--driver", "zita")
+    client.run(*week, "--first-day", day(10), "--last-day", day(10), "--driver", "rui")
+    again = (*week, "--first-day", day(9), "--last-day", day(10), "--driver", "zita")
+    own, foreign = client.run(*again, code=4).stdout.splitlines()
+    assert ("is yours" in own, "is yours" in foreign) == (True, False)
+    assert [set(result) for result in client.lines(*again, code=4)] == [{"day", "status", "body"}] * 2
+
+
 def test_a_site_has_no_limit_and_a_group_keeps_a_point(nodes: Nodes, client: CommandRunner) -> None:
     site = CommandRunner(nodes[:1], "site")
     assert site.run("set", "server1.gate", "--point", "c").stdout.split()[-5:] == ["server1.gate", "–", "1", "–", "–"]
