@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 from contextlib import closing, contextmanager
 from functools import partial
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 from sim.cli.run_options import Mode
 from sim.cli.terminal import console, say
@@ -21,7 +21,7 @@ def watching(folder: "RunFolder", mode: Mode, *, json: bool) -> Iterator["Specta
     from sim.report.watch.live_view import LiveView, open_in_browser
 
     if mode.is_live:
-        with closing(LiveView(folder, partial(_announce, json=json), partial(_read_verdict, folder))) as view:
+        with closing(LiveView(folder, partial(_announce, json=json), partial(_read_result, folder))) as view:
             yield view
         return
     yield None
@@ -30,15 +30,19 @@ def watching(folder: "RunFolder", mode: Mode, *, json: bool) -> Iterator["Specta
     open_in_browser(folder.report_html, _REPLAY)
 
 
-def _read_verdict(folder: "RunFolder") -> tuple[str, str] | None:
-    """Return a finished run's verdict and its reasons, as in the report; None if the run has written no report."""
+def _read_result(folder: "RunFolder") -> dict[str, Any]:
+    """Return the report's ``verdict`` with its reasons, and the report's ``totals``. Without a report, both are empty."""
     from sim.report.files import read_report
     from sim.report.load_summary import verdict_words
 
     if not folder.report_json.exists():
-        return None
+        return {"verdict": None, "totals": {}}
     report = read_report(folder.path)
-    return report.verdict, verdict_words(report)
+    totals = {}
+    if report.requests is not None and report.races is not None:
+        outcomes = report.requests.total.outcomes
+        totals = {"requests": outcomes.offered, "errors": outcomes.errors, "races": report.races.count}
+    return {"verdict": (report.verdict, verdict_words(report)), "totals": totals}
 
 
 def _announce(url: str, *, json: bool) -> None:

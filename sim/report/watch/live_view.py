@@ -33,13 +33,13 @@ class LiveView:
     """
 
     def __init__(
-        self, folder: RunFolder, on_ready: Callable[[str], None], read_verdict: Callable[[], tuple[str, str] | None]
+        self, folder: RunFolder, on_ready: Callable[[str], None], read_result: Callable[[], dict[str, Any]]
     ) -> None:
         """Start the server. ``on_ready`` is called with the page's address when the run begins.
 
-        ``read_verdict`` is called at the end, and returns the verdict and its reasons, or None without a report.
+        ``read_result`` is called at the end, and returns the last message: the report's ``verdict`` and ``totals``.
         """
-        self._read_verdict = read_verdict
+        self._read_result = read_result
         self._folder = folder
         self._on_ready = on_ready
         self._redirection = folder.path / ".watch.html"
@@ -96,7 +96,7 @@ class LiveView:
         self._redirection.unlink(missing_ok=True)
         try:
             if self._has_begun:
-                self._send(verdict=self._read_verdict())
+                self._send(**self._read_result())
             self._outbox.put(b"")
             with suppress(subprocess.TimeoutExpired):
                 self._process.wait(_END_S)

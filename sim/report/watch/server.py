@@ -6,6 +6,7 @@ import socket
 import sys
 from collections.abc import AsyncIterator, Callable
 from contextlib import suppress
+from dataclasses import replace
 from pathlib import Path
 from secrets import compare_digest
 from typing import Annotated, Any, Literal
@@ -47,6 +48,8 @@ class WatchedRun:
         self.progress: Json = {"phase": "starting", "elapsed_s": None, "left_s": None}
         self.verdict: tuple[str, str] | None = None
         """The verdict and its reasons, once the run has written a report."""
+        self._reported_totals: dict[str, int] = {}
+        """The report's totals, which leave out the requests that Ctrl-C has cut off."""
         self.has_ended = False
         self.open_pages = 0
         self._urls: dict[str, str] = network["urls"]
@@ -61,7 +64,10 @@ class WatchedRun:
         self._faults: list[str] = []
         """The faults under way. A frame may be longer than a fault, so the page gets the faults with the progress."""
         self._orders: list[Json] = []
-        """All orders, each with its ``state``: ``accepted``, then ``begun``, or ``refused`` with a ``refusal``."""
+        """All orders, each with its ``state``: ``accepted``, then ``begun``, or ``refused`` with a ``refusal``.
+
+        An answered order has ``at_s``, the history's time of the answer.
+        """
         self._is_ending = False
 
     @property
@@ -81,8 +87,10 @@ class WatchedRun:
         """Take a message of the run: the verdict, the answer to an order, or the progress."""
         if "verdict" in message:
             self.verdict = message["verdict"]
+            self._reported_totals = message["totals"]
         elif "order" in message:
-            self._orders[message["order"]] |= message | {"state": "refused" if message["refusal"] else "begun"}
+            state = "refused" if message["refusal"] else "begun"
+            self._orders[message["order"]] |= message | {"state": state, "at_s": self.progress["elapsed_s"] or 0}
         else:
             self.progress = message
 
@@ -104,7 +112,10 @@ class WatchedRun:
                         await self._sample_gossip(session, elapsed_s)
                         self._frames += map(_as_json, self._record.frames_until(elapsed_s, history))
                     await asyncio.sleep(_POLL_S)
-                self._frames += map(_as_json, self._record.remaining_frames(history))
+                frames = self._record.remaining_frames(history)
+        if frames:
+            frames[-1] = replace(frames[-1], totals=replace(frames[-1].totals, **self._reported_totals))
+        self._frames += map(_as_json, frames)
         self._has_last_frame = True
 
     async def events(self, first_frame: int) -> AsyncIterator[ServerSentEvent]:

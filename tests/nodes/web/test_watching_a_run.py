@@ -1,7 +1,9 @@
 """``recarga run --watch`` in a browser: the buttons, the verdict, and the command that plays the faults again."""
 
 import json
+import re
 import shlex
+import signal
 from pathlib import Path
 
 import pytest
@@ -15,6 +17,7 @@ PLANNED = (
     "faults=[{kind: crash, node: server2, at_s: 120, for_s: 8}, {kind: crash, node: server1, at_s: 1700, for_s: 8}]"
 )
 """The first crash is due 15 s after the start, during the pause. The run is ended before the second."""
+HUNG = ("faults=[{kind: pause, node: server1, at_s: 16, for_s: 600}]", "time.scale=8", "fleet.vehicles=2000")
 
 
 def overrides(*changes):
@@ -59,13 +62,13 @@ def break_by_hand(page):
     page.get_by_text("Paused server2.").wait_for()
     page.get_by_text("Under way: pause of server2 (by hand).").wait_for()
     assert press(page, "Kill")["state"] == "accepted"
-    page.get_by_text("Didn't kill server2: the pause of server2 is still under way.").wait_for()
+    page.get_by_text(re.compile(r"Didn't kill server2 at [\d:]{8}: the pause of server2 is still under way")).wait_for()
     page.get_by_text("server2 is up again.").wait_for()
     page.get_by_text("Under way:").wait_for(state="detached")
     page.get_by_label("Node or broker").select_option("server1")
     page.get_by_label("Duration of the fault").select_option("5")
     page.get_by_role("button", name="Kill").dblclick()
-    page.get_by_text("Killed server1. Didn't kill server1: the crash of server1 is still under way.").wait_for()
+    page.get_by_text(re.compile(r"Killed server1. Didn't kill server1 at [\d:]{8}: the crash of server1")).wait_for()
 
 
 def test_faults_by_hand_are_answered_reported_and_played_again(page, tmp_path):
@@ -118,6 +121,27 @@ def test_faults_by_hand_are_answered_reported_and_played_again(page, tmp_path):
     for live, virtual in zip(report["faults"], repeated, strict=True):
         assert virtual["broken"]["civil_ms"] == pytest.approx(live["broken"]["civil_ms"], abs=2)
     assert repeated[0]["mended"]["at_s"] <= repeated[1]["broken"]["at_s"]
+
+
+def test_after_ctrl_c_the_last_frame_has_the_reports_figures(page, tmp_path):
+    """The pause keeps requests under way, which the report leaves out."""
+    with command(
+        tmp_path, "run", "contention", "--mode", "local", "--watch", "--out", "live", *overrides(*HUNG)
+    ) as running:
+        page.goto(running.wait_for_line("Watch: ").split()[1])
+        page.get_by_text("Under way: pause of server1").wait_for()
+        requests = page.locator(".watch-totals dd").first
+        for _ in range(3):
+            requests.filter(has_not_text=re.compile(f"^{requests.inner_text()}$")).wait_for()
+        running.process.send_signal(signal.SIGINT)
+        page.get_by_role("link", name="Open the report").wait_for()
+        assert running.end().code == 1
+    report = report_in(tmp_path / "live")
+    tallies = [kind["total"] for kind in report["operations"].values()]
+    offered = sum(tally["offered"] for tally in tallies)
+    errors = sum(tally["unavailable"] + tally["unknown"] for tally in tallies)
+    shown = page.locator(".watch-totals dd").all_inner_texts()[:3]
+    assert shown == [f"{figure:,}" for figure in (offered, errors, report["races"]["count"])]
 
 
 def test_a_run_on_running_nodes_can_be_watched_and_ended_but_breaks_nothing(page, tmp_path):

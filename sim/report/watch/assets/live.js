@@ -2,7 +2,7 @@
 
 import { h, setChildren, setText } from "../../../../nodes/web/static/js/core/dom.js";
 import { createView } from "./view.js";
-import { duration } from "./words.js";
+import { clockAt, duration } from "./words.js";
 
 const SECONDS = [5, 15, 30];
 const VERBS = {
@@ -25,6 +25,7 @@ const pause = h("button", { disabled: true, onclick: () => breakHost("pause") },
 const end = h("button", { onclick: () => order("end", {}) }, "End the run");
 const faults = h("span", { class: "watch-controls" }, host, kill, pause, seconds);
 let showFrames = null;
+let scale = 1;
 
 function listen(name, listener, options = {}) {
   source.addEventListener(name, (event) => listener(JSON.parse(event.data)), options);
@@ -43,13 +44,17 @@ async function order(path, body) {
 }
 
 /** Return the sentence about an order's state. */
-function orderWords({ action, host: name, state, refusal }) {
+function orderWords({ action, host: name, state, refusal, at_s }) {
   const target = name === "broker" ? "the broker" : name || "the run";
-  if (state === "refused") return `Didn't ${action} ${target}: ${refusal}.`;
+  if (state === "refused") {
+    const when = frames.length > 0 ? ` at ${clockAt(at_s, frames[0], frames, scale)}` : "";
+    return `Didn't ${action} ${target}${when}: ${refusal}.`;
+  }
   return `${VERBS[action][state]} ${target}${state === "accepted" ? "…" : "."}`;
 }
 
 function begin(layout) {
+  scale = layout.scale;
   host.append(...layout.breakable.map((name) => h("option", {}, name)));
   const controls = [status, layout.breakable.length > 0 && faults, end, reply];
   showFrames = createView(document.getElementById("watch"), layout, controls, { namesFaults: false });

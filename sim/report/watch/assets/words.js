@@ -31,13 +31,12 @@ export function clockOf(localS, frames) {
   return `${new Date(1000 * localS).toUTCString().slice(5, 11)} ${timeOfDay(localS)}`;
 }
 
+/** Return the `clockOf` a moment of the history's time, reckoned from any frame. */
+export const clockAt = (atS, { local_s, until_s }, frames, scale) => clockOf(local_s - (until_s - atS) * scale, frames);
+
 /** Return the notices of all frames by time, each with its `clock`, and the `position` of its frame. */
 export function noticesOf(frames, scale) {
-  const ofFrame = ({ notices, local_s, until_s }, position) =>
-    notices.map((notice) => ({
-      ...notice,
-      position,
-      clock: clockOf(local_s - (until_s - notice.at_s) * scale, frames),
-    }));
+  const ofFrame = (frame, position) =>
+    frame.notices.map((notice) => ({ ...notice, position, clock: clockAt(notice.at_s, frame, frames, scale) }));
   return frames.flatMap(ofFrame).sort((one, other) => one.at_s - other.at_s);
 }
