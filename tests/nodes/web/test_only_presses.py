@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 
-from tests.nodes.web.browser_user import TIMEOUT_MS, BrowserUser, is_connection_error, press_and_confirm, wait_until
+from tests.nodes.web.browser_user import TIMEOUT_MS, BrowserUser, is_connection_error, wait_until
 from tests.nodes.web.car_park import time_ms
 from tests.nodes.web.conftest import wait_for_points
 from tests.nodes.web.driver_page import press, to_tomorrow
@@ -37,6 +37,12 @@ window.fetch = async (url, options = {}) => {
     return response;
 };
 """
+PRESS_IF_OFFERED = """([button]) => {
+    const isOffered = button?.matches(":enabled");
+    if (isOffered) button.click();
+    return isOffered;
+}"""
+"""In one step, because a fault may take the button away at any moment."""
 LISTED = """[...document.querySelectorAll("li.booking, li.stop-line, .card.charge")]
     .filter((card) => card.matches(".charge") || card.querySelector("button:not([hidden])"))
     .map((card) => card.dataset.key).sort()"""
@@ -92,15 +98,15 @@ class Device:
 
     def _press(self, wish: Press, button: Any, *, is_asked: bool = False) -> None:
         """Press a button, if the page offers it, and wait for the first attempt."""
-        if not (button.is_visible() and button.is_enabled()):
-            return
         count = len(self.sent)
+        earlier = self.last_press, wish.until_ms
         wish.until_ms = self.page.evaluate("Date.now()") + TIMEOUT_MS
         self.last_press = wish
+        if not button.evaluate_all(PRESS_IF_OFFERED):
+            self.last_press, wish.until_ms = earlier
+            return
         if is_asked:
-            press_and_confirm(button)
-        else:
-            button.click()
+            self.page.locator("dialog .primary").click()
         wish.until_ms = self.page.evaluate("Date.now()") + REPEAT_MS
         while len(self.sent) == count:
             assert self.page.evaluate("Date.now()") < wish.until_ms, f"nothing was sent for {wish}"

@@ -12,7 +12,7 @@ import { explainFailure } from "../core/problems.js";
 import { failureText, showProgress } from "../core/progress.js";
 import { now } from "../core/server_time.js";
 import { localText, midnight } from "../core/zones.js";
-import { bookings, isOver, refreshBookings } from "./bookings.js";
+import { areBookingsComplete, bookings, isOver, refreshBookings } from "./bookings.js";
 import { explainRefusal } from "./own_booking.js";
 import { beginning, placeName, positionText, wantedTime, zoneOfBooking } from "./waiting.js";
 
@@ -45,6 +45,8 @@ export async function repeatDialog(point, members, { startMs, endMs }, zone) {
   const times = { start: time(startMs, zone), end: time(endMs, zone) };
   const dayAfter = (days) => dateText(midnight(startMs, days, zone), zone);
   const days = weekdayField(dayAfter(0));
+  const hasLimit = point.terms.max_reservations > 0 || point.terms.max_reserved_s > 0;
+  if (hasLimit && !areBookingsComplete()) await refreshBookings(); // as just after the driver's name is entered
   const held = heldAtNode(point);
   const room = roomFor(endMs - startMs, point.terms, held);
   const limitText = room < DAYS_MAX && t("repeat.limit", { n: room });
