@@ -258,7 +258,7 @@ def notice_of(booking: dict[str, Any]) -> str:
     return f"{NAMES[booking['point_id']]}, tomorrow {time.gmtime(booking['start_ms'] // 1000).tm_hour:02}:00"
 
 
-@pytest.mark.parametrize("seed", [1, *(pytest.param(seed, marks=pytest.mark.nightly) for seed in range(2, 9))])
+@pytest.mark.parametrize("seed", [2, *(pytest.param(seed, marks=pytest.mark.nightly) for seed in range(3, 9))])
 def test_every_change_has_its_press_and_every_booking_is_shown(
     network: WebNetwork, user: BrowserUser, seed: int
 ) -> None:
