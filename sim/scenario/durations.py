@@ -1,4 +1,4 @@
-"""Durations and rates with units in scenarios, such as ``10m``, ``1h30m`` and ``20/s``.
+"""Durations, rates and shares with units in scenarios, such as ``1h30m``, ``20/s`` and ``10 %``.
 
 The last word of a key names the unit of the key's numbers. The loader converts every duration to that unit, so that
 the models, the scenario's hash and a run's ``scenario.yaml`` have only numbers.
@@ -15,6 +15,9 @@ DURATION_PATTERN = rf"^-?{DURATION}$"
 RATE_PATTERN = r"^([0-9]{1,9}(?:\.[0-9]{1,9})?) ?/ ?(s|min|m|h|d)$"
 RATE_KEY = re.compile(r".*_per_(s|h)(?:our)?")
 """Matches the keys that want a rate. The group is the unit of time."""
+PERCENT_PATTERN = r"^([0-9]{1,9}(?:\.[0-9]{1,9})?) ?%$"
+SHARE_KEY = re.compile(r"(?:.*_)?share(?:_max)?")
+"""Matches the keys that want a share."""
 
 _KEY_WITH_UNIT = re.compile(r".*(?<!per)(?<!zipf)_(us|ms|s|min|h)(?:_p99_max|_max)?")
 """Matches the keys that want a duration. Rates, such as ``rate_per_s``, and the exponent of Zipf's law are left out."""
@@ -29,14 +32,14 @@ def unit_of_key(key: str) -> str | None:
 
 
 def with_plain_durations(data: Plain, unit: str | None = None) -> Plain:
-    """Return the data with every duration and rate converted to a number in the unit of its key.
+    """Return the data with every duration, rate and share converted to a number in the unit of its key.
 
     ``unit`` is the unit of the enclosing key, which also applies to the parameters of a distribution. Text that is no
     duration is left for the schema to reject.
     """
     if isinstance(data, dict):
         return {
-            key: with_plain_durations(_plain_rate(key, value), unit_of_key(key) or unit) for key, value in data.items()
+            key: with_plain_durations(_plain_ratio(key, value), unit_of_key(key) or unit) for key, value in data.items()
         }
     if isinstance(data, list):
         return [with_plain_durations(item, unit) for item in data]
@@ -55,8 +58,10 @@ def paths_with_units(data: Plain, path: Path = ()) -> frozenset[Path]:
     return frozenset(found for key, value in members for found in paths_with_units(value, (*path, key)))
 
 
-def _plain_rate(key: str, value: Plain) -> Plain:
-    """Return a rate such as ``20/s`` as a number in the key's unit, and any other value unchanged."""
+def _plain_ratio(key: str, value: Plain) -> Plain:
+    """Return a rate such as ``20/s`` or a share such as ``10 %`` as the key's number, and any other value unchanged."""
+    if isinstance(value, str) and SHARE_KEY.fullmatch(key) and (percent := re.fullmatch(PERCENT_PATTERN, value)):
+        return float(Fraction(percent[1]) / 100)
     wanted = RATE_KEY.fullmatch(key)
     written = re.fullmatch(RATE_PATTERN, value) if isinstance(value, str) else None
     if wanted is None or written is None:

@@ -14,7 +14,7 @@ from nodes.domain.fields import members
 from nodes.domain.point import TERMS_RANGES, Terms
 from nodes.runtime.api_documents.json_schema import DescribedJsonSchema
 from sim.scenario.distribution import Distribution
-from sim.scenario.durations import DURATION_PATTERN, RATE_KEY, RATE_PATTERN, unit_of_key
+from sim.scenario.durations import DURATION_PATTERN, PERCENT_PATTERN, RATE_KEY, RATE_PATTERN, SHARE_KEY, unit_of_key
 from sim.scenario.random_faults import RandomFaults
 from sim.scenario.schema import Scenario, TermsModel, Time
 
@@ -68,6 +68,8 @@ def scenario_json_schema() -> dict[str, Any]:
                 _accept_units(key)
             elif RATE_KEY.fullmatch(name):
                 _accept_units(key, RATE_PATTERN)
+            elif SHARE_KEY.fullmatch(name):
+                _accept_units(key, PERCENT_PATTERN)
     models[_TIME_DISTRIBUTION] = deepcopy(models[Distribution.__name__])
     for parameter in properties_of(models[_TIME_DISTRIBUTION]).values():
         _accept_units(parameter)

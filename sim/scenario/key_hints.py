@@ -44,6 +44,7 @@ _SYNONYMS = {
     "faults[].for_s": "duration during length",
     "faults[].node": "server target",
     "client.timeout_ms": "timeout",
+    "virtual.limits.mailbox_capacity": "mailbox mailboxcapacity mailboxsize mailboxlength queuesize queuelength",
     "slo": "thresholds threshold assertions checks limits sla slos",
     "the option --target URL": "host hosts url baseurl target",
 }
@@ -67,6 +68,8 @@ _OTHER_MEANINGS = {
     ),
 }
 """Advice for the words of other tools that no key replaces alone. A word may be limited to the items of a list."""
+
+_FAULT_END_WORDS = ("until", "to", "end", "endtime", "stop")
 
 _UNKNOWN_KIND = re.compile(r"expected one of .*, found '([\w -]+)'.*")
 _FAULT_SYNONYMS = {
@@ -143,6 +146,8 @@ def _plain_word(key: str) -> str:
 
 def _advice_for(key: str, section: str) -> str:
     """Return the advice for a word that means something else in other tools, or an empty string."""
+    if section == "faults[]" and _plain_word(key) in _FAULT_END_WORDS:
+        return "a fault begins at at_s and lasts for_s, so write the difference as for_s"
     if section.partition(".")[0] not in ("", "fleet") or section == "fleet.crowds[]":
         return ""
     names = {_plain_word(key), f"{section.removeprefix('fleet.').removesuffix('[]')}.{_plain_word(key)}"}

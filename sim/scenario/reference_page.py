@@ -16,7 +16,7 @@ All keys of [scenario files](../guides/write_a_scenario.md). `recarga show --key
 - A *quantity* is a number, or a distribution from which a value is drawn each time ([keys](#{QUANTITY.lower()})).
 - A *series* is a mapping that says how a file of prices, load or solar power is read ([keys](#{SERIES.lower()})).
 - A key whose unit is a time takes a number in that unit, or a duration with units: `250ms`, `90s`, `10m`, `1h30m`, `7d`, `2w`.
-  A rate may have a unit too: `rate_per_h: 20/s`.
+  A rate may have a unit too: `rate_per_h: 20/s`. A share may be in per cent: `share: 10 %`.
 - Times are in the scenario's own time, unless the description says otherwise.
 """
 _DESCRIBED_AT = {

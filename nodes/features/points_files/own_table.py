@@ -9,7 +9,7 @@ from nodes.domain.amounts import minor_digits
 from nodes.domain.fields import POWER_W_MAX
 from nodes.domain.ids import slug_from
 from nodes.domain.point import Connector
-from nodes.features.points_files.columns import Column, currency_code, written_price
+from nodes.features.points_files.columns import Column, currency_code, fields_of, written_price
 from nodes.features.points_files.context import UNUSABLE, Context
 from nodes.features.points_files.draft import Draft, exact
 from nodes.features.points_files.free_text import (
@@ -35,6 +35,10 @@ from nodes.util.documents.tables import Row, Table, simplified
 COLUMNS_ADVICE = (
     "name the right ones, or give defaults, in a file that names this one "
     "(docs/reference/points_files.md#files-that-somebody-else-writes)"
+)
+_NAMELESS = (
+    "rows without a name and an id are named by their coordinates, and get ids by their order; "
+    "give them ids that stay when rows are added"
 )
 _LEAST_W = 1_000
 """Lowest power of a charging point for cars. A smaller number is therefore in kilowatts."""
@@ -67,8 +71,6 @@ def read_own_table(
         for field, names in _REQUIRED.items()
         if field not in columns and given.get(field) not in defaults and not (has_place and field.endswith("itude"))
     ]
-    if not {"id", "name"} & columns.keys():
-        missing.insert(0, "id or name")
     if missing:
         message = f"found no column for {', '.join(missing)}; there are {', '.join(table.header)}; {COLUMNS_ADVICE}"
         if isinstance(table, JsonTable):
@@ -96,7 +98,10 @@ def read_own_table(
         if skips_invalid_rows and station.faulty:
             context.notes.add(UNUSABLE, f"{table.place(row.line)}: {skipped[-1].message}")
             continue
-        if "id" not in columns:  # several points of a site mostly have its name
+        if not station.name:
+            station.name = f"{station.lat}, {station.lon}"
+            context.notes.add(_NAMELESS, table.place(row.line))
+        if "id" not in columns or not station.id:  # several points of a site mostly have its name
             slug = slug_from(str(station.id))
             seen[slug] = seen.get(slug, 0) + 1
             station.id = slug if seen[slug] == 1 else f"{slug}-{seen[slug]}"
@@ -107,18 +112,27 @@ def read_own_table(
 
 
 def _nested_coordinates(table: Table, columns: dict[str, Column]) -> Problem | None:
-    """Return a problem if the coordinates are a pair of numbers in JSON, which doesn't tell which is the latitude."""
+    """Return a problem if the coordinates are a list or a mapping in JSON, whose parts the user has to name."""
     column = columns.get("coordinates")
     if not isinstance(table, JsonTable) or column is None or {"latitude", "longitude"} <= columns.keys():
         return None
     name = table.header[column.index]
-    if any(table.column(column.index)) or not any(isinstance(item.get(name), (list, dict)) for item in table.objects):
+    nested = next((item[name] for item in table.objects if isinstance(item.get(name), (list, dict))), None)
+    if any(table.column(column.index)) or nested is None:
         return None
-    message = (
-        "a list or a mapping doesn't tell which number is the latitude; name both in another points file, such as "
-        f"{{file: {FilePath(table.path).name}, columns: {{longitude: {name}.0, latitude: {name}.1}}}} for GeoJSON's order"
-    )
-    return table.problem(1, column.index, message)
+    members = {field: key for key in nested for field in fields_of([key])} if isinstance(nested, dict) else {}
+    if {"latitude", "longitude"} <= members.keys():
+        what, note = "the coordinates are members of a mapping", ""
+        longitude, latitude = f"{name}.{members['longitude']}", f"{name}.{members['latitude']}"
+    elif isinstance(nested, dict) and "coordinates" not in members:
+        what, note = f"a mapping of {', '.join(nested)} doesn't tell which member is the latitude", ""
+        longitude = latitude = f"{name}.MEMBER"
+    else:
+        what, note = "a list doesn't tell which number is the latitude", " for GeoJSON's order"
+        pair = f"{name}.{members['coordinates']}" if members else name
+        longitude, latitude = f"{pair}.0", f"{pair}.1"
+    example = f"{{file: {FilePath(table.path).name}, columns: {{longitude: {longitude}, latitude: {latitude}}}}}"
+    return table.problem(1, column.index, f"{what}; name both in another points file, such as {example}{note}")
 
 
 _NATIVE = {

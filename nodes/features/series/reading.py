@@ -366,6 +366,8 @@ def _one_per_time(
         elif other.value != entry.value and not isnan(entry.value):
             if is_strict or not times.is_near_change(entry.from_s):
                 advice = "check rows, time_zone and time_column, or keep one of them with duplicates: first or last"
+                if not times.typical_days and 2 * len({one.from_s for one in entries}) < len(entries):
+                    advice = "most rows repeat a time, so name all of the time's columns in time_column, or choose rows"
                 when = time_words(entry.from_s, times.zone)
                 if times.typical_days:
                     when = "this time of day"

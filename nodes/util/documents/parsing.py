@@ -13,6 +13,7 @@ import copy
 import json
 import math
 import re
+import unicodedata
 from bisect import bisect_right
 from collections.abc import Callable, Iterator
 from contextlib import suppress
@@ -42,6 +43,11 @@ DEPTH_MAX = 64  # what people write stays under 10; far below Python's recursion
 INTEGER_LIMITS = (-(2**63), 2**64 - 1)  # what SQLite, orjson and other JSON readers can hold
 
 _UNPRINTABLE = re.compile(r"[\x00-\x08\x0b\x0c\x0e-\x1f\x7f-\x84\x86-\x9f\ud800-\udfff\ufffe\uffff]")
+_ENDS_COMMENT = re.compile(r"(?:^|[ \t])#[^\n\r#]*?[\x85\u2028\u2029](?=[ \t]*[^\s#])", re.MULTILINE)
+"""Matches a comment up to a character that ends a line for libyaml, but not for editors."""
+_SPOILT_KEY = re.compile(r"(?:[\w-]*:|-)?[\xa0\u2007\u202f]")
+_SPOILS_LINE = re.compile(r" *-?[\xa0\u2007\u202f]|[^\n#]*?(?::[\xa0\u2007\u202f]|[\x85\u2028\u2029])")
+"""Match up to a no-break space where YAML needs a space. The second also matches up to an invisible end of a line."""
 _JSON_TOKEN = re.compile(r'"[^"\\]*(?:\\.[^"\\]*)*"|[{}\[\]]|[^\s{}\[\]:,"]+', re.DOTALL)
 _JSON_SPACE = " \t\r\n"
 _LINE_END = re.compile(r"\r\n|\r|\n")
@@ -344,6 +350,8 @@ def parse_yaml(text: str, file: str) -> tuple[Plain, Positions]:
     """Return the data of a YAML text, and the positions. Raises ``DocumentError``."""
     if bad := _UNPRINTABLE.search(text):
         fail(file, f"unexpected character U+{ord(bad[0]):04X}; is this a text file?", Lines(text).mark(bad.start()))
+    if bad := _ENDS_COMMENT.search(text):
+        fail(file, *_invisible_flaw(bad, text))
     return _Builder(file, _yaml_events(text, file)).build()
 
 
@@ -365,6 +373,8 @@ def _yaml_events(text: str, file: str) -> Iterator[_Event]:
         for event in yaml.parse(text, Loader=yaml.CSafeLoader):
             mark = Mark(event.start_mark.line + 1, event.start_mark.column + 1)
             if isinstance(event, yaml.ScalarEvent):
+                if event.implicit[0] and (bad := _spoilt_key(text, event.start_mark.index)):
+                    fail(file, *_invisible_flaw(bad, text))
                 yield _Event("unquoted" if event.implicit[0] else "quoted", mark, event.value, event.anchor, event.tag)
             elif isinstance(event, yaml.MappingStartEvent):
                 yield _Event("mapping", mark, "", event.anchor, event.tag)
@@ -393,7 +403,25 @@ def _yaml_flaw(error: "MarkedYAMLError", text: str) -> tuple[str, Mark]:
     line = text[: where.index].rpartition("\n")[2]
     if not line.strip() and "\t" in line + text[where.index : where.index + 1]:
         return "found a tab; YAML is indented with spaces", mark
+    for start in (where.index - len(line), text.rfind("\n", 0, max(0, where.index - len(line) - 1)) + 1):
+        if bad := _SPOILS_LINE.match(text, start):  # libyaml often notices the harm only in the next line
+            return _invisible_flaw(bad, text)
     return "not YAML: " + ", ".join(part for part in (error.problem, error.context) if part), mark
+
+
+def _spoilt_key(text: str, start: int) -> re.Match[str] | None:
+    """Match a no-break space that has turned the key at ``start`` into a text. A value may contain such spaces."""
+    bad = _SPOILT_KEY.match(text, start)
+    return bad if bad and not text[text.rfind("\n", 0, start) + 1 : start].rstrip().endswith(":") else None
+
+
+def _invisible_flaw(bad: re.Match[str], text: str) -> tuple[str, Mark]:
+    """Return the message and the position of the invisible character at the end of a match."""
+    character = bad[0][-1]
+    name = unicodedata.name(character, "next line").lower()
+    return f"found the invisible character U+{ord(character):04X} ({name}); replace it by a space", Lines(text).mark(
+        bad.end() - 1
+    )
 
 
 # JSON.

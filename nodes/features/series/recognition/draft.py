@@ -57,7 +57,7 @@ class Draft:
         self.currency = ""
         if not self.rows:
             raise self.error(f"the file has no {'prices' if self.is_price else 'values'}")
-        if not self.is_price and not given.time_format:
+        if not given.time_format:
             self.rows = with_usual_spellings(self.rows)
         self.keep_rows(given.rows or {})
         if self.unit_row is None and not self.is_price:

@@ -116,6 +116,8 @@ def _stated_side(draft: Draft, times: list[int]) -> str | None:
     if len(times) == 2 and candidates.counts_hours(times[1]):
         is_from_zero = any(cell in ("0", "00") for cell in candidates.cells[times[1]])
         return "start" if is_from_zero else "end"
+    if len(times) == 4 and "24" in candidates.cells[times[3]]:  # year, month, day, and hours from 1
+        return "end"
     has_end = draft.file.end_column or _RANGE.search(draft.rows[0].cells[times[-1]])
     return "start" if has_end or any(map(candidates.is_start, times)) else None
 

@@ -1,4 +1,4 @@
-"""One load gives the same values, however its times are spelled."""
+"""One series gives the same values, however its times are spelled."""
 
 import re
 from datetime import datetime, timedelta
@@ -6,6 +6,7 @@ from datetime import datetime, timedelta
 import pytest
 
 from nodes.features.series.columns import Candidates
+from nodes.features.series.layouts import PRICE
 from nodes.features.series.spellings import with_dates
 from nodes.util.documents import DocumentError
 from nodes.util.documents.tables import Row, parse_table
@@ -43,6 +44,15 @@ def test_a_spelling_changes_no_value(read, header, row, minutes):
             lines.append(f"{row.format(start=end - step, end=end, number=number)};{number % 7}")
             expected.append(((end - step).timestamp(), end.timestamp(), 1_000 * (number % 7)))
     assert spans_of(read("\n".join(lines))) == expected
+    prices = read("\n".join([f"{header};price (EUR/kWh)", *lines[1:]]), PRICE)
+    assert [(from_s, until_s, 1_000 * price) for from_s, until_s, price in spans_of(prices)] == expected
+
+
+def test_keeping_one_of_the_duplicates_is_not_advised_if_most_rows_would_go(read):
+    text = "day;slot;price (EUR/kWh)\n" + "".join(f"2026-06-15;slot {hour};0.{hour + 10}\n" for hour in range(24))
+    with pytest.raises(DocumentError, match="most rows repeat a time") as refusal:
+        read(text, PRICE)
+    assert "duplicates" not in str(refusal.value)
 
 
 def test_an_offset_is_no_end(read):
