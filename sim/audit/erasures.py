@@ -37,7 +37,7 @@ def with_names(database: Database, history: History, folder: Path) -> Database:
     for identifier, name in _witnessed(database, history, folder):
         if identifier in pseudonyms and not _PSEUDONYM.fullmatch(name):
             names.setdefault(pseudonyms[identifier], name)
-    named: Database = substituted(database, _PSEUDONYM, names)
+    named: Database = substituted(replace(database, pseudonyms=pseudonyms), _PSEUDONYM, names)
     return named
 
 

@@ -252,13 +252,13 @@ def test_a_station_that_says_nothing_leaves_the_outcome_unknown() -> None:
 
 def test_a_node_that_has_crashed_is_named() -> None:
     """Otherwise its stations would be missing, and a card that was blocked could still charge there."""
-    node = SimpleNamespace(id="server2", state="DEAD")
-    network = Network(None)
+    node = SimpleNamespace(id="server2", state="DEAD", is_other_company=False)
+    network = Network(SimpleNamespace(has_token=False))
     network.nodes = AsyncMock(return_value=[node])
     found = asyncio.run(Stations(network).list())
     assert (found.items, [str(error) for error in found.errors]) == (
         [],
-        ["server2: it is down; repeat this when it is back"],
+        ["server2 is down"],
     )
 
 
