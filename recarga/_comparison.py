@@ -27,7 +27,7 @@ class Comparison:
 
     @property
     def has_regressed(self) -> bool:
-        """Whether a run fails that didn't fail before, or a figure became worse by more than the tolerance.
+        """Whether a run fails that didn't fail before, or something became worse by more than the tolerance.
 
         ::
 
@@ -50,7 +50,8 @@ class Comparison:
         """A data frame with a row per figure, and per setting of a sweep.
 
         ``verdict`` is ``better``, ``same``, ``worse`` or ``unclear``.
-        ``difference`` ± ``half_width`` holds the confidence interval; single runs have none, unless they are load tests.
+        ``difference`` ± ``half_width`` holds the confidence interval; single runs have none. Load tests also
+        have a row for each harm or gain, and only these rows are ``worse`` or ``better``.
         Revenue is in the minor unit of
         ``currency``, and has no row if the currencies differ.
 
@@ -83,7 +84,7 @@ class Comparison:
         temporary = TemporaryFolder()
         path = temporary.path / "comparison.html"
         with readable_errors():
-            write_comparison(self._found, *self._folders, self._found.tolerances.usual, path)
+            write_comparison(self._found, *self._folders, path)
         return page_at(path, temporary)
 
 

@@ -34,8 +34,8 @@ def compare(
         typer.Option(
             min=0,
             max=10,
-            help="Allowed worsening of a figure, as a share of its baseline value. Default: 0.05. Load tests on "
-            "real nodes get at least 0.25 for medians and the rate, and 0.5 for p95 and p99.",
+            help="Allowed worsening of a figure, as a share of its baseline value. Default: 0.05; for load "
+            "tests 0.1, or 0.5 on real nodes.",
         ),
     ] = None,
     json: JsonOption = False,
@@ -49,9 +49,9 @@ def compare(
 ) -> None:
     """Compare two runs, or two sweeps setting by setting, find regressions, and write a page.
 
-    A regression is a newly failing run, or a figure whose whole confidence interval is worse by more than the
-    tolerance. Exit code: 0, or 1 error; with --fail-on-regression 99 if there is a regression, else 3 if a run proves
-    nothing, or if no figure of two load tests could be judged.
+    A regression is a newly failing run, a lasting or a short harm to the drivers of a load test, or else a figure whose
+    whole confidence interval is worse by more than the tolerance. Exit code: 0, or 1 error; with --fail-on-regression
+    99 if there is a regression, else 3 if a run proves nothing, or if two load tests have too few requests.
     """
     from sim.studies.experiments.comparison import compare as compare_folders
     from sim.studies.experiments.comparison_results import results_folder
@@ -109,7 +109,7 @@ def _write_page(
     from sim.studies.experiments.comparison_results import write_results
 
     try:
-        write_comparison(found, before, after, found.tolerances.usual, page)
+        write_comparison(found, before, after, page)
         write_results(found, page)
     except ExperimentError as error:
         if is_required:
@@ -143,7 +143,7 @@ def _say(found: "Comparison", page: Path | None) -> None:
             agreement=change.agreement,
             low=None if change.difference.half_width is None else change.difference.low,
             high=None if change.difference.half_width is None else change.difference.high,
-            note=change.note,
+            finding=None if change.finding is None else change.finding.words,
         )
     say(
         event="result",
@@ -165,8 +165,7 @@ def _say(found: "Comparison", page: Path | None) -> None:
         disagreements=[[change.cell, change.measure.name] for change in found.disagreements],
         page=page,
         judged_nothing=found.has_judged_nothing,
-        tolerance=found.tolerances.usual,
-        tail_tolerance=found.tolerances.tails,
+        tolerance=found.tolerance,
         outcome=found.outcome,
     )
 
@@ -176,12 +175,10 @@ def _print(found: "Comparison", *, fail_on_regression: bool) -> None:
     from sim.report.wording import count
     from sim.studies.experiments.changes import SAME
     from sim.studies.experiments.comparison_page import agreement_words
-    from sim.studies.experiments.load_comparison_page import change_tables, folded_words
+    from sim.studies.experiments.load_comparison_page import main_table
 
     if found.is_of_load_tests:
-        table, folded = change_tables(found)
-        print_tables(console(), table)
-        console().print(folded_words(folded))
+        print_tables(console(), main_table(found))
     elif found.spans_worlds:
         console().print(_table(found.changes, found.modes))
     elif any(change.verdict != SAME for change in found.changes):
@@ -216,7 +213,9 @@ def _print_result(found: "Comparison") -> None:
     if found.has_regressed:
         console().print(f"regressions: {len(found.regressions) + len(found.newly_broken)}")
     if found.is_of_load_tests:
-        console().print(f"{found.outcome}: {load_sentences(found)[0]}", markup=False, soft_wrap=True)
+        headline, *others = load_sentences(found)
+        for line in (*others, f"{found.outcome}: {headline}"):
+            console().print(line, markup=False, soft_wrap=True)
     elif not found.has_regressed:
         same = all(change.verdict == SAME for change in found.changes)
         which = "all other figures" if found.notes else "all figures"
@@ -226,7 +225,7 @@ def _print_result(found: "Comparison") -> None:
 def _print_verdicts(found: "Comparison") -> None:
     """Print the verdicts of both sides."""
     lines = [f"{label}: fails, and did not before: {why}" for label, why in found.newly_broken.items()]
-    lines += found.invalid_runs
+    lines = [] if found.is_of_load_tests else [*lines, *found.invalid_runs]  # the gate's sentences have these
     if found.unlike:
         more = f", and at {len(found.unlike) - _PATHS_MAX} more" if len(found.unlike) > _PATHS_MAX else ""
         lines.append(f"the two scenarios are not the same: they differ at {', '.join(found.unlike[:_PATHS_MAX])}{more}")

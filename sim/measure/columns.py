@@ -1,4 +1,4 @@
-"""Columnar storage of a run's requests and trip stops, at about 70 bytes per request, so that millions fit into
+"""Columnar storage of a run's requests and trip stops, at about 80 bytes per request, so that millions fit into
 memory.
 """
 
@@ -205,6 +205,8 @@ class Operations:
     """Time of the completion, or -1 if the request was never completed."""
     completed: "array[int]" = column("I")
     """The rows that have a completion, in the order of the completions."""
+    vehicle: "array[int]" = column("q")
+    """The sender's number: the vehicle's, or else that of the client's process."""
     vehicle_class: "array[int]" = column("H")
     retried: "array[int]" = column("B")
     """1 if the request is a retry under the same idempotency key, else 0."""
@@ -243,6 +245,7 @@ class Operations:
         retried: bool = False,
         owner: str = "",
         is_forwarded: bool = False,
+        vehicle: int = 0,
     ) -> int:
         """Add a request without an outcome; return its row. Without ``owner``, the node itself decides."""
         row = len(self.function)
@@ -256,6 +259,7 @@ class Operations:
         self.intended_ns.append(min(intended_ns, sent_ns))
         self.sent_ns.append(sent_ns)
         self.done_ns.append(_NOT_DONE)
+        self.vehicle.append(vehicle)
         self.vehicle_class.append(self.classes[class_name])
         self.retried.append(retried)
         self.queue_us.append(_NO_TIMING)

@@ -336,6 +336,7 @@ class Recorder:
             retried=key in self._undecided,
             owner=owner,
             is_forwarded=route == "forwarded",
+            vehicle=int(line.get("vehicle", line["process"])),
         )
         if key in self._undecided:
             operations.retry_of[row] = self._undecided[key]

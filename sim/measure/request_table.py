@@ -12,12 +12,12 @@ A request has one value of each tag except ``point``, so the groups of a tag add
 
 from array import array
 from collections import defaultdict
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 
 from nodes.domain.ids import owner_of
 from sim.measure.columns import Operations, Outcome
 from sim.records.history import Json
-from sim.scenario.limit_terms import ROUTES, Tags
+from sim.scenario.limit_terms import NAMED_TAGS, ROUTES, Tags
 from sim.scenario.site_limits import is_named
 
 CROWD = "crowd"
@@ -50,6 +50,22 @@ def grouped(operations: Operations, tag: str, rows: Sequence[int]) -> dict[str, 
     for row in rows:
         groups[column[row]].append(row)
     return {name: groups[number] for name, number in numbers.items() if name and number in groups}
+
+
+def labels_of(operations: Operations) -> Iterator[tuple[str, ...]]:
+    """Yield each request's outcome, its kind, and then its other tags as a limit writes them.
+
+    A tag that has one value for all requests is left out.
+    """
+    columns = []
+    for tag in ("outcome", "kind", "class", "node", "owner", "route", "point"):
+        column, numbers = _column(operations, tag)
+        if tag not in ("outcome", "kind") and len(set(column)) == 1:
+            continue
+        has_prefix = tag in (*NAMED_TAGS, "point")
+        words = {number: f"{tag}.{name}" if has_prefix and name else name for name, number in numbers.items()}
+        columns.append(map(words.__getitem__, column))
+    return (tuple(filter(None, label)) for label in zip(*columns, strict=True))
 
 
 def last_attempts(operations: Operations, rows: Sequence[int]) -> Sequence[int]:

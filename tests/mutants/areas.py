@@ -93,7 +93,7 @@ PROTECTED = {
     ],
     "verdicts": [
         "sim/audit/balance.py",
-        "sim/studies/experiments/load_changes.py",
+        "sim/studies/gate",
         "sim/city/site_power/battery_reserve.py",
         "sim/measure/balance",
         "sim/studies/outside/checks.py",

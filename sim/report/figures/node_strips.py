@@ -48,7 +48,7 @@ def node_strips(report: Report, span_s: float) -> list[Strip]:
         drawn = sorted(series, key=lambda name: -highest[name])[: len(_INKS)]
         if len(drawn) < len(series):
             title += f" (highest {len(drawn)} of {len(series)})"
-        strips.append(_strip(report, title, unit, {n: series[n] for n in series if n in drawn}, step_s, span_s))
+        strips.append(strip(report, title, unit, {n: series[n] for n in series if n in drawn}, step_s, span_s))
 
     if (active := report.active_drivers) is not None:
         add("Active drivers", "drivers", {"in a visit": active.visiting, "users": active.users}, active.step_s)
@@ -75,10 +75,11 @@ def node_strips(report: Report, span_s: float) -> list[Strip]:
             actors.step_s,
         )
         strips.append(_membership(report, actors.suspicions, span_s))
-    return [strip for strip in strips if strip is not None]
+    return list(filter(None, strips))
 
 
-def _strip(report: Report, title: str, unit: str, series: Series, step_s: float, span_s: float) -> Strip | None:
+def strip(report: Report, title: str, unit: str, series: Series, step_s: float, span_s: float) -> Strip | None:
+    """Return a low chart with a curve for each series; None if all values are 0 or missing."""
     shown = {name: values[: ceil(span_s / step_s)] for name, values in series.items() if values}
     known = [value for values in shown.values() for value in values if value]
     if not known:

@@ -48,25 +48,26 @@ def percentiles_figure(
     span_s: float | None = None,
     earlier: LatencyOverTime | None = None,
     bounds: Sequence[LatencyBound] = (),
+    axis: tuple[str, str] = ("latency", "ms"),
 ) -> Markup:
     """Draw a line for each percentile. The axis is logarithmic, because a fault can slow requests a thousandfold.
 
     With the latency of an ``earlier`` run, both runs get a line for p50 and p99. Each of the ``bounds`` gets a
-    dashed line.
+    dashed line. ``axis`` has the values' name and unit.
     """
     columns = latency.columns
     all_columns = columns if earlier is None else [*columns, *earlier.columns]
     span_s = span_s or max(min(report.run.duration_s, report.timeline.span_s), columns[-1].from_s + latency.column_s)
     bounds_ms = [bound_ms for _, _, bound_ms in bounds]
     lowest_ms = max(_LEAST_MS, min(column.p50_ms for column in all_columns))
-    highest_ms = max(column.p99_ms for column in all_columns)
+    highest_ms = max(lowest_ms, *(column.p99_ms for column in all_columns))
     low_ms, high_ms = log_bounds(min([lowest_ms, *bounds_ms]), max([highest_ms, *bounds_ms]))
     x = Scale(0, span_s, _LEFT, size.width - _RIGHT)
     y = Scale(log10(low_ms), log10(high_ms), _BOTTOM, _TOP)
     parts = [
         fault_bands(report.faults, x, _TOP, _BOTTOM),
         fault_flags(report.faults, x, _TOP - 5),
-        text("latency, ms", 0, 12, "axis-name"),
+        text(", ".join(axis), 0, 12, "axis-name"),
     ]
     for tick_ms in log_ticks(low_ms, high_ms):
         height = y(log10(tick_ms))
@@ -80,7 +81,7 @@ def percentiles_figure(
             paths = {name: "".join(_steps(drawn, name, x, y)) for name in names}
             parts += (element("path", d=path, class_=f"curve ink-{name}{style}") for name, path in paths.items())
     parts += _bound_lines(bounds, x, y, report.run.scale)
-    parts += (_column_to_point_at(report, column, latency.column_s, x) for column in columns)
+    parts += (_column_to_point_at(report, column, latency.column_s, x, axis[1]) for column in columns)
     civil_x = Scale(0, span_s * report.run.scale, x.at_low, x.at_high)
     parts.append(clock_axis(report.run.axis_start, civil_x, _BOTTOM, scale=report.run.scale))
     return figure_svg(size, _BOTTOM + _FOOT, label, parts)
@@ -110,11 +111,9 @@ def _steps(latency: LatencyOverTime, percentile: str, x: Scale, y: Scale) -> Ite
         previous_end = end
 
 
-def _column_to_point_at(report: Report, column: LatencyColumn, column_s: float, x: Scale) -> Markup:
+def _column_to_point_at(report: Report, column: LatencyColumn, column_s: float, x: Scale, unit: str) -> Markup:
     """Return an invisible column with its figures as a tooltip."""
-    figures = (
-        f"p50 {milliseconds(column.p50_ms)}, p95 {milliseconds(column.p95_ms)}, p99 {milliseconds(column.p99_ms)} ms"
-    )
+    figures = f"p50 {milliseconds(column.p50_ms)}, p95 {milliseconds(column.p95_ms)}, p99 {milliseconds(column.p99_ms)} {unit}"
     title = element("title", f"{report.run.clock_at(column.from_s)}: {figures}; {count(column.count, 'request')}")
     left = x(column.from_s)
     width = x(min(x.high, column.from_s + column_s)) - left

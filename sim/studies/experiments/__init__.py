@@ -11,6 +11,6 @@
 ``summary``      from results to the report: confidence intervals, pooled percentiles, differences
 ``model``        the report, as ``sweep.json`` holds it
 ``page``         ``sweep.json``, ``sweep.csv`` and ``sweep.html``; ``figures`` draws its charts
-``comparison``   regressions between two runs or two sweeps; ``load_changes`` judges load tests
+``comparison``   regressions between two runs or two sweeps; ``sim.studies.gate`` judges load tests
 ===============  ===================================================================================
 """

@@ -3,6 +3,7 @@
 from dataclasses import dataclass
 
 from sim.studies.experiments.measuring import Measure
+from sim.studies.gate.findings import Finding
 from sim.util.statistics.estimate import Estimate
 
 BETTER = "better"
@@ -20,17 +21,22 @@ class Change:
     before: float
     after: float
     difference: Estimate
-    """After minus before, with a confidence interval if there are replications, or enough requests of a load test."""
+    """After minus before, with a confidence interval if there are replications."""
     paired: bool
     """Whether replications with the same seeds were compared in pairs."""
     verdict: str
     """``better``, ``same``, ``worse``, or ``unclear``: the difference may be chance, or is within the tolerance."""
     agreement: str | None = None
     """``agrees``, ``differs``, ``zero`` or ``depends`` (on the machine), if one side is simulated and the other side is real."""
-    note: str = ""
-    """Why the figure could not be judged, such as too few requests; empty if the figure was judged."""
-    is_suspect: bool = False
-    """Whether a main figure of a load test is more than halfway to its floor."""
+    finding: Finding | None = None
+    """The finding of the gate for load tests that this change stands for, if any."""
+
+    @classmethod
+    def of_finding(cls, cell: str, finding: Finding, verdict: str) -> "Change":
+        """Return a harm or a gain as a change."""
+        measure = Measure(finding.name, finding.title, finding.unit, 0, finding.words)
+        difference = Estimate(finding.after - finding.before, None, 1)
+        return cls(cell, measure, finding.before, finding.after, difference, False, verdict, finding=finding)
 
     @property
     def has_moved(self) -> bool:

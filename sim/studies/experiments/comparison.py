@@ -6,7 +6,7 @@ by more than the tolerance. Where there are replications, the whole confidence i
 Replications with the same seed have the same vehicles, and are compared in pairs. Seeds present on only one side are
 left out: different vehicles alone change every figure.
 
-Two load tests are judged only by their requests (``load_changes``).
+Two load tests are judged by their observations instead (``sim.studies.gate``), and their figures only describe them.
 """
 
 from collections.abc import Collection, Iterator, Sequence
@@ -16,16 +16,14 @@ from pathlib import Path
 from statistics import fmean
 
 from sim.errors import ExperimentError
-from sim.measure.load_samples import DECIDED, ERRORS, PLAYED
 from sim.measure.run_metadata import INVALID, VIRTUAL
 from sim.studies.experiments.agreement import DIFFERS, agreement_of, are_different_worlds
 from sim.studies.experiments.changes import BETTER, SAME, UNCLEAR, WORSE, Change, verdict_of
-from sim.studies.experiments.comparison_sides import LoadRun, Side, is_sweep, sides, values_by_seed
-from sim.studies.experiments.load_changes import LoadComparison
-from sim.studies.experiments.load_measures import CONFIDENCE as LOAD_CONFIDENCE
-from sim.studies.experiments.load_measures import MAIN_FIGURES, USUAL_TOLERANCES, Tolerances
+from sim.studies.experiments.comparison_sides import Side, is_sweep, sides, values_by_seed
 from sim.studies.experiments.measuring import (
-    DOUBLE_BOOKINGS,
+    ALL_P99,
+    DECIDED,
+    ERRORS,
     MEASURES,
     OF_LOAD,
     REVENUE,
@@ -33,8 +31,10 @@ from sim.studies.experiments.measuring import (
     UNDECIDED_MAX,
     Measure,
 )
+from sim.studies.gate.judging import REAL_LEEWAY, VIRTUAL_LEEWAY, Judgement, judge
+from sim.studies.gate.sources import Leeway
 from sim.util.statistics.estimate import CONFIDENCE, difference, paired_difference, pooled_difference
-from sim.util.wording import share
+from sim.util.wording import listed, share
 
 _NEGLIGIBLE = 0.001
 """Relative difference up to which two values count as the same.
@@ -42,8 +42,10 @@ _NEGLIGIBLE = 0.001
 Requests take milliseconds of virtual time, and no time without nodes, so all waiting times of such runs differ a
 little.
 """
-_SLIP = 0.25
-"""Share by which a main figure of a load test may slip while the outcome is still ``BETTER``."""
+_TOLERANCE = 0.05
+"""The default tolerance, except for load tests."""
+_WITHOUT_OBSERVATIONS = {ALL_P99: -1, "reserve_p50_ms": -1, ERRORS: -1, "served_share": 1}
+"""The figures that judge a load test's sweep without observations, each with its better direction."""
 _VIRTUAL_NOTE = (
     "virtual time finds changes of behaviour and settings, but charges a recorded CPU profile; to find slower code, "
     "compare runs on real processes (--mode local)"
@@ -103,12 +105,14 @@ class Comparison:
     """Warnings about differing versions, and about limits that changed the figures of a side, per side and key."""
     modes: tuple[str, str] = (VIRTUAL, VIRTUAL)
     """The modes of the runs before and after."""
-    tolerances: Tolerances = USUAL_TOLERANCES
-    """The tolerance that was given, or the defaults for these runs."""
+    tolerance: float = _TOLERANCE
+    """The tolerance that was given, or the default for these runs."""
     is_of_load_tests: bool = False
     """Whether both sides are load tests, and both simulated or both real."""
-    runs: tuple[LoadRun, LoadRun] | None = None
-    """The two runs, if single runs of load tests with requests were compared."""
+    judgements: dict[str, Judgement] = field(default_factory=dict)
+    """The gate's verdict on each setting of two load tests."""
+    runs: tuple[Side, Side] | None = None
+    """The two runs, if single runs of load tests were compared."""
     invalid_runs: list[str] = field(default_factory=list)
     """A sentence for each side with an invalid run, which names the run and gives the reason."""
     still_failing: dict[str, str] = field(default_factory=dict)
@@ -121,7 +125,7 @@ class Comparison:
             return ComparisonOutcome.WORSE
         if self.proves_nothing or self.has_judged_nothing:
             return ComparisonOutcome.INVALID
-        if self.suspects or self.why_no_rate:
+        if any(judgement.doubts for judgement in self.judgements.values()):
             return ComparisonOutcome.UNCLEAR
         if any(change.verdict == BETTER for change in self.changes):
             return ComparisonOutcome.BETTER
@@ -131,34 +135,9 @@ class Comparison:
         return ComparisonOutcome.CHANGED if unclear else ComparisonOutcome.SAME
 
     @property
-    def suspects(self) -> list[Change]:
-        """Figures of a load test that look much worse, or main figures that have slipped beside a better figure."""
-        is_mixed = self.is_of_load_tests and any(change.verdict == BETTER for change in self.changes)
-        return [change for change in self.changes if change.is_suspect or (is_mixed and self._has_slipped(change))]
-
-    def _has_slipped(self, change: Change) -> bool:
-        allowed = change.before * max(_SLIP, self.tolerances.of_measure(change.measure))
-        return change.measure.name in MAIN_FIGURES and -change.measure.better * change.difference.value > allowed
-
-    @property
-    def why_no_rate(self) -> str:
-        """Why the rate of two load tests wasn't judged; empty if it was, or if the baseline's reason has clearly gone."""
-        if any(
-            change.measure.name in (PLAYED, DOUBLE_BOOKINGS) and change.verdict == BETTER for change in self.changes
-        ):
-            return ""
-        return next((change.note for change in self.changes if change.measure.name == DECIDED and change.note), "")
-
-    @property
-    def judged_changes(self) -> list[Change]:
-        """The figures that have a better and a worse direction."""
-        return [change for change in self.changes if change.measure.better]
-
-    @property
     def has_judged_nothing(self) -> bool:
-        """Whether two load tests have too few requests or replications even for the errors, which need the fewest."""
-        errors = (change for change in self.changes if change.measure.name == ERRORS)
-        return self.is_of_load_tests and all(change.note for change in errors)
+        """Whether every setting of two load tests has too few requests."""
+        return self.is_of_load_tests and all(judgement.has_too_few for judgement in self.judgements.values())
 
     @property
     def spans_worlds(self) -> bool:
@@ -202,26 +181,28 @@ def compare_sides(one: dict[str, Side], other: dict[str, Side], tolerance: float
     matched = [_matched(one[key], other[key]) for key in common]
     modes = matched[0][0].mode, matched[0][1].mode
     are_load_tests = all(side.is_load_test for both in matched for side in both) and not are_different_worlds(*modes)
-    early_run, late_run = (side.load_run for side in matched[0])
-    runs = (early_run, late_run) if are_load_tests and early_run and late_run else None
-    busier = runs[1].lateness_ms / runs[0].lateness_ms if runs else 1.0
-    tolerances = Tolerances.of(tolerance, is_real=are_load_tests and matched[0][0].is_real, busier=busier)
     found: list[Change] = []
+    judgements: dict[str, Judgement] = {}
     if are_load_tests:
-        confidence = 1 - (1 - LOAD_CONFIDENCE) / len(matched)  # Bonferroni correction
-        for both in matched:
-            found += LoadComparison(*both, tolerances, confidence, tolerance or 0.0).changes()
-        judged = {change.measure.name for change in found}
-        pairs = [
-            (*both, replace(what, better=0))
-            for both in matched
-            for what in _comparable(*both)
-            if what.name not in judged
-        ]
+        leeway = REAL_LEEWAY if matched[0][0].is_real else VIRTUAL_LEEWAY
+        tolerance = leeway.tolerance if tolerance is None else tolerance
+        pairs: list[tuple[Side, Side, Measure]] = []
+        for before, after in matched:
+            judged = _judged(before, after, replace(leeway, tolerance=tolerance), len(matched))
+            directions = {} if judged else _WITHOUT_OBSERVATIONS | ({DECIDED: 1} if before.has_load_of(after) else {})
+            judged = judgements[after.label] = judged or Judgement(doubts=[_without_observations(before, after)])
+            found += (Change.of_finding(after.label, harm, WORSE) for harm in judged.harms)
+            found += (Change.of_finding(after.label, gain, BETTER) for gain in judged.gains)
+            pairs += (
+                (before, after, replace(what, better=directions.get(what.name, 0)))
+                for what in _comparable(before, after)
+            )
+        confidence = 1 - (1 - CONFIDENCE) / max(len(matched), sum(bool(what.better) for *_, what in pairs))
     else:
+        tolerance = _TOLERANCE if tolerance is None else tolerance
         pairs = [(*both, compared) for both in matched for compared in _comparable(*both)]
         confidence = 1 - (1 - CONFIDENCE) / max(1, len(pairs))
-    found += filter(None, (_change(*pair, tolerances.usual, confidence) for pair in pairs))
+    found += filter(None, (_change(*pair, tolerance, confidence) for pair in pairs))
     failed = ((second.label, second.why_newly_broken(first)) for first, second in matched)
     everything = [side[key] for key in common for side in (one, other)]
     compared = [side for both in matched for side in both]
@@ -249,13 +230,29 @@ def compare_sides(one: dict[str, Side], other: dict[str, Side], tolerance: float
             *_warnings("after", [cell for _, cell in matched]),
         ],
         modes=modes,
-        tolerances=tolerances,
+        tolerance=tolerance,
+        judgements=judgements,
         is_of_load_tests=are_load_tests,
-        runs=runs,
+        runs=matched[0] if are_load_tests and matched[0][0].report else None,
         still_failing={
             late.label: run.why_failed for _, late in matched if are_load_tests for run in late.failed.values()
         },
         invalid_runs=[words for both in matched for words in _invalid_runs(*both)],
+    )
+
+
+def _judged(before: Side, after: Side, leeway: Leeway, settings: int) -> Judgement | None:
+    """Return the gate's verdict on one setting; None if a side lacks observations."""
+    if (early := before.played()) is None or (late := after.played()) is None:
+        return None
+    return judge(early, late, leeway, settings=settings, is_real=after.is_real, has_same_load=before.has_load_of(after))
+
+
+def _without_observations(before: Side, after: Side) -> str:
+    lacking = listed(dict.fromkeys(str(side.source) for side in (before, after) if side.played() is None))
+    return (
+        "Only the main figures were judged, and no slice or short harm, because observations are missing in "
+        f"{lacking}. Repeat that sweep with this version."
     )
 
 

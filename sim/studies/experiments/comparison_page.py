@@ -56,19 +56,19 @@ class Reason:
     words: str
 
 
-def write_comparison(found: Comparison, before: Path, after: Path, tolerance: float, page: Path) -> None:
+def write_comparison(found: Comparison, before: Path, after: Path, page: Path) -> None:
     """Write the page, atomically. Raises ``ExperimentError``."""
     try:
         page.parent.mkdir(parents=True, exist_ok=True)
     except OSError as error:
         raise ExperimentError(f"{page.parent}: cannot be made: {error.strerror}") from error
     sides = [_side(folder, page.parent) for folder in (before, after)]
-    replace_file(page, render(found, sides, tolerance).encode(), ExperimentError)
+    replace_file(page, render(found, sides).encode(), ExperimentError)
 
 
-def render(found: Comparison, sides: Sequence[Side], tolerance: float) -> str:
+def render(found: Comparison, sides: Sequence[Side]) -> str:
     """Return the page's HTML. ``sides`` are the folders before and after."""
-    context = _context(found, sides, tolerance)
+    context = _context(found, sides)
     if not found.is_of_load_tests:
         return visible(page_environment().get_template("comparison.html").render(context))
     return visible(page_environment().get_template("load_comparison.html").render({**context, **load_context(found)}))
@@ -80,7 +80,7 @@ def _side(folder: Path, beside: Path) -> Side:
     return Side(folder.resolve().name, link)
 
 
-def _context(found: Comparison, sides: Sequence[Side], tolerance: float) -> Mapping[str, object]:
+def _context(found: Comparison, sides: Sequence[Side]) -> Mapping[str, object]:
     changes = sorted(found.changes, key=lambda change: (_ORDER.index(change.verdict), -abs(_relative(change) or 0)))
     settings = list(dict.fromkeys(change.cell for change in found.changes))
     widest = max((abs(edge) for change in changes for edge in _edges(change)), default=0)
@@ -90,7 +90,7 @@ def _context(found: Comparison, sides: Sequence[Side], tolerance: float) -> Mapp
     return {
         "style": style_of_pages(),
         "found": found,
-        "measures": list(dict.fromkeys(change.measure for change in found.changes)),
+        "measures": list(dict.fromkeys(change.measure for change in found.changes if change.finding is None)),
         "before": sides[0],
         "after": sides[1],
         "word": word,
@@ -106,9 +106,9 @@ def _context(found: Comparison, sides: Sequence[Side], tolerance: float) -> Mapp
         "is_single": all(change.difference.half_width is None for change in found.changes),
         "format_value": format_value,
         "difference": difference_words,
-        "chart": lambda change: _chart(change, scale, tolerance),
+        "chart": lambda change: _chart(change, scale, found.tolerance),
         "widest": percent(scale.high),
-        "tolerance": percent(tolerance, 6),
+        "tolerance": percent(found.tolerance, 6),
         "confidence": percent(found.confidence, 4),
     }
 

@@ -1,17 +1,17 @@
 """A comparison as test cases and as a summary for CI systems."""
 
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Iterable, Iterator
 from pathlib import Path
 
 from sim.errors import ExperimentError, ReportError
-from sim.measure.run_metadata import FAIL, INVALID, NO_DATA, PASS
+from sim.measure.run_metadata import FAIL, INVALID, PASS
 from sim.report.ci_files import Case, case_table, write_ci_files
 from sim.report.text_table import Table
 from sim.studies.experiments.changes import WORSE, Change
 from sim.studies.experiments.comparison import Comparison, ComparisonOutcome
 from sim.studies.experiments.comparison_page import result_words
 from sim.studies.experiments.figures import format_value
-from sim.studies.experiments.load_comparison_page import change_tables, folded_words, load_result, load_sentences
+from sim.studies.experiments.load_comparison_page import change_words, load_sentences, main_table
 
 _VERDICTS = {ComparisonOutcome.WORSE: FAIL, ComparisonOutcome.INVALID: INVALID}
 
@@ -22,7 +22,7 @@ def results_folder(page: Path) -> Path:
 
 
 def write_results(found: Comparison, page: Path) -> None:
-    """Write ``junit.xml`` and ``summary.md``, with a test case for each figure. Raises ``ExperimentError``."""
+    """Write ``junit.xml`` and ``summary.md``, with a test case for each figure or harm. Raises ``ExperimentError``."""
     cases = [Case("runs", f"{label}: no new failure", FAIL, why) for label, why in found.newly_broken.items()]
     cases += (
         Case("runs", f"{label}: valid runs", INVALID, " ".join(found.invalid_runs)) for label in found.proves_nothing
@@ -30,14 +30,16 @@ def write_results(found: Comparison, page: Path) -> None:
     parts: list[str | Table]
     if found.is_of_load_tests:
         sentences = load_sentences(found)
-        table, folded = change_tables(found)
         cases.append(
             Case("runs", "The comparison", _VERDICTS.get(found.outcome, PASS), f"{found.outcome}: {sentences[0]}")
         )
-        cases += _figure_cases(found.judged_changes, load_result)
-        parts = [*sentences, table, folded_words(folded)]
+        cases += (
+            Case("harms", f"{change.cell}: {change.measure.title}", FAIL, change_words(found, change))
+            for change in found.regressions
+        )
+        parts = [*sentences, main_table(found)]
     else:
-        cases += _figure_cases(found.changes, result_words)
+        cases += _figure_cases(found.changes)
         parts = [case_table("Figure", cases)]
     folder = results_folder(page)
     try:
@@ -47,11 +49,11 @@ def write_results(found: Comparison, page: Path) -> None:
         raise ExperimentError(str(error)) from error
 
 
-def _figure_cases(changes: Iterable[Change], result_of: Callable[[Change], str]) -> Iterator[Case]:
-    """Yield a test case for each figure, the worse ones first. A figure that could not be judged is skipped."""
+def _figure_cases(changes: Iterable[Change]) -> Iterator[Case]:
+    """Yield a test case for each figure, the worse ones first."""
     for change in sorted(changes, key=lambda change: change.verdict != WORSE):
         before = format_value(change.measure, change.before)
         after = format_value(change.measure, change.after)
-        message = f"from {before} to {after}: {change.note or result_of(change)}"
-        verdict = FAIL if change.verdict == WORSE else NO_DATA if change.note else PASS
+        message = f"from {before} to {after}: {result_words(change)}"
+        verdict = FAIL if change.verdict == WORSE else PASS
         yield Case("figures", f"{change.cell}: {change.measure.title}", verdict, message)

@@ -8,9 +8,10 @@ from typing import Any
 from nodes.util.documents import DocumentError
 from sim.audit import audit
 from sim.errors import ExperimentError, MeasureError, ReportError
-from sim.measure.columns import Operations
-from sim.measure.load_samples import DECIDED, GRANTED, Series, load_hash, series_of
+from sim.measure.load_samples import load_hash
+from sim.measure.observations import Observations, observe
 from sim.measure.run_metadata import MODEL, VIRTUAL
+from sim.records.history import select_history
 from sim.report.answers import explanation_words, failures_of
 from sim.report.build import report_of
 from sim.report.model import Report
@@ -19,39 +20,24 @@ from sim.runs.run_folder import RunFolder
 from sim.scenario.load import load_scenario
 from sim.studies.experiments.grid import yaml_text
 from sim.studies.experiments.measuring import (
+    DECIDED,
     DOUBLE_BOOKINGS,
-    UNDECIDED,
     Measure,
     measure,
     records_of,
 )
 from sim.studies.experiments.model import CellRow, RunRow, SweepReport
 from sim.studies.experiments.page import JSON_FILE, read_sweep
-from sim.studies.experiments.replication import read_result
+from sim.studies.experiments.replication import read_observations, read_result
 from sim.studies.experiments.schedule import pooled_percentile
 from sim.studies.experiments.summary import label_of
+from sim.studies.gate.judging import Played
 
 _FAILED = ("FAIL", "MISTAKE")
 _INVALID = "INVALID"
 _IGNORED_KEYS = ("seed", "sweep", "slo")
 """Keys of a scenario that don't change the load on the nodes, or differ between replications."""
 _SET_BY_REMOTE_RUNS = ("time.start", "network.points_files")
-_OLD_SAMPLES = 1_000
-"""Stands for the number of samples behind a figure, which sweeps of older versions don't record."""
-
-
-@dataclass(frozen=True, slots=True)
-class LoadRun:
-    """A single run of a load test, with its requests."""
-
-    report: Report
-    operations: Operations
-    series: dict[str, Series]
-
-    @property
-    def lateness_ms(self) -> float:
-        """The p99 of the load generator's lateness, but at least what timers cause on an idle machine."""
-        return max(1.0, self.report.generator.late_ms_p99 or 0.0)
 
 
 @dataclass(frozen=True, slots=True)
@@ -80,8 +66,9 @@ class Side:
     """The ``time.scale`` at which the runs were played."""
     is_load_test: bool = False
     """Whether the runs have load reports."""
-    load_run: LoadRun | None = None
-    """The requests of a load test's single run."""
+    report: Report | None = None
+    observed: Observations | None = None
+    """The report and the observations of a load test's single run."""
     load_hashes: frozenset[str] = frozenset()
     """Hashes of the load that the runs' scenario asks for, with and without names; empty if a sweep has none."""
     source: Path = Path()
@@ -105,6 +92,19 @@ class Side:
         found = [read_result(self.folder, run.key) for run in self.runs if run.seed in seeds]
         results = [result for result in found if result is not None]
         return pooled_percentile(what, results) if len(results) == len(found) else None
+
+    def has_load_of(self, other: "Side") -> bool:
+        """Whether both sides were asked for the same load. The names of classes don't count."""
+        return self.scale == other.scale and not self.load_hashes.isdisjoint(other.load_hashes)
+
+    def played(self) -> Played | None:
+        """Return a load test as the gate needs it; None if a sweep lacks observations."""
+        runs = sorted(self.runs, key=lambda run: run.seed)
+        found = [self.observed] if self.folder is None else [read_observations(self.folder, run.key) for run in runs]
+        observed = [one for one in found if one is not None]
+        if not observed or len(observed) < len(found) or self.load_s is None:
+            return None
+        return Played(observed, round(sum(values_by_seed(runs, DOUBLE_BOOKINGS).values())), self.load_s)
 
     def of_seeds(self, seeds: Collection[int] | None) -> "Side":
         """Return the side with only the replications of these seeds; with all replications if ``seeds`` is None."""
@@ -166,7 +166,7 @@ def _cell_side(cell: CellRow, folder: Path, report: SweepReport) -> Side:
     pooled = {name: estimate.value for name, estimate in cell.estimates.items()}
     return Side(
         cell.label,
-        [_with_groups(run, folder) if run.load_totals else _with_old_totals(run) for run in cell.runs],
+        cell.runs,
         pooled,
         folder=folder,
         has_nodes=report.has_nodes,
@@ -179,21 +179,6 @@ def _cell_side(cell: CellRow, folder: Path, report: SweepReport) -> Side:
         load_hashes=frozenset({cell.load_hash, cell.nameless_load_hash}) - {""},
         source=folder,
     )
-
-
-def _with_groups(run: RunRow, folder: Path) -> RunRow:
-    """Return a replication with all totals of its result file, unless that file was removed."""
-    result = read_result(folder, run.key)
-    return run if result is None else replace(run, load_totals=result.load_totals)
-
-
-def _with_old_totals(run: RunRow) -> RunRow:
-    """Return a replication of an older version, with its figures as totals."""
-    known = {name: value for name, value in run.figures.items() if value is not None}
-    if UNDECIDED in known:
-        known[GRANTED] = 1 - known["refused_share"] - known[UNDECIDED]
-    totals = {name: (value, value if name == DOUBLE_BOOKINGS else _OLD_SAMPLES) for name, value in known.items()}
-    return replace(run, load_totals=totals)
 
 
 def _run_side(folder: Path) -> Side:
@@ -218,12 +203,12 @@ def _run_side(folder: Path) -> Side:
         currency=measured.currency,
         warnings={note.key: note.text for note in report.notes if note.is_warning},
         failures=failures_of(report),
-        load_totals=measured.load_totals,
     )
     resolved = load_scenario(RunFolder(folder).scenario).resolved
     played = {name: value for name, value in resolved.items() if name not in _IGNORED_KEYS}
     own_keys = _SET_BY_REMOTE_RUNS if begin.mode == "remote" else ()
-    operations = files.recording.operations
+    fates = select_history(files.folder.history, ("fate",))
+    observed = observe(files.scenario, files.recording, files.databases, report.usage, fates) if is_load_test else None
     return Side(
         begin.name,
         [run],
@@ -235,7 +220,8 @@ def _run_side(folder: Path) -> Side:
         load_s=files.scenario.time.duration_s,
         scale=begin.scale,
         is_load_test=is_load_test,
-        load_run=LoadRun(report, operations, series_of(operations)) if is_load_test and report.requests else None,
+        report=report if is_load_test else None,
+        observed=observed,
         load_hashes=frozenset({load_hash(files.scenario), load_hash(files.scenario, has_names=False)}),
         source=folder,
     )

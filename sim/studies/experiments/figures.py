@@ -25,7 +25,6 @@ from sim.report.figures.canvas import (
     text,
 )
 from sim.report.wording import NOTHING, milliseconds, share
-from sim.scenario.limit_units import UNITS
 from sim.studies.experiments.measuring import (
     ESTIMATED_MINOR,
     KWH_PER_HOUR,
@@ -321,7 +320,7 @@ def _unit(measure: Measure, highest: float) -> tuple[float, str]:
     if measure.load_s is not None:
         unit = rate_unit(measure.load_s)
         return 3_600 / unit.seconds, f"per real {unit.symbol}" if measure.has_two_clocks else f"per {unit.symbol}"
-    return 1.0, measure.unit if measure.unit in UNITS else _RATES.get(measure.unit, "")
+    return 1.0, {MILLISECONDS: "ms", **_RATES}.get(measure.unit, "")
 
 
 def _tick(measure: Measure, tick: float) -> str:

@@ -13,24 +13,14 @@ from sim.measure.columns import BOOKINGS, Outcome
 from sim.measure.databases import NodeDatabase
 from sim.measure.economics import arrivals_end_s, sites_economics, total_of
 from sim.measure.intervals import Interval, clipped
-from sim.measure.latency import ALL
-from sim.measure.load_samples import (
-    ACCEPTED_RATE,
-    DECIDED,
-    ERRORS,
-    GRANTED_RATE,
-    Totals,
-    latency_name,
-    requests_per_h,
-    series_of,
-    totals_of,
-)
+from sim.measure.load_samples import requests_per_h
 from sim.measure.node_record import NodeRecord
 from sim.measure.points import use_by_point
 from sim.measure.power import SitePower, over_sites, sites_power
 from sim.measure.recording import Recording
 from sim.measure.revenue import sales_of, share_within
 from sim.measure.staleness import staleness
+from sim.measure.throughput import counted_rows
 from sim.measure.vehicle_outcomes import SERVED, TOO_EXPENSIVE, wanted_charge
 from sim.records.history import Json, select_history
 from sim.report.balance import is_shared
@@ -88,7 +78,7 @@ class Measure:
 
     def for_load(self, duration_s: float | None, scale: float) -> "Measure":
         """Return the measure for runs of this length and ``time.scale``, which decide the unit of a rate of requests."""
-        if duration_s is None or not self.name.endswith((GOODPUT, DECIDED, GRANTED_RATE, ACCEPTED_RATE)):
+        if duration_s is None or not self.name.endswith((GOODPUT, DECIDED, "granted_per_h")):
             return self
         return replace(self, load_s=duration_s / scale, has_two_clocks=scale != 1)
 
@@ -128,19 +118,10 @@ Only scenarios in which drivers have a highest price have this measure.
 """
 DOUBLE_BOOKINGS, GOODPUT, P99 = OF_CONTENTION = ("double_bookings", "goodput_per_h", "reserve_p99_ms")
 """Measures that a sweep about contention shows first."""
-ALL_P99 = latency_name(ALL, 99)
-CPU = "cpu_share"
-OF_LOAD = (DECIDED, ALL_P99, ERRORS, CPU)
+DECIDED, ALL_P99, ERRORS, CPU = OF_LOAD = ("decided_per_h", "request_p99_ms", "error_share", "cpu_share")
 """Measures that only a load test has, and that its sweep shows first."""
 STALENESS, MQTT_RATE = OF_GOSSIP = ("staleness_p99_ms", "mqtt_per_s")
 """Measures that only a load test of several nodes has."""
-SERVED_SHARE = "served_share"
-MEAN_STALENESS = "staleness_mean_ms"
-RECOVERY = "recovery_s"
-MEMORY = "peak_memory_mb"
-MEAN_CPU = "mean_cpu_share"
-LIMIT = "limit"
-"""The end of the name of the total that a scenario's limit has measured."""
 _ALL = (
     Measure("offered_per_h", "vehicles that came", PER_HOUR, 0, "Vehicles that decided to charge, per hour."),
     Measure("served_per_h", "vehicles that charged", PER_HOUR, 1, "Vehicles that charged, per hour."),
@@ -243,7 +224,7 @@ _ALL = (
     Measure(MARGIN, "margin per year", ESTIMATED_MINOR, 0, "Revenue, less energy, demand charge and yearly costs."),
     Measure(INVESTMENT, "investment", ESTIMATED_MINOR, 0, "What sites, chargers and connections cost once."),
     Measure(INTEREST, "interest per year", ESTIMATED_MINOR, 0, "On the investment, in the first year."),
-    # Only a comparison of two load tests gives these figures a better side (``load_measures``).
+    # These figures only describe a load test. Its observations decide whether it is worse (``sim.studies.gate``).
     Measure(DECIDED, "all decided requests", PER_HOUR, 0, "Rate of the requests of all kinds that got a decision."),
     Measure(
         ALL_P99,
@@ -357,23 +338,10 @@ class Measured:
     """Share of the run's energy that was delivered after the end of arrivals, and so is missing in all figures."""
     present: Sequence[float] = ()
     """``vehicles_present`` of the run, if its rule is ``mser5``."""
-    load_totals: Totals = field(default_factory=dict)
-    """The figures by which two load tests are compared."""
 
     def add_report(self, report: Report) -> None:
-        """Add the figures that only the report of a run with nodes has."""
-        count = self.figures[DOUBLE_BOOKINGS] = report.promises["P1"].double_bookings
-        self.load_totals[DOUBLE_BOOKINGS] = count, count
-        usage = report.usage.nodes.values() if report.usage else ()
-        worst_of = {
-            RECOVERY: [fault.recovery_s for fault in report.faults],
-            MEMORY: [node.peak_memory_mb for node in usage],
-            MEAN_CPU: [node.mean_cpu_share for node in usage],
-            **{f"{limit.limit}:{LIMIT}": [limit.figure] for limit in report.slo if not limit.implied_by},
-        }
-        for name, values in worst_of.items():
-            if known := [value for value in values if value is not None]:
-                self.load_totals[name] = max(known), 1
+        """Add the figure that only the report of a run with nodes has."""
+        self.figures[DOUBLE_BOOKINGS] = report.promises["P1"].double_bookings
 
 
 def usual_warm_up(scenario: Scenario) -> str:
@@ -457,34 +425,34 @@ def measure(records: Records, warm_up: WarmUp = "none") -> Measured:
             del figures[INTEREST]
         currency = years[0].currency
     histograms = {WAITING: Histogram(waits), LATENCY: Histogram(latencies_ms)}
-    totals: Totals = {}
     if report_kind(records.scenario, records.recording.begin.mode) == "load":
-        all_series = series_of(records.recording.operations, from_s / records.recording.begin.scale)
-        totals = totals_of(all_series, records.scenario, records.recording, from_s, until_s)
-        if vehicles:
-            totals[SERVED_SHARE] = len(waits) / len(vehicles), len(vehicles)
-        histograms[ALL_LATENCY] = Histogram(all_series[ALL_P99].values)
-        of_load = _load_figures(records, totals, from_s, until_s)
+        of_load, decided_ms = _load_figures(records, from_s, until_s)
+        figures |= of_load
+        histograms[ALL_LATENCY] = Histogram(decided_ms)
         if len(records.scenario.network.node_ids) > 1:
             behind_ms = _staleness_ms(records, from_s)
             histograms[_VIEWS] = Histogram(behind_ms)
-            if behind_ms:
-                totals[MEAN_STALENESS] = fmean(behind_ms), len(behind_ms)
-            of_load |= {STALENESS: _exact_percentile(behind_ms, 0.99), MQTT_RATE: _mqtt_per_s(records, from_s, until_s)}
-        figures |= {name: value for name, value in of_load.items() if name not in figures}
+            figures |= {STALENESS: _exact_percentile(behind_ms, 0.99), MQTT_RATE: _mqtt_per_s(records, from_s, until_s)}
     later_share = _later_energy_share(records, span[1])
-    return Measured(from_s, cut_s is not None, figures, histograms, currency, later_share, present, totals)
+    return Measured(from_s, cut_s is not None, figures, histograms, currency, later_share, present)
 
 
-def _load_figures(records: Records, totals: Totals, from_s: float, until_s: float) -> dict[str, float | None]:
-    """Return the measures of ``OF_LOAD``, the rate of sent requests, and the other totals of a load test."""
+def _load_figures(records: Records, from_s: float, until_s: float) -> tuple[dict[str, float | None], list[float]]:
+    """Return the measures of ``OF_LOAD`` with the rate of sent requests, and the latencies of the decided requests."""
+    operations = records.recording.operations
+    from_ns = from_s / records.recording.begin.scale * 1e9
+    rows = [row for row, due_ns in enumerate(operations.intended_ns) if due_ns >= from_ns]
+    decided = counted_rows(operations, "goodput", rows)
+    decided_ms = [(operations.done_ns[row] - operations.intended_ns[row]) / 1e6 for row in decided]
     nodes = [used for used in records.recording.resources if used.name in records.scenario.network.node_ids]
-    return {
-        **dict.fromkeys(OF_LOAD),
-        **{name: value for name, (value, _) in totals.items() if ":" not in name},
+    figures = {
+        DECIDED: requests_per_h(records.recording, "goodput", from_s, until_s),
+        ALL_P99: _exact_percentile(decided_ms, 0.99),
+        ERRORS: (len(rows) - len(decided_ms)) / len(rows) if rows else None,
         CPU: max((min(1.0, used.busy_share) for used in nodes if used.busy_share is not None), default=None),
         "sent_per_h": requests_per_h(records.recording, "offered", from_s, until_s),
     }
+    return figures, decided_ms
 
 
 def _staleness_ms(records: Records, from_s: float) -> Sequence[float]:

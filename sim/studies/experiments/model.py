@@ -5,7 +5,6 @@ from dataclasses import dataclass, field
 from math import isclose
 from typing import Any
 
-from sim.measure.load_samples import Totals
 from sim.measure.run_metadata import FAIL, MODEL, PASS, VIRTUAL
 from sim.studies.experiments.measuring import MEASURES, OF_CONTENTION, OF_LOAD, Measure
 from sim.studies.experiments.setting_names import STRATEGY, shapes_contention
@@ -75,11 +74,6 @@ class RunRow:
     """Warnings about limits that changed the replication's figures, by the scenario's key."""
     failures: dict[str, str] = field(default_factory=dict)
     """A sentence for each promise, strict limit and check that has failed, by its name; empty in files of older versions."""
-    load_totals: Totals = field(default_factory=dict)
-    """The figures by which two load tests are compared; empty in files of older versions.
-
-    The many figures of groups and limits are only in the replication's file.
-    """
 
     @property
     def why_failed(self) -> str:

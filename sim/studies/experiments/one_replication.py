@@ -8,6 +8,7 @@ from typing import Any
 
 from sim.audit import audit
 from sim.errors import ExperimentError, LaboratoryError, OwnCodeError
+from sim.measure.observations import observe
 from sim.measure.recording import SharedReading
 from sim.records.history import select_history
 from sim.report.answers import explanation_words, failures_of
@@ -74,16 +75,18 @@ def _played(task: Task, loaded: LoadedScenario, folder: RunFolder, started_s: fl
     found = measure(records, task.warm_up)
     if task.has_nodes:
         found.add_report(report)
-    margins = margins_of(report.slo, files, records, found.from_s, select_history(folder.history, ("fate",)))
-    verdict: dict[str, Any] = {
+    fates = list(select_history(folder.history, ("fate",)))
+    members: dict[str, Any] = {
+        "margins": margins_of(report.slo, files, records, found.from_s, fates),
         "verdict": report.verdict,
         "explanation": explanation_words(report),
         "trace_hash": trace_hash,
         "failures": failures_of(report),
     }
-    return _result(
-        task, loaded, found, started_s, report.findings, **verdict, margins=margins, notes=report.notes, report=page
-    )
+    if report.kind == "load":
+        observed = observe(files.scenario, files.recording, files.databases, report.usage, fates)
+        members["observations"] = observed.to_bytes()
+    return _result(task, loaded, found, started_s, report.findings, **members, notes=report.notes, report=page)
 
 
 def _result(
@@ -95,7 +98,6 @@ def _result(
         scenario_hash=loaded.hash,
         figures=found.figures,
         histograms=found.histograms,
-        load_totals=found.load_totals,
         currency=found.currency,
         later_energy_share=found.later_energy_share,
         present=found.present,

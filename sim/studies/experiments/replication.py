@@ -1,6 +1,7 @@
 """The task and the result of a replication, and the cache of results in the sweep's folder."""
 
 import re
+import zlib
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 from hashlib import sha256
@@ -11,7 +12,7 @@ import orjson
 
 from nodes.util.version import VERSION
 from sim.errors import ExperimentError
-from sim.measure.load_samples import Totals
+from sim.measure.observations import Observations
 from sim.measure.run_metadata import MODEL
 from sim.records.files import replace_file
 from sim.report.model import Note
@@ -108,8 +109,8 @@ class Result:
     """The kind of the run's worst finding (``sim.report.findings``); None if the run passed."""
     failures: dict[str, str] = field(default_factory=dict)
     """A sentence for each promise, strict limit and check that has failed, by its name."""
-    load_totals: Totals = field(default_factory=dict)
-    """The figures by which two load tests are compared."""
+    observations: bytes = field(default=b"", repr=False, compare=False)
+    """A load test's observations, in transit from the worker. On disk the observations are a separate file."""
 
     @property
     def failed(self) -> bool:
@@ -117,7 +118,7 @@ class Result:
         return self.verdict in ("FAIL", "MISTAKE")
 
     def to_json(self) -> dict[str, Any]:
-        """Return the result as JSON data, without the HTML report."""
+        """Return the result as JSON data, without the HTML report and the observations."""
         return {name: getattr(self, name) for name in _PLAIN} | {
             "histograms": {name: histogram.to_json() for name, histogram in self.histograms.items()},
             "notes": [note.model_dump() for note in self.notes],
@@ -138,7 +139,7 @@ class Result:
         )
 
 
-_PLAIN = [name for name in Result.__dataclass_fields__ if name not in ("histograms", "notes", "report")]
+_PLAIN = [name for name in Result.__dataclass_fields__ if name not in ("histograms", "notes", "report", "observations")]
 """Members of a result that are JSON data as they are."""
 
 
@@ -188,9 +189,11 @@ class Results:
         return None if with_report and not self.report_path(key).exists() else read_result(self._folder, key)
 
     def keep(self, result: Result) -> None:
-        """Save a result after its report, so that a saved result is always complete. Raises ``ExperimentError``."""
+        """Save a result after its other files, so that a saved result is always complete. Raises ``ExperimentError``."""
         if result.report:
             replace_file(self.report_path(result.key), result.report, ExperimentError)
+        if result.observations:
+            replace_file(_observations_path(self._folder, result.key), result.observations, ExperimentError)
         replace_file(_result_path(self._folder, result.key), orjson.dumps(result.to_json()), ExperimentError)
 
     def report_path(self, key: str) -> Path:
@@ -205,6 +208,18 @@ def read_result(folder: Path, key: str) -> Result | None:
     except (OSError, ValueError, KeyError, TypeError, AttributeError):
         return None
     return result if result.key == key else None
+
+
+def read_observations(folder: Path, key: str) -> Observations | None:
+    """Return a replication's observations from a sweep's folder; None if the file is missing or damaged."""
+    try:
+        return Observations.from_bytes(_observations_path(folder, key).read_bytes())
+    except (OSError, zlib.error):
+        return None
+
+
+def _observations_path(folder: Path, key: str) -> Path:
+    return folder / _RESULTS / f"{key}.observations"
 
 
 def _result_path(folder: Path, key: str) -> Path:

@@ -3,6 +3,7 @@
 from collections import deque
 from collections.abc import Callable
 from concurrent.futures import FIRST_COMPLETED, BrokenExecutor, Future, wait
+from dataclasses import replace
 
 from sim.errors import ExperimentError
 from sim.studies.experiments.engines import Engine
@@ -87,6 +88,7 @@ class SweepRunner:
         task = self._playing.pop(future)
         self._clear_suspect(task)
         self._results.keep(result)
+        result = replace(result, report=b"", observations=b"")  # thousands of results stay in memory
         self._schedule.take(task, result)
         self._on_progress(task, result)
 

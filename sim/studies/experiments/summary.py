@@ -279,7 +279,6 @@ def _run(result: Result, command: str, report: str | None) -> RunRow:
         currency=result.currency,
         warnings={name: note.text for name, note in _by_name(result.notes, is_warning=True).items()},
         failures=result.failures,
-        load_totals={name: total for name, total in result.load_totals.items() if ":" not in name},
     )
 
 

@@ -7,12 +7,13 @@ from random import Random
 from types import SimpleNamespace
 
 from sim.measure.columns import Operations, Outcome
-from sim.measure.faults import Faults
-from sim.measure.load_samples import load_hash, series_of, totals_of
+from sim.measure.load_samples import load_hash
+from sim.measure.observations import Observations, Series, request_series, totals_of
 from sim.scenario.load import scenario_from_data
 from sim.studies.experiments.comparison import compare_sides
-from sim.studies.experiments.comparison_sides import LoadRun, Side
+from sim.studies.experiments.comparison_sides import Side
 from sim.studies.experiments.model import RunRow
+from sim.studies.gate.judging import Played
 
 LOAD_S = 20
 
@@ -44,7 +45,8 @@ class Load:
     double_share: float = 0
     """Share of the reservations that should have been refused, but are granted."""
     ended_s: float = LOAD_S
-    lateness_ms: float = 2
+    generator_ms: float = 1
+    """The load generator's CPU time for a request."""
 
 
 @dataclass
@@ -54,12 +56,15 @@ class History:
     load: Load
     seed: int
     requests: list
-    visits: int = 0
+    drivers: list = field(default_factory=list)
+    """The sender of each request. Default: each request has its own."""
+    visits: list = field(default_factory=list)
+    """The time of each visit, and whether the visit wanted a reservation and got none."""
     double_bookings: int = 0
     tags: tuple = ()
     """The tags of each request, if the requests have any."""
     totals: dict = field(default_factory=dict)
-    """Figures that come from the report."""
+    """Figures that come from the nodes' record."""
 
 
 def draw(load, seed):
@@ -90,21 +95,25 @@ def draw(load, seed):
             history.double_bookings += is_double
             outcome = Outcome.ACCEPTED if is_double else Outcome.REFUSED
         history.requests.append((kind, due_s, ms, outcome))
+        history.drivers.append(len(history.visits))
         return outcome, due_s + ms / 1000
 
-    def visit(at_s, *, books):
-        history.visits += 1
-        for kind in ("read", "reserve", "cancel") if books else ("read",):
+    def visit(began_s, *, books):
+        at_s = began_s
+        is_served = not books
+        for kind in ("read", "reserve", "cancel") if books and load.finds_points else ("read",):
             outcome, at_s = ask(kind, at_s)
             if outcome != Outcome.ACCEPTED:
                 break
+            is_served |= kind == "reserve"
+        history.visits.append((began_s, not is_served))
         return at_s
 
     for user in range(load.users or 1):
         plans = Random(f"{seed} {user}")
         at_s = plans.uniform(0, 0.1)
         while at_s < load.ended_s:
-            ended_s = visit(at_s, books=plans.random() < load.booking_share and load.finds_points)
+            ended_s = visit(at_s, books=plans.random() < load.booking_share)
             at_s = ended_s + plans.uniform(0.1, 0.3) if load.users else at_s + plans.expovariate(load.rate_per_s)
     return history
 
@@ -117,43 +126,57 @@ def _scenario(rate_per_s, users):
     ).scenario
 
 
+def observed(history):
+    load = history.load
+    operations = Operations()
+    for number, ((kind, due_s, ms, outcome), tags) in enumerate(
+        zip_longest(history.requests, history.tags, fillvalue={})
+    ):
+        due_ns = round(due_s * 1e9)
+        node, owner = (tags.get(name, "server1") for name in ("node", "owner"))
+        sender = {
+            "owner": owner,
+            "is_forwarded": node != owner,
+            "vehicle": history.drivers[number] if history.drivers else number,
+        }
+        row = operations.send(kind, node, tags.get("point", ""), due_ns, due_ns, tags.get("class", ""), **sender)
+        operations.complete(row, outcome, tags.get("error", "window-taken"), round(due_s * 1e9 + ms * 1e6))
+    is_aborted = load.ended_s < LOAD_S
+    recording = SimpleNamespace(
+        operations=operations,
+        begin=SimpleNamespace(scale=1, users=load.users),
+        end=SimpleNamespace(aborted_by="p95 < 1s" if is_aborted else None, ended_early_s=load.ended_s),
+        is_cut_short=is_aborted,
+        resources=[SimpleNamespace(name="vehicles", cpu_s=load.generator_ms * len(operations) / 1000)],
+    )
+    scenario = _scenario(load.rate_per_s, load.users)
+    visits = (
+        (at_s / LOAD_S, number, is_unserved, ("visit",)) for number, (at_s, is_unserved) in enumerate(history.visits)
+    )
+    totals = totals_of(scenario, recording, None) | history.totals
+    return Observations(request_series(scenario, recording), Series.of(visits), Series(), Series(), Series(), totals)
+
+
+@dataclass(frozen=True)
+class DrawnSide(Side):
+    """A side whose observations are in memory."""
+
+    drawn: Played | None = None
+
+    def played(self):
+        return self.drawn
+
+
 def side_of(*histories):
     """Return one run, or a sweep of several runs, as a side."""
     load = histories[0].load
-    scenario = _scenario(load.rate_per_s, load.users)
-    runs = []
-    for history in histories:
-        operations = Operations()
-        for (kind, due_s, ms, outcome), tags in zip_longest(history.requests, history.tags, fillvalue={}):
-            due_ns = round(due_s * 1e9)
-            node, owner = (tags.get(name, "server1") for name in ("node", "owner"))
-            point = tags.get("point", "")
-            row = operations.send(
-                kind, node, point, due_ns, due_ns, tags.get("class", ""), owner=owner, is_forwarded=node != owner
-            )
-            operations.complete(row, outcome, "", round(due_s * 1e9 + ms * 1e6))
-        recording = SimpleNamespace(
-            operations=operations,
-            faults=Faults(),
-            arrived=range(history.visits),
-            begin=SimpleNamespace(scale=1),
-            end=SimpleNamespace(aborted_by="p95 < 1s" if load.ended_s < LOAD_S else None),
-        )
-        series = series_of(operations)
-        totals = totals_of(series, scenario, recording, 0, load.ended_s)
-        totals["double_bookings"] = history.double_bookings, history.double_bookings
-        runs.append(RunRow(history.seed, "PASS", "", None, 0, True, None, "", {}, load_totals=totals | history.totals))
-    report = SimpleNamespace(
-        faults=[], run=SimpleNamespace(scale=1), generator=SimpleNamespace(late_ms_p99=load.lateness_ms)
-    )
-    side = Side(
+    side = DrawnSide(
         "drawn",
-        runs,
+        [RunRow(history.seed, "PASS", "", None, 0, True, None, "", {}) for history in histories],
         mode="local" if load.is_real else "virtual",
-        load_s=LOAD_S,
         is_load_test=True,
-        load_run=LoadRun(report, operations, series) if len(histories) == 1 else None,
-        load_hashes=frozenset({load_hash(scenario)}),
+        load_hashes=frozenset({load_hash(_scenario(load.rate_per_s, load.users))}),
+        drawn=Played(list(map(observed, histories)), sum(history.double_bookings for history in histories), LOAD_S),
     )
     return {"": side}
 

@@ -33,14 +33,18 @@ def test_the_gate_has_three_outcomes_and_says_the_same_everywhere(tmp_path):
         assert any(not case.is_passed and not case.is_skipped for case in cases.values()) == bool(code)
         assert all(case.time == 0 for case in cases.values())
         assert (tmp_path / "page-results/summary.md").read_text().startswith(f"## {word}")
-        assert page.index("p99") < page.index("charged") and "slower code" in page
+        assert "p99" in page.partition("charged")[0] and "slower code" in page
     assert "30 requests" in last_line
 
     said = recarga("compare", tmp_path / "base", tmp_path / "slow", "--json", "--out", tmp_path / "page.html")
     changes = {line["measure"]: line for line in map(json.loads, said.out.splitlines()) if line["event"] == "change"}
-    median = changes["request_p50_ms"]
-    assert (median["verdict"], changes["waiting_mean_s"]["verdict"]) == ("worse", "unclear")
-    assert 0 < median["low"] <= median["after"] - median["before"] <= median["high"]
+    harm = next(change for change in changes.values() if change["verdict"] == "worse")
+    assert (harm["after"] > 3 * harm["before"], "median wait" in harm["finding"]) == (True, True)
+    assert changes["request_p99_ms"]["verdict"] == "unclear"
+    assert (
+        harm["finding"].partition("median ")[2].partition(" went")[0]
+        in (tmp_path / "page.html").read_text().partition("<h3>")[2]
+    )
 
     assert recarga("compare", tmp_path / "base", tmp_path / "missing", "--out", tmp_path / "page.html").code == 1
     assert [*tmp_path.glob("page.html"), *tmp_path.glob("page-results/*")] == []
@@ -60,9 +64,9 @@ def test_sweeps_of_load_tests_write_results_for_ci_and_are_judged_by_their_reque
         )
         assert (code == 0) == (name == "base") == (tmp_path / name / "summary.md").read_text().startswith("## PASS")
     code, last_line, _, cases = compared(tmp_path, "base", "slow")
-    assert (code, last_line.startswith("WORSE"), "latency" in last_line) == (99, True, True)
+    assert (code, last_line.startswith("WORSE"), "median wait" in last_line) == (99, True, True)
     assert not any("waiting" in name for name in cases)
-    assert compared(tmp_path, "base", "base")[:2] == (0, "SAME: No figure is clearly worse by more than 5 %.")
+    assert compared(tmp_path, "base", "base")[1].startswith("SAME: No harm was found in ")
     assert recarga("sweep", "missing.yaml", "--out", tmp_path / "base").code == 2
     assert not (tmp_path / "base/junit.xml").exists()
 
@@ -88,7 +92,7 @@ def test_two_replications_show_errors_that_every_run_has(tmp_path):
         said = recarga("sweep", scenario, "--replications", "2", "--workers", "1", "--out", tmp_path / name)
         assert said.code == 0, said.err
     code, line, _, _ = compared(tmp_path, "calm", "crash")
-    assert (code, line[:13]) == (99, "WORSE: Errors")
+    assert (code, "fail" in line) == (99, True)
 
 
 @pytest.mark.parametrize(
