@@ -160,9 +160,9 @@ class Device:
         return self._press(Press("DELETE", f"/v1/reservations/{chosen}", {}), button, is_asked=True)
 
     def edit(self) -> None:
-        start = self.page.get_by_label("Start", exact=True)
-        if start.is_visible():
-            start.fill("05:00")
+        is_reserving = self.last_press is not None and self.last_press.path == "/v1/reservations"
+        if is_reserving:
+            self.page.get_by_label("Start", exact=True).fill("05:00")
             self._end_press()
 
     def leave(self) -> None:
