@@ -163,6 +163,16 @@ def test_an_operators_change_has_a_notice(network: WebNetwork, user: BrowserUser
     assert "Campus um" in notice(page, "It has taken effect.").inner_text()
 
 
+def test_an_operators_change_that_is_never_repeated_has_a_notice_too(network: WebNetwork, user: BrowserUser) -> None:
+    assert ask(f"{network.server1.url}/v1/cards/OTTO1", "PUT", {"driver_id": "Otto"}).status == 200
+    page = open_page(network, user, "operator/drivers/Otto", "Olga")
+    lose_responses(page, "**/v1/blocks")
+    press_and_confirm(page.get_by_role("button", name="Block", exact=True).first)
+    notice(page, "It may have taken effect.")
+    page.reload()
+    assert "Otto" in notice(page, "It may have taken effect.").inner_text()
+
+
 def test_a_dead_node_hides_no_other_stop_and_gets_a_trip_only_once(network: WebNetwork, user: BrowserUser) -> None:
     for day in (3, 2):
         stops = [

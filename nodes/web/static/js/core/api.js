@@ -49,11 +49,12 @@ let onUnreachable = () => {};
 let onUnauthenticated = null;
 let onForbidden = () => {};
 let onMissing = (_node) => {};
+let onUnconfirmed = (_method, _path) => {};
 
 /**
  * Set the hooks: `onUnreachable` after a request without a response; `onUnauthenticated` after a 401, whose promise
  * resolves when the user has signed in; `onForbidden` after a 403; `onMissing` with each node that, according to a
- * response, doesn't respond.
+ * response, doesn't respond; `onUnconfirmed` with a change that has no idempotency key, and whose outcome is unknown.
  */
 export function install(hooks) {
   ({
@@ -61,6 +62,7 @@ export function install(hooks) {
     onUnauthenticated = onUnauthenticated,
     onForbidden = onForbidden,
     onMissing = onMissing,
+    onUnconfirmed = onUnconfirmed,
   } = hooks);
 }
 
@@ -72,10 +74,22 @@ export function install(hooks) {
  * @param {string} path
  * @param {{body?: object, key?: string, headers?: object, timeoutMs?: number, signsIn?: boolean, mayRepeat?: () => boolean}} [options]
  */
-export async function call(
+export async function call(method, path, options = {}) {
+  try {
+    return await exchange(method, path, options);
+  } catch (error) {
+    const { body, key, signsIn = true } = options;
+    const isChange = method !== "GET" && signsIn && !path.includes("/preview") && !("preview" in (body ?? {}));
+    const isOpen = error instanceof Unreachable || error.body?.outcome === "unknown";
+    if (isChange && isOpen && key === undefined) onUnconfirmed(method, path);
+    throw error;
+  }
+}
+
+async function exchange(
   method,
   path,
-  { body, key, headers = {}, timeoutMs = TIMEOUT_MS, signsIn = true, mayRepeat = () => true } = {},
+  { body = undefined, key = undefined, headers = {}, timeoutMs = TIMEOUT_MS, signsIn = true, mayRepeat = () => true },
 ) {
   for (;;) {
     const response = await send(method, path, { body, key, headers, timeoutMs });

@@ -7,7 +7,7 @@
 // The browser stores a request from its press until its outcome is known or the user dismisses it. A stored request is
 // only shown, and never sent.
 
-import { call, Problem, retryAfterMs, Unreachable } from "./api.js";
+import { call, install, Problem, retryAfterMs, Unreachable } from "./api.js";
 import { backoff, pause } from "./backoff.js";
 import { onConnection } from "./connection.js";
 import { emitter } from "./emitter.js";
@@ -194,8 +194,8 @@ function keepRequests(requests) {
 }
 
 /** Store a request in place of an earlier one that asked for the same. */
-function store({ key, kind, method, path, body, before, madeMs, untilMs }) {
-  const request = { key, kind, method, path, body, before, madeMs, untilMs };
+function store({ key, kind, method, path, body = undefined, before = undefined, madeMs, untilMs, page = undefined }) {
+  const request = { key, kind, method, path, body, before, madeMs, untilMs, page };
   keepRequests([...storedRequests().filter((other) => !isSame(other, request)), request]);
 }
 
@@ -204,6 +204,13 @@ function newKey() {
   return [...crypto.getRandomValues(new Uint8Array(16))].map((byte) => byte.toString(16).padStart(2, "0")).join("");
 }
 
+// Operators' other changes are never repeated. Their notice names the page, because the body may hold a password.
+install({
+  onUnconfirmed(method, path) {
+    const page = document.title.replace(/ · Recarga$/, "");
+    store({ key: newKey(), kind: "other", method, path, madeMs: now(), untilMs: 0, page });
+  },
+});
 addEventListener("pagehide", stopRequests);
 document.addEventListener("visibilitychange", () => document.hidden && stopRequests());
 onConnection(({ state }) => {

@@ -55,7 +55,7 @@ export function describeRequest(entry) {
   const point = siteId ? pointAtSite(siteId) : points.get(id);
   return joinFacts([
     tOrNull(`request.${entry.kind}`) ?? t("request.change"),
-    siteId ? point?.site_name : point?.name,
+    entry.page ?? (siteId ? point?.site_name : point?.name),
     startMs && endMs && windowText(startMs, endMs, zoneOf(point)),
   ]);
 }
