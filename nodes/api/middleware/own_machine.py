@@ -26,7 +26,9 @@ class OwnMachineOnly:
 
     def __call__(self, scope: Scope, receive: Receive, send: Send) -> Awaitable[None]:
         """Serve a request or a connection."""
-        if not is_from_elsewhere(scope.get("headers", ()), is_page_allowed=ALLOWED_ORIGIN_KEY in scope):
+        # Some stations send any ``Origin``. Their WebSocket endpoint tells browsers from stations by itself.
+        is_page_allowed = ALLOWED_ORIGIN_KEY in scope or scope["type"] == "websocket"
+        if not is_from_elsewhere(scope.get("headers", ()), is_page_allowed=is_page_allowed):
             return self._app(scope, receive, send)
         self._refused(Forbidden.__name__)
         return respond(error_answer(Forbidden(_REFUSAL)))(scope, receive, send)

@@ -125,6 +125,13 @@ def stations_table(stations: "Iterable[Station]", localizer: Localizer, now_ms: 
     return table
 
 
+def card_status(card: "Card", localizer: Localizer) -> Text:
+    """Return whether a card can charge, which also depends on its driver."""
+    if card.status == "ACCEPTED" and card.driver_blocked:
+        return Text(localizer("card_of_blocked"), "red")
+    return Text(localizer.named("card", card.status), "green" if card.status == "ACCEPTED" else "red")
+
+
 def cards_table(cards: "Iterable[Card]", localizer: Localizer, now_ms: int) -> Table:
     """Return a table of drivers' cards."""
     table = _table(localizer, "card", "driver", "status", "expires", "card_group", "card_at_once")
@@ -132,7 +139,7 @@ def cards_table(cards: "Iterable[Card]", localizer: Localizer, now_ms: int) -> T
         table.add_row(
             Text(plain(card.id_tag)),
             Text(plain(card.driver_id)),
-            Text(localizer.named("card", card.status), "green" if card.status == "ACCEPTED" else "red"),
+            card_status(card, localizer),
             Text("–" if card.expires_ms is None else localizer.moment(card.expires_ms, now_ms)),
             Text(plain(card.parent or "–")),
             Text(localizer("card_several") if card.concurrent else "1"),

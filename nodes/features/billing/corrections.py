@@ -95,6 +95,10 @@ class BillOperator:
         if correction.energy_wh is not None and former.session_id is None and former.reservation_id is not None:
             return _invalid("energy_wh", "the bill is of a reservation without a charge")
         draft = await self._issuer.draft_again(former, corrections)
+        if correction.revokes_refunds and not rules.differs(draft, former):
+            return _invalid(
+                "revokes_refunds", "the bill's driver has no refund; a refund stays with the driver who got it"
+            )
         if not rules.differs(draft, former):
             return _invalid("id", "the bill would stay as it is; give another energy or driver, or a refund")
         if is_preview:

@@ -200,7 +200,7 @@ async def test_a_copy_that_is_put_into_place_counts_as_one_restore(tmp_path: Pat
         back_up(tmp_path / "server1.db", data / "server1.db")
     assert len(await idle(data)) == 1
     async with running_node(data) as client:
-        assert await new_bill(client) == 10_001
+        assert await new_bill(client) > 10_000
 
 
 async def test_a_refused_restore_and_a_moved_folder_are_no_restores(tmp_path: Path) -> None:

@@ -36,10 +36,11 @@ def tiles(path):
 
 
 def compared(folder):
-    """Compare a run with itself, and return the page's tiles and the terminal's text."""
+    """Compare a run with itself, and return the page's main figures and the terminal's text."""
     page = folder.with_suffix(".html")
     said = recarga("compare", folder, folder, "--out", page)
-    return tiles(page), plain(said.out)
+    rows = read_page(page.read_text()).all("tbody")[0].all("tr")
+    return {row.all("th")[0].text: plain(row.all("td")[1].text) for row in rows}, plain(said.out)
 
 
 def test_a_comparison_has_the_p99_latency_of_the_report(folder):

@@ -1,9 +1,11 @@
 """Hints for the keys that users of other load generators try."""
 
+from dataclasses import fields
 from pathlib import Path
 
 import pytest
 
+from nodes.config import Limits
 from sim.scenario import key_hints
 from sim.scenario.keys import all_paths
 from sim.scenario.load import load_scenario
@@ -39,7 +41,8 @@ def test_an_unknown_key_gets_the_key_that_was_meant(tmp_path, text, hint):
 
 
 def test_every_hint_names_a_key_that_exists():
-    assert [path for path in key_hints._SYNONYMS if path not in all_paths()] == ["the option --target URL"]
+    paths = {*all_paths(), *(f"virtual.limits.{limit.name}" for limit in fields(Limits))}
+    assert [path for path in key_hints._SYNONYMS if path not in paths] == ["the option --target URL"]
 
 
 @pytest.mark.parametrize(("written", "per_h"), [("20/s", 72_000), ("1.5 / min", 90), ("12/d", 0.5), ("7/h", 7)])

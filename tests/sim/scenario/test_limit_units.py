@@ -122,6 +122,7 @@ def test_only_figures_that_count_something_are_counts():
         "missed_duties",
         "vehicles_without_energy",
         "longest_queue",
+        "mailbox_length",
         *of_stations,
     }
     assert {unit_of(Figure(name)) for name in COUNTS} == {"count"}

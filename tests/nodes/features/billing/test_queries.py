@@ -7,7 +7,7 @@ from pathlib import Path
 
 from nodes.features.billing import queries
 from nodes.store.database import SqliteDatabase
-from nodes.store.losses import record_restore
+from nodes.store.losses import record_restore, restore_row
 from nodes.store.sqlite.file import FLEETING
 
 
@@ -18,3 +18,8 @@ def test_every_restore_skips_the_numbers_that_lost_bills_may_have(tmp_path: Path
         assert recovered.loaded[queries.load] == queries.Loaded(last_number, [])
         with closing(sqlite3.connect(database.path)) as connection, connection:
             record_restore(connection, datetime(2027, 1, 1, tzinfo=UTC))
+
+
+def test_a_later_restore_of_the_same_backup_skips_the_bills_since_the_first_restore() -> None:
+    first, second = (restore_row(lambda *_: 7, now_ms, 0)["last_issued_bill"] for now_ms in (60_000, 3_660_000))
+    assert (first, second - first) == (10_067, 3_600)

@@ -32,7 +32,7 @@ def test_what_matters_comes_first_with_its_uncertainty() -> None:
         _change("served_share", 0.8, 0.7, WORSE, 0.02),
         _change("waiting_mean_s", 60.0, 180.0, WORSE, 30.0),
     )
-    page = read_page(render(found, SIDES, 0.05))
+    page = read_page(render(found, SIDES))
     table, folded = page.all("table")
     assert [row.all("th")[0].text for row in table.all("tr")[1:]] == [
         "mean waiting time", "share that charged", "refused requests",
@@ -44,7 +44,7 @@ def test_what_matters_comes_first_with_its_uncertainty() -> None:
 
 def test_names_stay_text_and_the_page_needs_no_network() -> None:
     found = _comparison(_change("served_share", 0.8, 0.8, SAME), settings={HOSTILE: (None, HOSTILE)})
-    html = render(found, SIDES, 0.05)
+    html = render(found, SIDES)
     page = read_page(html)
     assert page.all("script") == []
     assert page.text.count("<script>alert(1)</script>") >= 3
@@ -59,7 +59,7 @@ def test_settings_have_rows_of_their_own() -> None:
         _change("served_share", 0.5, after, UNCLEAR, 0.2, cell)
         for cell, after in (("4 points", 0.6), ("8 points", 0.5))
     ]
-    first = read_page(render(_comparison(*changes), SIDES, 0.05)).all("table")[0]
+    first = read_page(render(_comparison(*changes), SIDES)).all("table")[0]
     assert [row.text for row in first.all("th") if row.attributes["scope"] == "rowgroup"] == ["4 points", "8 points"]
 
 
@@ -75,7 +75,7 @@ def test_a_value_that_was_0_has_no_relative_difference(tmp_path: Path) -> None:
     for name in ("one", "other"):
         (tmp_path / name).mkdir()
     found = _comparison(_change("refused_share", 0.0, 0.3, WORSE))
-    write_comparison(found, tmp_path / "one", tmp_path / "other", 0.05, tmp_path / "new" / "page.html")
+    write_comparison(found, tmp_path / "one", tmp_path / "other", tmp_path / "new" / "page.html")
     page = read_page((tmp_path / "new" / "page.html").read_text())
     assert "+30.0 points" in page.text
     assert page.all("svg") == []
@@ -85,6 +85,6 @@ def test_figures_that_are_all_zero_are_no_agreement() -> None:
     zero = replace(_change("waiting_mean_s", 0, 0, SAME), agreement="zero")
     agreeing = replace(_change("served_share", 0.8, 0.8, SAME), agreement="agrees")
     for changes, word in (([zero], "UNCLEAR"), ([zero, agreeing], "AGREE")):
-        page = read_page(render(_comparison(*changes, modes=("virtual", "local")), SIDES, 0.05))
+        page = read_page(render(_comparison(*changes, modes=("virtual", "local")), SIDES))
         assert page.all("aside")[0].text.split()[0] == word
         assert ("agree where they should" in page.text) == (word == "AGREE")
