@@ -98,24 +98,27 @@ def short_finding(hits: Sequence[Hit], source: Source, load_s: float, *, is_gain
     subject = subject_words(_narrowest(label))
     lowest, highest = min(hits).value, max(hits).value
     worst_before = max(hit.worst_before for hit in hits)
-    first, last = min(hit.at for hit in hits), max(hit.at for hit in hits)
-    is_moment = last - first <= 2 / BLOCKS
-    when = (
-        f"at about {duration(first * load_s)}"
-        if is_moment
-        else f"from {duration(first * load_s)} to {duration(last * load_s)}"
-    )
-    values = " to ".join(dict.fromkeys(map(figure, (lowest, highest))))
-    met = source.met.format(values=f"{values} {source.unit}", subject=subject)
-    calm = f"at most {figure(worst_before)} {source.unit} around that time"
-    words = (
-        f"Before, {len(hits):,} {met} {when}; now, {calm}" if is_gain else f"{len(hits):,} {met} {when}; before, {calm}"
-    )
-    if any(hit.label[0].startswith(ERRORS) for hit in hits):
-        words += ". A failure counts as the whole timeout"
+    when = _period_words(min(hit.at for hit in hits), max(hit.at for hit in hits), load_s)
+    failures = sum(hit.label[0].startswith(ERRORS) for hit in hits)
+    if failures == len(hits) and lowest == highest:  # the timeout only stands for the failures
+        met, calm = f"drivers' {subject} failed", "none failed around that time"
+    else:
+        values = " to ".join(dict.fromkeys(map(figure, (lowest, highest))))
+        met = source.met.format(values=f"{values} {source.unit}", subject=subject)
+        calm = f"at most {figure(worst_before)} {source.unit} around that time"
+        calm += ". A failure counts as the whole timeout" if failures else ""
+    victims = f"{len(hits):,} {met} {when}"
+    words = f"Before, {victims}; now, {calm}" if is_gain else f"{victims}; before, {calm}"
     title = f"worst {source.words} of {subject} {when}"
     before, after = (highest, worst_before) if is_gain else (worst_before, highest)
     return Finding(f"worst_{source.name}", title, source.unit, before, after, words, source, label)
+
+
+def _period_words(first: float, last: float, load_s: float) -> str:
+    """Return a period, given in shares of the load's duration."""
+    if last - first <= 2 / BLOCKS:
+        return f"at about {duration(first * load_s)}"
+    return f"from {duration(first * load_s)} to {duration(last * load_s)}"
 
 
 def _narrowest(label: Label) -> Label:
