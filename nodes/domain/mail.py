@@ -209,7 +209,7 @@ def _mails_of_next_reservation(point: Point, now_ms: int) -> Iterator[Mail]:
 def _mails_of_overstay(point: Point, session: Session) -> Iterator[Mail]:
     """Yield the request to unplug, if another driver has reserved the point, or had reserved it and now waits."""
     bookings: list[Reservation | WaitingEntry | None] = [point.first()]
-    waiting = point.line.waiting_for(point.spec.site_id)
+    waiting = point.context.line.waiting_for(point.spec.site_id)
     bookings += (entry for entry in waiting if entry.replaces is not None and point_of(entry.replaces) == point.id)
     starts_ms = [booking.start_ms or 0 for booking in bookings if booking and booking.driver_id != session.driver_id]
     if starts_ms:

@@ -62,7 +62,7 @@ def too_late(point: Point, held: Reservation, start_ms: int, end_ms: int, now_ms
     if held.status is ReservationStatus.ACTIVE:
         return None if start_ms == held.start_ms else TooLateToMove(held.start_ms)
     until_ms = point.cancel_until_ms(held)
-    is_priced = held.tariff_id is not None and point.tariffs.versions[held.tariff_id].tariff.prices_reservations
+    is_priced = held.tariff_id is not None and point.context.tariffs.versions[held.tariff_id].tariff.prices_reservations
     if is_priced and start_ms != held.start_ms:
         until_ms = min(until_ms, held.start_ms)  # from then on the driver owes the reservation's price
     gives_up_time = start_ms > held.start_ms or end_ms < held.end_ms
@@ -76,13 +76,15 @@ def price_after(point: Point, held: Reservation, start_ms: int) -> Offer:
     """
     if start_ms == held.start_ms:
         return Offer(held.price_per_kwh_minor, held.currency, held.tariff_id, held.time_zone)
-    return offer(point.tariffs, point.spec, held.driver_id, start_ms)
+    return offer(point.context.tariffs, point.spec, held.driver_id, start_ms)
 
 
 def _restricted(point: Point, held: Reservation, start_ms: int, end_ms: int) -> PointRestricted | None:
     """Return the refusal of a move to other time, if the point is now restricted to groups that exclude the driver."""
     takes_other_time = start_ms < held.start_ms or end_ms > held.end_ms
-    return PointRestricted() if takes_other_time and not point.tariffs.admits(point.id, held.driver_id) else None
+    return (
+        PointRestricted() if takes_other_time and not point.context.tariffs.admits(point.id, held.driver_id) else None
+    )
 
 
 def _wrong_length(point: Point, held: Reservation, start_ms: int, end_ms: int, now_ms: int) -> Refusal | None:

@@ -52,7 +52,7 @@ def reserve(point: Point, command: Reserve, now_ms: int) -> ReservationReserved 
     """Reserve a window, if the point's terms allow the reservation and the window is free."""
     if (unavailable := out_of_service(point)) is not None:
         return unavailable
-    if point.spec.is_restricted and not point.tariffs.admits(point.id, command.driver_id):
+    if point.spec.is_restricted and not point.context.tariffs.admits(point.id, command.driver_id):
         return PointRestricted()
     if command.start_ms >= command.end_ms:
         return WindowInvalid(command.start_ms, command.end_ms)
@@ -66,7 +66,7 @@ def reserve(point: Point, command: Reserve, now_ms: int) -> ReservationReserved 
         return too_early
     if point.calendar.conflict(start_ms, end_ms) is not None:
         return window_taken(point, start_ms, end_ms, now_ms)
-    price_minor, currency, tariff_id, zone, _ = offer(point.tariffs, point.spec, command.driver_id, start_ms)
+    price_minor, currency, tariff_id, zone, _ = offer(point.context.tariffs, point.spec, command.driver_id, start_ms)
     return ReservationReserved(
         reservation_id=ids.reservation_id(point.id, point.id_epoch, point.seq + 1),
         driver_id=command.driver_id,
@@ -256,7 +256,7 @@ def over_limit(point: Point, events: Sequence[Event], now_ms: int) -> Refusal | 
 def given_up(point: Point, event: ReservationReserved | ReservationPrepared | ReservationMoved) -> Reservation | None:
     """Return the reservation whose window a driver gives up for an event's window, at this point or at another."""
     if isinstance(event, ReservationReserved):
-        return point.holdings.get(event.driver_id, {}).get(event.replaces or "")
+        return point.context.holdings.get(event.driver_id, {}).get(event.replaces or "")
     return point.reservations.get(event.reservation_id)
 
 
@@ -273,8 +273,8 @@ def held_by(point: Point, driver_id: str) -> list[Reservation]:
     """Return the driver's reservations in force at the point's node, including stops in doubt and active
     reservations, but without overdue ones.
     """
-    in_force = point.holdings.get(driver_id, {}).values()
-    return [held for held in in_force if held.id not in point.node_points.get(held.point_id, point).overdue]
+    in_force = point.context.holdings.get(driver_id, {}).values()
+    return [held for held in in_force if held.id not in point.context.points.get(held.point_id, point).overdue]
 
 
 def entries_there(point: Point, driver_id: str, window: Window, now_ms: int) -> list[WaitingEntry]:
@@ -282,7 +282,7 @@ def entries_there(point: Point, driver_id: str, window: Window, now_ms: int) -> 
 
     A reservation of the window ends these entries.
     """
-    overlapping = (entry for entry in point.line.of_driver(driver_id) if entry.window(now_ms).overlaps(window))
+    overlapping = (entry for entry in point.context.line.of_driver(driver_id) if entry.window(now_ms).overlaps(window))
     site_id = point.spec.site_id
     return [
         entry
@@ -293,7 +293,7 @@ def entries_there(point: Point, driver_id: str, window: Window, now_ms: int) -> 
 
 def is_neighbour(point: Point, other_id: str) -> bool:
     """Whether ``other_id`` is the point itself, or a point of the same site."""
-    site = point.tariffs.site_of(other_id)
+    site = point.context.tariffs.site_of(other_id)
     return other_id == point.id or (site is not None and site.id == point.spec.site_id)
 
 
@@ -303,7 +303,7 @@ def _counted(point: Point, driver_id: str, wanted: Window, now_ms: int) -> list[
     Waiting entries that the wanted window would end are left out.
     """
     ending = {entry.id for entry in entries_there(point, driver_id, wanted, now_ms)}
-    waiting = (entry.window(now_ms) for entry in point.line.of_driver(driver_id) if entry.id not in ending)
+    waiting = (entry.window(now_ms) for entry in point.context.line.of_driver(driver_id) if entry.id not in ending)
     return [*held_by(point, driver_id), *waiting]
 
 

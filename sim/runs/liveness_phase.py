@@ -203,5 +203,5 @@ def _takes_any_driver(point: Point) -> bool:
     """Whether a point must grant its shortest window to a new driver, if that window is free."""
     terms = point.spec.terms
     allows_no_window = 0 < terms.max_reserved_s < terms.min_window_s
-    is_awaited = any(point.line.waiting_for(point.spec.site_id, [point.id]))
+    is_awaited = any(point.context.line.waiting_for(point.spec.site_id, [point.id]))
     return not (point.spec.is_restricted or point.out_of_service or allows_no_window or is_awaited)

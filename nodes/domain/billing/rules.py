@@ -125,8 +125,8 @@ def assigned_bill(
         started_ms=report.first_ms,
         ended_ms=max(report.first_ms, report.last_ms),
         place=_place(point, station_id),
-        company_address=point.tariffs.company_address,
-        tax_number=point.tariffs.tax_number,
+        company_address=point.context.tariffs.company_address,
+        tax_number=point.context.tariffs.tax_number,
     )
 
 
@@ -197,8 +197,8 @@ def _draft(
         started_ms=from_ms,
         ended_ms=to_ms,
         place=_place(point, station_id),
-        company_address=point.tariffs.company_address,
-        tax_number=point.tariffs.tax_number,
+        company_address=point.context.tariffs.company_address,
+        tax_number=point.context.tariffs.tax_number,
     )
 
 

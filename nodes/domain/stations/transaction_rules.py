@@ -83,7 +83,7 @@ def _begin(point: Point, command: BeginTransaction, now_ms: int) -> Sequence[Eve
         started = plug_in(point, PlugIn(holder), now_ms)
         if not isinstance(started, Refusal):
             return _at_station(started, command, began_ms)
-    price = _offer(command) or offer(point.tariffs, point.spec, command.driver_id, began_ms)
+    price = _offer(command) or offer(point.context.tariffs, point.spec, command.driver_id, began_ms)
     price_minor, currency, tariff_id, zone, _ = price
     return [
         SessionRecorded(

@@ -64,7 +64,7 @@ class SiteDuties:
         point = self._point
         if point.spec.site_id is not None:
             self._tell_site(events, {record.id: record for record in ended if isinstance(record, Reservation)}, now_ms)
-        if point.spec.site_id is not None or point.line.entries:
+        if point.spec.site_id is not None or point.context.line.entries:
             self._tell_line(events)
 
     def changes(self, now_ms: int) -> Iterator[Event]:
@@ -100,10 +100,10 @@ class SiteDuties:
     def _tell_site(self, events: Sequence[Event], ended: dict[str, Reservation], now_ms: int) -> None:
         """Count the days that ended reservations have used, and put the drivers who have lost the point in line."""
         point = self._point
-        site = point.tariffs.site_of(point.id)
+        site = point.context.tariffs.site_of(point.id)
         if site is not None and site.max_days_per_week:
             for reservation in ended.values():
-                point.used_days.add(site.id, reservation)
+                point.context.used_days.add(site.id, reservation)
         for event in events:
             if isinstance(event, ReservationReleased) and event.to_site_id is not None:
                 self._on_relocating(ended[event.reservation_id], event)
@@ -136,7 +136,7 @@ class SiteDuties:
     def _serve_line(self, now_ms: int) -> Iterator[Event]:
         """Book the oldest entries of the waiting line that fit into the point's calendar."""
         retries_ms = []
-        for booking in bookings(self._point, now_ms) if self._point.line.entries else ():
+        for booking in bookings(self._point, now_ms) if self._point.context.line.entries else ():
             if isinstance(booking, LookAgain):
                 retries_ms.append(booking.at_ms)
             else:

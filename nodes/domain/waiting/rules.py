@@ -111,16 +111,16 @@ def _with_free_time(point: Point, now_ms: int) -> Iterator[tuple[WaitingEntry, W
     """
     if point.out_of_service is not None:
         return
-    entries = point.line.entries
+    entries = point.context.line.entries
     conflict = point.calendar.conflict
-    for entry in point.line.waiting_for(point.spec.site_id, [point.id]):
+    for entry in point.context.line.waiting_for(point.spec.site_id, [point.id]):
         # As ``entry.window``, which takes twice as long: this runs for thousands.
         start_ms = entry.start_ms if entry.start_ms is not None and entry.start_ms > now_ms else now_ms
         end_ms = entry.end_ms or now_ms + (entry.duration_s or 0) * 1000
         if conflict(start_ms, end_ms) is not None:
             continue
         is_waiting = now_ms < entry.wait_until_ms and entry.id in entries
-        if is_waiting and suits(point, entry) and point.tariffs.admits(point.id, entry.driver_id):
+        if is_waiting and suits(point, entry) and point.context.tariffs.admits(point.id, entry.driver_id):
             yield entry, Window(start_ms, end_ms)
 
 

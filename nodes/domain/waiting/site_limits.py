@@ -36,7 +36,7 @@ def refusal_of_window(
     point: Point, driver_id: str, wanted: Window, now_ms: int, moved: Reservation | None = None
 ) -> Refusal | None:
     """Return the refusal of one more window of a driver. ``moved`` is the reservation that would get the window."""
-    site = point.tariffs.site_of(point.id)
+    site = point.context.tariffs.site_of(point.id)
     if site is None or not (site.max_parallel_reservations or site.max_days_per_week):
         return None
     held = [reservation for reservation in held_at_site(point, driver_id) if reservation is not moved]
@@ -44,7 +44,10 @@ def refusal_of_window(
         return TooManyAtOnce(site.max_parallel_reservations)
     if not site.max_days_per_week:
         return None
-    booked_ms = [*(reservation.start_ms for reservation in held), *point.used_days.starts_ms(site.id, driver_id)]
+    booked_ms = [
+        *(reservation.start_ms for reservation in held),
+        *point.context.used_days.starts_ms(site.id, driver_id),
+    ]
     with_waiting_ms = [*booked_ms, *_waiting_starts_ms(point, site, driver_id, now_ms)]
     # An entry secures no day against the driver's reservations, which a repair may have given back meanwhile.
     zone = zone_of(point.spec, site) or "UTC"
@@ -66,7 +69,7 @@ def beyond_limits(point: Point) -> Iterator[Reservation]:
 
     The caller may release each reservation before taking the next.
     """
-    site = point.tariffs.site_of(point.id)
+    site = point.context.tariffs.site_of(point.id)
     if site is None or not (site.max_parallel_reservations or site.max_days_per_week):
         return
     for held in sorted(filter(_stays_at_failure, point.reservations.values()), key=lambda held: -held.start_ms):
@@ -84,7 +87,7 @@ def _usable_beside(point: Point, site: Site, held: Reservation) -> list[Window]:
     """
     zone = zone_of(point.spec, site) or "UTC"
     own = (point.id, local_day(held.start_ms, zone))
-    with_overdue = point.holdings.get(held.driver_id, {}).values()
+    with_overdue = point.context.holdings.get(held.driver_id, {}).values()
     in_force = with_overdue if held.id in point.overdue else held_by(point, held.driver_id)
     windows = [
         Window(other.start_ms, other.end_ms)
@@ -94,13 +97,13 @@ def _usable_beside(point: Point, site: Site, held: Reservation) -> list[Window]:
         and (other.point_id, local_day(other.start_ms, zone)) != own
     ]
     relocating = (
-        entry for entry in point.line.of_driver(held.driver_id) if entry.replaces and entry.site_id == site.id
+        entry for entry in point.context.line.of_driver(held.driver_id) if entry.replaces and entry.site_id == site.id
     )
     return [*windows, *(entry.window(point.updated_ms) for entry in relocating)]
 
 
 def _takes_a_day_too_many(point: Point, site: Site, held: Reservation, others: list[Window]) -> bool:
-    starts_ms = [*(other.start_ms for other in others), *point.used_days.starts_ms(site.id, held.driver_id)]
+    starts_ms = [*(other.start_ms for other in others), *point.context.used_days.starts_ms(site.id, held.driver_id)]
     other_days = _other_days_in_week(starts_ms, held.start_ms, zone_of(point.spec, site) or "UTC")
     return 0 < (site.max_days_per_week or 0) <= other_days
 
@@ -118,7 +121,7 @@ def held_at_site(point: Point, driver_id: str) -> list[Reservation]:
 
 def _is_stranded(point: Point, held: Reservation) -> bool:
     """Whether a reservation is for another point that doesn't work, and won't be relocated."""
-    other = point.node_points.get(held.point_id, point)
+    other = point.context.points.get(held.point_id, point)
     return _stays_at_failure(held) and other is not point and not other.is_working
 
 
@@ -137,7 +140,7 @@ def _most_at_once(held: Sequence[Reservation | Window], wanted: Window) -> int:
 def _waiting_starts_ms(point: Point, site: Site, driver_id: str, now_ms: int) -> list[int]:
     return [
         entry.window(now_ms).start_ms
-        for entry in point.line.of_driver(driver_id)
+        for entry in point.context.line.of_driver(driver_id)
         if entry.site_id == site.id or is_neighbour(point, entry.point_id or "")
     ]
 

@@ -235,7 +235,7 @@ class BillIssuer:
     def _bill_or_wait(self, point: Point, booking: Reservation | Session, has_just_ended: bool) -> None:
         if isinstance(booking, Reservation):
             if booking.tariff_id is not None and (cause := rules.cause_of_unused(booking)) is not None:
-                draft = self._unused_bill(booking, point.tariffs.tariff(booking.tariff_id))
+                draft = self._unused_bill(booking, point.context.tariffs.tariff(booking.tariff_id))
                 if draft.incl_minor > 0:
                     self.issue(draft, cause)
         elif booking.status is SessionStatus.INVALID:
@@ -251,7 +251,7 @@ class BillIssuer:
         elif may_stay_parked(booking, point):
             self._set_due(booking.id, _STATUS_MS)
         elif has_just_ended:
-            own = None if booking.tariff_id is None else point.tariffs.tariff(booking.tariff_id)
+            own = None if booking.tariff_id is None else point.context.tariffs.tariff(booking.tariff_id)
             self.issue(self._session_bill(booking, point, self.site_id(point), own), BillCause.SESSION)
         else:
             self._set_due(booking.id, 0)  # it may have a bill, which only the store knows

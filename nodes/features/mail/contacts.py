@@ -115,7 +115,7 @@ class Contacts:
         """Whether a booking may still cause mails."""
         point = self._node_actor.point(point_of(booking_id))
         if point is None:
-            return booking_id in self._node_actor.line.entries
+            return booking_id in self._node_actor.context.line.entries
         session = point.session or point.ended_session
         return booking_id in point.reservations or (session is not None and session.id == booking_id)
 

@@ -68,7 +68,7 @@ class MailFeature(Feature):
         if self.sender is not None:
             for reservation in self._node_actor.reservations_of(driver_id):
                 self.sender.review(reservation.point_id)
-            self.sender.on_records(self._node_actor.line.of_driver(driver_id))
+            self.sender.on_records(self._node_actor.context.line.of_driver(driver_id))
 
     def routers(self, handler: "RequestHandler") -> "Iterable[APIRouter]":
         """Return the routes for drivers' contacts and for the preview of a driver import."""

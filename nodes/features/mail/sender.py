@@ -177,7 +177,9 @@ class MailSender:
         """Return the mails for the next letter about one driver's bad news."""
         mails = []
         for booking in bookings:
-            has_left_line = booking.status is EntryStatus.WAITING and booking.id not in self._node_actor.line.entries
+            has_left_line = (
+                booking.status is EntryStatus.WAITING and booking.id not in self._node_actor.context.line.entries
+            )
             if not has_left_line and (mail := news_of(booking, self._clock.now_ms())) is not None:
                 mails.append(mail)
         due = self._first_due(subject, mails)

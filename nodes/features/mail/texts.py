@@ -181,7 +181,7 @@ def _start_ms(mail: Mail) -> int:
 
 def _zone(place: Point | Site | None) -> str | None:
     if isinstance(place, Point):
-        return zone_of(place.spec, place.tariffs.site_of(place.id))
+        return zone_of(place.spec, place.context.tariffs.site_of(place.id))
     return None if place is None else place.time_zone
 
 
@@ -216,7 +216,7 @@ def _about_reservation(reservation: Reservation, point: Point, wording: _Wording
     ]
     if reservation.entry_id is None and reservation.tariff_id is not None and point.could_be_used(reservation):
         usage = reservation_usage(reservation.start_ms, release_ms, is_expired=True)
-        fee = price_usage(point.tariffs.tariff(reservation.tariff_id), usage, reservation.time_zone or "UTC")
+        fee = price_usage(point.context.tariffs.tariff(reservation.tariff_id), usage, reservation.time_zone or "UTC")
         if fee.incl_minor:
             lines.append(wording.say("no_show_fee", wording.money(fee.incl_minor, reservation.currency)))
     return lines
@@ -225,6 +225,6 @@ def _about_reservation(reservation: Reservation, point: Point, wording: _Wording
 def _about_session(session: Session, point: Point, wording: _Wording) -> list[str]:
     lines = [wording.say("idle", point.spec.name, wording.time(full_since_ms(session) or 0))]
     if session.tariff_id is not None and session.idle_fee_from_ms is not None:
-        prices = summary(point.tariffs.tariff(session.tariff_id))["lines"][wording.language]
+        prices = summary(point.context.tariffs.tariff(session.tariff_id))["lines"][wording.language]
         lines.append(wording.say("idle_fee", wording.time(session.idle_fee_from_ms), prices))
     return lines

@@ -147,7 +147,7 @@ class Authorization:
         if card is None or answer.status is not CardStatus.ACCEPTED or self._connectors is None:
             return answer
         points = list(self._connectors.points())
-        if not points or any(point.tariffs.admits(point.id, card.driver_id) for point in points):
+        if not points or any(point.context.tariffs.admits(point.id, card.driver_id) for point in points):
             return answer
         # A reservation or session from before the restriction stays, and so does one of a card with the same parent.
         drivers = {card.driver_id, *self._registry.group_of(card)}

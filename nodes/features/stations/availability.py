@@ -116,8 +116,7 @@ class StationStates:
 
     def update(self, point_id: str) -> None:
         """Bring a point's state up to date."""
-        if (point := self._node_actor.point(point_id)) is not None:
-            point.has_station = point_id in self._registry.connectors
+        point = self._node_actor.point(point_id)
         if point is None or point_id in self._writing or self._state_of(point) is point.station_state:
             return
         now_s = self._clock.monotonic_s()

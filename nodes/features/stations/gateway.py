@@ -115,6 +115,7 @@ class StationGateway(StationCalls):
             station.id for station in self.registry.stations.values() if station.last_seen_ms is not None
         }
         """Stations that have reported the states of their connectors to an earlier process of this node."""
+        node_actor.has_station.register(lambda point_id: point_id in self.registry.connectors)
         node_actor.why_station_not_ready.register(self._why_not_ready)
         node_actor.start_repeated.add(self.instructions.on_start_repeated)
         node_actor.journal.on_locked.add(self._on_locked)

@@ -221,7 +221,9 @@ class Recorder:
         if status == "ConcurrentTx":
             return "charging-elsewhere"
         points = self._connectors.points() if point is None else [point]
-        admitted = [candidate.tariffs.admits(candidate.id, card.driver_id) for candidate in points] if card else []
+        admitted = (
+            [candidate.context.tariffs.admits(candidate.id, card.driver_id) for candidate in points] if card else []
+        )
         if admitted and not any(admitted):
             return "restricted"
         if point is None:

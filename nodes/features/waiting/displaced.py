@@ -11,7 +11,9 @@ from nodes.domain.waiting.relocation import stranded_at
 def displaced_drivers(node_actor: NodeActor, now_ms: int) -> Iterator[Condition]:
     """Yield a condition for each point that has left a driver waiting in line, or stranded at the point."""
     since_ms = {
-        point_of(entry.replaces): entry.created_ms for entry in node_actor.line.entries.values() if entry.replaces
+        point_of(entry.replaces): entry.created_ms
+        for entry in node_actor.context.line.entries.values()
+        if entry.replaces
     }
     for point in node_actor.points():
         if point.id in since_ms or (point.reservations and any(stranded_at(point, now_ms))):

@@ -34,7 +34,7 @@ class Entries:
     """A node's waiting entries. A change is in memory at once, and on disk with the journal's next batch."""
 
     def __init__(self, node_actor: NodeActor, store: Store, clock: TrustedClock, sites: SiteRegistry) -> None:
-        self.line = node_actor.line
+        self.line = node_actor.context.line
         self._node_actor = node_actor
         self._store = store
         self._clock = clock

@@ -52,11 +52,11 @@ class WaitingFeature(Entries, Feature):
         moves.resume()
         self._recover_walk_ins()
         for site_id, ended in actor.recovered(queries.load).used_days:
-            actor.used_days.add(site_id, ended)
+            actor.context.used_days.add(site_id, ended)
 
     def forget(self, person: Person) -> None:
         """Forget the days that a driver has used, because the driver is being erased."""
-        self._node_actor.used_days.forget(person.name or "")
+        self._node_actor.context.used_days.forget(person.name or "")
 
     def routers(self, handler: "RequestHandler") -> "Iterable[APIRouter]":
         """Return the routes for the waiting list, and for reservations on several days or at several points."""
@@ -93,4 +93,4 @@ class WaitingFeature(Entries, Feature):
             in_memory = point_actor.in_force(stored.id)
             site_id = point_actor.point.spec.site_id
             if site_id is not None and actor.reservations_of(stored.driver_id):
-                actor.walk_ins.add(site_id, in_memory if isinstance(in_memory, Session) else stored)
+                actor.context.walk_ins.add(site_id, in_memory if isinstance(in_memory, Session) else stored)

@@ -31,7 +31,7 @@ class Moves:
 
     def on_booked(self, point: Point, reservation: Reservation) -> None:
         """Have the old point release the reservation that a new reservation replaces, if that is still in force."""
-        if (old := point.holdings[reservation.driver_id].get(reservation.replaces or "")) is not None:
+        if (old := point.context.holdings[reservation.driver_id].get(reservation.replaces or "")) is not None:
             actor = self._node_actor.actors[old.point_id]
             actor.duties.successors += (reservation,)
             actor.reprice()

@@ -49,7 +49,7 @@ def line_served_later(original: Callable[..., None], actor: PointActor, events: 
     A newcomer can take the point in between. Reported as ``passed-over``.
     """
     journal = actor._context.journal
-    if journal.is_durable(actor.segment) or not actor.point.line.entries:
+    if journal.is_durable(actor.segment) or not actor.point.context.line.entries:
         return original(actor, events, now_ms)
     original(actor, (event for event in events if event.type != "reservation.reserved"), now_ms)
     return _after_commit(journal, actor.reprice)

@@ -44,7 +44,7 @@ class ModelBills:
 
     def end(self, point: Point, ended: Reservation | Session, tariff_id: str) -> None:
         """Bill an ended session or reservation, if there is anything to pay for."""
-        tariff = point.tariffs.tariff(tariff_id)
+        tariff = point.context.tariffs.tariff(tariff_id)
         node_id = owner_of(point.id)
         if isinstance(ended, Session):
             cause = BillCause.SESSION

@@ -13,7 +13,7 @@ from nodes.domain.commands import Cancel, ChangePoint, ClearFault, Command, Move
 from nodes.domain.decide import decide
 from nodes.domain.events import Event, PointCreated, ReservationReleased, SessionStopped
 from nodes.domain.ids import point_id
-from nodes.domain.point import Holdings, Point
+from nodes.domain.point import NodeContext, Point
 from nodes.domain.refusals import Refusal, ReservationOver, SessionOver
 from nodes.domain.reservation import Reservation, ReservationStatus
 from nodes.domain.session import Session
@@ -117,11 +117,10 @@ class ModelPoints:
         self._by_id: dict[str, ModelPoint] = {}
         self._taken = TakenPoints()
         for node_id, file in files.items():
-            catalog = catalog_of(node_id, file, now_ms)
-            holdings: Holdings = {}
+            context = NodeContext(tariffs=catalog_of(node_id, file, now_ms))
             for entry in file["points"]:
                 model = EntryModel.model_validate_json(orjson.dumps(entry))
-                state = Point(point_id(node_id, model.id), model.spec(), epoch=1, tariffs=catalog, holdings=holdings)
+                state = Point(point_id(node_id, model.id), model.spec(), epoch=1, context=context)
                 state.spec = with_tariff_in_force(state, state.spec, now_ms)
                 apply(state, PointCreated(state.spec), now_ms)
                 self._by_id[state.id] = ModelPoint(state, self._end, self._taken)

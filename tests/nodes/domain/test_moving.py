@@ -33,7 +33,7 @@ from nodes.domain.refusals import (
     WindowTooLong,
     WindowTooShort,
 )
-from nodes.domain.tariffs.catalog import Catalog, TariffVersion, definition_of
+from nodes.domain.tariffs.catalog import TariffVersion, definition_of
 from nodes.domain.tariffs.pricing import read_tariff
 from tests.nodes.domain.examples import MINUTE_MS, accepted, at, new_point, plugged_in, refused, reserved, spec
 from tests.nodes.domain.recorded_point import RecordedPoint, state_of
@@ -120,7 +120,7 @@ def test_a_driver_who_is_late_moves_the_start_only_if_reservations_cost_nothing(
     tariff = read_tariff({"energy": 1} | ({"reservation": fees} if fees else {}), "BRL").tariff
     version = TariffVersion(id="server1.t.v1", name="t", version=1, definition=definition_of(tariff), created_ms=0)
     point = RecordedPoint("server1.a", spec())
-    point.point.tariffs = Catalog([version])
+    point.point.context.tariffs.add(version)
     accepted(point, CreatePoint(replace(spec(), tariff="t")), at(0))
     held = reserved(point, at(50), at(120), at(0))
     accepted(point, MoveReservation(held.id, at(60)), at(50))
@@ -166,7 +166,7 @@ def test_a_trips_stop_moves_once_the_trip_is_confirmed() -> None:
 def points_of_one_node(count: int, **terms: int) -> list[RecordedPoint]:
     points = [RecordedPoint(f"server1.p{number}", spec(**terms)) for number in range(count)]
     for point in points:
-        point.point.holdings = points[0].point.holdings
+        point.point.context = points[0].point.context
         accepted(point, CreatePoint(spec(**terms)), at(-60))
     return points
 
@@ -183,7 +183,7 @@ def test_the_number_of_reservations_counts_all_points_and_stops_in_doubt() -> No
     last = reserved(other, at(0), at(30), at(0))
     accepted(other, Cancel(last.id), at(1))
     one.advance_to(at(50))
-    assert list(one.point.holdings) == ["bia"]
+    assert list(one.point.context.holdings) == ["bia"]
 
 
 def test_reserved_time_counts_from_now_and_a_move_that_adds_none_is_allowed() -> None:

@@ -12,8 +12,8 @@ from tests.nodes.domain.waiting.two_bays import held, two_bays, wanted
 
 def test_a_groups_point_refuses_other_drivers_once_it_is_restricted():
     point, _ = two_bays()
-    point.tariffs.groups["staff"] = {"ana"}
-    point.tariffs.kept_for[point.id] = {"staff"}
+    point.context.tariffs.groups["staff"] = {"ana"}
+    point.context.tariffs.kept_for[point.id] = {"staff"}
     assert wanted(point, 60, 120, "bia").driver_id == "bia"
     point.spec = replace(point.spec, is_restricted=True)
     assert wanted(point, 60, 120, "ana").driver_id == "ana"

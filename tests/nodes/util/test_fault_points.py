@@ -276,4 +276,4 @@ async def test_live_nobody_is_asked() -> None:
         node.publisher,
     )
     assert all(part._buggify is None for part in parts if part is not None)
-    assert node_actor._context.backpressure is node_actor.journal
+    assert node_actor._services.backpressure is node_actor.journal

@@ -135,9 +135,11 @@ def quotes_router(handler: RequestHandler) -> APIRouter:
             point = node.actor.point(identifier)
             if point is None:
                 return refusal_answer(UnknownPoint(identifier), None)
-            offered = offer(point.tariffs, point.spec, driver, at_ms)
+            offered = offer(point.context.tariffs, point.spec, driver, at_ms)
             tariff = (
-                simple_tariff(*offered[:2]) if offered.tariff_id is None else point.tariffs.tariff(offered.tariff_id)
+                simple_tariff(*offered[:2])
+                if offered.tariff_id is None
+                else point.context.tariffs.tariff(offered.tariff_id)
             )
             asked = offered, tariff, point.spec.max_power_w
             stay_s = (duration_s or min(_STAY_MAX_S, energy_wh * 3600 // asked[2])) + idle_s

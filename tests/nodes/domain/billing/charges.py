@@ -6,7 +6,7 @@ from nodes.domain.billing.usage import priced, usage_of
 from nodes.domain.commands import BeginTransaction, ChangePoint, Command, ReportChargeState, ReportTransaction
 from nodes.domain.events import Event
 from nodes.domain.session import ChargeState, Session
-from nodes.domain.tariffs.catalog import Catalog, TariffVersion, definition_of
+from nodes.domain.tariffs.catalog import TariffVersion, definition_of
 from nodes.domain.tariffs.pricing import read_tariff
 from tests.nodes.domain.examples import MINUTE_MS, accepted, at, new_point, spec
 
@@ -23,7 +23,7 @@ class Charge:
         self.tariff = read
         version = TariffVersion(id="server1.t.v1", name="t", version=1, definition=definition_of(read), created_ms=0)
         self.at_point = new_point(spec(12_000))
-        self.at_point.point.tariffs = Catalog([version])
+        self.at_point.point.context.tariffs.add(version)
         self.do(ChangePoint(tariff="t", time_zone="UTC"), -60)
 
     @property

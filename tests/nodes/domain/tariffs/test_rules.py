@@ -5,7 +5,7 @@ from datetime import datetime
 from nodes.domain.apply import apply
 from nodes.domain.commands import Command, CreatePoint, Reserve, Tick
 from nodes.domain.decide import decide
-from nodes.domain.point import Location, Point, PointSpec
+from nodes.domain.point import Location, NodeContext, Point, PointSpec
 from nodes.domain.tariffs.catalog import Catalog, TariffVersion, definition_of
 from nodes.domain.tariffs.pricing import read_tariff
 
@@ -25,7 +25,7 @@ def created(now_ms: int) -> Point:
     version = TariffVersion(
         id="server1.night.v1", name="night", version=1, definition=definition_of(NIGHT), created_ms=0
     )
-    point = Point("server1.a", SPEC, 1, tariffs=Catalog([version]))
+    point = Point("server1.a", SPEC, 1, context=NodeContext(Catalog([version])))
     done(point, CreatePoint(SPEC), now_ms)
     return point
 

@@ -15,6 +15,6 @@ def test_only_a_relocated_reservation_is_served_beyond_the_limits_of_its_driver(
     held(second, 60, 120)
     times = {"start_ms": at(60), "end_ms": at(120), "wait_until_ms": at(60), "created_ms": at(0)}
     place = {"site_id": first.spec.site_id, "epoch": 1, "number": 1, "first_ver": 1}
-    first.line.add(WaitingEntry(id="entry", driver_id="ana", replaces=replaces, **times, **place))
+    first.context.line.add(WaitingEntry(id="entry", driver_id="ana", replaces=replaces, **times, **place))
     (outcome,) = bookings(first, at(0))
     assert isinstance(outcome, ReservationReserved) is is_served

@@ -14,10 +14,9 @@ def two_bays(**limits):
     """Return two points that share their node's state, at a site with the limits."""
     site = Site(id="server1.yard", name="Yard", **limits)
     first = Point("server1.p1", replace(spec(), site_id=site.id), epoch=1, seq=1)
-    shared = ("tariffs", "holdings", "line", "walk_ins", "used_days", "node_points")
-    second = Point("server1.p2", first.spec, epoch=1, seq=1, **{name: getattr(first, name) for name in shared})
-    first.node_points |= {first.id: first, second.id: second}
-    first.tariffs.site_of = dict.fromkeys(first.node_points, site).get
+    second = Point("server1.p2", first.spec, epoch=1, seq=1, context=first.context)
+    first.context.points.update({first.id: first, second.id: second})
+    first.context.tariffs.site_of = dict.fromkeys(first.context.points, site).get
     return first, second
 
 

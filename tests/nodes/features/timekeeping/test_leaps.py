@@ -370,7 +370,7 @@ def test_a_waiting_entry_expires_only_when_the_leap_is_right(tmp_path, is_right)
         wish = ReserveAny("ana", point_id=POINT, duration_s=600)
         await place.ask(ChangePoint(maintenance=True))
         entry = place.node.waiting.add(wish, place.clock.now_ms() + HOUR_MS)
-        line = place.node.actor.line
+        line = place.node.actor.context.line
         place.clock.jump(2 * DAY_MS)
         await asyncio.sleep(90)
         assert (entry.id in line.entries, line.of_driver("ana")) == (True, [])

@@ -66,7 +66,7 @@ async def test_nobody_waits_for_what_no_point_could_serve(yard):
     for point_id in (POINT, SECOND):
         await yard.send(point_id, ReportFault("burnt"))
     assert (await yard.ask("ana", wait=True))["problem"] == "point-unavailable"
-    assert not yard.node.actor.line.of_driver("ana")
+    assert not yard.node.actor.context.line.of_driver("ana")
 
 
 @in_yard

@@ -59,7 +59,7 @@ async def test_a_site_and_a_point_of_the_same_name_have_their_own_lines(yard):
     await yard.fill()
     await yard.wait("ana")
     assert (await yard.wait("bia", point_id=ELSEWHERE))["position"] == 1
-    assert yard.node.actor.line.waiting_for(ELSEWHERE) == []
+    assert yard.node.actor.context.line.waiting_for(ELSEWHERE) == []
 
 
 @in_yard

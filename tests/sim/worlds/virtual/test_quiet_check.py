@@ -4,7 +4,7 @@ from dataclasses import fields
 
 import pytest
 
-from nodes.domain.point import Point
+from nodes.domain.point import NodeContext, Point
 from nodes.errors import StoreUnreadable
 from nodes.ports import Recovered
 from sim.runs import virtual_run
@@ -32,12 +32,12 @@ def forget_keys(cache):
 
 
 DAMAGES = {
-    "still counts 1 undecided requests": lambda host: host.node.actor._context.undecided.add(None),
+    "still counts 1 undecided requests": lambda host: host.node.actor._services.undecided.add(None),
     "would change points['server1.p1'].fault from 'x' to None": lambda host: setattr(
         host.node.actor.points()[0], "fault", "x"
     ),
-    "would change holdings['ana'] from {} to None": lambda host: host.node.actor.points()[0].holdings.update(ana={}),
-    "would change line['w1'] from 'x' to None": lambda host: host.node.actor.line.entries.update(w1="x"),
+    "would change holdings['ana'] from {} to None": lambda host: host.node.actor.context.holdings.update(ana={}),
+    "would change line['w1'] from 'x' to None": lambda host: host.node.actor.context.line.entries.update(w1="x"),
     "would change catalog.company from 'x' to None": lambda host: setattr(host.node.actor.tariffs, "company", "x"),
     "would recall the response under the key": lambda host: forget_keys(host.node.actor.idempotency_cache),
     "looks for server2 at http://old": lambda host: setattr(host.node.view.nodes["server2"], "url", "http://old"),
@@ -57,6 +57,7 @@ def test_a_damaged_node_is_found(monkeypatch, finding):
 
 
 def test_each_recovered_field_is_compared_or_has_a_reason():
-    compared_by_name = {"ver", "points", "keys", "catalog", "loaded", "tariffs", "holdings", "line"}
-    others = {field.name for field in fields(Recovered)} | {field.name for field in fields(Point) if not field.compare}
+    compared_by_name = {"ver", "points", "keys", "catalog", "loaded", "tariffs", "holdings", "line", "context"}
+    others = {field.name for field in (*fields(Recovered), *fields(NodeContext))}
+    others |= {field.name for field in fields(Point) if not field.compare}
     assert others - compared_by_name <= MAY_DIFFER.keys()
