@@ -1,8 +1,9 @@
-"""The message that carries a request through a point's mailbox."""
+"""The messages of a point's mailbox that have a reply: a request, and the erasure of a driver."""
 
 import asyncio
 from dataclasses import dataclass
 
+from nodes.domain.history.erasure import Person
 from nodes.domain.point import Point
 from nodes.domain.reservation import Reservation
 from nodes.domain.session import Session
@@ -57,6 +58,14 @@ class Envelope:
             is_unknown = self.started or self.may_be_repeated
             text = "the outcome is unknown; retry with the same key" if is_unknown else why_not_executed
             self.reply.set_exception(DeadlineExceeded(text, started=is_unknown))
+
+
+@dataclass(frozen=True, slots=True)
+class Pseudonymise:
+    """Tells a point to replace an erased driver's name and cards in the ended sessions that the point has in memory."""
+
+    person: Person
+    reply: asyncio.Future[None]
 
 
 class RetryLookup(Exception):

@@ -10,6 +10,7 @@ from typing import Any
 
 from nodes.domain.fields import Millis
 from nodes.domain.json_object import Json
+from nodes.domain.session import Session
 
 ERASED = "erased"
 """Replacement for erased free text, and prefix of drivers' pseudonyms."""
@@ -130,6 +131,18 @@ class Person:
             new["fault"] = self.text(new["fault"])
         return new
 
+    def is_named_in(self, session: Session) -> bool:
+        """Whether ``rename`` would change a session."""
+        members = _naming_members(session)
+        return bool(self.without(members, session.started_ms) != members)
+
+    def rename(self, session: Session) -> None:
+        """Pseudonymise an ended session whose meter may still report, so that its bill gets the pseudonym."""
+        new = self.without(_naming_members(session), session.started_ms)
+        session.driver_id = new["driver_id"]
+        session.id_tag = new["id_tag"]
+        session.start_key = new["start_key"]
+
     def driver(self, driver_id: str | None, *, is_early: bool = True) -> str | None:
         """Return the pseudonym for a driver id that refers to the erased driver or their card.
 
@@ -189,3 +202,8 @@ class Person:
 
     def _keyed(self, text: str) -> str:
         return hmac.new(self.secret.encode(), text.encode(), "sha256").hexdigest()[:12]
+
+
+def _naming_members(session: Session) -> Json:
+    """Return the members of a session that show whose session it is."""
+    return {name: getattr(session, name) for name in ("id", "reservation_id", "driver_id", "id_tag", "start_key")}

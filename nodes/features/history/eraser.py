@@ -8,16 +8,18 @@ Every step can be repeated, so after a crash an erasure begins again:
 4. The store removes the old copies of the driver's rows from its files.
 """
 
+import asyncio
 from collections.abc import Awaitable, Callable
 from contextlib import AbstractContextManager, ExitStack, nullcontext
 from dataclasses import replace
 
+from nodes.actors.envelopes import Pseudonymise
 from nodes.actors.node_actor import NodeActor
+from nodes.actors.point_actor import PointActor
 from nodes.domain.commands import Cancel, ReportFault
 from nodes.domain.drivers import DriverNotice
 from nodes.domain.history.erasure import Erasure, Person, card_digest
 from nodes.domain.reservation import Reservation, ReservationStatus
-from nodes.domain.session import Session
 from nodes.errors import StoreError, StoreUnreadable
 from nodes.features.billing.issuer import BillIssuer
 from nodes.features.drivers.blocks import Blocks
@@ -232,12 +234,11 @@ class Eraser:
         return sorted(waits)
 
     async def _erase_in_memory(self, person: Person) -> None:
-        faults = []
-        for point in self._node_actor.points():
-            for session in filter(None, (point.ended_session, *point.open_sessions.values())):
-                _rename(session, person)
-            if point.fault is not None and (fault := person.text(point.fault)) != point.fault:
-                faults.append(Request(point.id, ReportFault(fault)))  # as a new version, so that gossip has it
+        faults = [
+            Request(point.id, ReportFault(fault))  # as a new version, so that gossip has it
+            for point in self._node_actor.points()
+            if point.fault is not None and (fault := person.text(point.fault)) != point.fault
+        ]
         erase_at_stations(self._stations, person)
         self.on_erasing(person)
         invitations = self._node_actor.recovered(load_drivers).invitations
@@ -248,6 +249,9 @@ class Eraser:
             if (group := self._tariffs.catalog.group(name)) is not None:
                 self._tariffs.put_group(name, (driver for driver in group.drivers or () if driver != person.name))
         self._blocks.forget_name(person.name, person.until_ms)
+        for actor in list(self._node_actor.actors.values()):
+            if any(map(person.is_named_in, actor.point.ended_sessions())):
+                await self._pseudonymise(actor, person)
         for request in faults:
             await ask_until_decided(self._ask, self._clock, request)
         for rewrite in self.text_rewriters:
@@ -255,6 +259,13 @@ class Eraser:
         await self._journal.flushed()
         for actor in self._node_actor.actors.values():
             actor.forget_ended()
+
+    async def _pseudonymise(self, actor: PointActor, person: Person) -> None:
+        """Have a point rename the person in its ended sessions, and wait until the point has done so."""
+        message = Pseudonymise(person, asyncio.get_running_loop().create_future())
+        while not actor.mailbox.offer(message):
+            await self._clock.sleep_s(_POLL_S[0])
+        await message.reply
 
     async def _rewrite(self, person: Person) -> None:
         if person.name is None and not person.cards:
@@ -291,12 +302,3 @@ class Eraser:
 
 def _id_of(notice: DriverNotice) -> str:
     return f"{notice.subject} {notice.at_ms}"
-
-
-def _rename(session: Session, person: Person) -> None:
-    """Pseudonymise an ended session whose meter may still report, so that its bill gets the pseudonym."""
-    members = {name: getattr(session, name) for name in ("id", "reservation_id", "driver_id", "id_tag", "start_key")}
-    new = person.without(members, session.started_ms)
-    session.driver_id = new["driver_id"]
-    session.id_tag = new["id_tag"]
-    session.start_key = new["start_key"]
