@@ -18,7 +18,14 @@ from sim.runs.run_folder import RunFolder
 from sim.runs.virtual_run import VirtualResult, VirtualRun
 from sim.scenario.load import scenario_from_data
 from sim.scenario.schedules.swarm import swarm
-from sim.studies.explore.outcome import OUTCOME_FILE, Mistake, ReportedViolation, SeedOutcome, select_violations
+from sim.studies.explore.outcome import (
+    MAILBOX,
+    OUTCOME_FILE,
+    Mistake,
+    ReportedViolation,
+    SeedOutcome,
+    select_violations,
+)
 from sim.studies.explore.story import readable_lines
 from sim.studies.explore.task import Task
 
@@ -41,6 +48,7 @@ def play(task: Task, planted: str | None = None) -> SeedOutcome:
             played_s = time.process_time()
             found = audit(folder.path)
             own = list(_violations_of_checks(folder, found)) if loaded.scenario.checks else []
+            own += _violations_of_mailboxes(result)
             audit_cpu_s = time.process_time() - played_s
         except LaboratoryError as error:
             # While shrinking, a scenario in which the user's code fails is merely no candidate.
@@ -147,6 +155,13 @@ def _violations_of_checks(folder: RunFolder, found: AuditResult) -> Iterator[Rep
 
     for result in run_checks(folder.path, found.to_json()):
         yield from (ReportedViolation("check", result.name, None, text, [], [text]) for text in result.violations)
+
+
+def _violations_of_mailboxes(result: VirtualResult) -> Iterator[ReportedViolation]:
+    """Yield a violation for each change of a point outside its mailbox. The changed field stands in place of a check."""
+    for point_id, field in result.outside_writes:
+        text = f"the field {field} of {point_id} has changed between two messages, outside the point's mailbox"
+        yield ReportedViolation(MAILBOX, field, point_id, text, [], [text])
 
 
 _LAST_LINES = 60

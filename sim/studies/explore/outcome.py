@@ -14,6 +14,9 @@ VIOLATIONS_MAX = 20
 OUTCOME_FILE = "outcome.json"
 """Name of the file with the ``SeedOutcome``, in the run folder of a failing seed."""
 
+MAILBOX = "mailbox"
+"""Stands for the promise of a violation in which a point has changed outside its mailbox."""
+
 _SUSPECTED_MAX = 3
 """Number of violations with the same signature whose suspects are tried."""
 

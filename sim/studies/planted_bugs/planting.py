@@ -57,7 +57,7 @@ class PlantedBug:
 
     name: str
     promise: str
-    """The promise that the bug breaks, ``P1`` to ``P16`` (docs/explanation/promises.md), or ``SLO``."""
+    """The promise that the bug breaks, ``P1`` to ``P16`` (docs/explanation/promises.md), ``SLO``, or ``mailbox``."""
     budget_seeds: int
     """Number of seeds within which the exploration must find the bug."""
     description: str

@@ -10,6 +10,7 @@ from sim.studies.planted_bugs.planting import planted_bug
 
 if TYPE_CHECKING:
     from nodes.actors.mailbox import Backpressure, Mailbox
+    from nodes.actors.point_actor import PointActor
     from nodes.actors.timers import PointTimers
     from nodes.domain.calendar import Calendar, Entry, Window
     from nodes.domain.commands import Cancel, Command
@@ -308,3 +309,13 @@ def retry_after_missing(original: Callable[..., Answer], error: RecargaError) ->
     ``Retry-After``. Reported as ``retry-after``.
     """
     return replace(original(error), retry_after_s=None)
+
+
+@planted_bug("nodes.actors.point_actor:PointActor.wake", "mailbox", budget_seeds=3)
+def written_outside_mailbox(original: Callable[..., None], actor: PointActor) -> None:
+    """A timer notes its time in the point itself, instead of leaving all changes to the tick in the mailbox.
+
+    Reported as ``updated_ms``.
+    """
+    actor.point.updated_ms = max(actor.point.updated_ms, actor._context.clock.now_ms())
+    original(actor)

@@ -4,7 +4,7 @@ time.
 
 import asyncio
 from collections import Counter
-from collections.abc import Awaitable, Callable, Iterator
+from collections.abc import Awaitable, Callable, Iterable, Iterator
 from contextlib import ExitStack, contextmanager
 from functools import partial
 from pathlib import Path
@@ -13,7 +13,6 @@ from typing import Any
 
 from nodes.actors.strategies import MakeTransactions
 from nodes.domain.point import Point
-from nodes.node import Node
 from nodes.util.hooks import Observers
 from sim.city.city import City
 from sim.engine.loop import VirtualLoop
@@ -27,18 +26,16 @@ from sim.worlds.virtual.connections import Connections
 from sim.worlds.virtual.convergence import NotReadyError
 from sim.worlds.virtual.disk_contents import SentAnswers
 from sim.worlds.virtual.fault_injector import FaultInjector, InjectedFaults
+from sim.worlds.virtual.feature import VirtualFeature
 from sim.worlds.virtual.forger import Forger
 from sim.worlds.virtual.host import Host, SharedServices
 from sim.worlds.virtual.machines import CLUSTER, Machines
 from sim.worlds.virtual.network import Addresses, Chance, Network
 from sim.worlds.virtual.own_attempts import OwnAttempts
-from sim.worlds.virtual.parties.world import OutsideParties
-from sim.worlds.virtual.partners import PartnerOperators
 from sim.worlds.virtual.peers import VirtualTarget
 from sim.worlds.virtual.proxy import Proxy
 from sim.worlds.virtual.received import ReceivedLog
 from sim.worlds.virtual.site_world import add_meters
-from sim.worlds.virtual.stations import VirtualStations
 from sim.worlds.virtual.strategies import optimistic, row_lock
 from sim.worlds.virtual.unserialised import Unserialised
 from sim.worlds.virtual.view_setbacks import OnSetback
@@ -81,15 +78,15 @@ class VirtualWorld:
         self.network = Network(loop, virtual, Chance(scenario.seed, "network"))
         self.broker = VirtualBroker(self.network)
         self.injected_faults = InjectedFaults(virtual.buggify, randomness.stream("buggify"))
-        self._connections = Connections(self.network)
-        self._connections.on_copy = on_copy
+        self.connections = Connections(self.network)
+        self.connections.on_copy = on_copy
         moving = (fault for fault in plan_faults(scenario) if isinstance(fault, Move))
         companies = {} if city.companies is None else city.companies.of_node
-        proxy = Proxy(companies, randomness, loop.time)
-        self._shared = SharedServices(
+        self.proxy = Proxy(companies, randomness, loop.time)
+        self.shared = SharedServices(
             loop=loop,
             network=self.network,
-            connections=self._connections,
+            connections=self.connections,
             broker=self.broker,
             virtual=virtual,
             randomness=randomness,
@@ -100,42 +97,36 @@ class VirtualWorld:
             on_death=self._report_death,
             transactions=_transactions(scenario, randomness.stream("own_strategy"), loop),
             companies=companies,
-            proxy=proxy if companies else None,
+            proxy=self.proxy if companies else None,
             has_standbys=scenario.has_standbys,
         )
-        self._connections.on_answer = self._on_answer
+        self.connections.on_answer = self._on_answer
         self._commit_rng = randomness.stream("crash_at_commit")
         self._answer_rng = randomness.stream("crash_at_answer")
         self._crash_share = virtual.crash_at_commit_share
         add_meters(city, scenario)
-        self.machines = Machines(scenario, city, folder, self._shared, self._on_commit)
+        self.outside_writes = self.shared.outside_writes
+        self.machines = Machines(scenario, city, folder, self.shared, self._on_commit)
         self.hosts = self.machines.hosts
         self.sent_answers = SentAnswers(lambda machine: self.machines.all[machine].disk.contents)
-        self._connections.on_served = self.sent_answers.on_answer
-        self._connections.on_peer_request = self.sent_answers.on_request
+        self.connections.on_served = self.sent_answers.on_answer
+        self.connections.on_peer_request = self.sent_answers.on_request
         self.target = VirtualTarget(
-            self.hosts, self._connections, Chance(scenario.seed, "repeats"), repeat_share=virtual.repeat_share
+            self.hosts, self.connections, Chance(scenario.seed, "repeats"), repeat_share=virtual.repeat_share
         )
-        self.stations = VirtualStations(scenario, loop, self.network, self.hosts)
-        self.partners = None if city.companies is None else PartnerOperators(city.companies, self.hosts, proxy)
-        self.parties = OutsideParties(scenario, city, self.hosts) if scenario.network.parties else None
-        if self.parties is not None:
-            self._shared.web_of = self.parties.web_of
-        self._connections.on_exit = self.stations.connections.break_all
         forger = Forger(self.broker, city, randomness, CLUSTER)
         self.fault_injector = FaultInjector(self.machines, self.network, self.broker, forger)
-        self.fault_injector.on_freeze = self.stations.connections.expect_silence
 
     def record_superseded(self, on_act: Callable[[str, str], None]) -> None:
         """Set the callback for acts of a process that has lost its lock.
 
         The callback gets the node's id and the act.
         """
-        self._shared.on_superseded_act = on_act
+        self.shared.on_superseded_act = on_act
 
     def record_view_setbacks(self, on_setback: OnSetback) -> None:
         """Set the callback for views that return to an older version."""
-        self._shared.view_setback.add(on_setback)
+        self.shared.view_setback.add(on_setback)
 
     def record_received(self, log: ReceivedLog) -> None:
         """Record all responses to the fleet, MQTT messages, event streams and calls between nodes.
@@ -144,16 +135,10 @@ class VirtualWorld:
         """
         self.target.on_answer = log.on_answer
         self.broker.on_message = log.on_message
-        self._shared.on_boot = log.watch
-        self._shared.on_peer_request = log.on_peer_request
-        if (partners := self.partners) is not None:
-
-            def watch(node: Node) -> None:
-                log.watch(node)
-                partners.watch(node)
-
-            self._shared.on_boot = watch
-            self._shared.on_peer_answer = log.on_peer_answer
+        self.shared.on_boot.add(log.watch)
+        self.shared.on_peer_request = log.on_peer_request
+        if self.shared.companies:
+            self.shared.on_peer_answer = log.on_peer_answer
 
     async def start(self) -> None:
         """Start all nodes."""
@@ -174,11 +159,10 @@ class VirtualWorld:
             await asyncio.sleep(_POLL_S)
         self.network.is_healed = False
 
-    async def set_up(self, city: City) -> None:
-        """Let the operators make their agreements, and register stations and cards."""
-        if self.partners is not None:
-            await self.partners.agree()
-        await self.stations.register(city.stations, city.companies, self.parties)
+    async def set_up(self, features: Iterable[VirtualFeature]) -> None:
+        """Let the features configure the nodes, and prepare the nodes' directories."""
+        for feature in features:
+            await feature.set_up()
         if self._has_tabs:  # directory nodes have their handovers, as in a network that has run for a while
             running = [(host, host.node) for host in self.hosts.values() if host.node is not None]
             await asyncio.gather(*(host.spawn(node.directory.prepare()) for host, node in running))
@@ -186,7 +170,7 @@ class VirtualWorld:
     async def inject(self, fault: Fault, hold: Callable[[], Awaitable[None]]) -> None:
         """Wait for the moment at which a fault is aimed, if any; begin the fault, wait for ``hold``, and end the fault."""
         if (aim := fault.aim) is not None:
-            has_met = await self._shared.moments.wait_for(*aim)
+            has_met = await self.shared.moments.wait_for(*aim)
             self.counts["aimed" if has_met else "aim_missed"] += 1
             if not has_met:
                 self.missed_aims.append(fault)
@@ -210,11 +194,12 @@ class VirtualWorld:
         if host.node is node:
             host.call_in_process(stack.close)
 
-    def heal(self) -> None:
+    def heal(self, features: Iterable[VirtualFeature]) -> None:
         """End the safety phase: links lose nothing, no fault point fires, and no crash is aimed at commits."""
         self.network.is_healed = self.injected_faults.is_over = True
         self._crash_share = self.target.repeat_share = 0.0
-        self.stations.heal()
+        for feature in features:
+            feature.heal()
 
     async def wait_until_listening(self, within_s: float = 120.0) -> None:
         """Wait until every node listens. Raises ``NotReadyError``."""
@@ -283,16 +268,14 @@ class VirtualWorld:
         """Return the time of each node's clock."""
         return {host.id: host.clock.now_ms() for host in self.hosts.values()}
 
-    def figures(self) -> dict[str, int]:
-        """Return the counts of messages, faults, commits and process starts."""
+    def figures(self, features: Iterable[VirtualFeature] = ()) -> dict[str, int]:
+        """Return the counts of messages, faults, commits and process starts, and the counts of the features."""
         disks: Counter[str] = sum((host.disk.counts for host in self.machines.all.values()), Counter())
         counted = self.counts + self.network.counts + disks + Counter(messages=self.network.messages)
         starts = sum(host.starts for host in self.machines.all.values())
-        counted.update(self.stations.figures(), acknowledged_change=len(self.sent_answers.changes))
-        if self.partners is not None:
-            counted.update(self.partners.figures())
-        if self.parties is not None:
-            counted.update(party_fault=self.parties.counts["fault"])
+        counted.update(acknowledged_change=len(self.sent_answers.changes))
+        for feature in features:
+            counted.update(feature.figures())
         return {**dict(sorted(counted.items())), "starts": starts, "buggified": self.injected_faults.counts.total()}
 
     @property
@@ -306,7 +289,7 @@ class VirtualWorld:
 
     def _on_commit(self, host: Host, takes_s: float) -> None:
         """Kill a node, with some probability, during or right after a commit, before the node can answer."""
-        self._shared.moments.report(host, "commit")
+        self.shared.moments.report(host, "commit")
         if self._may_crash and self._commit_rng.random() < self._crash_share:
             self.counts["crash_at_commit"] += 1
             delay_s = self._commit_rng.uniform(0, 1.2) * takes_s

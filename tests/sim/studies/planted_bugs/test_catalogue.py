@@ -11,6 +11,7 @@ from sim.errors import LaboratoryError
 from sim.scenario.faults import Fault
 from sim.scenario.schema import Scenario
 from sim.scenario.virtual import Virtual
+from sim.studies.explore.outcome import MAILBOX
 from sim.studies.planted_bugs import CATALOGUE, SLO, PlantedBug, UnknownBug, find
 from sim.studies.planted_bugs.planting import BUDGET_SEEDS_MAX, find_target
 from tests.sim.studies.explore.scenarios import TINY
@@ -28,7 +29,7 @@ def test_what_a_bug_replaces_exists_and_takes_the_same_arguments(bug: PlantedBug
 @BUGS
 def test_a_bug_says_what_it_breaks_and_how_that_is_reported(bug: PlantedBug) -> None:
     """Needed when a bug isn't found."""
-    assert bug.promise in {f"P{number}" for number in range(1, 17)} | {SLO}
+    assert bug.promise in {f"P{number}" for number in range(1, 17)} | {SLO, MAILBOX}
     assert 1 <= bug.budget_seeds <= BUDGET_SEEDS_MAX
     assert "Reported as " in bug.description
     assert all(change.address.startswith(("nodes.", "sim.worlds.virtual.strategies:")) for change in bug.changes)
@@ -41,7 +42,7 @@ def test_names_are_unique() -> None:
 
 def test_every_promise_has_a_bug() -> None:
     """Without one, nothing shows that the promise is checked at all."""
-    assert {bug.promise for bug in CATALOGUE} == {f"P{number}" for number in range(1, 17)} | {SLO}
+    assert {bug.promise for bug in CATALOGUE} == {f"P{number}" for number in range(1, 17)} | {SLO, MAILBOX}
 
 
 def test_a_bug_is_found_by_its_name() -> None:
