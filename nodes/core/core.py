@@ -235,7 +235,7 @@ class Core:
         limits = config.limits
         clock = self.clock
         self.point_index = PointIndex(self.actor, self.view, clock, self.bus)
-        self.search = PointSearch(self.actor, self.point_index, clock)
+        self.search = PointSearch(self.actor.journal, self.point_index, clock)
         self.dispatcher = Dispatcher(
             config,
             clock,
@@ -258,7 +258,14 @@ class Core:
         self.event_stream = EventStream(readers_max=limits.streams_max, backlog=limits.stream_backlog)
         self.watchers = Watchers(self.bus, config.cluster, self.view, self.supervisor.child())
         self.bus_listener = NodeBusListener(
-            self.actor, self.view, self.membership, self.publisher, self.point_index, self.event_stream, clock
+            self.config,
+            self.actor.journal,
+            self.view,
+            self.membership,
+            self.publisher,
+            self.point_index,
+            self.event_stream,
+            clock,
         )
 
     def _observe(self) -> None:

@@ -4,16 +4,17 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from nodes.actors.node_actor import NodeActor
 from nodes.cluster.event_stream import EventStream, StreamItem
 from nodes.cluster.gossip.messages import relayed_payload
 from nodes.cluster.gossip.publisher import GossipPublisher
 from nodes.cluster.gossip.topics import Kind, is_watched, node_topic
 from nodes.cluster.gossip.view import NodeView, View
 from nodes.cluster.membership.membership import Membership
+from nodes.config import NodeConfig
 from nodes.core.point_search.index import PointIndex
 from nodes.errors import StoreError
 from nodes.ports import Clock, JournalEvent, Message, Receiver
+from nodes.store.journal import Journal
 from nodes.util.hooks import Observers
 
 if TYPE_CHECKING:
@@ -63,7 +64,8 @@ class NodeBusListener:
 
     def __init__(
         self,
-        node_actor: NodeActor,
+        config: NodeConfig,
+        journal: Journal,
         view: View,
         membership: Membership,
         publisher: GossipPublisher | None,
@@ -75,8 +77,9 @@ class NodeBusListener:
         """Called when this node's birth message has come back, which shows that the other nodes' retained messages
         have arrived.
         """
-        self._own_birth = node_topic(node_actor.config.cluster, node_actor.config.node_id, Kind.BIRTH)
-        self._node_actor = node_actor
+        self._own_birth = node_topic(config.cluster, config.node_id, Kind.BIRTH)
+        self._cluster = config.cluster
+        self._journal = journal
         self._view = view
         self._membership = membership
         self._publisher = publisher
@@ -116,7 +119,7 @@ class NodeBusListener:
             self._publisher.on_cleared(message.topic)
         if message.topic == self._own_birth and not message.retain:
             self.on_echo()
-        heard = self._view.hear(message, (self._node_actor.epoch, self._node_actor.journal.ver), self._clock.now_ms())
+        heard = self._view.hear(message, (self._journal.epoch, self._journal.ver), self._clock.now_ms())
         if heard is not None:
             topic, event = heard
             self._membership.hear(topic, event)
@@ -127,6 +130,6 @@ class NodeBusListener:
                     event.type.removeprefix("recarga."),
                     event.node,
                     topic.subject,
-                    relayed_payload(message.topic, self._node_actor.config.cluster, message.payload),
+                    relayed_payload(message.topic, self._cluster, message.payload),
                 )
             )

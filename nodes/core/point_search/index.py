@@ -22,6 +22,7 @@ from nodes.ports import BrokerRefusal, Clock, ReportsRefusals
 from nodes.responses.answer import Answer, Timing
 from nodes.responses.problems import AREA_MISSING, problem
 from nodes.responses.record_json import point_json
+from nodes.store.journal import Journal
 
 __all__ = ["Filters", "Near", "PointIndex", "PointSearch"]
 
@@ -272,8 +273,8 @@ class Searcher(Protocol):
 class PointSearch:
     """Searches the index and waits until the result is durable."""
 
-    def __init__(self, node_actor: NodeActor, point_index: PointIndex, clock: Clock) -> None:
-        self._node_actor = node_actor
+    def __init__(self, journal: Journal, point_index: PointIndex, clock: Clock) -> None:
+        self._journal = journal
         self._point_index = point_index
         self._clock = clock
 
@@ -289,6 +290,6 @@ class PointSearch:
             page["missing"] = missing
         body = orjson.dumps(page)
         found_s = self._clock.stopwatch_s()
-        await self._node_actor.flushed()
+        await self._journal.flushed()
         timing = Timing(0.0, found_s - asked_s, self._clock.stopwatch_s() - found_s)
         return Answer(200, body, timing=timing if is_timed else None)

@@ -28,7 +28,9 @@ class CellsFeature(Feature):
     def __init__(self, core: Core) -> None:
         self.holding = holding = Holding(core.actor, core.view, core.clock)
         self.feeds = feeds = Feeds(core.actor, core.publisher, core.clock)
-        self.search = NetworkSearch(core.actor, core.point_index, core.view, holding, core.clock, core.dispatcher.ask)
+        self.search = NetworkSearch(
+            core.config, core.actor.journal, core.point_index, core.view, holding, core.clock, core.dispatcher.ask
+        )
         self.summaries = Summaries(core.actor, core.fan_out, core.clock)
         self._core = core
 

@@ -16,8 +16,8 @@ from typing import Any, NamedTuple, TypeVar
 
 import orjson
 
-from nodes.actors.node_actor import NodeActor
 from nodes.cluster.gossip.view import View
+from nodes.config import NodeConfig
 from nodes.core.point_search.index import Filters, Near, PointIndex
 from nodes.core.point_search.places import HALF_CIRCLE_M, Coordinates, box_around
 from nodes.domain.cells import WORLD, box_of, cell_at, nearest_places
@@ -34,6 +34,7 @@ from nodes.ports import Clock
 from nodes.requests.request import Ask, ReadPoint, Request, SearchHeld
 from nodes.responses.answer import Answer, Timing
 from nodes.responses.problems import AREA_MISSING, error_answer, problem
+from nodes.store.journal import Journal
 
 K = TypeVar("K")
 V = TypeVar("V")
@@ -72,10 +73,18 @@ class NetworkSearch:
     """Searches for this node's callers, and answers other nodes' searches."""
 
     def __init__(
-        self, node_actor: NodeActor, index: PointIndex, view: View, holding: Holding, clock: Clock, ask: Ask
+        self,
+        config: NodeConfig,
+        journal: Journal,
+        index: PointIndex,
+        view: View,
+        holding: Holding,
+        clock: Clock,
+        ask: Ask,
     ) -> None:
-        self._node_actor = node_actor
-        self._node_id = node_actor.config.node_id
+        self._journal = journal
+        self._limits = config.limits
+        self._node_id = config.node_id
         self._index = index
         self._view = view
         self._holding = holding
@@ -98,7 +107,7 @@ class NetworkSearch:
         search = HELD_SEARCH.validate_python(query.search)
         items, following = self._index.page(search.filters, search.after, search.limit, search.after_at)
         body = orjson.dumps({"items": items, "next_cursor": following, "lacks": self._view.lacking(search.cells)})
-        await self._node_actor.flushed()
+        await self._journal.flushed()
         return Answer(200, body)
 
     async def page(self, filters: Filters, after: str, limit: int, *, is_timed: bool = False) -> Answer:
@@ -125,7 +134,7 @@ class NetworkSearch:
         results = Results(search, self._node_id, self._is_rival)
         self._add_held(results)
         asked, has_unasked = await self._ask_in_batches(sources, results)
-        await self._node_actor.flushed()
+        await self._journal.flushed()
 
         in_order, ahead = results.page()
         listed_before = self._listed_ahead.get(search, frozenset())
@@ -157,7 +166,7 @@ class NetworkSearch:
         following = next(sources, None)
         while following is not None and results.needs(following.first):
             # Batches double in size, because the first sources may be enough.
-            size = min(1 + len(asked), self._node_actor.config.limits.list_peers_at_once)
+            size = min(1 + len(asked), self._limits.list_peers_at_once)
             if results.is_full:  # few sources are left that matter, so two more may save a round
                 size += 2
             batch: list[_Source] = []

@@ -22,7 +22,6 @@ That dates a backlog too late, so the time offline of a station whose clock is f
 from dataclasses import replace
 from typing import Any
 
-from nodes.actors.node_actor import NodeActor
 from nodes.domain.amounts import energy_limit_wh, plausible_energy_wh
 from nodes.domain.billing.usage import offline_spans
 from nodes.domain.commands import NoteClock
@@ -36,6 +35,7 @@ from nodes.features.stations.ocpp.messages import Phase, TransactionReport
 from nodes.features.stations.ocpp.times import read_time
 from nodes.features.stations.pending import STANDBY_WH
 from nodes.features.stations.warnings import StationWarnings
+from nodes.util.trusted_clock import TrustedClock
 
 _APART_MS = 900
 _DOUBTFUL_MS = 1_200_000
@@ -52,12 +52,12 @@ class StationClock:
     """Compares the times in a station's reports with the arrival times."""
 
     def __init__(
-        self, connectors: Connectors, cards: Authorization, warnings: StationWarnings, node_actor: NodeActor
+        self, connectors: Connectors, cards: Authorization, warnings: StationWarnings, clock: TrustedClock
     ) -> None:
         self._connectors = connectors
         self._cards = cards
         self._warnings = warnings
-        self._clock = node_actor.clock
+        self._clock = clock
         self._lags_ms: dict[str, int] = {}
         """The lag of the last report with a time, by point."""
         self._is_ahead = False

@@ -92,7 +92,7 @@ class Transactions:
         """The last session stopped by a card, by point. The session lasts until the cable is pulled."""
         self.unassigned = Unassigned(connectors, registry, warnings)
         self.matcher = Matcher(connectors, cards, node_actor, store, clock)
-        self.station_clock = StationClock(connectors, cards, warnings, node_actor)
+        self.station_clock = StationClock(connectors, cards, warnings, node_actor.clock)
         self._id = connectors.id
         self._connectors = connectors
         self._cards = cards

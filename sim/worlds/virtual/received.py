@@ -129,7 +129,9 @@ class ReceivedLog:
 
         requests: defaultdict[type, deque[Request]] = defaultdict(lambda: deque(maxlen=_TRIED_MAX))
         last_driver = None
-        async for item in read_events(node.actor, node.store, Principal(Role.DRIVER, _STRANGER), 0, no_more):
+        async for item in read_events(
+            node.id, node.actor.journal, node.store, Principal(Role.DRIVER, _STRANGER), 0, no_more
+        ):
             self._add(b"replay", node.id, _STRANGER, item.data, if_rare=True)
             if item.source is not None and (request := _read_of(item.source)) is not None:
                 requests[type(request.action)].append(request)

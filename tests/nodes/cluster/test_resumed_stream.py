@@ -54,7 +54,7 @@ async def test_a_replay_ends_although_every_read_of_the_journal_is_followed_by_a
         node = client.node
         other = StreamItem("point.changed", "server2", "server2.a", b"{}")
         with node.event_stream.joined() as next_item:
-            items = read_events(node.actor, node.store, None, 0, next_item)
+            items = read_events(node.id, node.actor.journal, node.store, None, 0, next_item)
             node.event_stream.publish(lambda: other)
             for hour in range(1, 6):
                 if await anext(items) is other:

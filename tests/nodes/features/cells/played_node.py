@@ -21,7 +21,7 @@ class Actor:
 
     def __init__(self):
         self.config = SimpleNamespace(node_id=ME, limits=LIMITS)
-        self.journal = SimpleNamespace(pending_events=list)
+        self.journal = SimpleNamespace(pending_events=list, flushed=self.flushed)
         self.supervisor = Supervisor()
         location = SimpleNamespace(lat=10, lon=10)
         self.actors = {"me.p": SimpleNamespace(id="me.p", epoch=1, seq=1, spec=SimpleNamespace(location=location))}

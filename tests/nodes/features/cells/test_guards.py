@@ -218,7 +218,9 @@ class Searcher:
         self.held = []
         index = SimpleNamespace(page=lambda *_: (list(self.held), None))
         holding = SimpleNamespace(placement=placement, former=[])
-        self.search = NetworkSearch(self.actor, index, self.view, holding, self._clock, self._ask)
+        self.search = NetworkSearch(
+            self.actor.config, self.actor.journal, index, self.view, holding, self._clock, self._ask
+        )
 
     async def _ask(self, request):
         if isinstance(request.action, ReadPoint):

@@ -38,7 +38,8 @@ class Network:
         placement = SimpleNamespace(nearest=lambda *_: iter([(0.0, 1)]), holders_of=lambda _cell: holders)
         holding = SimpleNamespace(placement=placement, former=[])
         index = SimpleNamespace(page=lambda *_: ([OWN], None))
-        self.search = NetworkSearch(Actor(), index, view, holding, ManualClock(), self._ask)
+        actor = Actor()
+        self.search = NetworkSearch(actor.config, actor.journal, index, view, holding, ManualClock(), self._ask)
 
     async def _ask(self, request):
         self.asked.append(request.point_id)
