@@ -2,8 +2,6 @@
 
 from typing import NamedTuple
 
-from sqlmodel import update
-
 from nodes.domain.sites.allotment import Allotment
 from nodes.domain.sites.site import Site
 from nodes.ports import Start
@@ -19,11 +17,5 @@ class Loaded(NamedTuple):
 
 
 def load(start: Start) -> Loaded:
-    """Return all sites and allotments.
-
-    A backup lacks the grants that were sent after it. So after a restore, every point is treated as newly wired: the point
-    counts with its maximum until its station has dropped all grants.
-    """
-    if start.follows_restore:
-        start.connection.execute(update(AllotmentRow).values(wiring=None, default_w=None))
+    """Return all sites and allotments."""
     return Loaded(all_records(start.connection, Site, SiteRow), all_records(start.connection, Allotment, AllotmentRow))
