@@ -293,7 +293,7 @@ def entries_there(point: Point, driver_id: str, window: Window, now_ms: int) -> 
 
 def is_neighbour(point: Point, other_id: str) -> bool:
     """Whether ``other_id`` is the point itself, or a point of the same site."""
-    site = point.context.tariffs.site_of(other_id)
+    site = point.context.site_of(other_id)
     return other_id == point.id or (site is not None and site.id == point.spec.site_id)
 
 

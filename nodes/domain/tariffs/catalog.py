@@ -6,14 +6,13 @@ Each change of a tariff or a group makes a new version, and a version never chan
 import json
 from bisect import bisect_left
 from collections import Counter
-from collections.abc import Callable, Iterable
+from collections.abc import Iterable
 from dataclasses import dataclass
 from functools import lru_cache
 from typing import Annotated
 
 from nodes.domain.fields import MS_MAX, PRICE_MINOR_MAX, Layout, Millis
 from nodes.domain.partners.contract import home_of
-from nodes.domain.sites.site import Site
 from nodes.domain.tariffs.pricing import Tariff, next_price_change_ms, price_now_minor, read_tariff, write_tariff
 
 
@@ -130,7 +129,6 @@ class Catalog:
         "kept_for",
         "last",
         "memberships",
-        "site_of",
         "tax_number",
         "versions",
     )
@@ -150,7 +148,6 @@ class Catalog:
         """The name of the node's company."""
         self.company_address: str | None = None
         self.tax_number: str | None = None
-        self.site_of: Callable[[str], Site | None] = lambda _point_id: None
         self._prices: dict[tuple[str, str | None, int], tuple[int, int, int]] = {}
         for version in versions:
             self.add(version)

@@ -105,7 +105,7 @@ def with_tariff_in_force(point: Point, spec: PointSpec, now_ms: int) -> PointSpe
     A tariff that doesn't fit changes nothing. That happens while a points file is imported, tariffs before points.
     """
     catalog = point.context.tariffs
-    site = point.context.tariffs.site_of(point.id)
+    site = point.context.site_of(point.id)
     name = assigned(spec, site)
     own_minor = spec.price_per_kwh_minor if spec.own_price_minor is None else spec.own_price_minor
     if name is None:
@@ -127,7 +127,7 @@ def with_choice(point: Point, spec: PointSpec, tariff: str | None, price_minor: 
 
     Raises ``ValueError`` naming the field if the tariff can't be in force.
     """
-    site = point.context.tariffs.site_of(point.id)
+    site = point.context.site_of(point.id)
     if price_minor is not None:
         spec = replace(spec, price_per_kwh_minor=price_minor, own_price_minor=None, tariff_id=None)
         if tariff is None and spec.tariff != NO_TARIFF:

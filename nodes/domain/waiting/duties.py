@@ -100,7 +100,7 @@ class SiteDuties:
     def _tell_site(self, events: Sequence[Event], ended: dict[str, Reservation], now_ms: int) -> None:
         """Count the days that ended reservations have used, and put the drivers who have lost the point in line."""
         point = self._point
-        site = point.context.tariffs.site_of(point.id)
+        site = point.context.site_of(point.id)
         if site is not None and site.max_days_per_week:
             for reservation in ended.values():
                 point.context.used_days.add(site.id, reservation)

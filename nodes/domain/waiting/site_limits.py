@@ -36,7 +36,7 @@ def refusal_of_window(
     point: Point, driver_id: str, wanted: Window, now_ms: int, moved: Reservation | None = None
 ) -> Refusal | None:
     """Return the refusal of one more window of a driver. ``moved`` is the reservation that would get the window."""
-    site = point.context.tariffs.site_of(point.id)
+    site = point.context.site_of(point.id)
     if site is None or not (site.max_parallel_reservations or site.max_days_per_week):
         return None
     held = [reservation for reservation in held_at_site(point, driver_id) if reservation is not moved]
@@ -69,7 +69,7 @@ def beyond_limits(point: Point) -> Iterator[Reservation]:
 
     The caller may release each reservation before taking the next.
     """
-    site = point.context.tariffs.site_of(point.id)
+    site = point.context.site_of(point.id)
     if site is None or not (site.max_parallel_reservations or site.max_days_per_week):
         return
     for held in sorted(filter(_stays_at_failure, point.reservations.values()), key=lambda held: -held.start_ms):

@@ -42,4 +42,4 @@ class DriversFeature(Blocks, Feature):
         await self.stop()
 
     def _on_keys(self, authenticator: "Authenticator") -> None:
-        authenticator.check_principal = self.check_principal
+        authenticator.check_principal.register(self.check_principal)

@@ -181,7 +181,7 @@ def _start_ms(mail: Mail) -> int:
 
 def _zone(place: Point | Site | None) -> str | None:
     if isinstance(place, Point):
-        return zone_of(place.spec, place.context.tariffs.site_of(place.id))
+        return zone_of(place.spec, place.context.site_of(place.id))
     return None if place is None else place.time_zone
 
 

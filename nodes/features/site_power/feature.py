@@ -29,6 +29,7 @@ class SitesFeature(SiteRegistry, Feature):
 
     def __init__(self, core: Core) -> None:
         super().__init__(core.actor)
+        core.actor.site_of.register(self.site_of)
 
 
 class ControlledStations(Protocol):

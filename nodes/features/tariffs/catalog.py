@@ -30,7 +30,6 @@ class TariffCatalog:
 
     def __init__(self, node_actor: NodeActor, store: Store, clock: TrustedClock, sites: SiteRegistry) -> None:
         self.catalog = node_actor.tariffs
-        self.catalog.site_of = sites.site_of
         self.on_group: Observers[[]] = Observers()
         """Called when a group has changed."""
         self._node_actor = node_actor

@@ -50,7 +50,7 @@ class Moves:
 
     def _other_points(self, request: Request) -> list[Point]:
         """Return the other points of the site. A request with ``If-Match`` means its own point only."""
-        site = self._node_actor.tariffs.site_of(request.point_id)
+        site = self._node_actor.site_of(request.point_id)
         if site is None or request.if_match is not None:
             return []
         other_ids = (wired.point_id for wired in site.points if wired.point_id != request.point_id)

@@ -20,7 +20,7 @@ class TaskWatch:
         """The names of the tasks whose work is running or has failed."""
 
     def around(self, name: str, work: Work) -> Work:
-        """Return watched work, for ``Supervisor.around_restarting``."""
+        """Return watched work, for ``around_restarting`` of ``Supervisor``."""
         return partial(self._attempt, name, work)
 
     def dead(self) -> list[str]:

@@ -67,7 +67,7 @@ async def test_a_silent_holder_loses_all_its_sessions(
     url = new_database().replace("//bench@", "//elected@")
     postgres_server.sql(f"create role elected login; grant create on database {make_url(url).database} to elected")
     first = await compete(url)
-    first.is_serving = lambda: True
+    first.is_serving.register(lambda: True)
     await first.renew()
     old = store_of(first)
     late = store_of(first)

@@ -118,7 +118,7 @@ def _of_points(node: Core, body: OcpiLocationBody) -> Json:
         place = point.spec.location
         if place.lat is not None:
             members.setdefault("coordinates", {"latitude": f"{place.lat:.6f}", "longitude": f"{place.lon:.6f}"})
-        site = node.actor.tariffs.site_of(point.id)
+        site = node.actor.site_of(point.id)
         if zone := point.spec.time_zone or (site and site.time_zone):
             members.setdefault("time_zone", zone)
     return members

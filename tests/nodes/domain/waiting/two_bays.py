@@ -4,7 +4,7 @@ from dataclasses import replace
 
 from nodes.domain.apply import apply
 from nodes.domain.commands import Reserve
-from nodes.domain.point import Point
+from nodes.domain.point import NodeContext, Point
 from nodes.domain.reservation_rules import reserve
 from nodes.domain.sites.site import Site
 from tests.nodes.domain.examples import at, spec
@@ -13,10 +13,10 @@ from tests.nodes.domain.examples import at, spec
 def two_bays(**limits):
     """Return two points that share their node's state, at a site with the limits."""
     site = Site(id="server1.yard", name="Yard", **limits)
-    first = Point("server1.p1", replace(spec(), site_id=site.id), epoch=1, seq=1)
-    second = Point("server1.p2", first.spec, epoch=1, seq=1, context=first.context)
-    first.context.points.update({first.id: first, second.id: second})
-    first.context.tariffs.site_of = dict.fromkeys(first.context.points, site).get
+    context = NodeContext(site_of=dict.fromkeys(("server1.p1", "server1.p2"), site).get)
+    first = Point("server1.p1", replace(spec(), site_id=site.id), epoch=1, seq=1, context=context)
+    second = Point("server1.p2", first.spec, epoch=1, seq=1, context=context)
+    context.points.update({first.id: first, second.id: second})
     return first, second
 
 
