@@ -38,8 +38,8 @@ from nodes.domain.commands import (
 )
 from nodes.domain.fields import NAME_CHARS_MAX, Member
 from nodes.domain.ids import POINT_ID_PATTERN, SLUG_PATTERN
-from nodes.domain.point import SET_BY_NODE, Connector, Location, PointSpec, Terms
-from nodes.domain.tariffs.rules import NO_OWN_PRICE, NO_TARIFF
+from nodes.domain.point import NO_OWN_PRICE, OWN_PRICE_IN_FORCE, SET_BY_NODE, Connector, Location, PointSpec, Terms
+from nodes.domain.tariffs.rules import NO_TARIFF
 from nodes.requests.request import PingPayload
 from nodes.responses.record_models import ModelOf, field
 
@@ -146,7 +146,7 @@ class PointBody(ModelOf[_NewPoint, PointSpec, _point_field]):
         given.update(location=location, terms=Terms(**self.terms.given()))
         given.update(currency=self.currency or NO_CURRENCY)  # the owner chooses
         has_price = "price_per_kwh_minor" in self.model_fields_set
-        return PointSpec(**given, own_price_minor=None if has_price else NO_OWN_PRICE)
+        return PointSpec(**given, own_price_minor=OWN_PRICE_IN_FORCE if has_price else NO_OWN_PRICE)
 
 
 class PointPatchBody(Body):

@@ -4,15 +4,13 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import NamedTuple
 
-from nodes.domain.point import Point, PointSpec
+from nodes.domain.point import OWN_PRICE_IN_FORCE, Point, PointSpec
 from nodes.domain.sites.site import Site
 from nodes.domain.tariffs.catalog import Catalog, GroupVersion, TariffVersion, name_in
 from nodes.domain.tariffs.pricing import Tariff, gap
 
 NO_TARIFF = "none"
 """Value of a point's ``tariff``: the point's own price per kWh applies, even if its site has a tariff."""
-NO_OWN_PRICE = -1
-"""Value of ``own_price_minor`` for a point that was given only a tariff."""
 
 
 class Offer(NamedTuple):
@@ -55,7 +53,7 @@ def choice_for(
 def assigned(spec: PointSpec, site: Site | None) -> str | None:
     """Return the name of a point's tariff. A point without a price of its own keeps the tariff that its site had."""
     name = spec.tariff or (None if site is None else site.tariff)
-    if name is None and spec.own_price_minor == NO_OWN_PRICE and spec.tariff_id is not None:
+    if name is None and not spec.has_own_price and spec.tariff_id is not None:
         return name_in(spec.tariff_id)
     return None if name == NO_TARIFF else name
 
@@ -107,11 +105,11 @@ def with_tariff_in_force(point: Point, spec: PointSpec, now_ms: int) -> PointSpe
     catalog = point.context.tariffs
     site = point.context.site_of(point.id)
     name = assigned(spec, site)
-    own_minor = spec.price_per_kwh_minor if spec.own_price_minor is None else spec.own_price_minor
+    own_minor = spec.price_per_kwh_minor if spec.own_price_minor is OWN_PRICE_IN_FORCE else spec.own_price_minor
     if name is None:
-        if spec.own_price_minor in (None, NO_OWN_PRICE):
+        if spec.own_price_minor is OWN_PRICE_IN_FORCE or not spec.has_own_price:
             return spec
-        return replace(spec, price_per_kwh_minor=own_minor, own_price_minor=None, tariff_id=None)
+        return replace(spec, price_per_kwh_minor=own_minor, own_price_minor=OWN_PRICE_IN_FORCE, tariff_id=None)
     if why_not_in_force(catalog, point.id, spec, site) is not None:
         return spec
     tariff_id = catalog.last[name].id
@@ -129,13 +127,13 @@ def with_choice(point: Point, spec: PointSpec, tariff: str | None, price_minor: 
     """
     site = point.context.site_of(point.id)
     if price_minor is not None:
-        spec = replace(spec, price_per_kwh_minor=price_minor, own_price_minor=None, tariff_id=None)
+        spec = replace(spec, price_per_kwh_minor=price_minor, own_price_minor=OWN_PRICE_IN_FORCE, tariff_id=None)
         if tariff is None and spec.tariff != NO_TARIFF:
             tariff = "" if site is None or site.tariff is None else NO_TARIFF
     if tariff is None:
         return spec
     spec = replace(spec, tariff=tariff or None)
-    if spec.own_price_minor == NO_OWN_PRICE and assigned(replace(spec, tariff_id=None), site) is None:
+    if not spec.has_own_price and assigned(replace(spec, tariff_id=None), site) is None:
         raise ValueError("tariff: the point has no price of its own; give price_per_kwh_minor instead")
     if reason := why_not_in_force(point.context.tariffs, point.id, spec, site):
         raise ValueError(f"tariff: {reason}")

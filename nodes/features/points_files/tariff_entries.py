@@ -10,11 +10,11 @@ from typing import TYPE_CHECKING
 
 from nodes.domain.fields import PRICE_MINOR_MAX
 from nodes.domain.ids import is_slug, slug_from
-from nodes.domain.point import PointSpec
+from nodes.domain.point import NO_OWN_PRICE, PointSpec
 from nodes.domain.tariffs.catalog import GROUP_DRIVERS_MAX, TARIFFS_MAX, Catalog, definition_of
 from nodes.domain.tariffs.pricing import Tariff, gap, price_now_minor, write_tariff
 from nodes.domain.tariffs.pricing.tariff_output import NO_PARTY, party_members
-from nodes.domain.tariffs.rules import NO_OWN_PRICE, NO_TARIFF, misfit
+from nodes.domain.tariffs.rules import NO_TARIFF, misfit
 from nodes.features.points_files.context import Context
 from nodes.features.points_files.draft import DEFAULTS_KEY, Draft
 from nodes.features.tariffs.entries import TariffEntry, group_findings, has_groups_itself, read_entry, untaxed_groups

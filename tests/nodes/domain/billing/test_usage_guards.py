@@ -16,9 +16,10 @@ from nodes.domain.commands import (
     Reserve,
     Stop,
 )
+from nodes.domain.point import NO_OWN_PRICE
 from nodes.domain.session import ChargeState
 from nodes.domain.stations.transaction_rules import NOT_RESERVED
-from nodes.domain.tariffs.rules import NO_OWN_PRICE, assigned, with_choice, with_tariff_in_force
+from nodes.domain.tariffs.rules import assigned, with_choice, with_tariff_in_force
 from tests.nodes.domain.billing.charges import Charge, full_at_30
 from tests.nodes.domain.examples import at
 
