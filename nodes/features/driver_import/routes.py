@@ -18,7 +18,7 @@ from nodes.features.driver_import.table import parse_drivers
 from nodes.features.drivers import queries
 from nodes.features.drivers.blocks import Blocks
 from nodes.features.drivers.invitations import Invitations
-from nodes.features.drivers.routes.accounts import all_drivers
+from nodes.features.drivers.routes.accounts import drivers_of_other_nodes
 from nodes.responses.answer import Answer
 from nodes.util.documents import DocumentError, Problem
 from nodes.util.documents.problems import WHOLE_DOCUMENT
@@ -47,7 +47,7 @@ def import_router(handler: RequestHandler, blocks: Blocks, contacts: Iterable[Co
         cursor = None
         while True:
             query = DriverQuery(node.config.limits.page_size_max, after=cursor)
-            page = await all_drivers(node, None, query, caller_of(http))
+            page = await drivers_of_other_nodes(node, query, caller_of(http))
             known.names.update(driver["id"] for driver in page["items"])
             missing_nodes |= {missing["node"] for missing in page["missing"]}
             cursor = page["next_cursor"]

@@ -353,19 +353,23 @@ async def _own_drivers(node: Core, blocks: Blocks, roster: Roster, query: Driver
     return {"items": items, "next_cursor": items[-1]["id"] if len(drivers) > query.limit else None, "missing": []}
 
 
+async def drivers_of_other_nodes(node: Core, query: DriverQuery, caller: Caller | None) -> Json:
+    """Return a ``DriverList`` of the nodes that the caller's token is for, without this node's own drivers."""
+
+    async def no_drivers(_query: DriverQuery) -> Json:
+        return {"items": [], "next_cursor": None}
+
+    return await all_drivers(node, no_drivers, query, caller)
+
+
 async def all_drivers(
-    node: Core, own_drivers: Callable[[DriverQuery], Awaitable[Json]] | None, query: DriverQuery, caller: Caller | None
+    node: Core, own_drivers: Callable[[DriverQuery], Awaitable[Json]], query: DriverQuery, caller: Caller | None
 ) -> Json:
-    """Return a ``DriverList`` of the nodes that the caller's token is for; without ``own_drivers``, of the other nodes."""
-    node_ids = [node_id for node_id in node.fan_out.nodes_of(caller) if node_id != node.id or own_drivers]
+    """Return a ``DriverList`` of the nodes that the caller's token is for. ``own_drivers`` gives this node's part."""
     call = api_get("/v1/drivers", limit=query.limit, q=query.part or None, like=query.like, cursor=query.after)
-
-    async def own() -> Json:
-        assert own_drivers is not None
-        return await own_drivers(query)
-
+    own = partial(own_drivers, query)
     question = Question(caller, own, call, lambda _node_id, body: DriverList.model_validate(body).model_dump())
-    gathered = await node.fan_out.gather(node_ids, question)
+    gathered = await node.fan_out.gather(node.fan_out.nodes_of(caller), question)
     merged: dict[str, Json] = {}
     has_more = False
     for page in gathered.parts.values():
