@@ -33,7 +33,7 @@ from nodes.domain.json_object import Json
 from nodes.domain.point import Connector, Location, Point, PointSpec
 from nodes.features.cells.placement import Placement
 from nodes.features.cells.results import HELD_SEARCH, HeldSearch
-from nodes.requests.request import PING_PAYLOAD, Claim, PingPayload
+from nodes.requests.claims import PING_PAYLOAD, Claim, PingPayload
 from nodes.responses.record_json import availability_json
 
 REAL = "node000"

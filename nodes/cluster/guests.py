@@ -8,7 +8,8 @@ from nodes.domain.commands import MoveReservation, PlugIn, PrepareStop, Reserve,
 from nodes.domain.ids import is_trip_id, owner_of
 from nodes.domain.partners.contract import home_of
 from nodes.errors import Forbidden, NoAgreement
-from nodes.requests.request import PlanTrip, Request, ReserveWeekly
+from nodes.requests.actions import PlanTrip, ReserveWeekly
+from nodes.requests.request import Request
 from nodes.util.hooks import ExtensionPoint
 
 Booking = Reserve | ReserveNow | PlugIn | PrepareStop | MoveReservation

@@ -4,8 +4,9 @@ from collections.abc import Awaitable, Container
 from typing import Protocol
 
 from nodes.errors import NoAgreement
+from nodes.requests.actions import PlanTrip
 from nodes.requests.principal import Caller
-from nodes.requests.request import PlanTrip, Request
+from nodes.requests.request import Request
 from nodes.responses.answer import Answer
 
 

@@ -41,9 +41,8 @@ from nodes.domain.commands import Command, MoveReservation, PrepareStop, Reserve
 from nodes.domain.ids import owner_of
 from nodes.errors import RecargaError, StoreError, TaskFailed
 from nodes.ports import Buggify, Bus, Clock, Loader, Peers, Store, never
-from nodes.requests.request import (
+from nodes.requests.actions import (
     CallApi,
-    Claim,
     FindPoints,
     ReadBookings,
     ReadCalendar,
@@ -52,8 +51,9 @@ from nodes.requests.request import (
     ReadReservation,
     ReadSession,
     ReadSnapshot,
-    Request,
 )
+from nodes.requests.claims import Claim
+from nodes.requests.request import Request
 from nodes.responses.answer import Answer
 from nodes.store.queries import refuse_features_records
 from nodes.util.fair_queue import FairQueue

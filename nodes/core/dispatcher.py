@@ -30,19 +30,19 @@ from nodes.errors import (
     StoreUnreadable,
 )
 from nodes.ports import Buggify, Peers
-from nodes.requests.author import Authored, with_author
-from nodes.requests.principal import Caller, Role
-from nodes.requests.request import (
+from nodes.requests.actions import (
     OPTIONAL_KINDS,
     Action,
     Ping,
     PublicQuery,
     ReadConfirmedPosition,
-    Request,
     TripQuery,
     is_query,
     reports_energy,
 )
+from nodes.requests.author import Authored, with_author
+from nodes.requests.principal import Caller, Role
+from nodes.requests.request import Request
 from nodes.responses.answer import Answer
 from nodes.responses.problems import FORKED, MISDIRECTED, NOT_FOUND, error_answer, is_problem, problem
 from nodes.util.hooks import ExtensionPoint, Observers
@@ -210,7 +210,7 @@ class Dispatcher:
     def _unhandled(self, kind: type) -> Route:
         route = self.routes.get(kind)
         if route is None:
-            raise RuntimeError(f"{kind.__name__} is no kind of request; add it to Action in nodes/requests/request.py")
+            raise RuntimeError(f"{kind.__name__} is no kind of request; add it to Action in nodes/requests/actions.py")
         if route.is_handled or kind in _OWN_KINDS:
             raise RuntimeError(f"two handlers are registered for {kind.__name__}")
         return route

@@ -25,8 +25,9 @@ from nodes.domain.json_object import Json
 from nodes.domain.reservation import Reservation
 from nodes.domain.session import Session
 from nodes.ports import Clock, DriverBooking, Store
+from nodes.requests.actions import BookingKind, ReadBookings
 from nodes.requests.principal import Caller
-from nodes.requests.request import Ask, BookingKind, ReadBookings
+from nodes.requests.request import Ask
 from nodes.responses.answer import Answer
 from nodes.responses.record_json import reservation_json, session_json, trip_json
 from nodes.store.queries import list_bookings

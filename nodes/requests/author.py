@@ -5,8 +5,9 @@ The author decides whether the driver gets a mail, and whether a cancellation is
 
 from nodes.domain.commands import Cancel, MoveReservation, PrepareStop, Reserve, ReserveAny, ReserveNow, Stop
 from nodes.domain.frozen import replaced
+from nodes.requests.actions import CancelTrip, LeaveLine, PlanTrip, ReserveWeekly, reports_energy
 from nodes.requests.principal import Role
-from nodes.requests.request import CancelTrip, LeaveLine, PlanTrip, Request, ReserveWeekly, reports_energy
+from nodes.requests.request import Request
 
 NewBooking = Reserve | ReserveNow | ReserveAny | ReserveWeekly | PlanTrip | PrepareStop
 Authored = NewBooking | Cancel | MoveReservation | Stop | LeaveLine | CancelTrip

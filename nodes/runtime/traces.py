@@ -13,7 +13,8 @@ from opentelemetry.trace.propagation.tracecontext import TraceContextTextMapProp
 from starlette.types import ASGIApp, Message, Receive, Scope, Send
 
 from nodes.ports import Peers
-from nodes.requests.request import Ping, Request
+from nodes.requests.actions import Ping
+from nodes.requests.request import Request
 from nodes.responses.answer import Answer
 from nodes.util.logs import logged_path, request_context
 from nodes.util.version import VERSION

@@ -7,7 +7,8 @@ from simpy.events import Event
 
 from nodes.domain.commands import ReserveAny
 from nodes.domain.ids import is_entry_id, point_of
-from nodes.requests.request import LeaveLine, ReadEntry, ReadReservation, Request
+from nodes.requests.actions import LeaveLine, ReadEntry, ReadReservation
+from nodes.requests.request import Request
 from sim.fleet.client.request_outcome import IN_LINE, RequestOutcome
 from sim.fleet.driver import Driver
 from sim.records.history import Json

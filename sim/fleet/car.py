@@ -10,7 +10,8 @@ from simpy.events import Event, Process
 
 from nodes.domain.commands import Cancel, MoveReservation, Reserve
 from nodes.domain.frozen import replaced
-from nodes.requests.request import Action, Request
+from nodes.requests.actions import Action
+from nodes.requests.request import Request
 from nodes.util.documents.problems import suggestion
 from sim.fleet.charging_stay import Stay
 from sim.fleet.client.request_outcome import RequestOutcome

@@ -11,7 +11,8 @@ from simpy.events import Event
 
 from nodes.domain.commands import Cancel
 from nodes.domain.ids import owner_of
-from nodes.requests.request import CancelTrip, Nearby, PlanTrip, ReadTrip, Request, StopWish, coordinator_of
+from nodes.requests.actions import CancelTrip, Nearby, PlanTrip, ReadTrip, StopWish, coordinator_of
+from nodes.requests.request import Request
 from nodes.util.backoff import backoff
 from sim.fleet.charging_stay import CLOSING, Stay
 from sim.fleet.client.request_outcome import RequestOutcome

@@ -8,7 +8,8 @@ from typing import TYPE_CHECKING, Any
 from simpy.events import Event
 
 from nodes.domain.ids import owner_of
-from nodes.requests.request import FollowPower, Request
+from nodes.requests.actions import FollowPower
+from nodes.requests.request import Request
 from sim.city.site_power.intake import Intake
 from sim.fleet.client.request_outcome import read_answer
 from sim.fleet.client.target import NoAnswerError, NotSentError

@@ -7,7 +7,8 @@ from typing import Any
 from simpy.events import Event
 
 from nodes.config import Limits
-from nodes.requests.request import BookingKind, ReadBookings, Request
+from nodes.requests.actions import BookingKind, ReadBookings
+from nodes.requests.request import Request
 from sim.fleet.client.fleet_client import FleetClient
 from sim.fleet.client.request_client import Identity
 from sim.fleet.client.target import ALL_NODES

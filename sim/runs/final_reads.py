@@ -5,7 +5,8 @@ from collections.abc import Mapping, Sequence
 
 from nodes.config import Limits
 from nodes.domain.ids import owner_of
-from nodes.requests.request import ReadPoint, Request
+from nodes.requests.actions import ReadPoint
+from nodes.requests.request import Request
 from sim.city.city import CityPoint
 from sim.fleet.client.request_client import Identity, RequestClient
 from sim.runs.run_folder import RunRecord

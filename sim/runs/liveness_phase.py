@@ -14,7 +14,8 @@ from nodes.domain.commands import Cancel, Reserve, Stop
 from nodes.domain.ids import owner_of
 from nodes.domain.point import Point
 from nodes.domain.session import Session
-from nodes.requests.request import ReadPoint, Request
+from nodes.requests.actions import ReadPoint
+from nodes.requests.request import Request
 from nodes.util.backoff import backoff
 from sim.fleet.client.request_client import (
     LONG_TIMEOUT_MS,

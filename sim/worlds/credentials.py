@@ -7,8 +7,9 @@ from typing import Any
 
 from nodes.auth.key_file import signing_key
 from nodes.auth.tokens import Grant, sign
+from nodes.requests.actions import PlanTrip, reports_energy
 from nodes.requests.principal import Role
-from nodes.requests.request import PlanTrip, Request, reports_energy
+from nodes.requests.request import Request
 from nodes.responses.answer import Answer
 
 _LIFETIME_S = 86_400

@@ -19,7 +19,7 @@ from nodes.errors import StoreError, StoreFailed
 from nodes.features.site_power import queries as site_queries
 from nodes.features.stations import queries as station_queries
 from nodes.ports import Batch, DriverBooking, JournalEvent, Loader, Recovered
-from nodes.requests.request import ReadBookings
+from nodes.requests.actions import ReadBookings
 from nodes.responses.answer import CachedResponse
 from nodes.store.codec import decode_event, encode_event
 from nodes.store.empty import load_empty

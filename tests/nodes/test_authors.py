@@ -8,10 +8,11 @@ import pytest
 from nodes.domain import commands
 from nodes.domain.frozen import replaced
 from nodes.domain.reservation import MADE_BY_OPERATOR
-from nodes.requests import request as requests
+from nodes.requests import actions
+from nodes.requests.actions import Action, Query, TripQuery
 from nodes.requests.author import Authored, NewBooking, with_author
 from nodes.requests.principal import Caller, Principal, Role
-from nodes.requests.request import Action, Query, Request, TripQuery
+from nodes.requests.request import Request
 from tests.nodes.features.drivers.companies import companies
 
 WITHOUT_AUTHOR = {
@@ -61,7 +62,7 @@ def test_a_charger_that_reports_with_an_operators_token_is_no_operator():
 
 
 def test_a_trip_has_the_fingerprint_that_older_versions_have_stored():
-    plan = requests.PlanTrip("ana", (requests.StopWish(1, 2, ("a.b",)),), by_operator=True)
+    plan = actions.PlanTrip("ana", (actions.StopWish(1, 2, ("a.b",)),), by_operator=True)
     assert (
         Request("a", plan).fingerprint == "PlanTrip a 6220210839a40a442cef99b00ae27c6bc8e53f05d0c7a3d7e79fe7d9c094cfa4"
     )

@@ -12,7 +12,7 @@ from nodes.api.request_handler import RequestHandler
 from nodes.api.schemas.fields import NodeId, PointId
 from nodes.api.schemas.responses import AttestedAnswer, JournalAnswer, SnapshotAnswer
 from nodes.domain.cells import AREA_CELLS_MAX, Area
-from nodes.requests.request import ReadConfirmedPosition, ReadJournal, ReadSnapshot
+from nodes.requests.actions import ReadConfirmedPosition, ReadJournal, ReadSnapshot
 
 _VER_MAX = 2**53 - 1
 _Cells = Annotated[

@@ -40,7 +40,7 @@ from nodes.domain.fields import NAME_CHARS_MAX, Member
 from nodes.domain.ids import POINT_ID_PATTERN, SLUG_PATTERN
 from nodes.domain.point import NO_OWN_PRICE, OWN_PRICE_IN_FORCE, SET_BY_NODE, Connector, Location, PointSpec, Terms
 from nodes.domain.tariffs.rules import NO_TARIFF
-from nodes.requests.request import PingPayload
+from nodes.requests.claims import PingPayload
 from nodes.responses.record_models import ModelOf, field
 
 _DurationS = Annotated[

@@ -19,7 +19,7 @@ from nodes.domain.cells import Area
 from nodes.domain.events import PointChanged, PointCreated
 from nodes.domain.json_object import Json
 from nodes.ports import Clock, JournalEvent, Store
-from nodes.requests.request import FindPoints, ReadConfirmedPosition, ReadJournal, ReadSnapshot
+from nodes.requests.actions import FindPoints, ReadConfirmedPosition, ReadJournal, ReadSnapshot
 from nodes.responses.answer import Answer, Witness
 from nodes.responses.problems import JOURNAL_TRIMMED, problem
 from nodes.responses.record_json import availability_json

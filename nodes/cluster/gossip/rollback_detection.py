@@ -19,7 +19,8 @@ from nodes.cluster.rivals import Rivals
 from nodes.config import Limits
 from nodes.errors import RequestError
 from nodes.ports import Clock, Peers, Timer
-from nodes.requests.request import ReadConfirmedPosition, Request
+from nodes.requests.actions import ReadConfirmedPosition
+from nodes.requests.request import Request
 from nodes.responses.answer import Witness
 from nodes.util.supervisor import Supervisor
 

@@ -22,8 +22,9 @@ from nodes.features.site_power.registry import SiteRegistry
 from nodes.features.stations.gateway import StationGateway
 from nodes.features.stations.signatures import ocpi_signed_data
 from nodes.ports import Store
+from nodes.requests.actions import CallApi
 from nodes.requests.principal import Caller
-from nodes.requests.request import Ask, CallApi, Request
+from nodes.requests.request import Ask, Request
 from nodes.responses.answer import Answer
 from nodes.responses.problems import problem
 from nodes.store.queries import find_signed_values

@@ -12,7 +12,7 @@ from nodes.features.cells.holding import Holding
 from nodes.features.cells.search import NetworkSearch
 from nodes.features.cells.summary import Summaries
 from nodes.features.feature import Feature
-from nodes.requests.request import SearchHeld
+from nodes.requests.actions import SearchHeld
 
 if TYPE_CHECKING:
     from fastapi import APIRouter

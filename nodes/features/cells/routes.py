@@ -14,7 +14,7 @@ from nodes.api.schemas.responses import AnswerModel, MissingAnswer, PointAnswer
 from nodes.core.point_search.index import Filters
 from nodes.features.cells.results import HELD_SEARCH, HeldSearch
 from nodes.features.cells.summary import PointGroup, Summaries
-from nodes.requests.request import SearchHeld
+from nodes.requests.actions import SearchHeld
 
 
 class HeldPointsAnswer(AnswerModel):

@@ -31,7 +31,8 @@ from nodes.features.cells.placement import Placement
 from nodes.features.cells.replies import read_reply
 from nodes.features.cells.results import HELD_SEARCH, ROUNDING_M, HeldSearch, Results, place_of
 from nodes.ports import Clock
-from nodes.requests.request import Ask, ReadPoint, Request, SearchHeld
+from nodes.requests.actions import ReadPoint, SearchHeld
+from nodes.requests.request import Ask, Request
 from nodes.responses.answer import Answer, Timing
 from nodes.responses.problems import AREA_MISSING, error_answer, problem
 from nodes.store.journal import Journal

@@ -20,7 +20,7 @@ from nodes.domain.events import PointChanged, PointCreated
 from nodes.domain.fields import NAME_CHARS_MAX
 from nodes.domain.json_object import Json
 from nodes.ports import Clock, JournalEvent
-from nodes.requests.request import CallApi
+from nodes.requests.actions import CallApi
 from nodes.responses.answer import Answer
 from nodes.util.long_work import paced
 

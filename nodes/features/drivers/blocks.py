@@ -30,8 +30,9 @@ from nodes.domain.stations.station import Card
 from nodes.errors import DriverBlocked, NodeBusy, NoMailServer, Unauthenticated
 from nodes.features.drivers import queries
 from nodes.ports import Clock
+from nodes.requests.actions import CallApi, PlanTrip, ReserveWeekly
 from nodes.requests.principal import Principal, Role
-from nodes.requests.request import Ask, CallApi, PlanTrip, Request, ReserveWeekly
+from nodes.requests.request import Ask, Request
 from nodes.util.hooks import Hook, Observers
 
 NOTICES_PATH = "/v1/driver-notices"

@@ -21,8 +21,9 @@ from nodes.domain.stations.station import CardStatus
 from nodes.errors import RequestError, Unauthenticated
 from nodes.features.drivers.blocks import NOTICES_PATH, Blocks, device_subject
 from nodes.ports import Peers
+from nodes.requests.actions import CallApi
 from nodes.requests.principal import Role
-from nodes.requests.request import CallApi, Request
+from nodes.requests.request import Request
 from nodes.responses.problem_types import PROBLEM_TYPES
 from nodes.responses.problems import is_problem
 

@@ -16,7 +16,8 @@ from nodes.features.partners.roaming import PartnerRoaming
 from nodes.features.partners.service import Partners
 from nodes.features.stations.gateway import StationGateway
 from nodes.features.tariffs.catalog import TariffCatalog
-from nodes.requests.request import AskPartner, PlanTrip, Request
+from nodes.requests.actions import AskPartner, PlanTrip
+from nodes.requests.request import Request
 
 if TYPE_CHECKING:
     from fastapi import APIRouter

@@ -14,7 +14,8 @@ from nodes.domain.partners.contract import CONTRACT_PATTERN
 from nodes.domain.stations.station import ID_TAG_PATTERN, CardStatus
 from nodes.errors import PeerTimeout
 from nodes.features.partners.bounds import is_within_bounds
-from nodes.requests.request import Ask, AskPartner, Request
+from nodes.requests.actions import AskPartner
+from nodes.requests.request import Ask, Request
 from nodes.responses.answer import Answer
 from nodes.responses.problems import error_answer
 

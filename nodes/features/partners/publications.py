@@ -15,7 +15,8 @@ from nodes.errors import PeerTimeout
 from nodes.features.partners.bounds import TARIFF_BYTES_MAX
 from nodes.features.partners.contracts import caller_under
 from nodes.features.partners.messages import PointFacts, Send
-from nodes.requests.request import CallApi, ReadPoint, Request
+from nodes.requests.actions import CallApi, ReadPoint
+from nodes.requests.request import Request
 
 _ANSWER_MS = 1_000
 """Time limit for reading a point or tariff. It is short, because a driver may be waiting for a confirmation."""

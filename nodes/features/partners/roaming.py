@@ -4,8 +4,9 @@ from collections.abc import Awaitable, Callable, Container
 
 from nodes.features.partners.contracts import guest_of
 from nodes.features.partners.service import Partners
+from nodes.requests.actions import PlanTrip
 from nodes.requests.principal import Caller
-from nodes.requests.request import PlanTrip, Request
+from nodes.requests.request import Request
 from nodes.responses.answer import Answer
 
 

@@ -23,7 +23,8 @@ from nodes.features.partners.statements import Statements
 from nodes.features.partners.totals import Comparisons
 from nodes.features.partners.vouching import Vouching
 from nodes.ports import Store
-from nodes.requests.request import Ask, AskPartner
+from nodes.requests.actions import AskPartner
+from nodes.requests.request import Ask
 from nodes.responses.answer import Answer
 from nodes.responses.problems import BAD_REQUEST, NOT_FOUND, problem
 from nodes.store.queries import find_answer

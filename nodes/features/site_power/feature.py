@@ -13,7 +13,7 @@ from nodes.features.site_power import queries
 from nodes.features.site_power.registry import SiteRegistry
 from nodes.features.site_power.service import PowerControl
 from nodes.features.site_power.slot import Stations
-from nodes.requests.request import FollowPower, ReadSession
+from nodes.requests.actions import FollowPower, ReadSession
 
 if TYPE_CHECKING:
     from fastapi import APIRouter

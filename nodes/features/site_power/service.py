@@ -26,7 +26,8 @@ from nodes.features.site_power.station_watch import StationWatch
 from nodes.features.site_power.status import SiteState
 from nodes.features.site_power.usage import Reading, Usage
 from nodes.ports import Clock, JournalEvent
-from nodes.requests.request import FollowPower, ReadSession, Request
+from nodes.requests.actions import FollowPower, ReadSession
+from nodes.requests.request import Request
 from nodes.responses.answer import Answer
 from nodes.sites.decision import Decider
 from nodes.sites.own_schedulers import load_schedulers

@@ -55,7 +55,7 @@ from nodes.features.stations.missing_ids import NO_IDS, begun_again, ended_by
 from nodes.features.stations.ocpp.messages import Phase, TransactionReport, number_for
 from nodes.features.stations.pending import STANDBY_WH
 from nodes.ports import Clock, Store
-from nodes.requests.request import BookingKind, ReadBookings
+from nodes.requests.actions import BookingKind, ReadBookings
 from nodes.store.queries import list_bookings
 
 _CLOCK_MS = 60_000

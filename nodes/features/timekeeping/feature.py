@@ -15,7 +15,8 @@ from nodes.errors import ClockInDoubt, StoreError
 from nodes.features.feature import Feature
 from nodes.features.timekeeping import queries
 from nodes.ports import Timer
-from nodes.requests.request import PlanTrip, Request, ReserveWeekly
+from nodes.requests.actions import PlanTrip, ReserveWeekly
+from nodes.requests.request import Request
 from nodes.responses.answer import Redating
 from nodes.util.trusted_clock import ADVICE
 

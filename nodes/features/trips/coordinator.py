@@ -39,8 +39,9 @@ from nodes.features.trips.preparation import Candidates, Failure, Locate, Prepar
 from nodes.features.trips.timing import Part, TripTiming
 from nodes.features.trips.trip_store import ActiveTrip, Outcome, TripStore
 from nodes.ports import Clock, Store
+from nodes.requests.actions import CancelTrip, PlanTrip, ReadDecision, ReadTrip
 from nodes.requests.principal import Caller
-from nodes.requests.request import Ask, CancelTrip, PlanTrip, ReadDecision, ReadTrip, Request
+from nodes.requests.request import Ask, Request
 from nodes.responses.answer import Answer
 from nodes.responses.problems import STOPS_OVERLAP, TRIP_OVER, TRIP_PENDING, UNKNOWN_TRIP, is_refusal, problem
 from nodes.util.backoff import backoff

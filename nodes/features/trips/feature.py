@@ -16,7 +16,8 @@ from nodes.features.feature import Feature
 from nodes.features.trips import queries
 from nodes.features.trips.preparation import locate_stops
 from nodes.features.trips.service import Trips
-from nodes.requests.request import Request, TripAction
+from nodes.requests.actions import TripAction
+from nodes.requests.request import Request
 from nodes.responses.answer import Answer
 
 if TYPE_CHECKING:

@@ -19,7 +19,8 @@ from nodes.domain.trips.trip import Known, TripStatus
 from nodes.features.trips import queries
 from nodes.features.trips.replies import Decision, StopStatus, read_reply
 from nodes.ports import Clock, JournalEvent, Store
-from nodes.requests.request import Ask, ReadDecision, ReadStop, Request
+from nodes.requests.actions import ReadDecision, ReadStop
+from nodes.requests.request import Ask, Request
 from nodes.util.backoff import backoff
 
 _ANSWER_MS = 2_000

@@ -15,8 +15,9 @@ from nodes.features.trips.answers import held_from, is_busy, is_final, is_unknow
 from nodes.features.trips.replies import checked_preparation
 from nodes.features.trips.timing import TripTiming
 from nodes.ports import Clock
+from nodes.requests.actions import PlanTrip, StopWish
 from nodes.requests.principal import Caller
-from nodes.requests.request import Ask, PlanTrip, Request, StopWish
+from nodes.requests.request import Ask, Request
 from nodes.responses.answer import Answer
 from nodes.responses.problems import AREA_MISSING, NO_POINT_FITS, error_answer, problem
 from nodes.util.tasks import end

@@ -28,7 +28,7 @@ from nodes.features.trips.schemas import (
     TripBody,
     TripPage,
 )
-from nodes.requests.request import BookingKind, CancelTrip, ReadDecision, ReadStop, ReadTrip
+from nodes.requests.actions import BookingKind, CancelTrip, ReadDecision, ReadStop, ReadTrip
 from nodes.responses.problems import COORDINATOR_MISSING, problem
 
 _STOP_PROBLEMS = (

@@ -23,7 +23,7 @@ from nodes.domain.commands import PrepareStop
 from nodes.domain.fields import Member
 from nodes.domain.reservation import Reservation
 from nodes.domain.trips.trip import STOP_MEMBERS, Known, Trip, TripStatus
-from nodes.requests.request import Nearby, PlanTrip, StopWish, coordinator_of
+from nodes.requests.actions import Nearby, PlanTrip, StopWish, coordinator_of
 from nodes.responses.record_models import ModelOf
 
 STOPS_MAX = 20

@@ -15,7 +15,8 @@ from nodes.features.trips.participant import InDoubtStops
 from nodes.features.trips.preparation import Locate, candidates
 from nodes.features.trips.timing import TripTiming
 from nodes.ports import Store
-from nodes.requests.request import Ask, CancelTrip, PlanTrip, ReadDecision, ReadTrip, Request, TripAction
+from nodes.requests.actions import CancelTrip, PlanTrip, ReadDecision, ReadTrip, TripAction
+from nodes.requests.request import Ask, Request
 from nodes.responses.answer import Answer
 from nodes.responses.problems import TRIP_OVER, is_problem
 from nodes.util.hooks import ExtensionPoint

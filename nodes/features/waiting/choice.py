@@ -23,7 +23,8 @@ from nodes.errors import DeadlineExceeded
 from nodes.features.site_power.registry import SiteRegistry
 from nodes.features.waiting.entries import Entries
 from nodes.ports import Clock
-from nodes.requests.request import ReadPoint, Request
+from nodes.requests.actions import ReadPoint
+from nodes.requests.request import Request
 from nodes.responses.answer import Answer
 from nodes.responses.problem_types import PROBLEM_TYPES
 from nodes.responses.problems import PRECONDITION_INVALID, problem, refusal_answer

@@ -19,7 +19,8 @@ from nodes.domain.waiting.entry import EntryStatus, WaitingEntry
 from nodes.features.site_power.registry import SiteRegistry
 from nodes.features.waiting import queries
 from nodes.ports import Store
-from nodes.requests.request import LeaveLine, ReadEntry, Request
+from nodes.requests.actions import LeaveLine, ReadEntry
+from nodes.requests.request import Request
 from nodes.responses.answer import Answer
 from nodes.responses.problem_types import PROBLEM_TYPES
 from nodes.responses.problems import problem

@@ -17,7 +17,7 @@ from nodes.features.waiting.displaced import displaced_drivers
 from nodes.features.waiting.entries import Entries
 from nodes.features.waiting.moves import Moves
 from nodes.features.waiting.weekly import Weekly
-from nodes.requests.request import LeaveLine, ReadEntry, ReserveWeekly
+from nodes.requests.actions import LeaveLine, ReadEntry, ReserveWeekly
 
 if TYPE_CHECKING:
     from fastapi import APIRouter

@@ -28,7 +28,7 @@ from nodes.features.waiting import queries
 from nodes.features.waiting.choice import unknown_place
 from nodes.features.waiting.entries import Entries
 from nodes.features.waiting.schemas import EntryList, SiteReservations, WeeklyAnswer, WeeklyBody
-from nodes.requests.request import LeaveLine, ReadEntry
+from nodes.requests.actions import LeaveLine, ReadEntry
 from nodes.responses.answer import Answer
 from nodes.responses.record_json import reservation_json
 

@@ -10,7 +10,7 @@ from nodes.api.schemas.requests import PlaceBody
 from nodes.api.schemas.responses import AnswerModel, EntryAnswer, MissingAnswer, ReservationAnswer
 from nodes.domain.sites.site import Weekday
 from nodes.features.waiting.weekly import DAYS_MAX
-from nodes.requests.request import ReserveWeekly
+from nodes.requests.actions import ReserveWeekly
 
 _TimeOfDay = Annotated[
     str,

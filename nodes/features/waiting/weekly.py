@@ -12,7 +12,8 @@ from nodes.domain.sites.site import Weekday
 from nodes.domain.tariffs.rules import zone_of
 from nodes.features.site_power.registry import SiteRegistry
 from nodes.features.waiting.choice import Chooser, unknown_place
-from nodes.requests.request import Request, ReserveWeekly
+from nodes.requests.actions import ReserveWeekly
+from nodes.requests.request import Request
 from nodes.responses.answer import Answer
 from nodes.responses.problems import INVALID_REQUEST, KEY_REUSED, is_problem, problem
 from nodes.responses.record_json import json_bytes

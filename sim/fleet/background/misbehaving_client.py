@@ -16,7 +16,8 @@ from simpy.events import Event
 
 from nodes.domain.commands import Cancel, Reserve, Stop
 from nodes.domain.ids import owner_of
-from nodes.requests.request import Request, is_command
+from nodes.requests.actions import is_command
+from nodes.requests.request import Request
 from nodes.responses.answer import Witness
 from sim.fleet.background.background_client import BackgroundClient
 from sim.fleet.background.random_steps import STEPS, Step, Visit, next_page, variations

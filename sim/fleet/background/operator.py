@@ -10,7 +10,8 @@ from simpy.events import Event
 
 from nodes.domain.commands import ChangePoint, ClearFault, ReportFault
 from nodes.domain.ids import owner_of
-from nodes.requests.request import ReadPoint, Request
+from nodes.requests.actions import ReadPoint
+from nodes.requests.request import Request
 from nodes.util.backoff import backoff
 from sim.city.generated_points import place_in
 from sim.city.outages import Outage

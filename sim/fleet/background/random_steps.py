@@ -12,7 +12,7 @@ from typing import NamedTuple
 
 from nodes.domain.commands import Cancel, Meter, MoveReservation, PlugIn, Reserve, ReserveNow, StartReservation, Stop
 from nodes.domain.ids import owner_of
-from nodes.requests.request import (
+from nodes.requests.actions import (
     Action,
     BookingKind,
     CancelTrip,

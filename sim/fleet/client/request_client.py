@@ -10,7 +10,8 @@ from simpy.events import Event
 
 from nodes.domain.commands import ReserveAny
 from nodes.domain.frozen import replaced
-from nodes.requests.request import CancelTrip, LeaveLine, PlanTrip, ReadBookings, ReadEntry, ReadTrip, Request
+from nodes.requests.actions import CancelTrip, LeaveLine, PlanTrip, ReadBookings, ReadEntry, ReadTrip
+from nodes.requests.request import Request
 from nodes.responses.answer import Answer
 from sim.city.city import City
 from sim.city.generated_points import Place

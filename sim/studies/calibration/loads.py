@@ -19,7 +19,8 @@ import orjson
 
 from nodes.domain.commands import Cancel, Meter, PlugIn, Reserve, Stop
 from nodes.domain.ids import owner_of
-from nodes.requests.request import Action, PlanTrip, ReadPoint, Request, StopWish
+from nodes.requests.actions import Action, PlanTrip, ReadPoint, StopWish
+from nodes.requests.request import Request
 from nodes.responses.answer import Answer
 from sim.city.city import City, build_city
 from sim.engine.randomness import Randomness

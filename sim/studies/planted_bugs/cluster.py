@@ -32,7 +32,8 @@ if TYPE_CHECKING:
     from nodes.core.dispatcher import Dispatcher
     from nodes.features.drivers.directory.index import MarkIndex
     from nodes.ports import Clock, Peers
-    from nodes.requests.request import Claim, Request
+    from nodes.requests.claims import Claim
+    from nodes.requests.request import Request
     from nodes.responses.answer import Answer, Witness
     from nodes.store.database import Database
     from nodes.util.supervisor import Supervisor

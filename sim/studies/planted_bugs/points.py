@@ -21,7 +21,7 @@ if TYPE_CHECKING:
     from nodes.domain.reservation import Reservation
     from nodes.domain.session import Session
     from nodes.errors import RecargaError
-    from nodes.requests.request import Query
+    from nodes.requests.actions import Query
     from nodes.responses.answer import Answer, Witness
     from nodes.util.supervisor import Supervisor
     from nodes.util.trusted_clock import TrustedClock
@@ -199,7 +199,7 @@ def read_from_old_copy(
     now_ms: int,
 ) -> Answer:
     """Reads of a point return a copy that is renewed only every eight changes. Reported as ``real-time``."""
-    from nodes.requests.request import ReadPoint
+    from nodes.requests.actions import ReadPoint
 
     old_copy = _old_copies.get(id(point))
     if isinstance(query, ReadPoint) and old_copy is not None:

@@ -15,7 +15,8 @@ if TYPE_CHECKING:
     from nodes.domain.reservation import Reservation
     from nodes.domain.session import Session
     from nodes.ports import JournalEvent
-    from nodes.requests.request import Query, Request
+    from nodes.requests.actions import Query
+    from nodes.requests.request import Request
     from nodes.responses.answer import Answer, Witness
 
 _PUBLIC_EVENT = "nodes.cluster.event_stream:own_event_item"

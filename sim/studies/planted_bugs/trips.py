@@ -16,7 +16,8 @@ if TYPE_CHECKING:
     from nodes.features.trips.coordinator import Coordinator
     from nodes.features.trips.participant import InDoubtStops
     from nodes.features.trips.trip_store import ActiveTrip, TripStore
-    from nodes.requests.request import ReadDecision, Request
+    from nodes.requests.actions import ReadDecision
+    from nodes.requests.request import Request
     from nodes.responses.answer import Answer
 
 

@@ -8,7 +8,8 @@ from typing import TYPE_CHECKING, Any, ClassVar
 from simpy.events import Event
 
 from nodes.domain.session import ChargeState
-from nodes.requests.request import CancelTrip, PlanTrip, Request
+from nodes.requests.actions import CancelTrip, PlanTrip
+from nodes.requests.request import Request
 from nodes.responses.answer import Answer
 from sim.fleet.client.fleet_client import FleetClient
 from sim.fleet.client.request_client import Answered, Identity, ObservedVersion

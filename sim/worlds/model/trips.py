@@ -8,7 +8,7 @@ from nodes.domain.ids import trip_id
 from nodes.domain.refusals import Refusal
 from nodes.domain.reservation import Reservation
 from nodes.domain.trips.trip import TripStatus, first_overlap
-from nodes.requests.request import CancelTrip, PlanTrip, StopWish
+from nodes.requests.actions import CancelTrip, PlanTrip, StopWish
 from nodes.responses.problem_types import PROBLEM_TYPES, ProblemType
 from nodes.responses.problems import NO_POINT_FITS, STOPS_OVERLAP, TRIP_OVER, type_of
 from nodes.responses.record_json import reservation_json

@@ -7,7 +7,8 @@ from nodes.domain.commands import Cancel, Meter, Stop
 from nodes.domain.frozen import replaced
 from nodes.errors import RequestError
 from nodes.node import Node
-from nodes.requests.request import CancelTrip, FollowPower, LeaveLine, Ping, Request, is_query
+from nodes.requests.actions import CancelTrip, FollowPower, LeaveLine, Ping, is_query
+from nodes.requests.request import Request
 from nodes.responses.answer import Answer, Timing
 from nodes.responses.problems import error_answer
 from nodes.util.deadline_queue import AwaitedTurn, left_ms

@@ -13,7 +13,8 @@ from tempfile import TemporaryDirectory
 from nodes.domain.commands import CommitStop, MoveReservation, ReserveAny
 from nodes.domain.ids import owner_of
 from nodes.ports import Batch
-from nodes.requests.request import CancelTrip, PlanTrip, ReadDecision, ReadTrip, Request
+from nodes.requests.actions import CancelTrip, PlanTrip, ReadDecision, ReadTrip
+from nodes.requests.request import Request
 from nodes.responses.answer import Answer
 from nodes.store.sqlite import file as sqlite_file
 

@@ -14,7 +14,8 @@ from nodes.domain.timekeeping import ClockMark
 from nodes.domain.trips.trip import TripCancelAsked, TripConfirmed
 from nodes.node import Node
 from nodes.ports import JournalEvent
-from nodes.requests.request import ReadSnapshot, Request
+from nodes.requests.actions import ReadSnapshot
+from nodes.requests.request import Request
 from sim.scenario.faults import Moment
 from sim.worlds.virtual.clock import VirtualClock
 from sim.worlds.virtual.disk import VirtualDisk

@@ -7,7 +7,8 @@ from typing import Any, Protocol
 from nodes.cluster.peers.http_encoding import deadline_ms
 from nodes.cluster.peers.in_flight_limit import InFlightLimit
 from nodes.errors import PeerTimeout, PeerUnreachable
-from nodes.requests.request import Ping, Request
+from nodes.requests.actions import Ping
+from nodes.requests.request import Request
 from nodes.responses.answer import Answer
 from sim.fleet.client.target import NoAnswerError, NotSentError, PointSearch
 from sim.scenario.quantities import VEHICLES

@@ -22,7 +22,8 @@ from nodes.domain.tariffs.pricing import Tariff, price, read_tariff, write_tarif
 from nodes.domain.tariffs.pricing.tariff import Component, Element
 from nodes.errors import StaleEpoch
 from nodes.features.partners.messages import PAGE, Entry, Sync
-from nodes.requests.request import AskPartner, ReadConfirmedPosition, Request, SearchHeld
+from nodes.requests.actions import AskPartner, ReadConfirmedPosition, SearchHeld
+from nodes.requests.request import Request
 from nodes.responses.answer import Answer
 from nodes.responses.problems import error_answer
 from sim.engine.randomness import Randomness

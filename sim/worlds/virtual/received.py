@@ -25,17 +25,9 @@ from nodes.domain.ids import is_trip_id, point_of
 from nodes.features.history.personal_data import EXPORTED, export_driver
 from nodes.node import Node
 from nodes.ports import JournalEvent, Message
+from nodes.requests.actions import BookingKind, Ping, ReadBookings, ReadPoint, ReadReservation, ReadSession, ReadTrip
 from nodes.requests.principal import Caller, Principal, Role
-from nodes.requests.request import (
-    BookingKind,
-    Ping,
-    ReadBookings,
-    ReadPoint,
-    ReadReservation,
-    ReadSession,
-    ReadTrip,
-    Request,
-)
+from nodes.requests.request import Request
 from nodes.responses.answer import Answer
 from sim.fleet.client.request_client import LONG_TIMEOUT_MS
 from sim.worlds.virtual.node_adapter import NodeAdapter

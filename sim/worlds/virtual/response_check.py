@@ -9,7 +9,7 @@ from collections.abc import Callable, Container
 from nodes.actors.strategies import RESERVING
 from nodes.domain.frozen import replaced
 from nodes.domain.ids import owner_of
-from nodes.requests.request import (
+from nodes.requests.actions import (
     AskDirectory,
     AskPartner,
     CallApi,
@@ -17,10 +17,10 @@ from nodes.requests.request import (
     ReadBookings,
     ReadJournal,
     ReadSnapshot,
-    Request,
     SearchHeld,
     TripAction,
 )
+from nodes.requests.request import Request
 from nodes.responses.answer import Answer
 from sim.errors import LaboratoryError
 from sim.fleet.client.target import ALL_NODES, PointSearch

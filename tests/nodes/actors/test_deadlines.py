@@ -9,7 +9,8 @@ from simpy import Environment
 from nodes.actors.deadlines import Deadlines
 from nodes.actors.envelopes import Envelope
 from nodes.errors import DeadlineExceeded
-from nodes.requests.request import ReadPoint, Request
+from nodes.requests.actions import ReadPoint
+from nodes.requests.request import Request
 from sim.engine.loop import VirtualLoop
 from sim.worlds.virtual.clock import VirtualClock
 

@@ -29,7 +29,8 @@ from nodes.domain.refusals import UnknownReservation
 from nodes.domain.reservation import ReservationStatus
 from nodes.errors import DeadlineExceeded, Draining, NodeBusy, PointBusy, StoreFailed
 from nodes.ports import JournalEvent
-from nodes.requests.request import Query, ReadPoint, ReadReservation, ReadSession, Request
+from nodes.requests.actions import Query, ReadPoint, ReadReservation, ReadSession
+from nodes.requests.request import Request
 from nodes.responses.answer import Answer, CachedResponse, Timing
 from nodes.util.supervisor import Supervisor
 from nodes.util.trusted_clock import TrustedClock

@@ -12,7 +12,8 @@ from nodes.config import Limits, NodeConfig
 from nodes.domain.commands import Cancel, Command, CreatePoint, PlugIn, Reserve
 from nodes.domain.point import Location, PointSpec
 from nodes.errors import DeadlineExceeded, StoreFailed
-from nodes.requests.request import Query, ReadPoint, Request
+from nodes.requests.actions import Query, ReadPoint
+from nodes.requests.request import Request
 from nodes.responses.answer import Answer
 from nodes.util.supervisor import Supervisor
 from nodes.util.trusted_clock import TrustedClock

@@ -11,7 +11,8 @@ from nodes.domain.commands import Cancel, ChangePoint, Command, CreatePoint, Res
 from nodes.domain.point import Location, PointSpec
 from nodes.errors import PointBusy
 from nodes.ports import JournalEvent
-from nodes.requests.request import ReadPoint, Request
+from nodes.requests.actions import ReadPoint
+from nodes.requests.request import Request
 from nodes.responses.answer import Answer
 from nodes.util.supervisor import Supervisor
 from nodes.util.trusted_clock import TrustedClock

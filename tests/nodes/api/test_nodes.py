@@ -12,7 +12,7 @@ import pytest
 from nodes.cluster.membership.members import Now
 from nodes.config import Limits
 from nodes.domain.cluster import NodeState
-from nodes.requests.request import PING_PAYLOAD, Claim, PingPayload
+from nodes.requests.claims import PING_PAYLOAD, Claim, PingPayload
 from tests.nodes.running import Client, overlook_serving_process
 from tests.support import refusing
 from tests.support.running_nodes import RunningNodes

@@ -21,8 +21,9 @@ from nodes.cluster.peers.http_peers import HttpPeers
 from nodes.errors import InvalidReplicationResponse, PeerTimeout
 from nodes.features.stations.schemas import StationBody
 from nodes.features.trips.schemas import TripBody
+from nodes.requests.actions import ReadSnapshot
 from nodes.requests.principal import Role
-from nodes.requests.request import ReadSnapshot, Request
+from nodes.requests.request import Request
 from nodes.util.documents import DocumentError, parse_document
 from sim.scenario import keys
 from sim.scenario.load import load_scenario

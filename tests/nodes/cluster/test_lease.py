@@ -18,7 +18,8 @@ from nodes.errors import Draining, PeerUnreachable, StoreError, StoreFailed
 from nodes.features.stations.ocpp.schemas import Version
 from nodes.node import Node
 from nodes.ports import BusListener, Message
-from nodes.requests.request import ReadPoint, Request
+from nodes.requests.actions import ReadPoint
+from nodes.requests.request import Request
 from nodes.responses.answer import Answer
 from nodes.util.supervisor import Supervisor
 from nodes.util.trusted_clock import TrustedClock

@@ -8,7 +8,8 @@ import pytest
 from nodes.config import Limits
 from nodes.domain.commands import Reserve
 from nodes.errors import NodeBusy, PeerTimeout, PeerUnreachable
-from nodes.requests.request import ReadPoint, Request
+from nodes.requests.actions import ReadPoint
+from nodes.requests.request import Request
 from nodes.responses.answer import Answer
 from tests.nodes.cluster.peers.strange_owner import PROBLEM
 from tests.nodes.contracts.peer_worlds import REQUESTS_MAX, HttpWorld, PeersWorld, VirtualPeersWorld

@@ -11,7 +11,7 @@ from nodes.domain.reservation import Reservation
 from nodes.domain.session import Session
 from nodes.node import LOADERS
 from nodes.ports import Batch, DriverBooking, Store
-from nodes.requests.request import BookingKind, ReadBookings
+from nodes.requests.actions import BookingKind, ReadBookings
 from nodes.store.queries import list_bookings
 from tests.nodes.contracts.author import NOW, SPEC, Author
 from tests.nodes.contracts.playing import played

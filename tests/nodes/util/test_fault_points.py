@@ -18,7 +18,8 @@ from nodes.domain.point import Location, PointSpec
 from nodes.errors import DeadlineExceeded, NodeBusy, PeerTimeout, PointBusy
 from nodes.node import Node
 from nodes.ports import Buggify, JournalEvent, never
-from nodes.requests.request import ReadPoint, Request
+from nodes.requests.actions import ReadPoint
+from nodes.requests.request import Request
 from nodes.responses.answer import Answer
 from nodes.util.fault_points import FAULT_POINTS
 from nodes.util.supervisor import Supervisor

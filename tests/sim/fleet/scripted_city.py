@@ -13,7 +13,8 @@ from simpy import Environment
 from simpy.events import Event
 
 from nodes.domain.commands import Cancel, Meter, PlugIn, Reserve, ReserveNow, StartReservation, Stop
-from nodes.requests.request import CancelTrip, PlanTrip, ReadTrip, Request
+from nodes.requests.actions import CancelTrip, PlanTrip, ReadTrip
+from nodes.requests.request import Request
 from nodes.responses.answer import Answer
 from sim.engine.randomness import Randomness
 from sim.fleet.client.fleet_client import FleetClient

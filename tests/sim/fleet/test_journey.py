@@ -8,7 +8,8 @@ import pytest
 
 from nodes.domain.commands import Cancel, Meter, StartReservation, Stop
 from nodes.domain.ids import owner_of
-from nodes.requests.request import CancelTrip, PlanTrip, ReadTrip, Request, StopWish, coordinator_of
+from nodes.requests.actions import CancelTrip, PlanTrip, ReadTrip, StopWish, coordinator_of
+from nodes.requests.request import Request
 from nodes.responses.answer import Answer
 from sim.fleet.client.target import NoAnswerError
 from tests.sim.fleet.examples import scenario

@@ -14,7 +14,8 @@ import orjson
 from simpy import Environment
 from simpy.events import Event
 
-from nodes.requests.request import ReadReservation, Request
+from nodes.requests.actions import ReadReservation
+from nodes.requests.request import Request
 from sim.city.city import build_city
 from sim.engine.randomness import Randomness
 from sim.fleet.client.fleet_client import FleetClient

@@ -9,7 +9,8 @@ from simpy import Environment
 
 from nodes.domain.commands import Reserve
 from nodes.domain.ids import owner_of
-from nodes.requests.request import PlanTrip, ReadPoint, Request, StopWish
+from nodes.requests.actions import PlanTrip, ReadPoint, StopWish
+from nodes.requests.request import Request
 from sim.audit import Verdict, audit
 from sim.audit.audit_input import read_audit_input
 from sim.engine.loop import VirtualLoop

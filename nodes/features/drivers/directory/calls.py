@@ -5,7 +5,8 @@ from typing import Any
 
 from pydantic import BaseModel, Field
 
-from nodes.requests.request import MARKS_MAX, Ask, AskDirectory, Request
+from nodes.requests.actions import MARKS_MAX, AskDirectory
+from nodes.requests.request import Ask, Request
 from nodes.util.supervisor import Supervisor, Work
 
 

@@ -6,7 +6,8 @@ from typing import TYPE_CHECKING
 from nodes.core.core import Core
 from nodes.features.drivers.directory.service import BOOKINGS, BookingDirectory
 from nodes.features.feature import Feature
-from nodes.requests.request import AskDirectory, Request
+from nodes.requests.actions import AskDirectory
+from nodes.requests.request import Request
 
 if TYPE_CHECKING:
     from fastapi import APIRouter

@@ -11,7 +11,7 @@ from dataclasses import dataclass, field
 from nodes.features.drivers.directory.calls import Calls
 from nodes.features.drivers.directory.ring import Network, Ring
 from nodes.ports import Clock
-from nodes.requests.request import MARKS_MAX, AskDirectory
+from nodes.requests.actions import MARKS_MAX, AskDirectory
 
 _PULL_PAUSE_S = 0.02
 """Pause between two calls for handovers. Among 200 nodes, a directory node has all handovers after about 5 s."""

@@ -29,7 +29,7 @@ from nodes.features.drivers.directory.calls import Calls, DirectoryReply
 from nodes.features.drivers.directory.ring import Network, Ring, mark_of
 from nodes.features.drivers.queries import driver_names
 from nodes.ports import Store
-from nodes.requests.request import MARKS_MAX, AskDirectory
+from nodes.requests.actions import MARKS_MAX, AskDirectory
 from nodes.store.models import BillRow, ReservationRow, SessionRow, TripRow, WaitingEntryRow
 from nodes.util.backoff import backoff
 from nodes.util.hooks import ExtensionPoint

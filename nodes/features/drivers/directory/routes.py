@@ -7,7 +7,7 @@ from nodes.api.middleware.caller import check_node
 from nodes.api.operations import NODES, Operations
 from nodes.api.request_handler import RequestHandler
 from nodes.features.drivers.directory.calls import DirectoryReply
-from nodes.requests.request import AskDirectory
+from nodes.requests.actions import AskDirectory
 
 
 def directory_router(handler: RequestHandler) -> APIRouter:

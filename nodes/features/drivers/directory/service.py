@@ -19,8 +19,9 @@ from nodes.features.drivers.directory.index import MarkIndex
 from nodes.features.drivers.directory.registrar import REVOCATION, Registrar
 from nodes.features.drivers.directory.ring import Network, mark_in, mark_of
 from nodes.ports import Clock, Store
+from nodes.requests.actions import AskDirectory, PlanTrip, ReserveWeekly
 from nodes.requests.principal import Caller
-from nodes.requests.request import Ask, AskDirectory, PlanTrip, Request, ReserveWeekly
+from nodes.requests.request import Ask, Request
 from nodes.responses.answer import Answer
 from nodes.util.hooks import ExtensionPoint
 

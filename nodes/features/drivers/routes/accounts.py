@@ -37,8 +37,9 @@ from nodes.features.drivers.schemas import (
     OpeningAnswer,
     OpeningBody,
 )
+from nodes.requests.actions import CallApi
 from nodes.requests.principal import Caller
-from nodes.requests.request import CallApi, Request
+from nodes.requests.request import Request
 from nodes.responses.answer import Answer
 from nodes.responses.problem_types import PROBLEM_TYPES
 from nodes.responses.problems import problem

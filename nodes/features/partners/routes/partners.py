@@ -18,7 +18,7 @@ from nodes.features.partners.schemas import MessageBody, PartnerAnswer, PartnerB
 from nodes.features.partners.service import Partners
 from nodes.features.tariffs.catalog import TariffCatalog
 from nodes.features.tariffs.routes.tariffs import at_owner, operator
-from nodes.requests.request import AskPartner
+from nodes.requests.actions import AskPartner
 from nodes.responses.answer import Answer
 from nodes.responses.problem_types import PROBLEM_TYPES
 from nodes.responses.problems import problem

@@ -22,7 +22,8 @@ from nodes.features.stations.gateway import StationGateway
 from nodes.features.stations.queries import find_archived_readings
 from nodes.features.stations.schemas import ReadingsAnswer, SignedValuesAnswer
 from nodes.features.stations.signatures import checked, transparency_xml
-from nodes.requests.request import CallApi, Request
+from nodes.requests.actions import CallApi
+from nodes.requests.request import Request
 from nodes.responses.answer import Answer
 from nodes.responses.problems import refusal_answer
 from nodes.store.queries import find_readings, find_session, find_signed_values

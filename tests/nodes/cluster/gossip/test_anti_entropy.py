@@ -15,7 +15,8 @@ from nodes.domain.cluster import NodeState
 from nodes.domain.ids import owner_of
 from nodes.errors import PeerUnreachable
 from nodes.ports import Message
-from nodes.requests.request import ReadJournal, ReadSnapshot, Request
+from nodes.requests.actions import ReadJournal, ReadSnapshot
+from nodes.requests.request import Request
 from nodes.responses.answer import Answer, Witness
 from nodes.responses.problems import FORKED, JOURNAL_TRIMMED, problem
 from nodes.util.hooks import Observers

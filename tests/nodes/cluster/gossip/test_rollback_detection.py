@@ -9,7 +9,8 @@ from nodes.cluster.gossip.rollback_detection import RollbackDetector
 from nodes.cluster.gossip.view import View
 from nodes.config import Limits
 from nodes.errors import PeerUnreachable
-from nodes.requests.request import ReadConfirmedPosition, Request
+from nodes.requests.actions import ReadConfirmedPosition
+from nodes.requests.request import Request
 from nodes.responses.answer import Answer, Witness
 from nodes.util.supervisor import Supervisor
 from tests.nodes.cluster.gossip.views import NOW, birth

@@ -6,7 +6,7 @@ from nodes.cluster.gossip.view import NodeView
 from nodes.cluster.membership.members import Members, Now
 from nodes.config import Limits
 from nodes.domain.cluster import NodeState
-from nodes.requests.request import Claim
+from nodes.requests.claims import Claim
 
 LIMITS = Limits()
 

@@ -5,7 +5,7 @@ from hypothesis import strategies as st
 
 from nodes.cluster.membership.members import MembershipDigest
 from nodes.domain.cluster import NodeState
-from nodes.requests.request import Claim
+from nodes.requests.claims import Claim
 
 CLAIMS = st.builds(
     Claim, st.sampled_from("abcdef"), st.sampled_from(NodeState), st.integers(0, 3), st.integers(0, 3), st.none()

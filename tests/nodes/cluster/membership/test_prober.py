@@ -7,7 +7,9 @@ import pytest
 from nodes.cluster.membership.prober import Prober
 from nodes.config import Limits
 from nodes.domain.cluster import NodeState
-from nodes.requests.request import PING_PAYLOAD, Ping, PingPayload, Request
+from nodes.requests.actions import Ping
+from nodes.requests.claims import PING_PAYLOAD, PingPayload
+from nodes.requests.request import Request
 from nodes.responses.answer import Answer
 from nodes.util.supervisor import Supervisor
 from tests.nodes.cluster.membership.nodes_meeting import Believer, claim

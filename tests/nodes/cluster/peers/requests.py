@@ -8,7 +8,7 @@ from hypothesis import strategies as st
 from nodes.domain import commands as c
 from nodes.domain.fields import ADDRESS_CHARS_MAX, ENERGY_WH_MAX, MS_MAX, POWER_W_MAX, PRICE_MINOR_MAX
 from nodes.domain.point import TERMS_RANGES, Connector, Location, PointSpec, Terms
-from nodes.requests.request import (
+from nodes.requests.actions import (
     BookingKind,
     CancelTrip,
     FollowPower,
@@ -27,10 +27,10 @@ from nodes.requests.request import (
     ReadSnapshot,
     ReadStop,
     ReadTrip,
-    Request,
     ReserveWeekly,
     StopWish,
 )
+from nodes.requests.request import Request
 from nodes.responses.answer import Answer
 
 POINTS = st.sampled_from(["server1.a", "server1.centro-01", "server1." + "x" * 64])

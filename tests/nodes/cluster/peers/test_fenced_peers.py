@@ -7,7 +7,8 @@ import pytest
 
 from nodes.cluster.peers.fencing import FencedPeers
 from nodes.errors import NotServing, PeerTimeout, Superseded
-from nodes.requests.request import ReadPoint, Request
+from nodes.requests.actions import ReadPoint
+from nodes.requests.request import Request
 from nodes.responses.answer import Answer
 
 ASKED = Request("server2.a", ReadPoint(), timeout_ms=7)

@@ -27,17 +27,8 @@ from nodes.domain.commands import (
 )
 from nodes.domain.ids import slug_from
 from nodes.domain.point import Location, PointSpec
-from nodes.requests.request import (
-    Action,
-    AskDirectory,
-    AskPartner,
-    CallApi,
-    FindPoints,
-    Ping,
-    ReadPoint,
-    Request,
-    SearchHeld,
-)
+from nodes.requests.actions import Action, AskDirectory, AskPartner, CallApi, FindPoints, Ping, ReadPoint, SearchHeld
+from nodes.requests.request import Request
 from nodes.responses.answer import Answer, Timing
 from tests.nodes.cluster.peers.requests import (
     ABOUT_A_NODE,

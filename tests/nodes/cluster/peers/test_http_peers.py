@@ -8,7 +8,8 @@ import pytest
 from nodes.cluster.peers.http_peers import _ANSWER_BYTES_MAX, HttpPeers
 from nodes.domain.commands import Cancel, Reserve
 from nodes.errors import NodeBusy, PeerTimeout, PeerUnreachable
-from nodes.requests.request import ReadPoint, Request
+from nodes.requests.actions import ReadPoint
+from nodes.requests.request import Request
 from nodes.responses.answer import Answer
 from sim.worlds.process import free_port
 from tests.nodes.cluster.peers.strange_owner import PROBLEM, Behaviour, answers, drop, hang, says, strange_owner

@@ -10,7 +10,8 @@ from nodes.cluster.peers.circuit_breaker import CircuitBreakerPeers
 from nodes.cluster.peers.queued_peers import QueuedPeers
 from nodes.config import Limits
 from nodes.errors import NodeBusy, PeerTimeout, PeerUnreachable
-from nodes.requests.request import ReadPoint, Request
+from nodes.requests.actions import ReadPoint
+from nodes.requests.request import Request
 from nodes.responses.answer import Answer
 from sim.engine.loop import VirtualLoop
 from sim.worlds.virtual.clock import VirtualClock

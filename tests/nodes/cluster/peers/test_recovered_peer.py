@@ -3,7 +3,8 @@
 import asyncio
 
 from nodes.cluster.peers.circuit_breaker import BreakerState
-from nodes.requests.request import ReadPoint, Request
+from nodes.requests.actions import ReadPoint
+from nodes.requests.request import Request
 from sim.scenario.faults import Partition
 from tests.sim.worlds.virtual.small_world import SmallWorld
 from tests.support.waiting import until

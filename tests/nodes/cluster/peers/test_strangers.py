@@ -4,7 +4,8 @@ import pytest
 
 from nodes.cluster.peers.http_peers import HttpPeers
 from nodes.errors import PeerUnreachable
-from nodes.requests.request import CallApi, Request
+from nodes.requests.actions import CallApi
+from nodes.requests.request import Request
 from tests.nodes.running import ok, running_node
 
 

@@ -17,7 +17,7 @@ from nodes.features.cells.holding import Holding
 from nodes.features.cells.placement import Placement
 from nodes.features.cells.results import HELD_SEARCH, HeldSearch, Results
 from nodes.features.cells.search import NetworkSearch
-from nodes.requests.request import ReadPoint, SearchHeld
+from nodes.requests.actions import ReadPoint, SearchHeld
 from nodes.responses.answer import Answer
 from tests.nodes.features.cells.played_node import DOWN, LIMITS, ME, SAMPLE, Actor, alive, found_point, view_of
 from tests.nodes.manual_clock import ManualClock, run_ready_tasks

@@ -11,7 +11,7 @@ from nodes.features.cells.replies import read_reply
 from nodes.features.cells.results import HELD_SEARCH, HeldSearch
 from nodes.features.cells.search import NetworkSearch
 from nodes.features.trips.preparation import locate_stops
-from nodes.requests.request import PlanTrip, StopWish
+from nodes.requests.actions import PlanTrip, StopWish
 from nodes.responses.answer import Answer
 from tests.nodes.features.cells.played_node import DOWN, Actor, alive, found_point, view_of
 from tests.nodes.manual_clock import ManualClock

@@ -15,8 +15,9 @@ from nodes.auth.keys import Algorithm, new_key
 from nodes.config import Limits, NodeConfig
 from nodes.features.drivers.directory import index, registrar
 from nodes.features.drivers.directory.ring import Ring, mark_of
+from nodes.requests.actions import AskDirectory, CallApi, ReadBookings
 from nodes.requests.principal import Role
-from nodes.requests.request import AskDirectory, CallApi, ReadBookings, Request
+from nodes.requests.request import Request
 from nodes.responses.answer import Answer
 from tests.nodes.features.drivers import companies as fixture
 from tests.nodes.features.drivers.companies import Companies, companies

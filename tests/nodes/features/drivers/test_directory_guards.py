@@ -15,8 +15,9 @@ from nodes.domain.commands import PlugIn
 from nodes.features.drivers.directory.calls import DirectoryReply
 from nodes.features.drivers.directory.ring import mark_of
 from nodes.features.drivers.directory.service import BookingDirectory
+from nodes.requests.actions import AskDirectory, ReadPoint
 from nodes.requests.principal import Caller, Principal, Role
-from nodes.requests.request import AskDirectory, ReadPoint, Request
+from nodes.requests.request import Request
 from nodes.responses.answer import Answer
 from nodes.util.hooks import ExtensionPoint
 from nodes.util.supervisor import Supervisor

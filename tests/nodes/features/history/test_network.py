@@ -10,8 +10,9 @@ import pytest
 
 from nodes.features.drivers.blocks import NOTICES_PATH, erasure_subject
 from nodes.features.drivers.notices import Notices
+from nodes.requests.actions import CallApi
 from nodes.requests.principal import Role
-from nodes.requests.request import CallApi, Request
+from nodes.requests.request import Request
 from nodes.store.backup import restore
 from tests.nodes.attacks.network import Caller
 from tests.nodes.features.drivers.companies import NODES, companies, kind_of

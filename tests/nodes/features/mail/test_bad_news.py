@@ -18,7 +18,8 @@ from nodes.domain.commands import (
     Stop,
 )
 from nodes.ports import ContentRefused, MailFailure
-from nodes.requests.request import LeaveLine, PlanTrip, Request, ReserveWeekly, StopWish
+from nodes.requests.actions import LeaveLine, PlanTrip, ReserveWeekly, StopWish
+from nodes.requests.request import Request
 from tests.nodes.features.history.erasures import erase, progress
 from tests.nodes.features.mail.mailing import HOUR_MS, give_address, play
 from tests.nodes.features.site_power import garage as sites

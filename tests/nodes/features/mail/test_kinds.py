@@ -6,7 +6,7 @@ from functools import partial
 import pytest
 
 from nodes.domain.commands import Cancel, Meter, PlugIn, ReportFault, Reserve, ReserveNow, Stop
-from nodes.requests.request import FollowPower
+from nodes.requests.actions import FollowPower
 from sim.scenario.quirks import Quirk
 from tests.nodes.features.mail.mailing import HOUR_MS, booked_from_line, give_address, give_tariff, play
 from tests.nodes.features.site_power import garage as sites

@@ -9,7 +9,8 @@ from nodes.domain.ocpi import origin_of
 from nodes.domain.partners.contract import contract_id
 from nodes.errors import NoAgreement
 from nodes.ports import WebResponse
-from nodes.requests.request import AskPartner, Request
+from nodes.requests.actions import AskPartner
+from nodes.requests.request import Request
 from tests.nodes.features.ocpi.party import Platform, authorization, envelope
 from tests.nodes.features.ocpi.quay import at_quay
 from tests.nodes.features.ocpi.steps import invited

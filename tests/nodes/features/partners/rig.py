@@ -16,7 +16,7 @@ from nodes.errors import DriverBlocked, PeerUnreachable
 from nodes.features.partners.messages import Entry
 from nodes.features.partners.queries import Loaded
 from nodes.features.partners.service import Partners
-from nodes.requests.request import AskPartner, ReadPoint
+from nodes.requests.actions import AskPartner, ReadPoint
 from nodes.responses.answer import Answer
 from nodes.responses.problems import NOT_FOUND, error_answer, problem
 from nodes.store.journal import Journal

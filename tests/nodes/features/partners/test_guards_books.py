@@ -13,7 +13,7 @@ from nodes.errors import Forbidden, NodeBusy, PeerTimeout
 from nodes.features.partners import agreements, disputes
 from nodes.features.partners.messages import MonthTotals, Totals
 from nodes.features.partners.publications import Publications
-from nodes.requests.request import AskPartner
+from nodes.requests.actions import AskPartner
 from nodes.responses.answer import Answer
 from tests.nodes.features.partners.examples import BOOKED, MONTH, OWNER, POINT, THIRD, bill_of, credit_of, sync_of
 from tests.nodes.features.partners.rig import ANAS, BOTH_WAYS, DOWN, MISSING, Rig, answer_of, entry_of

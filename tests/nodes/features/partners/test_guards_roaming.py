@@ -7,8 +7,9 @@ from nodes.domain.partners.contract import contract_id
 from nodes.errors import Forked, NoAgreement
 from nodes.features.partners.contracts import CONTRACT_TOKEN
 from nodes.features.partners.roaming import PartnerRoaming
+from nodes.requests.actions import AskPartner, ReadReservation
 from nodes.requests.principal import Caller, Principal, Role
-from nodes.requests.request import AskPartner, ReadReservation, Request
+from nodes.requests.request import Request
 from tests.nodes.features.partners.examples import BOOKED, HOME, OWNER
 from tests.nodes.features.partners.rig import Rig
 

@@ -13,8 +13,9 @@ from nodes.domain.stations.station import Card, CardStatus
 from nodes.errors import Forbidden, NoAgreement
 from nodes.features.partners.card_search import Blinding
 from nodes.features.partners.messages import FindCard, VouchCard
+from nodes.requests.actions import CallApi, PlanTrip, ReadPoint, ReadReservation, ReadTrip, StopWish
 from nodes.requests.principal import Caller, Principal, Role
-from nodes.requests.request import CallApi, PlanTrip, ReadPoint, ReadReservation, ReadTrip, Request, StopWish
+from nodes.requests.request import Request
 from nodes.responses.problems import MISDIRECTED, NO_AGREEMENT, is_problem, problem
 from tests.nodes.features.partners.examples import (
     BOOKED,

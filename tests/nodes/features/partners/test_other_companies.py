@@ -28,16 +28,10 @@ from nodes.features.partners.messages import Entry
 from nodes.features.trips.answers import is_unknown
 from nodes.features.trips.replies import checked_preparation
 from nodes.ports import Message
+from nodes.requests.actions import ReadBookings, ReadDecision, ReadPoint, ReadStop
+from nodes.requests.claims import PING_PAYLOAD, Claim
 from nodes.requests.principal import Role
-from nodes.requests.request import (
-    PING_PAYLOAD,
-    Claim,
-    ReadBookings,
-    ReadDecision,
-    ReadPoint,
-    ReadStop,
-    Request,
-)
+from nodes.requests.request import Request
 from nodes.responses.answer import Answer
 from nodes.responses.problems import STALE_EPOCH, problem
 from nodes.util.clocks import MachineTime

@@ -15,7 +15,7 @@ from nodes.features.site_power.queries import load as load_sites
 from nodes.features.site_power.safety import Outcome
 from nodes.features.stations.ocpp.schemas import Version
 from nodes.features.stations.ocpp.times import time_text
-from nodes.requests.request import FollowPower, ReadSession
+from nodes.requests.actions import FollowPower, ReadSession
 from sim.city.battery import linear_taper
 from sim.city.charger.energy import Vehicle
 from sim.scenario.quirks import Quirk

@@ -4,7 +4,7 @@ from pathlib import Path
 from typing import Any
 
 from nodes.domain.commands import Meter, PlugIn
-from nodes.requests.request import FollowPower
+from nodes.requests.actions import FollowPower
 from tests.nodes.features.site_power.garage import MAX_W, Garage, play
 
 

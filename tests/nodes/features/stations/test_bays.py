@@ -9,7 +9,7 @@ import pytest
 from nodes.domain.commands import Cancel, ChangePoint, Meter, ReportChargeState, Reserve, StartReservation, Stop
 from nodes.domain.session import ChargeState
 from nodes.features.stations.ocpp.schemas import Version
-from nodes.requests.request import ReadReservation
+from nodes.requests.actions import ReadReservation
 from tests.nodes.features.billing.charges import DAY_S, bills, correct, with_tariff
 from tests.nodes.features.stations.idle_cars import assign_tariff, cost, full_car, says
 from tests.nodes.features.stations.virtual_site import VERSIONS, Box, VirtualSite, charging, play

@@ -13,7 +13,7 @@ import pytest
 from nodes.domain.commands import Meter, PlugIn
 from nodes.domain.sites.site import GridLimit
 from nodes.features.stations.ocpp.schemas import Version
-from nodes.requests.request import FollowPower, ReadSession
+from nodes.requests.actions import FollowPower, ReadSession
 from sim.scenario.quirks import Quirk
 from tests.nodes.features.site_power import garage as at_site
 from tests.nodes.features.site_power.garage import MAX_W, Garage

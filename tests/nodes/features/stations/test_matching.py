@@ -14,7 +14,7 @@ from nodes.domain.commands import PlugIn, Stop
 from nodes.domain.stations.station import Card
 from nodes.features.stations.ocpp.schemas import Version
 from nodes.features.stations.ocpp.times import time_text
-from nodes.requests.request import BookingKind, ReadBookings
+from nodes.requests.actions import BookingKind, ReadBookings
 from nodes.responses.answer import Answer
 from nodes.store.queries import list_bookings
 from sim.worlds.virtual.store import VirtualStore

@@ -23,7 +23,8 @@ from nodes.features.stations.ocpp.times import time_text
 from nodes.features.stations.operator import StationOperator
 from nodes.node import Node
 from nodes.ports import Mailer, Web
-from nodes.requests.request import ReadPoint, ReadSession, Request
+from nodes.requests.actions import ReadPoint, ReadSession
+from nodes.requests.request import Request
 from nodes.responses.answer import Answer
 from nodes.util.supervisor import Supervisor
 from nodes.util.trusted_clock import TrustedClock

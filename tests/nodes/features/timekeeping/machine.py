@@ -3,7 +3,7 @@
 import asyncio
 
 from nodes.domain.commands import ChangePoint, CreatePoint, Reserve
-from nodes.requests.request import ReadReservation
+from nodes.requests.actions import ReadReservation
 from nodes.util.trusted_clock import WAKING_S
 from tests.nodes.domain.tariffs.pricing.tariffs import element
 from tests.nodes.features.billing.charges import with_tariff

@@ -5,7 +5,7 @@ import asyncio
 import pytest
 
 from nodes.domain.commands import Meter, PlugIn, Reserve, ReserveAny, ReserveNow, StartReservation, Stop
-from nodes.requests.request import ReadReservation
+from nodes.requests.actions import ReadReservation
 from tests.nodes.features.billing.charges import bills
 from tests.nodes.features.stations.virtual_site import START_MS, play
 from tests.nodes.features.timekeeping.machine import HOUR_MS, MINUTE_MS, PLAIN, by_the_minute, price_minor, status_of

@@ -19,7 +19,8 @@ from nodes.domain.commands import (
 )
 from nodes.errors import ClockInDoubt, StoreFailed
 from nodes.features.timekeeping.queries import find_server_time
-from nodes.requests.request import ReadReservation, Request
+from nodes.requests.actions import ReadReservation
+from nodes.requests.request import Request
 from tests.nodes.features.billing.charges import bills, with_tariff
 from tests.nodes.features.stations.virtual_site import POINT, SECOND, VERSIONS, charging, play
 from tests.nodes.features.timekeeping.machine import (

@@ -5,7 +5,7 @@ from dataclasses import replace
 
 from nodes.domain.trips.trip import Trip
 from nodes.features.trips.queries import find_trip
-from nodes.requests.request import BookingKind, ReadBookings
+from nodes.requests.actions import BookingKind, ReadBookings
 from nodes.store.queries import list_bookings
 from tests.nodes.features.trips.trip_world import TripWorld, body, kind, played
 

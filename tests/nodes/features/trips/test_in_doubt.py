@@ -11,7 +11,8 @@ from nodes.domain.trips.trip import Known
 from nodes.errors import PeerUnreachable
 from nodes.features.trips.coordinator import DecisionDelivery
 from nodes.features.trips.timing import TripTiming
-from nodes.requests.request import ReadDecision, ReadStop, Request
+from nodes.requests.actions import ReadDecision, ReadStop
+from nodes.requests.request import Request
 from nodes.responses.answer import Answer
 from nodes.responses.problems import UNKNOWN_NODE, error_answer, problem
 from sim.scenario.faults import Partition

@@ -2,7 +2,8 @@
 
 import asyncio
 
-from nodes.requests.request import ReadTrip, Request
+from nodes.requests.actions import ReadTrip
+from nodes.requests.request import Request
 from tests.nodes.features.trips.trip_world import body, played
 
 

@@ -6,7 +6,8 @@ import pytest
 
 from nodes.domain.commands import Reserve
 from nodes.features.trips.timing import Part, TripTiming
-from nodes.requests.request import CancelTrip, PlanTrip, ReadTrip, Request
+from nodes.requests.actions import CancelTrip, PlanTrip, ReadTrip
+from nodes.requests.request import Request
 from nodes.responses.answer import Answer, Timing
 from sim.scenario.faults import Partition
 from tests.nodes.features.trips.trip_world import TripWorld, body, kind, played

@@ -9,7 +9,8 @@ import orjson
 from nodes.domain.commands import Cancel, Reserve
 from nodes.domain.point import Point
 from nodes.domain.reservation import ReservationStatus
-from nodes.requests.request import CancelTrip, PlanTrip, ReadTrip, Request, StopWish
+from nodes.requests.actions import CancelTrip, PlanTrip, ReadTrip, StopWish
+from nodes.requests.request import Request
 from nodes.responses.answer import Answer
 from sim.fleet.client.target import NoAnswerError, NotSentError
 from sim.worlds.virtual.host import Host

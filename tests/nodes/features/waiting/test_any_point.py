@@ -3,7 +3,7 @@
 import asyncio
 
 from nodes.domain.commands import MoveReservation, PlugIn, PrepareStop, ReportFault
-from nodes.requests.request import ReadPoint
+from nodes.requests.actions import ReadPoint
 from tests.nodes.features.stations.virtual_site import ELSEWHERE, POINT, SECOND
 from tests.nodes.features.waiting.yard import DAY, HOUR, YARD, hours, in_yard, with_station
 

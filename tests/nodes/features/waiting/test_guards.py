@@ -6,7 +6,8 @@ from nodes.domain.commands import PlugIn, ReserveAny
 from nodes.domain.point import Connector
 from nodes.features.drivers.blocks import driver_subject
 from nodes.features.drivers.notices import Notices
-from nodes.requests.request import LeaveLine, Request
+from nodes.requests.actions import LeaveLine
+from nodes.requests.request import Request
 from tests.nodes.features.stations.virtual_site import ELSEWHERE, POINT, SECOND
 from tests.nodes.features.waiting.yard import DAY, HOUR, MINUTE, YARD, hours, in_yard, with_station
 

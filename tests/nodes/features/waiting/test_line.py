@@ -8,7 +8,8 @@ import pytest
 from nodes.domain.commands import AbortStop, ClearFault, CommitStop, MoveReservation, PlugIn, PrepareStop, ReportFault
 from nodes.features.drivers.blocks import driver_subject
 from nodes.features.drivers.notices import Notices
-from nodes.requests.request import LeaveLine, ReadEntry, Request
+from nodes.requests.actions import LeaveLine, ReadEntry
+from nodes.requests.request import Request
 from tests.nodes.features.history.erasures import erase, progress
 from tests.nodes.features.stations.virtual_site import ELSEWHERE, POINT, SECOND
 from tests.nodes.features.waiting.yard import DAY, HOUR, MINUTE, YARD, hours, in_yard, with_station

@@ -8,7 +8,7 @@ import pytest
 
 from nodes.errors import NodeBusy
 from nodes.features.waiting.weekly import windows
-from nodes.requests.request import ReserveWeekly
+from nodes.requests.actions import ReserveWeekly
 from tests.nodes.features.stations.virtual_site import POINT, SECOND
 from tests.nodes.features.waiting.yard import YARD, in_yard
 

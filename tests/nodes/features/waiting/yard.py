@@ -6,7 +6,8 @@ from itertools import count
 from nodes.domain.commands import Cancel, ChangePoint, Reserve, ReserveAny
 from nodes.domain.ids import point_of
 from nodes.domain.sites.site import Site, SitePoint
-from nodes.requests.request import ReadEntry, ReadReservation, Request
+from nodes.requests.actions import ReadEntry, ReadReservation
+from nodes.requests.request import Request
 from nodes.responses.problems import TYPE_PREFIX
 from tests.nodes.features.stations import virtual_site
 from tests.nodes.features.stations.virtual_site import POINT, SECOND, START_MS

@@ -10,7 +10,7 @@ import pytest
 
 from nodes.core.dispatcher import KINDS
 from nodes.domain.commands import Reserve
-from nodes.requests.request import ReadBookings, ReadCalendar
+from nodes.requests.actions import ReadBookings, ReadCalendar
 from sim.fleet.background.random_steps import STEPS, Visit, next_page, variations
 from sim.studies.explore.one_seed import play
 from sim.studies.explore.task import Task

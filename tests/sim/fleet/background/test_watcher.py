@@ -3,7 +3,8 @@
 from random import Random
 
 from nodes.domain.commands import Reserve
-from nodes.requests.request import ReadPoint, Request
+from nodes.requests.actions import ReadPoint
+from nodes.requests.request import Request
 from sim.fleet.background.operator import Watcher
 from sim.fleet.client.request_client import Identity
 from tests.sim.fleet.scripted_city import ScriptedCity

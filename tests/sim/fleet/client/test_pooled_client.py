@@ -3,7 +3,8 @@
 import asyncio
 from dataclasses import fields
 
-from nodes.requests.request import ReadPoint, Request
+from nodes.requests.actions import ReadPoint
+from nodes.requests.request import Request
 from nodes.responses.answer import Answer
 from sim.fleet.client.fleet_client import FleetClient
 from sim.fleet.client.pooled_client import PooledClient

@@ -6,7 +6,8 @@ from typing import Any
 
 import pytest
 
-from nodes.requests.request import ReadPoint, Request
+from nodes.requests.actions import ReadPoint
+from nodes.requests.request import Request
 from nodes.responses.answer import Answer
 from sim.engine.errors import UnhandledError
 from sim.worlds.virtual.connections import BrokenError, Connections, RefusedError

@@ -6,7 +6,8 @@ from collections import Counter
 from pathlib import Path
 
 from nodes.domain.commands import Reserve
-from nodes.requests.request import Action, ReadPoint, Request
+from nodes.requests.actions import Action, ReadPoint
+from nodes.requests.request import Request
 from sim.fleet.client.target import NoAnswerError
 from sim.scenario.cpu import LoopCosts
 from tests.sim.worlds.virtual.small_world import SmallWorld

@@ -5,7 +5,8 @@ from pathlib import Path
 
 import pytest
 
-from nodes.requests.request import ReadPoint, Request
+from nodes.requests.actions import ReadPoint
+from nodes.requests.request import Request
 from nodes.responses.answer import Answer
 from tests.sim.worlds.virtual.forwarding import reserve, two
 from tests.sim.worlds.virtual.small_world import SmallWorld

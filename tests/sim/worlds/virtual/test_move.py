@@ -16,7 +16,8 @@ from nodes.errors import RequestError
 from nodes.features.trips.answers import slug_of
 from nodes.features.trips.queries import find_stops
 from nodes.node import Node
-from nodes.requests.request import PlanTrip, Request, StopWish
+from nodes.requests.actions import PlanTrip, StopWish
+from nodes.requests.request import Request
 from nodes.responses.answer import Answer
 from sim.fleet.client.target import NoAnswerError
 from sim.scenario.faults import Crash, DiskSlow, GossipForge, Move, Pause

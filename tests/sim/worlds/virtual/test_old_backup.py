@@ -11,7 +11,8 @@ from nodes.domain.cluster import NodeState
 from nodes.domain.commands import Reserve
 from nodes.features.trips.answers import slug_of
 from nodes.node import Node
-from nodes.requests.request import ReadPoint, Request
+from nodes.requests.actions import ReadPoint
+from nodes.requests.request import Request
 from nodes.responses.answer import Answer
 from sim.scenario.faults import Crash, DiskSlow, GossipForge, GossipLoss, Restore
 from sim.studies.explore.one_seed import play

@@ -8,7 +8,8 @@ import pytest
 
 from nodes.domain.billing.bill import Bill, BillKind, BillPeriod, Place
 from nodes.features.partners.messages import PAGE, Entry, Sync
-from nodes.requests.request import AskPartner, ReadConfirmedPosition, Request
+from nodes.requests.actions import AskPartner, ReadConfirmedPosition
+from nodes.requests.request import Request
 from nodes.responses.answer import Answer
 from nodes.responses.problems import STALE_EPOCH, is_problem
 from sim.engine.randomness import Randomness

@@ -6,8 +6,9 @@ from types import SimpleNamespace
 import pytest
 
 from nodes.domain.commands import Cancel
+from nodes.requests.actions import PlanTrip, ReadTrip, StopWish
 from nodes.requests.principal import Caller, Principal, Role
-from nodes.requests.request import PlanTrip, ReadTrip, Request, StopWish
+from nodes.requests.request import Request
 from nodes.responses.answer import Answer, Timing
 from sim.worlds.virtual.response_check import CheckingAdapter, WrongResponse
 

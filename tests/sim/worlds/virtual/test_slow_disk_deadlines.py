@@ -5,7 +5,8 @@ import asyncio
 import pytest
 
 from nodes.domain.commands import PlugIn, Reserve, ReserveAny
-from nodes.requests.request import FollowPower, LeaveLine, Request
+from nodes.requests.actions import FollowPower, LeaveLine
+from nodes.requests.request import Request
 from sim.scenario.faults import DiskSlow
 from tests.sim.worlds.virtual.forwarding import HOUR_MS
 from tests.sim.worlds.virtual.small_world import SmallWorld

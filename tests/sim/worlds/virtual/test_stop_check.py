@@ -6,7 +6,8 @@ from pathlib import Path
 import pytest
 
 from nodes.core.dispatcher import Dispatcher
-from nodes.requests.request import Ping, Request
+from nodes.requests.actions import Ping
+from nodes.requests.request import Request
 from sim.engine.errors import UnhandledError
 from sim.scenario.faults import Crash, DiskSlow
 from tests.sim.worlds.virtual.forwarding import reserve, two

@@ -8,7 +8,8 @@ from typing import Any
 import pytest
 
 from nodes.domain.commands import Reserve
-from nodes.requests.request import ReadPoint, Request
+from nodes.requests.actions import ReadPoint
+from nodes.requests.request import Request
 from nodes.responses.answer import Answer
 from sim.fleet.client.target import NoAnswerError
 from sim.scenario.faults import Crash, Failover, Takeover
