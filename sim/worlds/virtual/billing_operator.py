@@ -4,14 +4,15 @@ The operator's requests and the bills received go into the run's ``bills.jsonl``
 """
 
 import asyncio
-from collections.abc import Mapping
 from datetime import datetime, timedelta
 from itertools import count
+from pathlib import Path
 from random import Random
 from urllib.parse import urlencode
 from zoneinfo import ZoneInfo
 
 import orjson
+from simpy.events import Event
 
 from nodes.cluster.peers.http_encoding import HttpRequest
 from nodes.domain.history.erasure import UNKNOWN_DRIVER
@@ -19,11 +20,13 @@ from nodes.domain.ids import owner_of
 from nodes.node import Node
 from nodes.responses.answer import Answer
 from sim.city.city import City
+from sim.engine.randomness import Randomness
 from sim.records.history import Json
 from sim.scenario.schema import Scenario
-from sim.worlds.virtual.host import Host
+from sim.worlds.virtual.feature import VirtualFeature
 from sim.worlds.virtual.node_adapter import ApiAdapter
 from sim.worlds.virtual.received import ReceivedLog
+from sim.worlds.virtual.world import VirtualWorld
 
 _ANSWER_S = 10.0
 _ATTEMPTS = 3
@@ -55,27 +58,34 @@ class _Api(ApiAdapter):
         return await self._send(HttpRequest(method, path, {"Content-Type": "application/json"}, content))
 
 
-class BillingOperator:
+class BillingOperator(VirtualFeature):
     """A simulated operator who acts ``virtual.billing_acts_per_hour`` times an hour on average while vehicles arrive.
 
     Each act begins by reading bills.
     """
 
-    def __init__(
-        self, scenario: Scenario, city: City, hosts: Mapping[str, Host], received: ReceivedLog, rng: Random
-    ) -> None:
-        self.log = bytearray()
+    def __init__(self, scenario: Scenario, city: City, world: VirtualWorld, received: ReceivedLog) -> None:
+        self._log = bytearray()
         self._scenario = scenario
         self._city = city
-        self._hosts = hosts
+        self._loop = world.loop
+        self._hosts = world.hosts
         self._received = received
-        self._rng = rng
+        self._rng = Randomness(scenario.seed).stream("billing_operator")
         self._apis: dict[str, _Api] = {}
         self._shown: dict[str, Json] = {}
         self._drivers: dict[str, None] = {}
         self._reasons = count(1)
 
-    async def run(self) -> None:
+    def start_operators(self) -> list[Event]:
+        """Start the operator's acts."""
+        return [self._loop.event_of(self._run())]
+
+    def write_logs(self, folder: Path) -> None:
+        """Write ``bills.jsonl``, for the audit."""
+        (folder / "bills.jsonl").write_bytes(self._log)
+
+    async def _run(self) -> None:
         """Act until the scenario's duration is over. An exception in a route ends the run."""
         rng = self._rng
         loop = asyncio.get_running_loop()
@@ -213,7 +223,7 @@ class BillingOperator:
         return None
 
     def _write(self, kind: str, **members: object) -> None:
-        self.log += orjson.dumps({"type": kind, **members}, option=orjson.OPT_APPEND_NEWLINE)
+        self._log += orjson.dumps({"type": kind, **members}, option=orjson.OPT_APPEND_NEWLINE)
 
 
 def _random_tariff(rng: Random, now: datetime) -> Json:

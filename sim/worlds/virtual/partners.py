@@ -5,18 +5,23 @@
 
 import asyncio
 from collections import Counter
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from functools import partial
+from pathlib import Path
+
+import orjson
+from simpy.events import Event
 
 from nodes.domain.partners.agreement import Partner
 from nodes.domain.partners.contract import Contract
 from nodes.node import Node
 from sim.city.companies import Companies
 from sim.engine.randomness import Randomness
-from sim.records.history import Json
 from sim.scenario.schema import Scenario
-from sim.worlds.virtual.host import Host, until_done
-from sim.worlds.virtual.proxy import Proxy
+from sim.worlds.virtual.feature import VirtualFeature
+from sim.worlds.virtual.host import until_done
+from sim.worlds.virtual.stations import VirtualStations
+from sim.worlds.virtual.world import VirtualWorld
 
 _ENDED_S = (5.0, 600.0)
 """How long an agreement stays ended."""
@@ -24,21 +29,21 @@ _DRAIN_S = 300
 """How long nodes have to fetch their partners' bills at the end. Nodes repeat a failed message within 10 s."""
 
 
-class PartnerOperators:
-    """The operators of all companies, who make and end agreements between nodes. Life cycle:
+class PartnerOperators(VirtualFeature):
+    """The operators of all companies, who make and end agreements between nodes."""
 
-    1. ``watch`` each process, to record contracts and unexpected stops.
-    2. ``agree`` before the run begins, and ``end_agreements`` during the run.
-    3. ``agree`` again after the last fault, which may have lost an operator's change.
-    4. ``drain`` just before the nodes stop.
-    5. ``record`` returns the data for the audit.
-    """
-
-    def __init__(self, companies: Companies, hosts: Mapping[str, Host], proxy: Proxy) -> None:
-        self._ends: list[tuple[str, str, int]] = []
-        self._proxy = proxy
+    def __init__(
+        self, scenario: Scenario, companies: Companies, world: VirtualWorld, stations: VirtualStations
+    ) -> None:
+        world.shared.on_boot.add(self._watch)
+        self._scenario = scenario
         self._companies = companies
-        self._hosts = hosts
+        self._stations = stations
+        self._loop = world.loop
+        self._proxy = world.proxy
+        self._hosts = world.hosts
+        self._ends: list[tuple[str, str, int]] = []
+        self._operating: list[Event] = []
         self._offers = {
             node_id: [other for other, theirs in companies.of_node.items() if own.offers_to(theirs)]
             for node_id, own in companies.of_node.items()
@@ -49,17 +54,27 @@ class PartnerOperators:
         self._alerts: dict[str, list[tuple[str, str]]] = {}
         self._stops: list[tuple[str, str, float]] = []
 
-    def watch(self, node: Node) -> None:
+    def _watch(self, node: Node) -> None:
         """Keep a new process's present and future contracts, and record if the process stops serving."""
         self._contracts.append(node.partners.contracts.by_id)
         node.events.fenced.add(lambda: self._note_stop(node, "fenced"))
         node.events.forked.add(lambda _evidence: self._note_stop(node, "forked"))
 
-    async def agree(self) -> None:
+    async def set_up(self) -> None:
         """Let every node offer all its agreements."""
         await asyncio.gather(*(self._put(node_id, others, is_offered=True) for node_id, others in self._offers.items()))
 
-    async def end_agreements(self, scenario: Scenario) -> None:
+    def start_operators(self) -> list[Event]:
+        """Start ending and renewing agreements."""
+        self._operating = [self._loop.event_of(self._end_agreements(self._scenario))]
+        return self._operating
+
+    def end_load(self) -> Iterator[Event]:
+        """Renew all agreements so that the bills can be settled, because a fault may have lost an operator's change."""
+        yield from self._operating
+        yield self._loop.event_of(self.set_up())
+
+    async def _end_agreements(self, scenario: Scenario) -> None:
         """End and renew agreements between two nodes, ``virtual.agreement_ends_per_hour`` times an hour on average."""
         loop = asyncio.get_running_loop()
         rng = Randomness(scenario.seed).stream("agreements")
@@ -99,17 +114,14 @@ class PartnerOperators:
             bill_after_restore=len(proxy.renamed),
         )
 
-    def record(self, cards: Mapping[str, str]) -> Json:
-        """Return the content of ``companies.json``.
-
-        ``cards`` maps each card to the node at whose station the card is used.
-        """
+    def write_logs(self, folder: Path) -> None:
+        """Write ``companies.json``, for the audit."""
         contracts = (contract for known in self._contracts for contract in known.values())
-        return {
+        record = {
             "nodes": {node_id: company.name for node_id, company in self._companies.of_node.items()},
             "homes": {driver_id: company.name for driver_id, company in self._companies.homes.items()},
             "keys": self._companies.keys,
-            "cards": cards,
+            "cards": self._stations.card_places(),
             "contracts": {
                 contract.id: (contract.driver_id, contract.partner, contract.secret) for contract in contracts
             },
@@ -123,6 +135,7 @@ class PartnerOperators:
             "stops": self._stops,
             "ends": self._ends,
         }
+        (folder / "companies.json").write_bytes(orjson.dumps(record))
 
     def _note_stop(self, node: Node, how: str) -> None:
         """Record that a node has stopped serving, unless a move or a takeover has replaced the process."""

@@ -1,13 +1,17 @@
 """The charging stations of a simulated network, with registration at the nodes, drivers and faults."""
 
 import asyncio
-from collections.abc import Mapping
+from collections.abc import Iterator
 from contextlib import suppress
 from dataclasses import replace
 from functools import partial
 from io import BytesIO
 from itertools import count
+from pathlib import Path
 from random import Random
+
+import orjson
+from simpy.events import Event
 
 from nodes.domain.stations.station import Card, CardStatus, Registration
 from nodes.features.stations.operator import StationOperator
@@ -15,10 +19,8 @@ from nodes.node import Node
 from nodes.ports import Clock
 from sim.city.charger.measuring import MessageLog
 from sim.city.charger.station import Station
-from sim.city.city import CityStation
-from sim.city.companies import Companies
+from sim.city.city import City, CityStation
 from sim.city.power_sites import PowerSite
-from sim.engine.loop import VirtualLoop
 from sim.fleet.background.station_drivers import StationDriver
 from sim.fleet.client.fleet_client import FleetClient
 from sim.records.history import Json
@@ -26,12 +28,13 @@ from sim.scenario.quirks import Quirk
 from sim.scenario.schema import Scenario
 from sim.worlds.stations import StationAccount, StationFleet, account_of
 from sim.worlds.virtual.clock import VirtualClock
-from sim.worlds.virtual.host import Host, until_done
-from sim.worlds.virtual.network import Network
+from sim.worlds.virtual.feature import VirtualFeature
+from sim.worlds.virtual.host import until_done
 from sim.worlds.virtual.parties.world import OutsideParties
 from sim.worlds.virtual.site_world import SiteWorld, sites_of_stations
 from sim.worlds.virtual.station_connections import StationConnections
 from sim.worlds.virtual.station_watch import StationWatch
+from sim.worlds.virtual.world import VirtualWorld
 
 _DELIVERY_S = 3_600.0
 """How long stations have to deliver all messages after the last fault.
@@ -43,40 +46,37 @@ _ANSWERED_SHARE = 0.7
 """Share of broken connections on which the node has handled the last message. The station repeats the message."""
 
 
-class VirtualStations(StationFleet):
-    """All stations of a run, with their drivers.
+class VirtualStations(StationFleet, VirtualFeature):
+    """All stations of a run, with their drivers. The logs have the stations' true measurements, for the audit."""
 
-    1. ``register``: the operators of the nodes accept the stations and their cards.
-    2. ``start``: stations connect, drivers come, connections break, and so on.
-    3. ``heal``: nothing breaks any more.
-    4. ``close``: drivers leave, and all stations deliver the stored messages.
-    5. ``record`` returns the stations' true measurements, for the audit.
-    """
-
-    def __init__(self, scenario: Scenario, loop: VirtualLoop, network: Network, hosts: Mapping[str, Host]) -> None:
-        self.calls = BytesIO()
+    def __init__(self, scenario: Scenario, city: City, world: VirtualWorld, parties: OutsideParties | None) -> None:
+        self._calls = BytesIO()
         """The content of ``ocpp.jsonl``."""
-        super().__init__(scenario, MessageLog(self.calls.write, loop.time), 1.0)
-        self.connections = StationConnections(network, hosts, self._on_message)
-        self._loop = loop
-        self._hosts = hosts
+        super().__init__(scenario, MessageLog(self._calls.write, world.loop.time), 1.0)
+        self.connections = StationConnections(world.network, world.hosts, self._on_message)
+        world.connections.on_exit = self.connections.break_all
+        world.fault_injector.on_freeze = self.connections.expect_silence
+        self._city = city
+        self._parties = parties
+        self._loop = world.loop
+        self._hosts = world.hosts
+        self._is_closed = False
         self._start_ms = 0
         self._watches: dict[str, StationWatch] = {}
         self._sites: list[SiteWorld] = []
-        self.log: list[str] = []
+        self._log: list[str] = []
         """Log lines with the stations' events and all their messages."""
 
-    async def register(
-        self, places: list[CityStation], companies: Companies | None = None, parties: OutsideParties | None = None
-    ) -> None:
+    async def set_up(self) -> None:
         """Register all stations and the drivers' cards at the nodes.
 
         With companies, a card is registered at the driver's home.
         """
-        self._accounts = [account_of(place, self._settings) for place in places]
-        if parties is not None:
+        companies = self._city.companies
+        self._accounts = [account_of(place, self._settings) for place in self._city.stations]
+        if self._parties is not None:
             for number, account in enumerate(self._accounts):
-                adopted = [parties.adopt(account.place, driver) for driver in account.drivers]
+                adopted = [self._parties.adopt(account.place, driver) for driver in account.drivers]
                 self._accounts[number] = replace(account, drivers=adopted)
         for account in self._accounts:
             own = account.place.node_id
@@ -169,9 +169,13 @@ class VirtualStations(StationFleet):
         self._watches[station_id].on_message(line.partition(" ")[2])
 
     def _tell(self, station_id: str, text: str) -> None:
-        self.log.append(f"{self._loop.time():.3f} s {station_id}: {text}")
+        self._log.append(f"{self._loop.time():.3f} s {station_id}: {text}")
 
-    async def close(self) -> None:
+    def end_load(self) -> Iterator[Event]:
+        """Close the stations."""
+        yield self._loop.event_of(self._close())
+
+    async def _close(self) -> None:
         """Let drivers leave, wait until the stations have delivered all messages, and switch the stations off."""
         await self._send_drivers_away()
         if self._visiting:
@@ -189,10 +193,19 @@ class VirtualStations(StationFleet):
             station.close()
         for task in self._tasks:
             task.cancel()
+        self._is_closed = True
 
     def figures(self) -> dict[str, int]:
         """Return the energy delivered at sites with a limit; an empty dict if there are no such sites."""
         return {"shared_wh": sum(site.energy_wh for site in self._sites)} if self._sites else {}
+
+    def write_logs(self, folder: Path) -> None:
+        """Write the stations' log, and their measurements and calls if the run has got as far as closing the stations."""
+        if self._is_closed and self._stations:
+            (folder / "stations.json").write_bytes(orjson.dumps(self.record(), option=orjson.OPT_INDENT_2))
+            (folder / "ocpp.jsonl").write_bytes(self._calls.getvalue())
+        if self._log:
+            (folder / "nodes" / "stations.log").write_text("\n".join(self._log) + "\n", encoding="utf-8")
 
     def _record_of(self, number: int) -> Json:
         found = super()._record_of(number)

@@ -6,8 +6,10 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from datetime import timedelta
 from functools import partial
+from pathlib import Path
 
 import orjson
+from simpy.events import Event
 
 from nodes.domain.ocpi import ANY_CLIENT, Evse, origin_of
 from nodes.features.billing.cdr_export import ocpi_id
@@ -18,9 +20,11 @@ from sim.engine.randomness import Randomness
 from sim.fleet.background.station_drivers import StationDriver
 from sim.records.history import Json
 from sim.scenario.schema import Scenario
+from sim.worlds.virtual.feature import VirtualFeature
 from sim.worlds.virtual.host import Host, until_done
 from sim.worlds.virtual.parties.client import PartyClient
 from sim.worlds.virtual.parties.server import PartyServer
+from sim.worlds.virtual.world import VirtualWorld
 
 _ADDRESS = {
     "address": "Wilgenkade 3",
@@ -57,22 +61,19 @@ class VirtualWeb:
         """Do nothing: the port holds no connections."""
 
 
-class OutsideParties:
-    """All outside parties of a run. Each node is a CPO that publishes its stations and is connected to every party.
+class OutsideParties(VirtualFeature):
+    """All outside parties of a run. Each node is a CPO that publishes its stations and is connected to every party."""
 
-    1. ``adopt`` makes some of the stations' drivers the parties' customers.
-    2. ``run`` connects the parties, and lets them act and fail while drivers come.
-    3. ``drain`` just before the nodes stop.
-    """
-
-    def __init__(self, scenario: Scenario, city: City, hosts: Mapping[str, Host]) -> None:
-        self.log = bytearray()
+    def __init__(self, scenario: Scenario, city: City, world: VirtualWorld) -> None:
+        world.shared.web_of = self._web_of
+        self._log = bytearray()
         """The content of ``parties.jsonl``."""
-        self.counts: Counter[str] = Counter()
+        self._counts: Counter[str] = Counter()
         """Number of lines in ``parties.jsonl``, by type."""
+        self._loop = world.loop
         self._scenario = scenario
         self._city = city
-        self._hosts = hosts
+        self._hosts = world.hosts
         randomness = Randomness(scenario.seed)
         self._rng = randomness.stream("party_drivers")
         self._clients: list[PartyClient] = []
@@ -80,9 +81,9 @@ class OutsideParties:
             for number, party in enumerate(scenario.network.parties):
                 rng = randomness.stream(f"party.{party.name}", node_id)
                 note = partial(self._note, party.name, node_id)
-                self._clients.append(PartyClient(party, number, node_id, hosts, rng, note, self._invite))
+                self._clients.append(PartyClient(party, number, node_id, world.hosts, rng, note, self._invite))
 
-    def web_of(self, host: Host) -> VirtualWeb:
+    def _web_of(self, host: Host) -> VirtualWeb:
         """Return the port for a new process."""
         return VirtualWeb(host, {client.server.origin: client.server for client in self._clients_of(host.id)})
 
@@ -95,7 +96,11 @@ class OutsideParties:
                 return client.adopt(driver, place.id)
         return driver
 
-    async def run(self) -> None:
+    def start_operators(self) -> list[Event]:
+        """Connect the parties, and let them act and fail while drivers come."""
+        return [self._loop.event_of(self._run())]
+
+    async def _run(self) -> None:
         """Act until the scenario's duration is over."""
         until_s = self._scenario.time.duration_s
         acts = [client.act(until_s) for client in self._clients]
@@ -117,6 +122,14 @@ class OutsideParties:
                 client.note("statement", owed=owed)
             if self._progress() == before:
                 return
+
+    def figures(self) -> dict[str, int]:
+        """Return the number of the parties' faults."""
+        return {"party_fault": self._counts["fault"]}
+
+    def write_logs(self, folder: Path) -> None:
+        """Write ``parties.jsonl``, for the audit."""
+        (folder / "parties.jsonl").write_bytes(self._log)
 
     def _progress(self) -> list[int]:
         """Return how many events each node has, and how many bills for each party."""
@@ -165,5 +178,5 @@ class OutsideParties:
         node = self._hosts[node_id].node if node_id in self._hosts else None
         epoch = None if node is None else node.actor.epoch
         line = {"type": line_type, "party": name, "node": node_id, "epoch": epoch, "at_s": at_s, **members}
-        self.counts[line_type] += 1
-        self.log += orjson.dumps(line, option=orjson.OPT_APPEND_NEWLINE)
+        self._counts[line_type] += 1
+        self._log += orjson.dumps(line, option=orjson.OPT_APPEND_NEWLINE)
