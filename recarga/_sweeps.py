@@ -20,7 +20,7 @@ from recarga._page import Page, page_at
 from recarga._progress import ProgressLine
 from recarga._scenarios import ScenarioLike, plain, scenario_file
 from sim.scenario.sweep import Sweep as SweepSettings
-from sim.studies.experiments.measuring import MEASURES
+from sim.studies.experiments.measures import MEASURES
 from sim.studies.experiments.page import HTML_FILE
 from sim.studies.experiments.running import OnProgress
 from sim.studies.experiments.schedule import Schedule

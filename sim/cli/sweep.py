@@ -98,7 +98,7 @@ def sweep(
     from sim.cli.sweep_call import Sweeping, cores, settings_of
     from sim.errors import BadSweep
     from sim.report.ci_files import remove_earlier_results
-    from sim.studies.experiments.measuring import MEASURES
+    from sim.studies.experiments.measures import MEASURES
 
     with foreseen(json=json):
         remove_earlier_results(out)

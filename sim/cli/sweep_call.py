@@ -11,7 +11,7 @@ from sim.cli.progress import SweepDisplay
 from sim.cli.terminal import CommandError, ExitCode, console, say, stopping_in_order, warn
 from sim.report.wording import listed
 from sim.studies.experiments.figures import format_estimate, format_range
-from sim.studies.experiments.measuring import OF_BOOKINGS, OF_CONTENTION, OF_GOSSIP, OF_LOAD, REVENUE, TOO_DEAR, Measure
+from sim.studies.experiments.measures import OF_BOOKINGS, OF_CONTENTION, OF_GOSSIP, OF_LOAD, REVENUE, TOO_DEAR, Measure
 from sim.studies.experiments.model import SweepReport
 from sim.studies.experiments.page import CSV_FILE, HTML_FILE, JSON_FILE
 from sim.studies.experiments.payback import Ranking, ranking

@@ -4,7 +4,9 @@
 ``grid``         settings that vary, and the cells of their grid
 ``replication``  task and result of one replication, and the cache of results on disk
 ``worker``       runs one replication: simulation, audit, measures
-``measuring``    measures of one replication, without the warm-up
+``measures``     definitions of the measures
+``warm_up``      the start of a replication, which is not measured
+``measuring``    the measures' values in one replication
 ``engines``      where replications run: local processes, or a Dask cluster
 ``schedule``     which replication is next, and the stopping rule
 ``running``      runs a schedule on an engine, and recovers from dead workers

@@ -3,7 +3,7 @@
 from math import sqrt
 
 from sim.measure.run_metadata import MODEL, VIRTUAL
-from sim.studies.experiments.measuring import OF_NODES, SECONDS, SHARE, Measure
+from sim.studies.experiments.measures import OF_NODES, SECONDS, SHARE, Measure
 from sim.util.statistics.estimate import Estimate
 
 AGREES = "agrees"

@@ -2,7 +2,7 @@
 
 from dataclasses import dataclass
 
-from sim.studies.experiments.measuring import Measure
+from sim.studies.experiments.measures import Measure
 from sim.studies.gate.findings import Finding
 from sim.util.statistics.estimate import Estimate
 

@@ -20,7 +20,7 @@ from sim.measure.run_metadata import INVALID, VIRTUAL
 from sim.studies.experiments.agreement import DIFFERS, agreement_of, are_different_worlds
 from sim.studies.experiments.changes import BETTER, SAME, UNCLEAR, WORSE, Change, verdict_of
 from sim.studies.experiments.comparison_sides import Side, is_sweep, sides, values_by_seed
-from sim.studies.experiments.measuring import (
+from sim.studies.experiments.measures import (
     ALL_P99,
     DECIDED,
     ERRORS,

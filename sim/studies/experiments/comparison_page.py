@@ -18,7 +18,7 @@ from sim.studies.experiments.comparison import Comparison, ComparisonOutcome
 from sim.studies.experiments.comparison_sides import is_sweep
 from sim.studies.experiments.figures import format_difference, format_value
 from sim.studies.experiments.load_comparison_page import load_context
-from sim.studies.experiments.measuring import REVENUE, SHARE
+from sim.studies.experiments.measures import REVENUE, SHARE
 from sim.studies.experiments.page import page_environment, style_of_pages
 from sim.studies.experiments.summary import interval_of
 from sim.util.wording import percent

@@ -19,13 +19,8 @@ from sim.report.run_files import read_run_files
 from sim.runs.run_folder import RunFolder
 from sim.scenario.load import load_scenario
 from sim.studies.experiments.grid import yaml_text
-from sim.studies.experiments.measuring import (
-    DECIDED,
-    DOUBLE_BOOKINGS,
-    Measure,
-    measure,
-    records_of,
-)
+from sim.studies.experiments.measures import DECIDED, DOUBLE_BOOKINGS, Measure
+from sim.studies.experiments.measuring import measure, records_of
 from sim.studies.experiments.model import CellRow, RunRow, SweepReport
 from sim.studies.experiments.page import JSON_FILE, read_sweep
 from sim.studies.experiments.replication import read_observations, read_result

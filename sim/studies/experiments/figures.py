@@ -25,7 +25,7 @@ from sim.report.figures.canvas import (
     text,
 )
 from sim.report.wording import NOTHING, milliseconds, share
-from sim.studies.experiments.measuring import (
+from sim.studies.experiments.measures import (
     ESTIMATED_MINOR,
     KWH_PER_HOUR,
     MILLISECONDS,

@@ -6,7 +6,7 @@ from sim.report.text_table import Table
 from sim.studies.experiments.changes import BETTER, SAME, Change
 from sim.studies.experiments.comparison import Comparison, ComparisonOutcome
 from sim.studies.experiments.figures import format_value
-from sim.studies.experiments.measuring import ALL_P99, DECIDED, DOUBLE_BOOKINGS, ERRORS, SHARE
+from sim.studies.experiments.measures import ALL_P99, DECIDED, DOUBLE_BOOKINGS, ERRORS, SHARE
 from sim.studies.experiments.slice_chart import slice_chart
 from sim.studies.gate.judging import REQUESTS_MIN
 from sim.util.wording import count, margin, sentence

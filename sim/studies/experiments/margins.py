@@ -19,7 +19,8 @@ from sim.scenario.economics import OF_ECONOMICS, is_yearly
 from sim.scenario.limit_terms import OF_STATIONS, OF_USAGE
 from sim.scenario.limits import Limit
 from sim.scenario.site_limits import OF_POWER
-from sim.studies.experiments.measuring import INTEREST, INVESTMENT, MARGIN, Records, measured_span
+from sim.studies.experiments.measures import INTEREST, INVESTMENT, MARGIN
+from sim.studies.experiments.measuring import Records, measured_span
 
 _WITHOUT_WARM_UP = ("staleness_ms", "double_bookings", *OF_STATIONS, *OF_USAGE)
 """Figures that are always taken over the whole run, including the warm-up."""

@@ -6,7 +6,7 @@ from math import isclose
 from typing import Any
 
 from sim.measure.run_metadata import FAIL, MODEL, PASS, VIRTUAL
-from sim.studies.experiments.measuring import MEASURES, OF_CONTENTION, OF_LOAD, Measure
+from sim.studies.experiments.measures import MEASURES, OF_CONTENTION, OF_LOAD, Measure
 from sim.studies.experiments.setting_names import STRATEGY, shapes_contention
 from sim.util.statistics.estimate import estimate
 

@@ -36,7 +36,7 @@ from sim.studies.experiments.figures import (
 )
 from sim.studies.experiments.grid import yaml_text
 from sim.studies.experiments.limits_answer import needs_titles, titled
-from sim.studies.experiments.measuring import (
+from sim.studies.experiments.measures import (
     MARGIN,
     MEASURES,
     MILLISECONDS,

@@ -12,7 +12,7 @@ from sim.measure.economics import years_to_pay_back
 from sim.report.economics import NOT_GIVEN, amount, years
 from sim.report.wording import NOTHING, count, listed, share
 from sim.studies.experiments.limits_answer import hold_all, titled
-from sim.studies.experiments.measuring import INTEREST, INVESTMENT, MARGIN, YEARLY_REVENUE
+from sim.studies.experiments.measures import INTEREST, INVESTMENT, MARGIN, YEARLY_REVENUE
 from sim.studies.experiments.model import AxisRow, CellRow, Interval, Payback
 
 

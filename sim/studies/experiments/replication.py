@@ -18,7 +18,7 @@ from sim.records.files import replace_file
 from sim.report.model import Note
 from sim.studies.experiments.file_hashes import file_hashes
 from sim.studies.experiments.grid import Cell
-from sim.studies.experiments.measuring import WarmUp
+from sim.studies.experiments.warm_up import WarmUp
 from sim.util.statistics.samples import Histogram
 
 RESULT_SCHEMA = 11

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from sim.report.economics import amount
 from sim.report.wording import share
 from sim.studies.experiments.limits_answer import hold_all, titled
-from sim.studies.experiments.measuring import MARGIN
+from sim.studies.experiments.measures import MARGIN
 from sim.studies.experiments.model import AxisRow, CellRow
 
 _BILL = "bill_per_year_minor"

@@ -11,7 +11,7 @@ from statistics import fmean
 
 from sim.scenario.economics import is_yearly
 from sim.studies.experiments.grid import Cell
-from sim.studies.experiments.measuring import MEASURES, Measure
+from sim.studies.experiments.measures import MEASURES, Measure
 from sim.studies.experiments.replication import Result, Task
 from sim.util.statistics.estimate import Estimate, estimate, pooled
 from sim.util.statistics.samples import ACCURACY, Histogram

@@ -4,7 +4,7 @@ from collections.abc import Sequence
 
 from sim.studies.experiments.figures import format_value
 from sim.studies.experiments.limits_answer import titled
-from sim.studies.experiments.measuring import DOUBLE_BOOKINGS, GOODPUT, MEASURES, OF_CONTENTION, P99
+from sim.studies.experiments.measures import DOUBLE_BOOKINGS, GOODPUT, MEASURES, OF_CONTENTION, P99
 from sim.studies.experiments.model import AxisRow, CellRow
 from sim.studies.experiments.setting_names import STRATEGY
 from sim.util.wording import listed

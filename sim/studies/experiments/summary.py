@@ -27,7 +27,7 @@ from sim.studies.experiments.limits_answer import (
     setting_name,
     titled,
 )
-from sim.studies.experiments.measuring import MEASURES, UNDECIDED, UNDECIDED_MAX, Measure
+from sim.studies.experiments.measures import MEASURES, UNDECIDED, UNDECIDED_MAX, Measure
 from sim.studies.experiments.model import SCHEMA_VERSION, AxisRow, CellRow, Interval, RunRow, SweepReport
 from sim.studies.experiments.payback import payback_answer, payback_of
 from sim.studies.experiments.replication import Result

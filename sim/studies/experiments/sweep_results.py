@@ -6,7 +6,7 @@ from sim.measure.run_metadata import FAIL, INVALID, PASS
 from sim.report.ci_files import Case, write_ci_files
 from sim.report.text_table import Table
 from sim.studies.experiments.figures import format_estimate
-from sim.studies.experiments.measuring import DEFAULT_MEASURES, OF_GOSSIP
+from sim.studies.experiments.measures import DEFAULT_MEASURES, OF_GOSSIP
 from sim.studies.experiments.model import CellRow, SweepReport
 from sim.util.wording import count
 

@@ -30,14 +30,7 @@ from sim.scenario.schema import Scenario
 from sim.scenario.sweep import Sweep
 from sim.studies.experiments.engines import engine_of
 from sim.studies.experiments.grid import Axis, Cell, axes_of, cells_of, repeated
-from sim.studies.experiments.measuring import (
-    DEFAULT_MEASURES,
-    OF_NODES,
-    WarmUp,
-    common_warm_up_s,
-    is_terminating,
-    usual_warm_up,
-)
+from sim.studies.experiments.measures import DEFAULT_MEASURES, OF_NODES
 from sim.studies.experiments.model import SweepReport
 from sim.studies.experiments.page import write_sweep
 from sim.studies.experiments.replication import Result, Results, Task, task_of
@@ -45,6 +38,7 @@ from sim.studies.experiments.running import OnProgress, SweepRunner
 from sim.studies.experiments.schedule import CellState, Schedule, StoppingRule
 from sim.studies.experiments.summary import SweepOptions, summarise
 from sim.studies.experiments.sweep_results import write_sweep_results
+from sim.studies.experiments.warm_up import WarmUp, common_warm_up_s, is_terminating, usual_warm_up
 from sim.util.wording import numeral
 
 Warn = Callable[[Iterable[str]], None]

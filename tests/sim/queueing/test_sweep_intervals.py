@@ -10,9 +10,9 @@ from statistics import fmean
 import pytest
 
 import recarga
-from sim.studies.experiments.measuring import common_warm_up_s
 from sim.studies.experiments.model import CellRow
 from sim.studies.experiments.page import read_sweep
+from sim.studies.experiments.warm_up import common_warm_up_s
 from tests.sim.queueing.formulas import mmc_wait
 
 pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("sweeps_in_process")]

@@ -21,7 +21,8 @@ from sim.report.run_files import read_run_files
 from sim.runs.model_run import ModelRun
 from sim.runs.run_folder import RunFolder
 from sim.scenario.load import scenario_from_data
-from sim.studies.experiments.measuring import REVENUE, measure, records_of
+from sim.studies.experiments.measures import REVENUE
+from sim.studies.experiments.measuring import measure, records_of
 
 pytestmark = pytest.mark.slow
 

@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 
 from sim.studies.experiments.agreement import MACHINE_DEPENDENT, agreement_of, are_different_worlds
-from sim.studies.experiments.measuring import MEASURES
+from sim.studies.experiments.measures import MEASURES
 from sim.util.statistics.estimate import Estimate
 from tests.sim.cli.commands import QUICK, command, recarga
 

@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from sim.studies.experiments.figures import format_difference, format_estimate
-from sim.studies.experiments.measuring import MEASURES
+from sim.studies.experiments.measures import MEASURES
 from sim.studies.experiments.model import Interval
 from sim.studies.experiments.page import read_sweep, write_sweep
 from sim.studies.experiments.replication import Result, Task

@@ -6,7 +6,7 @@ from pathlib import Path
 
 from sim.studies.experiments.comparison import BETTER, SAME, UNCLEAR, WORSE, Change, Comparison
 from sim.studies.experiments.comparison_page import Side, difference_words, render, result_words, write_comparison
-from sim.studies.experiments.measuring import MEASURES
+from sim.studies.experiments.measures import MEASURES
 from sim.util.statistics.estimate import Estimate
 from tests.sim.report.page import read_page
 

@@ -10,16 +10,10 @@ from sim.runs.run_folder import RunFolder
 from sim.runs.virtual_run import VirtualRun
 from sim.scenario.schema import Scenario
 from sim.studies.experiments.grid import Axis, cells_of
-from sim.studies.experiments.measuring import (
-    SLICES,
-    VehicleRecord,
-    measure,
-    records_of,
-    usual_warm_up,
-    vehicles_present,
-)
+from sim.studies.experiments.measuring import measure, records_of
 from sim.studies.experiments.one_replication import play
 from sim.studies.experiments.replication import Task, task_of
+from sim.studies.experiments.warm_up import SLICES, VehicleRecord, usual_warm_up, vehicles_present
 from tests.sim.studies.experiments.made import QUICK, cells, scenario_file
 
 

@@ -8,7 +8,7 @@ import pytest
 
 from sim.studies.experiments.comparison_sides import sides
 from sim.studies.experiments.figures import format_interval
-from sim.studies.experiments.measuring import MEASURES, P99
+from sim.studies.experiments.measures import MEASURES, P99
 from sim.studies.experiments.model import Interval
 from sim.studies.experiments.schedule import estimates_of
 from sim.util.statistics.samples import Histogram, percentile

@@ -13,7 +13,7 @@ from sim.report.wording import typeset
 from sim.studies.experiments.comparison import compare
 from sim.studies.experiments.figures import format_difference, format_range
 from sim.studies.experiments.grid import Axis, cells_of
-from sim.studies.experiments.measuring import MEASURES
+from sim.studies.experiments.measures import MEASURES
 from sim.studies.experiments.model import Interval
 from sim.studies.experiments.page import read_sweep, render, write_sweep
 from sim.studies.experiments.replication import Result, Results, Task
