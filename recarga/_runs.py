@@ -14,6 +14,7 @@ from recarga._progress import ProgressLine
 from recarga._scenarios import ScenarioLike, overrides, scenario_file
 from sim.report.audited import audit_and_report
 from sim.report.files import read_report
+from sim.runs.choice import play_to_end, run_in_mode
 from sim.runs.run_folder import RunFolder
 from sim.scenario.load import LoadedScenario, load_scenario
 from sim.util.wording import count
@@ -76,24 +77,11 @@ def _play(loaded: LoadedScenario, folder: RunFolder, command: str, mode: str, li
         share = f"{progress.civil_s / progress.total_s:.0%}, " if progress.total_s else ""
         line.show(f"{loaded.scenario.name}: {share}{progress.departed:,} of {count(progress.vehicles, 'vehicle')} done")
 
-    messages = list(loaded.warnings(mode))
-    if mode == "model":
-        from sim.runs.model_run import ModelRun
-        from sim.scenario.modes import warnings_without_nodes
-
-        model_run = ModelRun(loaded, folder, command, show)
-        messages += [*model_run.warnings, *warnings_without_nodes(loaded.scenario)]
-        play: Any = model_run.play
-    else:
-        from sim.runs.virtual_run import VirtualRun
-
-        virtual_run = VirtualRun(loaded, folder, command, show)
-        messages += virtual_run.warnings
-        play = virtual_run.play
-    for message in messages:
+    planned = run_in_mode(mode, loaded, folder, command, show)
+    for message in (*loaded.warnings(mode), *planned.warnings):
         warnings.warn(message, stacklevel=3)
     with _ONE_AT_A_TIME:
-        play()
+        play_to_end(planned)
 
 
 def _command(scenario: Path, changes: list[str], mode: str) -> str:

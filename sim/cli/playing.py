@@ -13,7 +13,7 @@ from sim.cli.progress import ProgressDisplay
 from sim.cli.run_options import Mode, RemoteOptions
 from sim.cli.terminal import CommandError, stopping_in_order, warn
 from sim.cli.workers import Spread
-from sim.runs.event_loop import run_loop
+from sim.runs.choice import play_to_end, run_in_mode
 from sim.worlds.process import BrokerKind
 
 if TYPE_CHECKING:
@@ -46,7 +46,7 @@ def play_stations(
                 path, changes, remote.targets[0], folder, command, display.show, remote.stations, password
             )
             warn(ocpp_run.warnings, json=json)
-            run_loop(ocpp_run.play())
+            play_to_end(ocpp_run)
         except KeyboardInterrupt:
             raise _interrupted(folder) from None
     gc.collect()  # stations refer to themselves: the report can use their memory
@@ -89,7 +89,7 @@ def play_remote(
                     spectator=spectator,
                     live_nodes=remote.live_nodes,
                 )
-                run_loop(remote_run.play())
+                play_to_end(remote_run)
         except RemoteError as error:
             from sim.cli.outside import are_seed_servers, use_seed_race
 
@@ -129,34 +129,19 @@ def play(
     spectator: "Spectator | None",
 ) -> None:
     """Play a scenario on a network of the run's own, or without nodes."""
+    from sim.scenario.modes import warnings_in_mode
+
     with stopping_in_order(), ProgressDisplay(json=json, time_lapse=not mode.is_live) as display:
         try:
             if mode.is_live:
-                from sim.runs.local_run import LocalRun
-                from sim.scenario.modes import warnings_in_mode
-
                 with spread.workers() as workers:
-                    local_run = LocalRun(
-                        loaded,
-                        folder,
-                        command,
-                        display.show,
-                        broker,
-                        workers=workers,
-                        on_containers=mode is Mode.COMPOSE,
-                        spectator=spectator,
+                    run = run_in_mode(
+                        mode, loaded, folder, command, display.show, broker=broker, workers=workers, spectator=spectator
                     )
-                    warn([*local_run.warnings, *warnings_in_mode(loaded.scenario, mode.value)], json=json)
-                    run_loop(local_run.play())
-            elif mode is Mode.MODEL:
-                from sim.runs.model_run import ModelRun
-                from sim.scenario.modes import warnings_without_nodes
-
-                model_run = ModelRun(loaded, folder, command, display.show)
-                warn([*model_run.warnings, *warnings_without_nodes(loaded.scenario)], json=json)
-                model_run.play()
+                    warn([*run.warnings, *warnings_in_mode(loaded.scenario, mode.value)], json=json)
+                    play_to_end(run)
             else:
-                _play_virtual(loaded, folder, command, display, json=json, planted=planted)
+                _play_simulated(loaded, folder, command, mode, display, json=json, planted=planted)
         except KeyboardInterrupt:
             raise _interrupted(folder) from None
 
@@ -177,7 +162,7 @@ def play_with_control(
         ProgressDisplay(json=json, time_lapse=True) as display,
     ):
         try:
-            _play_virtual(loaded, folder, f"{command} --control", display, json=json)
+            _play_simulated(loaded, folder, f"{command} --control", Mode.VIRTUAL, display, json=json)
         except KeyboardInterrupt:
             raise _interrupted(folder) from None
         try:
@@ -188,27 +173,27 @@ def play_with_control(
     return audited
 
 
-def _play_virtual(
+def _play_simulated(
     loaded: "LoadedScenario",
     folder: "RunFolder",
     command: str,
+    mode: Mode,
     display: ProgressDisplay,
     *,
     json: bool,
     planted: str | None = None,
 ) -> None:
     from sim.engine.errors import Deadlock, Livelock, RealIOError, UnhandledError
-    from sim.runs.virtual_run import VirtualRun
 
     if planted is not None:
         from sim.studies.planted_bugs import find, plant
 
         plant(find(planted))
     try:
-        virtual_run = VirtualRun(loaded, folder, command, display.show)
-        warn(virtual_run.warnings, json=json)
+        run = run_in_mode(mode, loaded, folder, command, display.show, planted=planted)
+        warn(run.warnings, json=json)
         gc.freeze()  # modules: collections during the run skip them, which spares 0.1 s
-        virtual_run.play(planted)
+        play_to_end(run)
     except (UnhandledError, Deadlock, Livelock, RealIOError) as error:
         from sim.studies.explore.one_seed import write_mistake
 

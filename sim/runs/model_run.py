@@ -18,7 +18,7 @@ from sim.runs.limit_watch import LimitWatch
 from sim.runs.progress import OnProgress
 from sim.runs.run_folder import RunFolder, RunRecord
 from sim.scenario.load import LoadedScenario
-from sim.scenario.modes import refuse_asking, refuse_companies, refuse_only_crowds
+from sim.scenario.modes import refuse_asking, refuse_companies, refuse_only_crowds, warnings_without_nodes
 from sim.worlds.model.client import ModelClient, NoNodes
 from sim.worlds.model.points import ModelPoints
 from sim.worlds.model.tables import ModelTables
@@ -67,8 +67,8 @@ class ModelRun:
 
     @property
     def warnings(self) -> list[str]:
-        """Warnings about probable mistakes in the scenario's points files."""
-        return self._fleet.city.warnings
+        """Warnings about probable mistakes in the scenario's points files, and about what needs nodes."""
+        return [*self._fleet.city.warnings, *warnings_without_nodes(self._scenario)]
 
     def play(self) -> float:
         """Play the scenario; leaves history and databases in the run folder. Return the simulated seconds."""

@@ -18,8 +18,7 @@ from sim.report.findings import Finding
 from sim.report.html import render
 from sim.report.replay import build_replay
 from sim.report.run_files import read_run_files
-from sim.runs.event_loop import run_loop
-from sim.runs.model_run import ModelRun
+from sim.runs.choice import play_to_end, run_in_mode
 from sim.runs.run_folder import RunFolder
 from sim.scenario.load import LoadedScenario, scenario_from_data
 from sim.studies.experiments.margins import margins_of
@@ -41,18 +40,9 @@ def play(task: Task) -> Result:
 
 
 def _played(task: Task, loaded: LoadedScenario, folder: RunFolder, started_s: float) -> Result:
-    trace_hash = None
+    mode = "virtual" if task.has_nodes else "model"
     try:
-        if task.is_local:
-            from sim.runs.local_run import LocalRun
-
-            run_loop(LocalRun(loaded, folder, task.command, lambda _: None).play())
-        elif task.has_nodes:
-            from sim.runs.virtual_run import VirtualRun  # takes half as long to import as everything else together
-
-            trace_hash = VirtualRun(loaded, folder, task.command, lambda _: None).play().trace_hash
-        else:
-            ModelRun(loaded, folder, task.command, lambda _: None).play()
+        play_to_end(run_in_mode("local" if task.is_local else mode, loaded, folder, task.command, lambda _: None))
     except LaboratoryError as error:
         # A process that didn't start, or a mistake in the user's code, says nothing about the setting, and must not be kept as its result.
         if task.is_local or isinstance(error, OwnCodeError):
@@ -80,7 +70,7 @@ def _played(task: Task, loaded: LoadedScenario, folder: RunFolder, started_s: fl
         "margins": margins_of(report.slo, files, records, found.from_s, fates),
         "verdict": report.verdict,
         "explanation": explanation_words(report),
-        "trace_hash": trace_hash,
+        "trace_hash": report.run.trace_hash,
         "failures": failures_of(report),
     }
     if report.kind == "load":

@@ -44,7 +44,7 @@ def play(task: Task, planted: str | None = None) -> SeedOutcome:
         own: list[ReportedViolation] = []
         audit_cpu_s = 0.0
         try:
-            result = VirtualRun(loaded, folder, task.command, lambda _: None).play(planted)
+            result = VirtualRun(loaded, folder, task.command, lambda _: None, planted=planted).play()
             played_s = time.process_time()
             found = audit(folder.path)
             own = list(_violations_of_checks(folder, found)) if loaded.scenario.checks else []

@@ -1,0 +1,49 @@
+"""The interface that all classes of runs share, and the choice of a class by mode."""
+
+from collections.abc import Coroutine, Sequence
+from typing import TYPE_CHECKING, Any, Protocol
+
+from sim.runs.event_loop import run_loop
+
+if TYPE_CHECKING:  # ``recarga run --help`` imports this module
+    from sim.runs.progress import OnProgress
+    from sim.runs.run_folder import RunFolder
+    from sim.scenario.load import LoadedScenario
+
+
+class Run(Protocol):
+    """A planned run of a scenario, which writes into a run folder."""
+
+    @property
+    def warnings(self) -> Sequence[str]:
+        """The probable mistakes in the scenario that are known before the run."""
+
+    def play(self) -> object:
+        """Play the scenario. A run in real time returns a coroutine instead, which ``play_to_end`` runs."""
+
+
+def run_in_mode(
+    mode: str, loaded: "LoadedScenario", folder: "RunFolder", command: str, on_progress: "OnProgress", **options: Any
+) -> Run:
+    """Plan a run in the mode ``virtual``, ``model``, ``local`` or ``compose``. ``options`` go to the run's class.
+
+    Only the chosen class is imported, because each class takes long to import. ``RemoteRun`` and ``OcppRun`` are built
+    from a target and the scenario's file instead, because these runs fit the scenario to the target.
+    """
+    if mode == "virtual":
+        from sim.runs.virtual_run import VirtualRun
+
+        return VirtualRun(loaded, folder, command, on_progress, **options)
+    if mode == "model":
+        from sim.runs.model_run import ModelRun
+
+        return ModelRun(loaded, folder, command, on_progress)
+    from sim.runs.local_run import LocalRun
+
+    return LocalRun(loaded, folder, command, on_progress, on_containers=mode == "compose", **options)
+
+
+def play_to_end(run: Run) -> None:
+    """Play a run of any class, and return when the run is over."""
+    if isinstance(playing := run.play(), Coroutine):
+        run_loop(playing)
