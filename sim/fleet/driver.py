@@ -157,7 +157,7 @@ class Driver:
         explorations give up, because an abandoned session is one more thing for the nodes to get right.
         """
         scenario = self.client.scenario
-        if not scenario.client.retries_max or scenario.virtual.shuffle or self.client.closing.triggered:
+        if not scenario.client.retries_max or scenario.virtual.is_exploration or self.client.closing.triggered:
             return False
         return tried_s < min(_STOP_PATIENCE_S, scenario.time.duration_s)
 

@@ -88,6 +88,7 @@
     boot_s: 10
     clock_skew_ms: {uniform: [-500, 500]}
     shuffle: true
+    exploration: true
     buggify: [mailbox.full]
     limits: {mailbox_capacity: 64}
     through_api: true

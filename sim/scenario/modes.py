@@ -87,7 +87,7 @@ _PLAYED_IN: dict[str, frozenset[str]] = {
         "virtual", "meter_values_per_hour grid_limits_per_hour billing_acts_per_hour retirements_per_hour", _VIRTUAL
     ),
     **_each("virtual", "hoarding_per_hour relocations_per_hour archive_fault_share agreement_ends_per_hour", _VIRTUAL),
-    **_each("virtual", "late_repeats_per_hour point_reads_per_hour settle_s cpu cores broker_us", _VIRTUAL),
+    **_each("virtual", "exploration late_repeats_per_hour point_reads_per_hour settle_s cpu cores broker_us", _VIRTUAL),
     **_each("client", "timeout_ms retries_max follows_owner tab_share", _WITH_NODES),
     **_each("client", "backoff_ms backoff_factor backoff_jitter", _WITH_NODES),
     **_each("client", "connections_max", _REAL),

@@ -67,6 +67,11 @@ class Virtual(ScenarioModel):
     """Offset of a node's wall clock for the whole run, drawn once per node; below 0: behind."""
     shuffle: bool = False
     """Run callbacks that are ready at the same time in random order."""
+    exploration: bool | None = None
+    """Play as ``recarga explore`` does: check the nodes more closely, and let drivers give up a failed stop.
+
+    Left out, the key has the value of ``shuffle``, which turns on both in the saved runs of 0.14.0.
+    """
     buggify: Annotated[list[str], Field(max_length=len(FAULT_POINTS))] = []
     """Places in the node code where rare but permitted behaviour is provoked (``nodes/ports.py``)."""
     limits: dict[str, int | float] = {}
@@ -166,6 +171,11 @@ class Virtual(ScenarioModel):
             return self.fsync_ms, self.read_ms
         fsync_ms = self.fsync_ms if "fsync_ms" in given else profile.fsync_ms
         return fsync_ms, self.read_ms if "read_ms" in given else Distribution(constant=0)
+
+    @property
+    def is_exploration(self) -> bool:
+        """Whether the run has the further checks and behaviours of an exploration."""
+        return self.shuffle if self.exploration is None else self.exploration
 
     def node_limits(self) -> Limits:
         """Return the limits of the run's nodes."""

@@ -385,6 +385,7 @@ def _world(randomness: Randomness, node_ids: list[str]) -> Json:
         "boot_s": rng("boot").choice(_BOOTS_S),
         "clock_skew_ms": rng("skew").choice(_SKEWS_MS),
         "shuffle": True,
+        "exploration": True,
         "buggify": [place for place in FAULT_POINTS if rng(f"buggify.{place}").random() < _FAULT_POINT_SHARE],
         "limits": draw_limits(randomness, TINY),
         "through_api": rng("through_api").random() < _THROUGH_API_SHARE,

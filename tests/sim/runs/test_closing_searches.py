@@ -10,14 +10,18 @@ from sim.scenario.load import scenario_from_data
 pytestmark = pytest.mark.slow
 
 
-@pytest.mark.parametrize(("is_exploration", "least", "most"), [(False, 25, 50), (True, 90, 90)])
-def test_the_number_of_closing_searches(tmp_path, is_exploration, least, most):
+@pytest.mark.parametrize(
+    ("virtual", "least", "most"),
+    [({"shuffle": True, "exploration": False}, 25, 50), ({"exploration": True}, 90, 90), ({"shuffle": True}, 90, 90)],
+    ids=["only shuffled", "an exploration", "a saved exploration without the key"],
+)
+def test_the_number_of_closing_searches(tmp_path, virtual, least, most):
     data = {
         "name": "wide",
         "time": {"duration_s": 5, "drain_s": 1},
         "network": {"nodes": 9, "points_per_node": 10},
         "fleet": {"vehicles": 1},
-        "virtual": {"shuffle": is_exploration},
+        "virtual": virtual,
     }
     VirtualRun(scenario_from_data(data, "wide"), RunFolder(tmp_path), "test", lambda _: None).play()
     asked = [line["value"] for line in read_history(tmp_path / "history.jsonl") if line["type"] == "invoke"]

@@ -46,6 +46,7 @@ def test_every_seed_gives_a_valid_scenario_with_all_faults_listed(worlds: list[J
         assert "random_faults" not in world
         assert plan_faults(played) == played.faults
         assert played.virtual.shuffle
+        assert played.virtual.exploration
         assert isinstance(played.virtual.node_limits(), Limits)
 
 

@@ -24,7 +24,7 @@ def outside_writes(monkeypatch, write, *, is_exploration=True):
         await deliver(self, envelope, actor)
 
     monkeypatch.setattr(NodeActor, "_deliver", write_and_deliver)
-    outcome = play(Task(1, SCENARIO | {"virtual": {"shuffle": is_exploration}}, swarm=False), planted="a test")
+    outcome = play(Task(1, SCENARIO | {"virtual": {"exploration": is_exploration}}, swarm=False), planted="a test")
     assert outcome.mistake is None
     return [(found.check, found.point) for found in outcome.violations if found.promise == MAILBOX]
 
