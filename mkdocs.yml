@@ -126,7 +126,6 @@ nav:
           - guides/back_up_and_restore.md
           - guides/upgrade.md
           - guides/archive_history.md
-          - guides/correct_a_clock.md
           - explanation/clocks.md
       - More tests:
           - guides/inspect_a_race.md
