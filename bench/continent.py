@@ -98,6 +98,7 @@ class Continent:
         by_cell = sorted(self._spots.values(), key=lambda spot: spot.cell)
         self._places = {cell: _places_in(cell, by_cell) for cell in self._placement.holders}
         self._fed = cache(self._points_in)
+        self._fed_hashes: dict[str, str] = {}
         self._now_ms = time.time_ns() // 1_000_000
         spec = PointSpec("Point", Location(0, 0), 22_000, Connector.IEC_62196_T2, 189)
         self._template = availability_json(Point(f"{REAL}.p", spec, 1), self._now_ms, 1) | {"witness": _WITNESS}
@@ -166,7 +167,8 @@ class Continent:
             case "ping":
                 count = len(self._owned[node])
                 claim = Claim(node, NodeState.ALIVE, 1, 0, f"{http.base_url}{node}")
-                payload = PingPayload(claim, count, count, None, "", 0, sample_hash=self._samples[node].hash)
+                fed_hash = self._fed_hashes.get(node, "")
+                payload = PingPayload(claim, count, count, fed_hash, "", 0, sample_hash=self._samples[node].hash)
                 body = PING_PAYLOAD.dump_python(payload, mode="json")
             case "journal":
                 body = self._position(node, area) | {"items": [], "points": [], "next_after": None}
@@ -191,7 +193,8 @@ class Continent:
         count = len(self._owned[node])
         sample = self._samples[node]._asdict()
         position = {"node": node, "epoch": 1, "life": 1, "head_ver": count, "count": count, "sample": sample}
-        return position | {"points_hash": self._fed(node, area)[1]}
+        self._fed_hashes[node] = self._fed(node, area)[1]
+        return position | {"points_hash": self._fed_hashes[node]}
 
     def _state(self, spot: Spot) -> Json:
         location = {"lat": spot.lat, "lon": spot.lon, "address": None}
