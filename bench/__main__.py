@@ -11,6 +11,7 @@ import signal
 import sys
 from collections.abc import Callable, Sequence
 from importlib import import_module
+from pathlib import Path
 
 from rich.console import Console
 from rich.table import Table
@@ -55,7 +56,7 @@ BENCHMARKS = {
 
 
 def main(argv: Sequence[str] | None = None) -> None:
-    """Run the benchmarks that the command line names; ``x`` is ``bench/compare_x.py``."""
+    """Run the benchmarks that the command line names; ``x`` is ``compare_x.py`` in the folder of its subject."""
     arguments = _parse(argv)
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))  # so that the servers end with this process
     options = Options(
@@ -85,7 +86,8 @@ def main(argv: Sequence[str] | None = None) -> None:
         console.print(f"[dim]{name}: {fact}")
     results: dict[str, Result] = {}
     for name in arguments.names or BENCHMARKS:
-        run: Callable[[Options], Result] = import_module(f"bench.compare_{name}").run
+        (file,) = Path(__file__).parent.glob(f"*/compare_{name}.py")
+        run: Callable[[Options], Result] = import_module(f"bench.{file.parent.name}.{file.stem}").run
         results[name] = run(options)
         show(console, results[name])
     if arguments.json:

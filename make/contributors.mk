@@ -111,8 +111,8 @@ node_modules/.package-lock.json: package-lock.json
 
 # This is the half of 'make check' that compares the generated documents with their sources.
 .check-documents:
-	$(BIN)/python -P -m sim.scenario.json_schema | diff -u scenarios/scenario.schema.json - || (echo "run: make schemas" >&2; exit 1)
-	$(BIN)/python -P -m sim.scenario.reference_page | diff -u docs/reference/scenario_keys.md - || (echo "run: make schemas" >&2; exit 1)
+	$(BIN)/python -P -m sim.scenario.keys.json_schema | diff -u scenarios/scenario.schema.json - || (echo "run: make schemas" >&2; exit 1)
+	$(BIN)/python -P -m sim.scenario.keys.reference_page | diff -u docs/reference/scenario_keys.md - || (echo "run: make schemas" >&2; exit 1)
 	$(BIN)/python -P -m sim.report.json_schema | diff -u docs/report.schema.json - || (echo "run: make schemas" >&2; exit 1)
 	$(BIN)/python -P -m nodes.runtime.api_documents.openapi | diff -q docs/openapi.json - || (echo "run: make schemas" >&2; exit 1)
 	$(BIN)/python -P -m nodes.runtime.api_documents.asyncapi | diff -u docs/asyncapi.json - || (echo "run: make schemas" >&2; exit 1)
@@ -121,8 +121,8 @@ node_modules/.package-lock.json: package-lock.json
 	$(BIN)/python -m docs._tools.reference --check
 
 schemas: $(VENV)/.dev ## write the generated documents: schemas, OpenAPI, AsyncAPI and the reference
-	$(BIN)/python -P -m sim.scenario.json_schema > scenarios/scenario.schema.json
-	$(BIN)/python -P -m sim.scenario.reference_page > docs/reference/scenario_keys.md
+	$(BIN)/python -P -m sim.scenario.keys.json_schema > scenarios/scenario.schema.json
+	$(BIN)/python -P -m sim.scenario.keys.reference_page > docs/reference/scenario_keys.md
 	$(BIN)/python -P -m sim.report.json_schema > docs/report.schema.json
 	$(BIN)/python -P -m nodes.runtime.api_documents.openapi > docs/openapi.json
 	$(BIN)/python -P -m nodes.runtime.api_documents.asyncapi > docs/asyncapi.json

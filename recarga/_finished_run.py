@@ -11,8 +11,8 @@ from typing import TYPE_CHECKING, Any
 from recarga._errors import Error, readable_errors
 from recarga._frames import Library, read_frame
 from recarga._page import Page, page_at
-from sim.measure.vehicle_outcomes import Service
-from sim.report.row_tables import ROW_TABLES, write_requests, write_reservations, write_row_tables
+from sim.measure.drivers.vehicle_outcomes import Service
+from sim.report.tables.row_tables import ROW_TABLES, write_requests, write_reservations, write_row_tables
 from sim.report.verdict import energy_words, served_words
 from sim.runs.run_folder import RunFolder
 

@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Any, Literal, TypeAlias, overload
 
 from recarga._errors import Error
-from sim.report.row_tables import COLUMNS
+from sim.report.tables.row_tables import COLUMNS
 from sim.util.wording import numeral
 
 Library: TypeAlias = Literal["pandas", "polars", "plain"]
@@ -19,7 +19,7 @@ Columns: TypeAlias = Mapping[str, list[Any]]
 _LIBRARIES: Sequence[Library] = ("pandas", "polars")
 _ROWS_SHOWN = 10
 _NO_FORMULA = r"^'([=+@\t\r-])"
-"""Pattern of the apostrophe that guards text against being read as a spreadsheet formula (``sim.report.tables``).
+"""Pattern of the apostrophe that guards text against being read as a spreadsheet formula (``sim.report.tables.writing``).
 
 Data frames don't need the apostrophe.
 """

@@ -76,8 +76,8 @@ _FIXED = {
             "A scheduler of your own has {} for one decision. If it takes longer, a built-in one decides instead."
         ),
         "nodes.features.site_power.routes:_GRID_LIMITS_MAX": "A site has at most {} current or future grid limits.",
-        "nodes.features.series.sources:_BYTES_MAX": "A file of prices, load or solar power may have {} when it is unpacked.",
-        "nodes.features.series.sources:_ROWS_MAX": (
+        "nodes.features.series_files.sources:_BYTES_MAX": "A file of prices, load or solar power may have {} when it is unpacked.",
+        "nodes.features.series_files.sources:_ROWS_MAX": (
             "A file of prices, load or solar power may have {} rows, which is more than a year in minutes."
         ),
     },
@@ -118,7 +118,7 @@ _FIXED = {
     },
     "Simulations": {
         "sim.studies.experiments.grid:CELLS_MAX": "A sweep has at most {} cells, which are combinations of settings.",
-        "sim.scenario.sites:CHARGERS_MAX": "A scenario's site has at most {} chargers of one kind.",
+        "sim.scenario.site_power.sites:CHARGERS_MAX": "A scenario's site has at most {} chargers of one kind.",
         "sim.scenario.schedules.plan:FAULTS_MAX": "A run has at most {} faults. If a fault rate yields more, the rest are dropped.",
         "sim.studies.explore.task:SEED_CPU_S_MAX": "One seed of an exploration may take {} of CPU time.",
     },

@@ -156,7 +156,7 @@ class Session:
     states: Annotated[tuple[tuple[int, str], ...], _OF_USAGE] = ()
     """Pairs of a time and a ``ChargeState`` value, as they were recorded."""
     lag_ms: Annotated[int | None, Layout(is_public=False, since=12)] = None
-    """Upper bound on how far the station's clock is behind. None: the clock is right (``nodes.features.stations.clock``)."""
+    """Upper bound on how far the station's clock is behind. None: the clock is right (``nodes.features.stations.transactions.clock``)."""
     is_lag_steady: Annotated[bool | None, Layout(is_public=False, since=12)] = None
     """Whether the station's clock is known to be behind by the whole of ``lag_ms``."""
 

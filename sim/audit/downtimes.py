@@ -6,8 +6,8 @@ from collections.abc import Callable, Iterable, Iterator
 from functools import cached_property
 from math import inf
 
-from sim.audit.history import Operation
-from sim.audit.run_metadata import RunMetadata
+from sim.audit.reading.history import Operation
+from sim.audit.reading.run_metadata import RunMetadata
 
 
 class WholeHistory:

@@ -6,9 +6,9 @@ A node may execute such a key anew, so no single response tells what the request
 from collections.abc import Iterable, Iterator, Mapping
 from math import inf
 
-from sim.audit.databases import Database, node_of
-from sim.audit.history import History, Operation
-from sim.audit.run_metadata import RunMetadata
+from sim.audit.reading.databases import Database, node_of
+from sim.audit.reading.history import History, Operation
+from sim.audit.reading.run_metadata import RunMetadata
 
 ROUNDING_MS = 5
 

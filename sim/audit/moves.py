@@ -3,11 +3,11 @@
 from collections import Counter, defaultdict
 from collections.abc import Iterator
 
-from sim.audit.audit_input import AuditInput
-from sim.audit.databases import Database
 from sim.audit.leaps import Clocks
 from sim.audit.point_model import PointLog, PointState
-from sim.audit.rows import BLOCKING, DRIVER_LIMITS, Event, ReservationRow
+from sim.audit.reading.audit_input import AuditInput
+from sim.audit.reading.databases import Database
+from sim.audit.reading.rows import BLOCKING, DRIVER_LIMITS, Event, ReservationRow
 from sim.audit.verdicts import Findings
 from sim.audit.violation_story import civil
 

@@ -12,8 +12,8 @@ from collections import Counter
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from sim.audit.audit_input import AuditInput
-from sim.audit.history import Operation
+from sim.audit.reading.audit_input import AuditInput
+from sim.audit.reading.history import Operation
 from sim.audit.verdicts import Findings
 from sim.audit.whole_run import WholeRun, of_run, of_run_with
 

@@ -4,7 +4,7 @@ Everything that drivers, readers and the public feed received is searched as tex
 a name, a card or a trip is taken from the requests, the stations and the nodes' tables.
 
 Nodes forward drivers' requests to each other, but no credentials: no card, and no token that isn't for the receiver. A
-simulated token names its node. Between companies, ``sim.audit.p12_partners`` says who may know what.
+simulated token names its node. Between companies, ``sim.audit.partners.p12_partners`` says who may know what.
 
 The search includes a driver's stated departure and energy, and two stops of one trip. Cards are tested only if the
 scenario has stations, and trips only if vehicles make some. P12 doesn't find data that is hashed, encoded or guessed
@@ -21,10 +21,10 @@ from operator import itemgetter
 from string import ascii_letters, digits
 from typing import NamedTuple
 
-from sim.audit.audit_input import AuditInput
-from sim.audit.history import Operation
-from sim.audit.p12_partners import Confined, check_party_privacy, confined_words, marks_in, stored_texts
-from sim.audit.received import FILE, Received, read_received
+from sim.audit.partners.p12_partners import Confined, check_party_privacy, confined_words, marks_in, stored_texts
+from sim.audit.reading.audit_input import AuditInput
+from sim.audit.reading.history import Operation
+from sim.audit.reading.received import FILE, Received, read_received
 from sim.audit.verdicts import Findings
 from sim.audit.whole_run import WholeRun, of_run_with
 

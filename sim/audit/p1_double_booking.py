@@ -11,12 +11,12 @@ from dataclasses import dataclass
 from math import inf
 from typing import TypeVar
 
-from sim.audit.audit_input import AuditInput
-from sim.audit.history import Operation
 from sim.audit.leaps import is_taken_back
 from sim.audit.point_model import PointLog
+from sim.audit.reading.audit_input import AuditInput
+from sim.audit.reading.history import Operation
+from sim.audit.reading.rows import ReservationRow, SessionRow, Witness
 from sim.audit.requests import Request
-from sim.audit.rows import ReservationRow, SessionRow, Witness
 from sim.audit.verdicts import Findings
 from sim.audit.violation_story import civil, span
 from sim.audit.windows import Windows

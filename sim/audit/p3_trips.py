@@ -11,10 +11,10 @@ from typing import Any
 
 import orjson
 
-from sim.audit.audit_input import AuditInput
-from sim.audit.history import Operation
+from sim.audit.reading.audit_input import AuditInput
+from sim.audit.reading.history import Operation
+from sim.audit.reading.rows import ReservationRow, TripRow
 from sim.audit.requests import Request
-from sim.audit.rows import ReservationRow, TripRow
 from sim.audit.verdicts import Findings
 from sim.util.wording import count
 

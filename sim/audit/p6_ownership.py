@@ -9,10 +9,10 @@ The versions in views aren't checked after forged gossip, nor if they are from b
 from collections.abc import Iterable, Iterator
 from math import inf
 
-from sim.audit.audit_input import AuditInput
-from sim.audit.databases import Database
-from sim.audit.history import RESPONSE_MEMBERS, Operation, owner_of
-from sim.audit.rows import ReservationRow, SessionRow
+from sim.audit.reading.audit_input import AuditInput
+from sim.audit.reading.databases import Database
+from sim.audit.reading.history import RESPONSE_MEMBERS, Operation, owner_of
+from sim.audit.reading.rows import ReservationRow, SessionRow
 from sim.audit.verdicts import Findings
 from sim.audit.violation_story import version_text
 from sim.audit.whole_run import WholeRun, of_run

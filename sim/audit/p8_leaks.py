@@ -19,15 +19,15 @@ doesn't end its faults, the audit also misses leaks at a node that is idle or ha
 
 from collections import defaultdict
 
-from sim.audit.audit_input import AuditInput
-from sim.audit.databases import Database
-from sim.audit.history import Operation
 from sim.audit.leaps import is_taken_back
 from sim.audit.moves import check_driver_limits
 from sim.audit.p8_leaps import check_leaps, may_follow_gap
 from sim.audit.point_model import AGAINST_TERMS, Anomaly, PointLog
+from sim.audit.reading.audit_input import AuditInput
+from sim.audit.reading.databases import Database
+from sim.audit.reading.history import Operation
+from sim.audit.reading.rows import Event, ReservationRow
 from sim.audit.requests import is_decision
-from sim.audit.rows import Event, ReservationRow
 from sim.audit.verdicts import Findings
 from sim.audit.violation_story import civil
 

@@ -8,11 +8,11 @@ The exceptions are those of ``docs/explanation/clocks.md``: a held booking gives
 that stays wrong from a start on is believed after ten minutes.
 """
 
-from sim.audit.audit_input import AuditInput
 from sim.audit.leaps import beginning, is_dated_by_node, same_transaction
 from sim.audit.point_model import PointLog
-from sim.audit.rows import Event, ReservationRow
-from sim.audit.run_metadata import LEAP_MIN_S
+from sim.audit.reading.audit_input import AuditInput
+from sim.audit.reading.rows import Event, ReservationRow
+from sim.audit.reading.run_metadata import LEAP_MIN_S
 from sim.audit.verdicts import Findings
 from sim.audit.violation_story import civil
 

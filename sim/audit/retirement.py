@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator
 
-from sim.audit.rows import Event
+from sim.audit.reading.rows import Event
 
 RETIRED = "point-retired"
 _ENDS = ("reservation.released", "session.stopped")

@@ -4,8 +4,18 @@ from collections.abc import Iterator
 from datetime import UTC, datetime
 from typing import Any
 
-from sim.audit.history import Operation
-from sim.audit.rows import AnswerRow, EntryRow, Event, PointRow, ReservationRow, Row, SessionRow, TripRow, Witness
+from sim.audit.reading.history import Operation
+from sim.audit.reading.rows import (
+    AnswerRow,
+    EntryRow,
+    Event,
+    PointRow,
+    ReservationRow,
+    Row,
+    SessionRow,
+    TripRow,
+    Witness,
+)
 from sim.audit.verdicts import Violation
 from sim.util.wording import flow_text
 

@@ -1,6 +1,6 @@
 """Declares the checks of the whole run. Every other check is a check of points.
 
-A long run is audited in parts, each with some of the points (``sim.audit.parts``). A check of points runs on every part,
+A long run is audited in parts, each with some of the points (``sim.audit.reading.parts``). A check of points runs on every part,
 and may relate only requests, events and rows of one point. A check of the whole run runs once, with the last part, and its
 parameter's type hides everything that belongs to that part. A promise's function calls both kinds alike, and must call a check
 of the whole run in every part.
@@ -10,13 +10,13 @@ from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 from typing import Protocol, TypeVar
 
-from sim.audit.audit_input import AuditInput
-from sim.audit.companies import Companies
 from sim.audit.downtimes import WholeHistory
-from sim.audit.outline import Outline
-from sim.audit.rows import NodeRow
-from sim.audit.run_metadata import RunMetadata
-from sim.audit.sites import Site
+from sim.audit.partners.companies import Companies
+from sim.audit.reading.audit_input import AuditInput
+from sim.audit.reading.outline import Outline
+from sim.audit.reading.rows import NodeRow
+from sim.audit.reading.run_metadata import RunMetadata
+from sim.audit.site_power.sites import Site
 from sim.audit.verdicts import Findings
 from sim.records.archives import Archive
 

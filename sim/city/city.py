@@ -21,7 +21,7 @@ from sim.city.prices import PointPrices
 from sim.engine.randomness import Randomness
 from sim.records.history import Json
 from sim.scenario.schema import Area, Network
-from sim.scenario.sites import ChargerKind
+from sim.scenario.site_power.sites import ChargerKind
 
 if TYPE_CHECKING:
     from nodes.features.points_files import PointsFile

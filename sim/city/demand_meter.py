@@ -5,8 +5,8 @@ from math import inf
 
 from nodes.sites.situation import Demand
 from sim.city.power_sites import PowerSite
-from sim.scenario.billing_periods import BillingPeriod, billing_periods
 from sim.scenario.schema import Scenario
+from sim.scenario.site_power.billing_periods import BillingPeriod, billing_periods
 
 _QUARTER_S = 900
 

@@ -8,8 +8,8 @@ from nodes.util.documents.problems import suggestion
 from sim.city.city import City, CityPoint
 from sim.city.power_setup import Locate
 from sim.scenario.crowds import Crowd
+from sim.scenario.limits.of_sites import is_named
 from sim.scenario.schema import Scenario
-from sim.scenario.site_limits import is_named
 from sim.util.wording import count, duration
 
 _USUAL_WINDOW_MS = 60_000

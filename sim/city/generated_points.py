@@ -13,7 +13,7 @@ from nodes.util.documents.problems import suggestion
 from sim.engine.randomness import Randomness
 from sim.records.history import Json
 from sim.scenario.schema import Area, Network, PointKind
-from sim.scenario.sites import ChargerKind, Site
+from sim.scenario.site_power.sites import ChargerKind, Site
 
 _METRES_PER_DEGREE = 111_320.0
 """Metres per degree of latitude, and per degree of longitude at the equator."""

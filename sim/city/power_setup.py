@@ -16,9 +16,9 @@ from sim.city.city import City
 from sim.city.demand_meter import billing_periods_of
 from sim.city.power_sites import ONE_PHASE_W_MAX, PowerSite
 from sim.records.history import Json
-from sim.scenario.power import Power
 from sim.scenario.schema import Scenario, Time
-from sim.scenario.week import Step
+from sim.scenario.site_power.power import Power
+from sim.scenario.site_power.week import Step
 
 if TYPE_CHECKING:
     from nodes.domain.sites.site import Site

@@ -7,9 +7,9 @@ from typing import TYPE_CHECKING
 from nodes.domain.ids import point_id
 from sim.records.history import Json
 from sim.records.power_log import PowerLog
-from sim.scenario.billing_periods import BillingPeriod
-from sim.scenario.power import Power
-from sim.scenario.week import Step
+from sim.scenario.site_power.billing_periods import BillingPeriod
+from sim.scenario.site_power.power import Power
+from sim.scenario.site_power.week import Step
 
 if TYPE_CHECKING:
     from nodes.features.site_power.limits import SiteLimits

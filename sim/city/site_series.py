@@ -7,14 +7,14 @@ from math import ceil, inf
 from statistics import fmean
 from typing import NamedTuple
 
-from nodes.features.series.layouts import LOAD, PRICE, SOLAR
-from nodes.features.series.reader import read_series
-from nodes.features.series.reading import Series
+from nodes.features.series_files.layouts import LOAD, PRICE, SOLAR
+from nodes.features.series_files.reader import read_series
+from nodes.features.series_files.reading import Series
 from nodes.features.site_power.prices import prices_of
 from sim.records.history import Json
-from sim.scenario.power import Power
 from sim.scenario.schema import Time
-from sim.scenario.week import Step, levels
+from sim.scenario.site_power.power import Power
+from sim.scenario.site_power.week import Step, levels
 from sim.util.wording import count, duration, numeral
 
 _DAY_S = 86_400

@@ -10,8 +10,8 @@ from sim.city.power_setup import Locate
 from sim.city.prices import PointPrices, tariffs_in
 from sim.records.history import Json
 from sim.scenario.schema import Scenario
-from sim.scenario.sites import NO_TARIFF, TariffRef
-from sim.scenario.tariffs import ScenarioTariffs, groups_of, tariffs_of
+from sim.scenario.site_power.sites import NO_TARIFF, TariffRef
+from sim.scenario.tariffs.definitions import ScenarioTariffs, groups_of, tariffs_of
 from sim.util.wording import count
 
 

@@ -14,7 +14,7 @@ import typer
 
 from nodes.util.command_line import seconds_parser
 from sim.cli.terminal import BadOption, CommandError, foreseen
-from sim.scenario.quirks import Quirk
+from sim.scenario.stations.quirks import Quirk
 
 if TYPE_CHECKING:
     from ssl import SSLContext

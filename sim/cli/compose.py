@@ -35,8 +35,8 @@ def compose(
 ) -> None:
     """Write a scenario's nodes, points and broker as a Docker Compose project, to keep and to edit."""
     from sim.fleet.fleet import Fleet
+    from sim.scenario.advice.modes import check_deployable
     from sim.scenario.load import load_scenario
-    from sim.scenario.modes import check_deployable
     from sim.worlds.containers.image import image_tag
     from sim.worlds.containers.project_files import ProjectPlan, write_project
 

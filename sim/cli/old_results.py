@@ -21,8 +21,8 @@ class CommandWithResults(TyperCommand):
             raise
 
     def _remove_results(self, out: Path) -> None:
-        from sim.cli.compare import remove_earlier_comparison
-        from sim.report.ci_files import remove_earlier_results
+        from sim.cli.studies.compare import remove_earlier_comparison
+        from sim.report.ci.ci_files import remove_earlier_results
 
         if self.name == "compare":
             remove_earlier_comparison(out)

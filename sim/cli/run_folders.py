@@ -41,8 +41,8 @@ def _audit(run_dir: Path, *, json: bool) -> None:
     from sim.audit import Verdict
     from sim.audit import audit as check
     from sim.report.audited import challenged
-    from sim.report.own_checks import checks_of
-    from sim.report.terminal import print_promises
+    from sim.report.own_checks.results import checks_of
+    from sim.report.terminal.summary import print_promises
     from sim.runs.run_folder import RunFolder
 
     result = check(run_dir)
@@ -111,9 +111,9 @@ def report(
     The exit codes are the same as for `recarga run`.
     """
     from nodes.util.files import checked_output
-    from sim.cli.run import report_on
+    from sim.cli.run.command import report_on
     from sim.records.files import run_mark
-    from sim.report.ci_files import check_ci_files
+    from sim.report.ci.ci_files import check_ci_files
     from sim.runs.run_folder import RunFolder
 
     with foreseen(json=json):
@@ -211,11 +211,11 @@ def show(
     _details: Annotated[bool, typer.Option("--details", help="A run is shown with its details anyway.")] = False,
 ) -> None:
     """Show how Recarga reads a file: a scenario, charging points, recorded sessions, a time series, or a run's summary."""
-    from sim.cli.show_file import show_file, show_file_as
+    from sim.cli.show.show_file import show_file, show_file_as
 
     with foreseen(json=json):
         if keys:
-            from sim.cli.shown_keys import show_keys
+            from sim.cli.show.shown_keys import show_keys
 
             show_keys(str(path or ""), json=json)
         elif path is None:
@@ -232,7 +232,7 @@ def show(
 
 def _show_run(path: Path, *, json: bool) -> None:
     from sim.report.files import read_report
-    from sim.report.terminal import print_report
+    from sim.report.terminal.summary import print_report
 
     report = read_report(path)
     if json:

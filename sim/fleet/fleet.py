@@ -34,9 +34,9 @@ from sim.fleet.site_visitors import SiteVisitors, visitors_of, warnings_of
 from sim.fleet.users import Users
 from sim.own_code.loading import check_own_code, load
 from sim.own_code.processes import start_process
+from sim.scenario.advice.size import check_size
 from sim.scenario.schema import VEHICLES_MAX, Scenario
-from sim.scenario.size import check_size
-from sim.scenario.tariffs import uses_done_charging
+from sim.scenario.tariffs.definitions import uses_done_charging
 from sim.scenario.visits import VisitBounds
 
 if TYPE_CHECKING:

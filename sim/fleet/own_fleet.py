@@ -16,7 +16,7 @@ from sim.fleet.plan import Plan, draw_visit
 from sim.records.power_log import PowerLog
 from sim.scenario.distribution import Distribution
 from sim.scenario.schema import Scenario
-from sim.scenario.sites import Site
+from sim.scenario.site_power.sites import Site
 from sim.scenario.vehicle_class import VehicleClass, is_satisfied
 from sim.scenario.visits import VisitBounds
 

@@ -12,7 +12,7 @@ import orjson
 from sim.city.charger.times import to_text
 from sim.errors import MeasureError
 from sim.records.history import Json
-from sim.scenario.limit_terms import Figure, quantile_of
+from sim.scenario.limits.terms import Figure, quantile_of
 from sim.util.statistics.samples import percentile
 
 OCPP = "ocpp"
@@ -138,7 +138,7 @@ class OcppMeasures:
     latencies_ms: dict[str, "array[float]"]
 
     def value(self, figure: Figure) -> float | None:
-        """Return a figure of ``sim.scenario.limits.OF_STATIONS``; its ``kind`` is an action. None: no data."""
+        """Return a figure of ``sim.scenario.limits.parser.OF_STATIONS``; its ``kind`` is an action. None: no data."""
         load = self.load
         name = figure.name.removeprefix("ocpp.")
         chosen = [action for action in load.actions if figure.kind in (None, action.action)]

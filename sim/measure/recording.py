@@ -8,14 +8,14 @@ from pathlib import Path
 from nodes.domain.ids import owner_of
 from sim.errors import MeasureError
 from sim.measure.columns import Operations, Outcome, Wishes, outcome_of, refused_point, stop_outcomes_of, wishes_of
-from sim.measure.faults import Faults, Moment
-from sim.measure.outages import OutageLog
-from sim.measure.point_waits import PointWaits
-from sim.measure.race_count import Claims
+from sim.measure.contention.race_count import Claims
+from sim.measure.drivers.point_waits import PointWaits
+from sim.measure.drivers.vehicle_outcomes import VehicleOutcomes
+from sim.measure.faults.effects import Faults, Moment
+from sim.measure.faults.outages import OutageLog
 from sim.measure.request_table import owner_and_route
 from sim.measure.run_metadata import Agreed, Gauges, ProcessUse, RunBegin, RunEnd, facts_from
 from sim.measure.staleness import Seen, Views
-from sim.measure.vehicle_outcomes import VehicleOutcomes
 from sim.records.history import HistoryError, Json, read_history
 from sim.scenario.faults import STANDBY_KINDS
 from sim.scenario.visits import TERMS_BY_ERROR

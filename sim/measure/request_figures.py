@@ -11,7 +11,7 @@ from sim.measure.recording import Recording
 from sim.measure.request_table import CROWD, grouped, last_attempts
 from sim.measure.throughput import RequestTimes, chart_step_s, counted_rows
 from sim.measure.timeline import LatencyOverTime, latency_by_period
-from sim.scenario.limit_terms import ROUTES
+from sim.scenario.limits.terms import ROUTES
 from sim.util.statistics.samples import percentile
 
 _LATENCY_STEPS = 60

@@ -17,8 +17,8 @@ from collections.abc import Iterator, Sequence
 from nodes.domain.ids import owner_of
 from sim.measure.columns import Operations, Outcome
 from sim.records.history import Json
-from sim.scenario.limit_terms import NAMED_TAGS, ROUTES, Tags
-from sim.scenario.site_limits import is_named
+from sim.scenario.limits.of_sites import is_named
+from sim.scenario.limits.terms import NAMED_TAGS, ROUTES, Tags
 
 CROWD = "crowd"
 """The class of the drivers of crowds."""

@@ -8,7 +8,7 @@ from statistics import fmean
 from nodes.config import Limits
 from sim.engine.randomness import Randomness
 from sim.scenario.distribution import Distribution
-from sim.scenario.limit_terms import OF_REQUESTS, Comparison
+from sim.scenario.limits.terms import OF_REQUESTS, Comparison
 from sim.scenario.schema import Scenario
 from sim.scenario.virtual import Virtual
 

@@ -9,12 +9,12 @@ from datetime import datetime
 from math import inf
 
 from sim.measure.columns import Tally
-from sim.measure.drivers import UNFINISHED, Slot
-from sim.measure.faults import with_own_recovery
+from sim.measure.drivers.results import UNFINISHED, Slot
+from sim.measure.drivers.vehicle_outcomes import GAVE_UP, GOT_ONE
+from sim.measure.faults.effects import with_own_recovery
 from sim.measure.latency import ALL
 from sim.measure.points import most_contended
 from sim.measure.run_metadata import FAIL, MODEL, NO_DATA, PASS
-from sim.measure.vehicle_outcomes import GAVE_UP, GOT_ONE
 from sim.report.challenges import untested_sentence
 from sim.report.crowds import OVERLOAD_KEYS
 from sim.report.findings import LIMITS_NAMED_MAX, VERDICTS

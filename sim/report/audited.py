@@ -8,9 +8,9 @@ from sim.errors import ReportError
 from sim.measure.recording import Recording, SharedReading
 from sim.measure.run_metadata import PASS
 from sim.report.build import build_report
-from sim.report.check_runner import run_checks
 from sim.report.files import read_report, write_report
 from sim.report.model import Report
+from sim.report.own_checks.check_runner import run_checks
 from sim.report.verdict import Promise, promises_from
 from sim.runs.run_folder import RunFolder
 

@@ -5,11 +5,11 @@ the charts.
 from collections.abc import Sequence
 from math import inf
 
-from sim.measure.faults import Fault
+from sim.measure.contention.race_count import Races
+from sim.measure.faults.effects import Fault
 from sim.measure.latency import ALL
 from sim.measure.latency_breakdown import WaySpread
 from sim.measure.points import PointFigures
-from sim.measure.race_count import Races
 from sim.measure.throughput import Throughput
 from sim.report.answers import DayRow
 from sim.report.model import Report

@@ -14,16 +14,16 @@ from typing import Any
 
 from nodes.domain.ids import owner_of
 from sim.measure.columns import Operations, Outcome
+from sim.measure.contention.exchanges import BUSY
+from sim.measure.contention.race_count import Races
 from sim.measure.databases import NodeDatabase
-from sim.measure.exchanges import BUSY
-from sim.measure.faults import Fault
-from sim.measure.race_count import Races
+from sim.measure.faults.effects import Fault
 from sim.measure.recording import Recording
 from sim.measure.run_metadata import FAIL, NO_DATA, PASS, VIRTUAL
 from sim.report.model import Report
 from sim.report.verdict import NOT_TESTED, PROMISES, Challenge, Promise
 from sim.report.wording import listed
-from sim.scenario.modes import is_ignored
+from sim.scenario.advice.modes import is_ignored
 from sim.scenario.schema import Scenario
 
 RACE_NEEDS = "simultaneous requests for overlapping, free time"

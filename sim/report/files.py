@@ -7,12 +7,12 @@ import orjson
 from sim.errors import ReportError
 from sim.measure.recording import Recording
 from sim.records.files import read_versioned, replace_file
-from sim.report.ci_results import write_ci_results
+from sim.report.ci.ci_results import write_ci_results
 from sim.report.html import render
 from sim.report.model import SCHEMA_VERSION, Report
 from sim.report.replay import build_replay
-from sim.report.row_tables import write_row_tables
-from sim.report.tables import as_parquet, tables
+from sim.report.tables.row_tables import write_row_tables
+from sim.report.tables.writing import as_parquet, tables
 from sim.runs.run_folder import RunFolder
 
 

@@ -3,12 +3,12 @@
 from collections import Counter
 
 from sim.measure.latency import ALL
-from sim.measure.limits import UNJUDGED, LimitResult
-from sim.measure.power import by_interest
+from sim.measure.limits.judging import UNJUDGED, LimitResult
 from sim.measure.run_metadata import FAIL, PASS
+from sim.measure.site_power.power import by_interest
 from sim.report.captions import first_faults
 from sim.report.model import Report
-from sim.report.power import peak_words
+from sim.report.site_power.power import peak_words
 from sim.report.verdict import NOT_TESTED
 from sim.report.wording import count, energy, milliseconds, request_name, share
 

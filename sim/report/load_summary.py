@@ -5,8 +5,8 @@ from collections.abc import Mapping
 from dataclasses import astuple
 
 from sim.measure.columns import Outcome
-from sim.measure.faults import Fault
-from sim.measure.limits import LimitVerdict
+from sim.measure.faults.effects import Fault
+from sim.measure.limits.judging import LimitVerdict
 from sim.measure.node_record import NodeUsage
 from sim.measure.request_figures import RequestFigures
 from sim.measure.run_metadata import FAIL, NO_DATA, PASS

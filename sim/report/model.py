@@ -6,37 +6,37 @@ from zoneinfo import ZoneInfo
 
 from pydantic import BaseModel, ConfigDict
 
-from sim.measure.active_drivers import ActiveDrivers
 from sim.measure.actors import Actors
 from sim.measure.columns import Tally
 from sim.measure.companies import CompanyCharges
-from sim.measure.contention import Concentration, Fairness
-from sim.measure.crowds import CrowdFigures
-from sim.measure.drivers import Activity, Drivers
-from sim.measure.economics import SiteEconomics
-from sim.measure.faults import Fault
+from sim.measure.contention.concentration import Concentration, Fairness
+from sim.measure.contention.crowds import CrowdFigures
+from sim.measure.contention.race_count import Races
+from sim.measure.drivers.active_drivers import ActiveDrivers
+from sim.measure.drivers.results import Activity, Drivers
+from sim.measure.drivers.vehicle_outcomes import ClassOutcomes, HourlyService, Service
+from sim.measure.faults.effects import Fault
+from sim.measure.faults.outages import Outages
 from sim.measure.latency import LatencyPair
 from sim.measure.latency_breakdown import Queues, SlowRequest, WaySpread
-from sim.measure.limits import LimitVerdict
+from sim.measure.limits.judging import LimitVerdict
 from sim.measure.lines import LineFigures
 from sim.measure.node_record import GossipRates, Usage
 from sim.measure.nodes import NodeFigures
 from sim.measure.ocpp import OCPP, StationLoad
 from sim.measure.operation_table import OperationCounts, bookings, main_booking
-from sim.measure.outages import Outages
 from sim.measure.points import Occupancy, PointFigures
-from sim.measure.power import SitePower
-from sim.measure.race_count import Races
 from sim.measure.request_figures import Requests
 from sim.measure.run_metadata import MODEL, VIRTUAL, Agreed, Gauge, GeneratorHealth, ProcessUse
+from sim.measure.site_power.economics import SiteEconomics
+from sim.measure.site_power.power import SitePower
 from sim.measure.staleness import RefusedByView, StalenessFigures
 from sim.measure.throughput import Throughput
 from sim.measure.timeline import Heatmap, LatencyOverTime, Timeline
-from sim.measure.vehicle_outcomes import ClassOutcomes, HourlyService, Service
-from sim.report.control import Control
+from sim.report.control.comparison import Control
 from sim.report.diagram import Diagram
 from sim.report.findings import Finding
-from sim.report.own_checks import CheckResult
+from sim.report.own_checks.results import CheckResult
 from sim.report.verdict import Promise
 from sim.report.wording import clock, duration
 from sim.scenario.report_kind import ReportKind

@@ -13,8 +13,8 @@ from typing import BinaryIO
 import orjson
 
 from sim.errors import ReportError
-from sim.measure.exchanges import Exchange, exchanges_of
-from sim.measure.faults import named
+from sim.measure.contention.exchanges import Exchange, exchanges_of
+from sim.measure.faults.effects import named
 from sim.records.history import Json, read_history
 
 BEGINNING = b'{"displayTimeUnit":"ms","traceEvents":[\n'

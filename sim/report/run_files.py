@@ -6,11 +6,11 @@ from pathlib import Path
 
 from sim.errors import LaboratoryError, MeasureError
 from sim.measure.databases import NodeDatabase, read_databases
-from sim.measure.economics import arrivals_end_s
 from sim.measure.node_record import NodeRecord, read_node_record
 from sim.measure.ocpp import OCPP, OcppMeasures, measure_stations
-from sim.measure.power import has_sites
 from sim.measure.recording import OnLines, Recording, read_recording
+from sim.measure.site_power.economics import arrivals_end_s
+from sim.measure.site_power.power import has_sites
 from sim.records.history import Json
 from sim.records.power_log import read_power_log
 from sim.runs.run_folder import RunFolder

@@ -9,13 +9,13 @@ import orjson
 from pydantic import BaseModel, ConfigDict
 
 from sim.measure.columns import Tally
-from sim.measure.limits import NEVER, UNJUDGED, LimitResult, LimitVerdict
+from sim.measure.drivers.vehicle_outcomes import Service
+from sim.measure.limits.judging import NEVER, UNJUDGED, LimitResult, LimitVerdict
 from sim.measure.run_metadata import FAIL, NO_DATA, PASS
-from sim.measure.vehicle_outcomes import Service
 from sim.report.wording import count, duration, figure, listed, sentence, share, wait_words
-from sim.scenario.limit_terms import Number
-from sim.scenario.limit_units import shown_unit
-from sim.scenario.limits import parse_limit
+from sim.scenario.limits.parser import parse_limit
+from sim.scenario.limits.terms import Number
+from sim.scenario.limits.units import shown_unit
 from sim.util.wording import numeral
 
 NOT_TESTED = LimitResult.NOT_TESTED.value

@@ -17,8 +17,8 @@ from sim.records.power_log import PowerLog
 from sim.runs.limit_watch import LimitWatch
 from sim.runs.progress import OnProgress
 from sim.runs.run_folder import RunFolder, RunRecord
+from sim.scenario.advice.modes import refuse_asking, refuse_companies, refuse_only_crowds, warnings_without_nodes
 from sim.scenario.load import LoadedScenario
-from sim.scenario.modes import refuse_asking, refuse_companies, refuse_only_crowds, warnings_without_nodes
 from sim.worlds.model.client import ModelClient, NoNodes
 from sim.worlds.model.points import ModelPoints
 from sim.worlds.model.tables import ModelTables

@@ -8,7 +8,7 @@ from typing import Any, NamedTuple
 from simpy.events import Event
 
 from sim.engine.pacing import Pacer
-from sim.measure.faults import named
+from sim.measure.faults.effects import named
 from sim.runs.limit_watch import LimitWatch
 from sim.runs.run_folder import RunRecord
 from sim.runs.spectator import Order, Spectator

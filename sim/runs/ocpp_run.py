@@ -18,8 +18,8 @@ from sim.measure.ocpp import OCPP
 from sim.records.history import HistoryWriter
 from sim.runs.progress import OnProgress, Progress
 from sim.runs.run_folder import VERSIONS, RunFolder
+from sim.scenario.advice.modes import check_central_system, ignored_keys, warnings_in_mode
 from sim.scenario.load import load_scenario
-from sim.scenario.modes import check_central_system, ignored_keys, warnings_in_mode
 from sim.util.wording import count
 from sim.worlds.live_stations import LiveStations
 from sim.worlds.process import resource_usage

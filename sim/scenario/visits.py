@@ -11,8 +11,8 @@ from nodes.domain.point import TERMS_RANGES, Terms
 from sim.scenario.distribution import TRIP_STOPS_MAX
 from sim.scenario.quantities import YEAR_S
 from sim.scenario.schema import Network, Scenario, Time
+from sim.scenario.site_power.week import most_days_between
 from sim.scenario.vehicle_class import VehicleClass
-from sim.scenario.week import most_days_between
 
 TERMS_BY_ERROR = {
     "window-too-long": "max_window_s",
@@ -105,7 +105,9 @@ def _of_class(kind: VehicleClass) -> VisitBounds:
         shortest_s = inf
         stay_s = most_days_between(kind.ready_by) * _DAY_S + _SUMMER_TIME_S
     elif kind.stay_s.parameter_range()[1] < Terms().min_window_s:
-        shortest_s = inf  # probably minutes or hours: ``sim.scenario.plausibility`` warns, and points refuse them
+        shortest_s = (
+            inf  # probably minutes or hours: ``sim.scenario.advice.plausibility`` warns, and points refuse them
+        )
     lead_s, patience_s, think_s, late_s, drive_s, stops = (
         max(0.0, duration.drawn_range()[1])
         for duration in (

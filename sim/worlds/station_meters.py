@@ -8,7 +8,7 @@ from sim.city.city import CityStation
 from sim.fleet.client.fleet_client import FleetClient
 from sim.records.history import Json
 from sim.records.power_log import PowerLog
-from sim.scenario.quirks import Quirk
+from sim.scenario.stations.quirks import Quirk
 
 STATION_CLOCK_ERROR_MS = 50_000
 NODE_CLOCK_ERROR_MS = 10_000

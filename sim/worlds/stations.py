@@ -24,9 +24,9 @@ from sim.fleet.background.station_drivers import StationDriver, StationDrivers
 from sim.fleet.client.fleet_client import FleetClient
 from sim.fleet.client.request_client import SingleUseIdentities
 from sim.records.history import Json
-from sim.scenario.quirks import Quirk
 from sim.scenario.schema import Scenario
-from sim.scenario.stations import Stations, Storm
+from sim.scenario.stations.quirks import Quirk
+from sim.scenario.stations.section import Stations, Storm
 from sim.worlds.station_meters import StationMeters
 
 _FAILURE_S = (1.0, 600.0)

@@ -2,7 +2,7 @@
 
 import pytest
 
-from bench import compare_commands
+from bench.laboratory import compare_commands
 from bench.result import Options
 
 pytestmark = pytest.mark.slow

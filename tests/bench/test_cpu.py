@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from bench.compare_cpu import KINDS, CpuTime, checks, row_of, rows_of_kinds
+from bench.laboratory.compare_cpu import KINDS, CpuTime, checks, row_of, rows_of_kinds
 from sim.studies.calibration.calibration import calibrate
 from sim.studies.calibration.loads import LOCKING, MAIN
 

@@ -4,7 +4,7 @@ import shutil
 
 import pytest
 
-from bench import compare_crowds
+from bench.laboratory import compare_crowds
 from bench.result import Options
 
 pytestmark = [pytest.mark.long, pytest.mark.system]

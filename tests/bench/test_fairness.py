@@ -2,7 +2,7 @@
 
 import pytest
 
-from bench import compare_fairness
+from bench.one_node import compare_fairness
 from bench.result import Options
 
 

@@ -2,7 +2,7 @@
 
 import pytest
 
-from bench.gossip_run import POINTS_PER_NODE, Figures, _size, measure
+from bench.networks.gossip_run import POINTS_PER_NODE, Figures, _size, measure
 from nodes.ports import Message
 
 

@@ -2,7 +2,7 @@
 
 import pytest
 
-from bench.compare_history import run
+from bench.one_node.compare_history import run
 from bench.result import Options
 
 

@@ -1,7 +1,7 @@
 """The script answers as nodes would: otherwise the benchmark would measure the script's mistakes."""
 
-from bench.compare_million import brute_force
-from bench.continent import Continent, scatter
+from bench.networks.compare_million import brute_force
+from bench.networks.continent import Continent, scatter
 from nodes.cluster.gossip.replication_responses import PointsHash, read_snapshot_page
 from nodes.core.point_search.index import Filters
 from nodes.core.point_search.places import Near

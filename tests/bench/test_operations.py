@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from bench.compare_operations import Cost, compared, costs
+from bench.one_node.compare_operations import Cost, compared, costs
 
 
 @pytest.mark.nightly

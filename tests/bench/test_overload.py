@@ -5,8 +5,9 @@ from pathlib import Path
 
 import pytest
 
-from bench import compare_overload, open_load
+from bench import open_load
 from bench.load import encode_request
+from bench.one_node import compare_overload
 from bench.open_load import Outcome, Stream, StreamResult, run_open_load
 from bench.result import Options
 

@@ -2,7 +2,7 @@
 
 import pytest
 
-from bench import compare_release
+from bench.laboratory import compare_release
 from bench.result import Options
 
 

@@ -5,8 +5,8 @@ from pathlib import Path
 import orjson
 import pytest
 
-from bench.compare_rough import phase_rows
-from bench.rough_phases import Booking, Phase, read_rough_history
+from bench.networks.compare_rough import phase_rows
+from bench.networks.rough_phases import Booking, Phase, read_rough_history
 from sim.scenario.faults import BrokerPause, Crash, Fault, OneWay, Partition
 
 _CRASH = Crash(at_s=10, kind="crash", node="c")

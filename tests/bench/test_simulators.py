@@ -5,8 +5,8 @@ from pathlib import Path
 
 import pytest
 
-from bench import compare_simulators
-from bench.compare_simulators import SIMULATORS, NotInstalled, environment
+from bench.laboratory import compare_simulators
+from bench.laboratory.compare_simulators import SIMULATORS, NotInstalled, environment
 from bench.simulators.adapter import Task
 from bench.simulators.car_park import VEHICLES, write_garage, write_sessions
 

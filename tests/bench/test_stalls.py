@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from bench.compare_stalls import judged, stalls_ms
+from bench.one_node.compare_stalls import judged, stalls_ms
 
 
 @pytest.mark.nightly

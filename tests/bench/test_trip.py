@@ -4,7 +4,7 @@ import json
 from collections import defaultdict
 from itertools import pairwise
 
-from bench.trip_network import NODES, TripNetwork
+from bench.networks.trip_network import NODES, TripNetwork
 
 
 def body_of(request: bytes) -> dict[str, object]:

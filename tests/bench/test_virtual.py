@@ -4,8 +4,8 @@ from pathlib import Path
 
 import pytest
 
-from bench import compare_scale
-from bench.virtual_process import Figures, measure, outcomes_in
+from bench.laboratory import compare_scale
+from bench.laboratory.virtual_process import Figures, measure, outcomes_in
 from sim.scenario.load import scenario_from_data
 
 pytestmark = pytest.mark.slow

@@ -8,7 +8,7 @@ import pytest
 
 import recarga
 from recarga import _frames
-from sim.report.row_tables import write_row_tables
+from sim.report.tables.row_tables import write_row_tables
 from tests.sim.measure.made_run import MadeRun
 
 

@@ -14,8 +14,8 @@ from nodes.clients.output import json_line, plain
 if TYPE_CHECKING:
     from nodes.clients.api import Network
     from nodes.clients.driver_api import Driver
-    from nodes.features.driver_import.plan import KnownDrivers, PlannedDriver
-    from nodes.features.driver_import.table import DriverTable
+    from nodes.features.driver_files.plan import KnownDrivers, PlannedDriver
+    from nodes.features.driver_files.table import DriverTable
 
 
 @dataclass(slots=True)
@@ -60,7 +60,7 @@ async def import_drivers(
 ) -> None:
     """Add the addresses, cards and groups of a table to all nodes. If any row has an error, nothing is written."""
     from nodes.clients.driver_api import Driver
-    from nodes.features.driver_import.plan import plan_import
+    from nodes.features.driver_files.plan import plan_import
 
     network = context.network
     table = _read(file)
@@ -84,7 +84,7 @@ async def import_drivers(
 
 
 def _read(file: Path) -> "DriverTable":
-    from nodes.features.driver_import.table import read_drivers
+    from nodes.features.driver_files.table import read_drivers
     from nodes.util.documents import DocumentError
 
     try:
@@ -112,7 +112,7 @@ async def _read_nodes(network: "Network") -> list[_NodeData]:
 
 
 def _known_drivers(drivers: list["Driver"], nodes: list[_NodeData]) -> "KnownDrivers":
-    from nodes.features.driver_import.plan import KnownDrivers
+    from nodes.features.driver_files.plan import KnownDrivers
 
     known = KnownDrivers(driver.id for driver in drivers)
     for node in nodes:

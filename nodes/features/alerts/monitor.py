@@ -14,7 +14,7 @@ from nodes.domain.json_object import Json
 from nodes.features.alerts import queries
 from nodes.features.alerts.conditions import Conditions, Key, described
 from nodes.features.alerts.webhooks import Webhooks
-from nodes.features.stations.pending import STANDBY_WH
+from nodes.features.stations.transactions.pending import STANDBY_WH
 from nodes.ports import Receiver
 from nodes.responses.record_json import record_json
 from nodes.util.long_work import paced

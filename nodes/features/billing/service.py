@@ -20,7 +20,7 @@ from nodes.features.billing.lists import BillLists, ChargeLists, NodeMissing, bi
 from nodes.features.billing.other_items import OtherItems
 from nodes.features.site_power.registry import SiteRegistry
 from nodes.features.stations.gateway import StationGateway
-from nodes.features.stations.signatures import ocpi_signed_data
+from nodes.features.stations.transactions.signatures import ocpi_signed_data
 from nodes.ports import Store
 from nodes.requests.actions import CallApi
 from nodes.requests.principal import Caller

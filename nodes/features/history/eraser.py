@@ -25,7 +25,7 @@ from nodes.features.billing.issuer import BillIssuer
 from nodes.features.drivers.blocks import Blocks
 from nodes.features.drivers.queries import load as load_drivers
 from nodes.features.history import personal_data, queries
-from nodes.features.stations.erasure import erase_at_stations
+from nodes.features.stations.cards.erasure import erase_at_stations
 from nodes.features.stations.gateway import StationGateway
 from nodes.features.tariffs.catalog import TariffCatalog
 from nodes.features.trips.service import Trips

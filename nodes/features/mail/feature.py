@@ -72,7 +72,7 @@ class MailFeature(Feature):
 
     def routers(self, handler: "RequestHandler") -> "Iterable[APIRouter]":
         """Return the routes for drivers' contacts and for the preview of a driver import."""
-        from nodes.features.driver_import.routes import import_router
+        from nodes.features.driver_files.routes import import_router
         from nodes.features.mail.routes import contacts_router
 
         return [

@@ -11,7 +11,7 @@ import orjson
 from nodes.domain.fields import without_later
 from nodes.domain.ids import is_slug, point_id
 from nodes.domain.sites.site import SITES_MAX, Site
-from nodes.features.series.series_file import SeriesFile
+from nodes.features.series_files.series_file import SeriesFile
 from nodes.features.site_power.definition import scheduler_findings, site_from
 from nodes.features.site_power.prices import read_prices
 from nodes.util.documents import Document, DocumentError, Finding, Path, Plain, Problem, check

@@ -5,10 +5,10 @@ from dataclasses import dataclass
 from datetime import tzinfo
 from math import inf, isfinite
 
-from nodes.features.series.layouts import PRICE
-from nodes.features.series.reader import read_series
-from nodes.features.series.reading import Series, offset_at, time_words
-from nodes.features.series.series_file import SeriesFile
+from nodes.features.series_files.layouts import PRICE
+from nodes.features.series_files.reader import read_series
+from nodes.features.series_files.reading import Series, offset_at, time_words
+from nodes.features.series_files.series_file import SeriesFile
 from nodes.util.documents.problems import DocumentError, found
 from nodes.util.documents.table_cells import time_zone
 

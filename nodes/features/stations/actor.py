@@ -18,11 +18,9 @@ from nodes.domain.point import Point
 from nodes.domain.stations.history import EventKind
 from nodes.domain.stations.station import CardStatus, Registration, Station
 from nodes.errors import StoreError, StoreUnreadable
-from nodes.features.stations.authorization import Authorization
-from nodes.features.stations.bays import Bays
-from nodes.features.stations.charge_states import ChargeStates
+from nodes.features.stations.cards.authorization import Authorization
+from nodes.features.stations.connections.dating import Dating
 from nodes.features.stations.connectors import IN_USE, Connectors
-from nodes.features.stations.dating import Dating
 from nodes.features.stations.history import StationHistory
 from nodes.features.stations.ocpp.connection import Connection, Link, TryLater
 from nodes.features.stations.ocpp.frames import is_large
@@ -46,7 +44,9 @@ from nodes.features.stations.ocpp.times import UnreadableTime
 from nodes.features.stations.ocpp.v16 import Dialect16
 from nodes.features.stations.recorder import Recorder
 from nodes.features.stations.registry import StationRegistry
-from nodes.features.stations.transactions import Transactions
+from nodes.features.stations.transactions.bays import Bays
+from nodes.features.stations.transactions.charge_states import ChargeStates
+from nodes.features.stations.transactions.reports import Transactions
 from nodes.features.stations.warnings import MAKE_LENIENT, OpenAlert, StationWarnings
 from nodes.ports import Store
 from nodes.requests.request import Ask, Request

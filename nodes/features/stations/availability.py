@@ -8,7 +8,7 @@ from functools import partial
 from nodes.actors.node_actor import NodeActor
 from nodes.domain.commands import ReportStationState
 from nodes.domain.point import Point, StationState
-from nodes.features.stations.calls import StationCalls
+from nodes.features.stations.connections.calls import StationCalls
 from nodes.features.stations.connectors import IN_USE
 from nodes.features.stations.registry import StationRegistry
 from nodes.ports import Clock, Timer

@@ -8,7 +8,7 @@ from nodes.domain.alerts import AlertDetails, AlertKind
 from nodes.features.drivers.blocks import Blocks
 from nodes.features.feature import Feature
 from nodes.features.stations import queries
-from nodes.features.stations.card_notices import CardNotices
+from nodes.features.stations.cards.card_notices import CardNotices
 from nodes.features.stations.gateway import StationGateway
 from nodes.util.hooks import Observers
 

@@ -29,10 +29,10 @@ from nodes.features.site_power.service import PowerControl
 from nodes.features.site_power.usage import Reading
 from nodes.features.stations import queries
 from nodes.features.stations.actor import StationActor
-from nodes.features.stations.app_tags import AppTags
 from nodes.features.stations.availability import StationStates
-from nodes.features.stations.calls import StationCalls
-from nodes.features.stations.forgotten_charges import ForgottenCharges
+from nodes.features.stations.cards.app_tags import AppTags
+from nodes.features.stations.cards.withdrawals import CardWithdrawals
+from nodes.features.stations.connections.calls import StationCalls
 from nodes.features.stations.history import StationHistory
 from nodes.features.stations.instructions import PLUG_IN_S, RESERVE_AHEAD_MS, Instructions
 from nodes.features.stations.ocpp.connection import Connection, Link, TryLater
@@ -43,10 +43,10 @@ from nodes.features.stations.ocpp.v16 import Dialect16
 from nodes.features.stations.ocpp.v201 import Dialect201
 from nodes.features.stations.profiles import Profiles
 from nodes.features.stations.registry import StationRegistry
-from nodes.features.stations.running_costs import RunningCosts
 from nodes.features.stations.sampling import Sampling
+from nodes.features.stations.transactions.forgotten_charges import ForgottenCharges
+from nodes.features.stations.transactions.running_costs import RunningCosts
 from nodes.features.stations.warnings import OpenAlert
-from nodes.features.stations.withdrawals import CardWithdrawals
 from nodes.ports import JournalEvent, Store
 from nodes.requests.request import Ask
 from nodes.util.trusted_clock import TrustedClock

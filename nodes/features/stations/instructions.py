@@ -11,12 +11,12 @@ from nodes.domain.point import Point
 from nodes.domain.reservation import Reservation, ReservationStatus
 from nodes.domain.session import ChargeState, Session
 from nodes.features.stations.actor import StationActor
-from nodes.features.stations.app_tags import AppTags
-from nodes.features.stations.calls import StationCalls
-from nodes.features.stations.delivery import has_delivered
+from nodes.features.stations.cards.app_tags import AppTags
+from nodes.features.stations.connections.calls import StationCalls
 from nodes.features.stations.ocpp.messages import ACCEPTING, number_for
 from nodes.features.stations.registry import StationRegistry
-from nodes.features.stations.remote_stops import RemoteStops
+from nodes.features.stations.transactions.delivery import has_delivered
+from nodes.features.stations.transactions.remote_stops import RemoteStops
 from nodes.ports import Clock, Timer
 from nodes.requests.request import Ask, Request
 from nodes.util.hooks import Observers

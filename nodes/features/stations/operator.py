@@ -12,15 +12,15 @@ from nodes.domain.json_object import Json
 from nodes.domain.stations.history import EventKind
 from nodes.domain.stations.station import Card, CardStatus, ConnectorPoint, Registration, Station, canonical_tag
 from nodes.features.stations.actor import PENDING_S, StationActor
-from nodes.features.stations.credentials import give_password
-from nodes.features.stations.delivery import is_delivering
+from nodes.features.stations.connections.credentials import give_password
+from nodes.features.stations.connections.setting_calls import SettingCalls
 from nodes.features.stations.gateway import StationGateway
 from nodes.features.stations.ocpp.connection import Disconnected
 from nodes.features.stations.ocpp.messages import ACCEPTING, status_in
 from nodes.features.stations.ocpp.schemas import CallFailed, ErrorCode, check
 from nodes.features.stations.profiles import PROFILE_ACTIONS
 from nodes.features.stations.recorder import event_json
-from nodes.features.stations.setting_calls import SettingCalls
+from nodes.features.stations.transactions.delivery import is_delivering
 from nodes.features.stations.warnings import MAKE_LENIENT, NEEDS_RESTART
 from nodes.ports import Clock
 from nodes.responses.answer import Answer

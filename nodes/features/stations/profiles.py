@@ -35,8 +35,8 @@ from nodes.domain.sites.allotment import Grant, ProfileForm
 from nodes.features.site_power.safety import CLOCK_ERROR_MS, Outcome
 from nodes.features.site_power.slot import Share, Slot
 from nodes.features.stations.actor import StationActor
+from nodes.features.stations.connections.profile_calls import ProfileCalls
 from nodes.features.stations.ocpp.times import NEVER_SET_MS, time_text
-from nodes.features.stations.profile_calls import ProfileCalls
 from nodes.features.stations.registry import StationRegistry
 from nodes.features.stations.sampling import Sampling
 from nodes.util.hooks import Hook

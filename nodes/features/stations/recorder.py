@@ -4,10 +4,10 @@ from nodes.domain.json_object import Json
 from nodes.domain.point import Point
 from nodes.domain.stations.history import EventKind, StationEvent
 from nodes.domain.stations.station import CardStatus, Registration, canonical_tag
-from nodes.features.stations.authorization import Authorization
+from nodes.features.stations.cards.authorization import Authorization
+from nodes.features.stations.connections.message_log import MessageLog
 from nodes.features.stations.connectors import Connectors
 from nodes.features.stations.history import SKIPPED, StationHistory
-from nodes.features.stations.message_log import MessageLog
 from nodes.features.stations.ocpp.connection import Disconnected, NotSent
 from nodes.features.stations.ocpp.messages import ACCEPTING, status_in
 from nodes.features.stations.ocpp.schemas import CallFailed

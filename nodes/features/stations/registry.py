@@ -286,7 +286,7 @@ class StationRegistry:
     async def card_of(self, driver_id: str, chars_max: int = 36) -> Card:
         """Return a card with which the driver may charge, and whose identifier has at most ``chars_max`` characters.
 
-        A driver without such a card gets a new, random card, which isn't stored here: see ``nodes.features.stations.app_tags``.
+        A driver without such a card gets a new, random card, which isn't stored here: see ``nodes.features.stations.cards.app_tags``.
         """
         if (card := self.valid_card_of(driver_id, chars_max)) is not None:
             return card

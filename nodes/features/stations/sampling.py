@@ -10,10 +10,10 @@ from functools import partial
 
 from nodes.features.site_power.check import SAMPLE_INTERVAL_S
 from nodes.features.stations.actor import StationActor
-from nodes.features.stations.calls import StationCalls
-from nodes.features.stations.delivery import QUIET_S, has_delivered, is_idle
+from nodes.features.stations.connections.calls import StationCalls
+from nodes.features.stations.connections.setting_calls import Setting, SettingCalls, count_in
 from nodes.features.stations.ocpp.connection import Disconnected
-from nodes.features.stations.setting_calls import Setting, SettingCalls, count_in
+from nodes.features.stations.transactions.delivery import QUIET_S, has_delivered, is_idle
 from nodes.ports import Clock
 
 _REGISTER = "Energy.Active.Import.Register"

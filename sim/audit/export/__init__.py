@@ -7,12 +7,12 @@ from typing import Any, NamedTuple
 
 import orjson
 
-from sim.audit.audit_input import AuditInput, read_audit_input
-from sim.audit.history import Operation
-from sim.audit.p5_explanations import is_made_by
+from sim.audit.linearizability.p5_explanations import is_made_by
 from sim.audit.point_model import PointLog
+from sim.audit.reading.audit_input import AuditInput, read_audit_input
+from sim.audit.reading.history import Operation
+from sim.audit.reading.rows import Event, Witness
 from sim.audit.requests import Request
-from sim.audit.rows import Event, Witness
 from sim.errors import AuditError
 
 

@@ -15,7 +15,7 @@ from sim.city.charger.statuses import Statuses
 from sim.city.charger.supply import Supply
 from sim.city.charger.timers import Timers
 from sim.city.charger.uplink import Uplink
-from sim.scenario.quirks import Quirk
+from sim.scenario.stations.quirks import Quirk
 
 _READINGS_MAX = 50
 """Maximum number of readings kept for a transaction's stop message.

@@ -12,7 +12,7 @@ from sim.city.charger.limits import PURPOSES, Profile, Purpose, add_profile, sch
 from sim.city.charger.memory import Authorization, Reservation, Transaction
 from sim.city.charger.station import Station
 from sim.records.history import Json
-from sim.scenario.quirks import Quirk
+from sim.scenario.stations.quirks import Quirk
 
 _AFTER_ANSWER_S = 1.0
 """Time for the response to leave, before a restart or a new connection."""

@@ -12,7 +12,7 @@ from sim.city.charger.memory import Charge, Memory, Reading, StoredMessage, Tran
 from sim.city.charger.timers import Timers
 from sim.city.charger.times import to_text
 from sim.records.history import Json
-from sim.scenario.quirks import Quirk
+from sim.scenario.stations.quirks import Quirk
 
 BROKEN_JSON = '"sampledValue":[,'
 """The invalid fragment in a message with the quirk ``broken-json``."""

@@ -21,7 +21,7 @@ from sim.city.charger.memory import Charge, Memory
 from sim.city.charger.statuses import Statuses
 from sim.city.charger.timers import Timers
 from sim.city.charger.uplink import Uplink
-from sim.scenario.quirks import Quirk
+from sim.scenario.stations.quirks import Quirk
 
 ABNORMAL_CLOSURE = 1006
 """Close code of a broken connection. With this code, a ``Link`` sends nothing more."""

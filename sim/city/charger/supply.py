@@ -8,7 +8,7 @@ from sim.city.charger.energy import Conduct
 from sim.city.charger.limits import Charging, limit_w, next_change_ms, own_profile
 from sim.city.charger.memory import Memory, Transaction
 from sim.city.charger.timers import Timers
-from sim.scenario.quirks import Quirk
+from sim.scenario.stations.quirks import Quirk
 
 _EARLY_CURRENT_MS = 10_000
 _FALLS_ASLEEP_S = 600.0

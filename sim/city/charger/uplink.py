@@ -16,7 +16,7 @@ from sim.city.charger.firmware import Firmware, FirmwareLink
 from sim.city.charger.memory import Memory, StoredMessage, Transaction
 from sim.city.charger.timers import Timers
 from sim.records.history import Json
-from sim.scenario.quirks import Quirk
+from sim.scenario.stations.quirks import Quirk
 
 _RESPONSE_MAX_S = 30.0
 """How long the station waits for a response."""

@@ -16,7 +16,7 @@ from sim.city.charger.signing import signed_value
 from sim.city.charger.station import Station
 from sim.city.charger.times import to_ms, to_text
 from sim.records.history import Json
-from sim.scenario.quirks import Quirk
+from sim.scenario.stations.quirks import Quirk
 
 _NO_ERROR = "NoError"
 

@@ -7,15 +7,15 @@ from datetime import date, datetime, timedelta
 from itertools import chain, pairwise
 from typing import NamedTuple
 
-from nodes.features.series.columns import index_of
-from nodes.features.series.times import weekdays
-from nodes.features.series.units import stated_unit, words_of
+from nodes.features.series_files.columns import index_of
+from nodes.features.series_files.times import weekdays
+from nodes.features.series_files.units import stated_unit, words_of
 from nodes.util.documents.problems import found, suggestion
 from nodes.util.documents.table_cells import DecimalMark, date_order, is_total, moment, number
 from nodes.util.documents.table_json import read_records
 from nodes.util.documents.tables import Row, Table
 from sim.scenario.schema import Time
-from sim.scenario.sites import TimetableFile
+from sim.scenario.site_power.sites import TimetableFile
 from sim.scenario.vehicle_class import VehicleClass
 from sim.util.wording import numeral
 

@@ -7,7 +7,7 @@ from math import inf
 
 from nodes.sites.optimum import Stay
 from sim.city.power_sites import PowerSite
-from sim.scenario.power import SiteBattery
+from sim.scenario.site_power.power import SiteBattery
 
 _MARGIN = 1.1
 """Safety factor: vehicles do without the battery only if the connection can supply this multiple of their energy."""
@@ -19,7 +19,7 @@ class BatteryReserve:
     """Tracks the energy of a battery that is filled as fast as the grid allows, and used only above the grid's limit.
 
     No other strategy gives the vehicles more. The model counts the power offered to the vehicles, so it never promises
-    too much. ``sim.measure.balance.battery`` then finds how the battery serves the same charging at the lowest cost.
+    too much. ``sim.measure.site_power.balance.battery`` then finds how the battery serves the same charging at the lowest cost.
     """
 
     def __init__(self, site: PowerSite, battery: SiteBattery, period_s: float) -> None:

@@ -18,8 +18,8 @@ from sim.fleet.client.fleet_client import FleetClient
 from sim.fleet.client.request_client import SingleUseIdentities
 from sim.fleet.client.request_outcome import RequestOutcome
 from sim.records.history import Json
-from sim.scenario.quirks import Quirk
-from sim.scenario.stations import Stations
+from sim.scenario.stations.quirks import Quirk
+from sim.scenario.stations.section import Stations
 
 _LOOK_S = 30.0
 """How often a driver looks at the vehicle."""

@@ -5,7 +5,7 @@ from itertools import accumulate, zip_longest
 
 from markupsafe import Markup
 
-from sim.measure.drivers import WaitingTimes
+from sim.measure.drivers.results import WaitingTimes
 from sim.report.figures.canvas import (
     Scale,
     Size,

@@ -7,7 +7,7 @@ from math import floor, log10
 from markupsafe import Markup
 
 from sim.measure.latency import ALL, Latency, LatencyPair
-from sim.measure.limits import LimitVerdict
+from sim.measure.limits.judging import LimitVerdict
 from sim.report.figures.canvas import (
     Scale,
     Size,
@@ -21,8 +21,8 @@ from sim.report.figures.canvas import (
     text,
 )
 from sim.report.wording import milliseconds
-from sim.scenario.limit_terms import Comparison, Figure, Number, quantile_of
-from sim.scenario.limits import parse_limit
+from sim.scenario.limits.parser import parse_limit
+from sim.scenario.limits.terms import Comparison, Figure, Number, quantile_of
 from sim.util.wording import numeral, percent
 
 _LATENCIES = frozenset({"latency_ms", "sent_latency_ms"})

@@ -2,7 +2,7 @@
 
 from markupsafe import Markup
 
-from sim.measure.own_vehicles import ChargeCurve, OwnVehicles
+from sim.measure.site_power.own_vehicles import ChargeCurve, OwnVehicles
 from sim.report.figures.canvas import Scale, Size, element, figure_svg, line, number, text
 from sim.report.figures.over_time import clock_axis
 from sim.report.model import Run

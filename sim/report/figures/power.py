@@ -6,7 +6,7 @@ from operator import add
 
 from markupsafe import Markup
 
-from sim.measure.site_log import LoadProfile
+from sim.measure.site_power.site_log import LoadProfile
 from sim.report.figures.canvas import Scale, Size, element, figure_svg, line, number, round_ticks, text
 from sim.report.figures.over_time import clock_axis
 from sim.report.model import Run

@@ -3,7 +3,7 @@
 from collections.abc import Iterator, Sequence
 from math import inf
 
-from sim.measure.faults import Fault, Moment
+from sim.measure.faults.effects import Fault, Moment
 from sim.report.watch.frames import HostState, Notice
 from sim.scenario.quantities import BROKER, VEHICLES
 

@@ -7,8 +7,8 @@ from typing import BinaryIO
 import orjson
 
 from sim.measure.databases import PointLog
+from sim.measure.drivers.point_waits import PointPeriod
 from sim.measure.gossip_counts import GossipCounts
-from sim.measure.point_waits import PointPeriod
 from sim.measure.recording import Recorder
 from sim.records.history import Json
 from sim.report.watch.frames import Frame

@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from enum import IntEnum
 from itertools import count
 
-from sim.measure.point_waits import PointPeriod
+from sim.measure.drivers.point_waits import PointPeriod
 
 
 class Use(IntEnum):

@@ -4,7 +4,7 @@ from collections.abc import Sequence
 from itertools import combinations
 
 from sim.measure.columns import Operations, Outcome
-from sim.measure.race_count import Claim, are_rivals
+from sim.measure.contention.race_count import Claim, are_rivals
 
 _WINNERS_COMPARED_MAX = 20
 """Number of a race's first winners that are compared in pairs. Without a lock, a crowd has thousands of winners."""

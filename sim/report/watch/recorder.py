@@ -8,11 +8,11 @@ from itertools import accumulate
 
 from nodes.domain.ids import owner_of
 from sim.measure.columns import BOOKINGS, Outcome
+from sim.measure.contention.race_count import Claim, count_races, find_races
 from sim.measure.databases import PointLog
-from sim.measure.faults import Fault
+from sim.measure.faults.effects import Fault
 from sim.measure.gossip_counts import GossipCounts
 from sim.measure.node_record import NodeRecord
-from sim.measure.race_count import Claim, count_races, find_races
 from sim.measure.recording import Recording
 from sim.measure.staleness import view_age_ms
 from sim.report.watch.frames import Frame, NodeFrame, Notice, Totals

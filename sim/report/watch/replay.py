@@ -6,8 +6,8 @@ from math import inf
 from typing import Any
 
 from sim.measure.databases import NodeDatabase
+from sim.measure.drivers.point_waits import PointPeriod
 from sim.measure.node_record import read_node_record
-from sim.measure.point_waits import PointPeriod
 from sim.measure.recording import Recording
 from sim.records.history import Json, read_history
 from sim.report.watch.frames import Notice

@@ -68,10 +68,10 @@ from typing import get_args
 from nodes.util.fault_points import FAULT_POINTS
 from sim.engine.randomness import Randomness
 from sim.records.history import Json
-from sim.scenario.companies import Lie
 from sim.scenario.faults import STANDBY_KINDS, plain_fault
 from sim.scenario.fleet import CROWD_KEYS
-from sim.scenario.parties import PartyFault
+from sim.scenario.partners.companies import Lie
+from sim.scenario.partners.parties import PartyFault
 from sim.scenario.quantities import BROKER, NOT_NODES
 from sim.scenario.random_faults import RandomFaults
 from sim.scenario.schedules.drawn_limits import TINY, draw_limits

@@ -6,8 +6,8 @@ from heapq import nlargest
 
 from sim.measure.columns import Operations
 from sim.measure.recording import Recording
-from sim.scenario.limit_terms import COUNTS
-from sim.scenario.limits import Limit
+from sim.scenario.limits.parser import Limit
+from sim.scenario.limits.terms import COUNTS
 from sim.studies.capacity.model import Busy, Cause, Step
 from sim.util.wording import percent
 

@@ -20,8 +20,8 @@ from sim.runs.local_run import LocalRun
 from sim.runs.progress import OnProgress, Progress
 from sim.runs.remote_run import RemoteRun
 from sim.runs.run_folder import RunFolder
+from sim.scenario.advice.modes import check_local, check_nodes, check_remote, warnings_in_mode
 from sim.scenario.load import load_scenario
-from sim.scenario.modes import check_local, check_nodes, check_remote, warnings_in_mode
 from sim.scenario.schema import Network, Scenario
 from sim.studies.capacity.model import Busy
 from sim.studies.capacity.plan import LOWEST_RATE, WARM_UP_S, CapacityPlan

@@ -6,16 +6,16 @@ from dataclasses import replace
 from itertools import accumulate
 
 from sim.measure.columns import Operations, Outcome
-from sim.measure.limit_figures import Measured
-from sim.measure.limits import judge_limit
+from sim.measure.limits.figures import Measured
+from sim.measure.limits.judging import judge_limit
 from sim.measure.recording import Recording
 from sim.measure.run_metadata import FAIL, PASS
 from sim.measure.throughput import RequestTimes
 from sim.records.history import select_history
 from sim.report.verdict import failed_words
 from sim.runs.run_folder import RunFolder
-from sim.scenario.limit_terms import Figure
-from sim.scenario.limits import Limit
+from sim.scenario.limits.parser import Limit
+from sim.scenario.limits.terms import Figure
 from sim.studies.capacity.causes import SATURATED, cause_of
 from sim.studies.capacity.model import Busy, Step
 from sim.studies.capacity.plan import COOL_DOWN_S, WARM_UP_S

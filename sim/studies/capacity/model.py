@@ -3,7 +3,7 @@
 from dataclasses import dataclass, field
 from enum import StrEnum
 
-from sim.measure.limits import LimitVerdict
+from sim.measure.limits.judging import LimitVerdict
 
 SCHEMA_VERSION = 1
 

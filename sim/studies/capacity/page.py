@@ -13,8 +13,8 @@ from sim.errors import ExperimentError
 from sim.records.files import replace_file
 from sim.report import wording
 from sim.report.figures.canvas import Scale, element, figure_svg, line, log_bounds, log_ticks, number, round_ticks, text
-from sim.scenario.limit_terms import Figure
-from sim.scenario.limits import parse_limit
+from sim.scenario.limits.parser import parse_limit
+from sim.scenario.limits.terms import Figure
 from sim.studies.capacity.answer import CAUSE_WORDS, bracket, counted
 from sim.studies.capacity.model import CapacityReport, Step
 from sim.studies.experiments.figures import PANEL, key, marker

@@ -8,8 +8,8 @@ from typing import TYPE_CHECKING
 
 from nodes.util.documents import DocumentError
 from sim.errors import BadSweep
-from sim.scenario.limit_terms import COUNTS, OF_REQUESTS, RATE
-from sim.scenario.limits import Limit
+from sim.scenario.limits.parser import Limit
+from sim.scenario.limits.terms import COUNTS, OF_REQUESTS, RATE
 from sim.scenario.load import LoadedScenario
 from sim.scenario.schema import Scenario
 from sim.util.wording import listed, numeral

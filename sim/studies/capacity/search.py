@@ -18,7 +18,7 @@ from sim.measure.run_metadata import FAIL
 from sim.report.audited import audit_and_report
 from sim.runs.progress import Progress
 from sim.runs.run_folder import RunFolder
-from sim.scenario.limits import Limit
+from sim.scenario.limits.parser import Limit
 from sim.scenario.load import load_scenario
 from sim.scenario.schema import VEHICLES_MAX, Scenario
 from sim.studies.capacity.answer import Answer, answer_of, bracket, broken_answer, rounded, step_warnings

@@ -5,7 +5,7 @@ from pathlib import Path
 
 from sim.errors import ExperimentError, ReportError
 from sim.measure.run_metadata import FAIL, INVALID, PASS
-from sim.report.ci_files import Case, case_table, write_ci_files
+from sim.report.ci.ci_files import Case, case_table, write_ci_files
 from sim.report.text_table import Table
 from sim.studies.experiments.changes import WORSE, Change
 from sim.studies.experiments.comparison import Comparison, ComparisonOutcome

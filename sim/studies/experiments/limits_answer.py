@@ -6,7 +6,7 @@ from itertools import pairwise
 from typing import Any
 
 from sim.report.wording import listed, money
-from sim.scenario.limits import parse_limit
+from sim.scenario.limits.parser import parse_limit
 from sim.scenario.schema import Scenario
 from sim.studies.experiments.model import AxisRow, CellRow
 from sim.studies.experiments.setting_names import has_unit, is_connection, is_scheduler, value_words, without_unit
@@ -24,7 +24,7 @@ _SHARE_WORDS = {
     "energy_share": "of the wanted energy is delivered",
 }
 IMPLIED = {"missed_duties <= 0": "every duty is driven", "overload_w <= 0": "the connection is not overloaded"}
-"""The wording of the implied limits, which a run has only if they can fail (``sim.measure.power.limits_of_run``)."""
+"""The wording of the implied limits, which a run has only if they can fail (``sim.measure.site_power.power.limits_of_run``)."""
 _SIGNIFICANCE = 0.05
 """Significance level of the upper bound on the share of failing runs, given when no tried run has failed."""
 _SATISFIED = f" {_SHARE_WORDS['satisfied_share']} on average"

@@ -6,19 +6,19 @@ A sweep's answer is based on these margins, and so agrees with the sweep's table
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 
-from sim.measure.economics import annuity, arrivals_end_s, sites_economics
+from sim.measure.drivers.vehicle_outcomes import VehicleOutcomes
 from sim.measure.intervals import Interval
-from sim.measure.limit_figures import Measured
-from sim.measure.limits import LimitVerdict, judge_limit
+from sim.measure.limits.figures import Measured
+from sim.measure.limits.judging import LimitVerdict, judge_limit
 from sim.measure.points import demand_by_point, point_figures, use_by_point
-from sim.measure.power import limits_of_run, sites_power
-from sim.measure.vehicle_outcomes import VehicleOutcomes
+from sim.measure.site_power.economics import annuity, arrivals_end_s, sites_economics
+from sim.measure.site_power.power import limits_of_run, sites_power
 from sim.records.history import Json
 from sim.report.run_files import RunFiles
-from sim.scenario.economics import OF_ECONOMICS, is_yearly
-from sim.scenario.limit_terms import OF_STATIONS, OF_USAGE
-from sim.scenario.limits import Limit
-from sim.scenario.site_limits import OF_POWER
+from sim.scenario.limits.of_sites import OF_POWER
+from sim.scenario.limits.parser import Limit
+from sim.scenario.limits.terms import OF_STATIONS, OF_USAGE
+from sim.scenario.site_power.economics import OF_ECONOMICS, is_yearly
 from sim.studies.experiments.measures import INTEREST, INVESTMENT, MARGIN
 from sim.studies.experiments.measuring import Records, measured_span
 

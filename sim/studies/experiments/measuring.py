@@ -7,24 +7,24 @@ from dataclasses import dataclass, field
 from nodes.domain.amounts import NO_CURRENCY
 from sim.measure.columns import BOOKINGS, Outcome
 from sim.measure.databases import NodeDatabase
-from sim.measure.economics import arrivals_end_s, sites_economics, total_of
+from sim.measure.drivers.vehicle_outcomes import SERVED, TOO_EXPENSIVE, wanted_charge
 from sim.measure.intervals import Interval, clipped
 from sim.measure.load_samples import requests_per_h
 from sim.measure.node_record import NodeRecord
 from sim.measure.points import use_by_point
-from sim.measure.power import SitePower, over_sites, sites_power
 from sim.measure.recording import Recording
 from sim.measure.revenue import sales_of, share_within
+from sim.measure.site_power.economics import arrivals_end_s, sites_economics, total_of
+from sim.measure.site_power.power import SitePower, over_sites, sites_power
 from sim.measure.staleness import staleness
 from sim.measure.throughput import counted_rows
-from sim.measure.vehicle_outcomes import SERVED, TOO_EXPENSIVE, wanted_charge
 from sim.records.history import Json, select_history
-from sim.report.balance import is_shared
 from sim.report.model import Report
 from sim.report.run_files import RunFiles
+from sim.report.site_power.balance import is_shared
+from sim.scenario.limits.of_sites import OF_POWER
 from sim.scenario.report_kind import report_kind
 from sim.scenario.schema import Scenario
-from sim.scenario.site_limits import OF_POWER
 from sim.scenario.vehicle_class import is_satisfied
 from sim.studies.experiments.measures import (
     ALL_LATENCY,

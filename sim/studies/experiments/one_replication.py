@@ -13,9 +13,9 @@ from sim.measure.recording import SharedReading
 from sim.records.history import select_history
 from sim.report.answers import explanation_words, failures_of
 from sim.report.build import report_of
-from sim.report.check_runner import run_checks
 from sim.report.findings import Finding
 from sim.report.html import render
+from sim.report.own_checks.check_runner import run_checks
 from sim.report.replay import build_replay
 from sim.report.run_files import read_run_files
 from sim.runs.choice import play_to_end, run_in_mode

@@ -21,10 +21,10 @@ from sim.errors import ExperimentError
 from sim.measure.run_metadata import FAIL, PASS, VIRTUAL
 from sim.records.files import read_versioned, replace_file
 from sim.report import wording
-from sim.report.tables import write_csv
-from sim.scenario.economics import PAYBACK
-from sim.scenario.limits import parse_limit
-from sim.scenario.site_limits import OF_POWER
+from sim.report.tables.writing import write_csv
+from sim.scenario.limits.of_sites import OF_POWER
+from sim.scenario.limits.parser import parse_limit
+from sim.scenario.site_power.economics import PAYBACK
 from sim.studies.experiments.figures import (
     Series,
     format_difference,

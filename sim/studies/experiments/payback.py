@@ -8,8 +8,8 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from math import inf
 
-from sim.measure.economics import years_to_pay_back
-from sim.report.economics import NOT_GIVEN, amount, years
+from sim.measure.site_power.economics import years_to_pay_back
+from sim.report.site_power.economics import NOT_GIVEN, amount, years
 from sim.report.wording import NOTHING, count, listed, share
 from sim.studies.experiments.limits_answer import hold_all, titled
 from sim.studies.experiments.measures import INTEREST, INVESTMENT, MARGIN, YEARLY_REVENUE

@@ -3,7 +3,7 @@
 import re
 from collections.abc import Sequence
 
-from sim.report.economics import amount
+from sim.report.site_power.economics import amount
 from sim.report.wording import share
 from sim.studies.experiments.limits_answer import hold_all, titled
 from sim.studies.experiments.measures import MARGIN

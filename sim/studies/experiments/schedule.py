@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 from math import ceil, inf
 from statistics import fmean
 
-from sim.scenario.economics import is_yearly
+from sim.scenario.site_power.economics import is_yearly
 from sim.studies.experiments.grid import Cell
 from sim.studies.experiments.measures import MEASURES, Measure
 from sim.studies.experiments.replication import Result, Task

@@ -3,7 +3,7 @@
 from pathlib import Path
 
 from sim.measure.run_metadata import FAIL, INVALID, PASS
-from sim.report.ci_files import Case, write_ci_files
+from sim.report.ci.ci_files import Case, write_ci_files
 from sim.report.text_table import Table
 from sim.studies.experiments.figures import format_estimate
 from sim.studies.experiments.measures import DEFAULT_MEASURES, OF_GOSSIP

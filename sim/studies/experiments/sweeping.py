@@ -14,9 +14,8 @@ from nodes.util.documents import Plain
 from sim.engine.processes.python import usable_cores
 from sim.errors import BadSweep
 from sim.fleet.fleet import Fleet
-from sim.report.ci_files import remove_earlier_results
-from sim.scenario.load import load_sweep
-from sim.scenario.modes import (
+from sim.report.ci.ci_files import remove_earlier_results
+from sim.scenario.advice.modes import (
     check_local,
     refuse_asking,
     refuse_companies,
@@ -25,7 +24,8 @@ from sim.scenario.modes import (
     warnings_without_nodes,
     without_effect,
 )
-from sim.scenario.overridden import overriding
+from sim.scenario.advice.overridden import overriding
+from sim.scenario.load import load_sweep
 from sim.scenario.schema import Scenario
 from sim.scenario.sweep import Sweep
 from sim.studies.experiments.engines import engine_of

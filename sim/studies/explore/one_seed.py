@@ -151,7 +151,7 @@ def violations_in(found: AuditResult) -> Iterator[ReportedViolation]:
 
 def _violations_of_checks(folder: RunFolder, found: AuditResult) -> Iterator[ReportedViolation]:
     """Run the user's own checks, and yield their violations. The word ``check`` stands in place of a promise."""
-    from sim.report.check_runner import run_checks  # other seeds need not wait for the report's imports
+    from sim.report.own_checks.check_runner import run_checks  # other seeds need not wait for the report's imports
 
     for result in run_checks(folder.path, found.to_json()):
         yield from (ReportedViolation("check", result.name, None, text, [], [text]) for text in result.violations)

@@ -9,13 +9,13 @@ from pathlib import Path
 
 from sim.errors import TargetError
 from sim.measure.columns import Outcome
-from sim.measure.limit_figures import Measured
-from sim.measure.limits import judge_limit
+from sim.measure.limits.figures import Measured
+from sim.measure.limits.judging import judge_limit
 from sim.measure.recording import Recording
 from sim.measure.run_metadata import FAIL, PASS, RunBegin
 from sim.measure.throughput import RequestTimes
 from sim.report.verdict import failed_words
-from sim.scenario.limit_terms import Figure
+from sim.scenario.limits.terms import Figure
 from sim.scenario.schema import Scenario
 from sim.studies.capacity.answer import AUDITED, Answer, answer_of
 from sim.studies.capacity.causes import SATURATED
@@ -25,7 +25,7 @@ from sim.studies.capacity.plan import PRECISION, WARM_UP_S, CapacityPlan, left_o
 from sim.studies.capacity.search import Listener, Range, Search
 from sim.studies.outside.checks import Check
 from sim.studies.outside.record import Call, Kind, Race, Reading, letter
-from sim.studies.outside.report import RaceReport, build_report, left_behind, write_report
+from sim.studies.outside.reporting.report import RaceReport, build_report, left_behind, write_report
 from sim.studies.outside.servers import together
 from sim.studies.outside.trial import Bench, tried_servers
 

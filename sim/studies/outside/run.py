@@ -33,7 +33,7 @@ from sim.studies.outside.hangs import check_alone, stall_after
 from sim.studies.outside.http import NoDecision
 from sim.studies.outside.races import Play, Racer
 from sim.studies.outside.record import Call, Kind
-from sim.studies.outside.report import RaceReport, build_report, write_history
+from sim.studies.outside.reporting.report import RaceReport, build_report, write_history
 from sim.studies.outside.sequences.playing import Sequencer
 from sim.studies.outside.sequences.racing import PairRacer
 from sim.studies.outside.servers import together

@@ -63,9 +63,9 @@ def _no_shift(_original: Any, _dating: Any) -> bool:
 
 
 @planted_bug(
-    "nodes.features.stations.clock:StationClock.adjusted",
+    "nodes.features.stations.transactions.clock:StationClock.adjusted",
     "P9",
-    also={"nodes.features.stations.dating:Dating._trusts_node": _no_shift},
+    also={"nodes.features.stations.connections.dating:Dating._trusts_node": _no_shift},
     budget_seeds=20,
     needs_tariffs=True,
     settings={

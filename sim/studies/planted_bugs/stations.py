@@ -19,10 +19,10 @@ if TYPE_CHECKING:
     from nodes.domain.session import Session
     from nodes.features.stations.actor import StationActor
     from nodes.features.stations.connectors import Connectors
-    from nodes.features.stations.matching import Match, Matcher
     from nodes.features.stations.ocpp.connection import Connection
     from nodes.features.stations.ocpp.messages import TransactionReport
     from nodes.features.stations.ocpp.schemas import CallFailed
+    from nodes.features.stations.transactions.matching import Match, Matcher
     from nodes.features.stations.warnings import StationWarnings
     from nodes.responses.answer import Answer
     from nodes.store.journal import Journal, Reply
@@ -33,7 +33,9 @@ _FEW_IDS = 16
 _numbers = count(1)
 
 
-@planted_bug("nodes.features.stations.matching:_new_transaction_id", "P11", budget_seeds=50, needs_stations=True)
+@planted_bug(
+    "nodes.features.stations.transactions.matching:_new_transaction_id", "P11", budget_seeds=50, needs_stations=True
+)
 def second_session_for_repeated_start(
     original: Callable[..., str], station_id: str, report: TransactionReport, attempt: int = 0
 ) -> str:
@@ -124,7 +126,9 @@ def total_samples_override_stop(
     return (original if session.meter_start_wh else with_register)(session, at_ms, stop_wh)
 
 
-@planted_bug("nodes.features.stations.matching:Matcher._of_unknown_id", "P11", budget_seeds=50, needs_stations=True)
+@planted_bug(
+    "nodes.features.stations.transactions.matching:Matcher._of_unknown_id", "P11", budget_seeds=50, needs_stations=True
+)
 async def made_up_id_is_another_charge(
     original: Callable[..., Awaitable[list[Match]]], matcher: Matcher, report: TransactionReport, named: Session | None
 ) -> list[Match]:
@@ -133,13 +137,13 @@ async def made_up_id_is_another_charge(
 
     Reported as ``billed-less``, ``second-session`` and ``never-charged``.
     """
-    from nodes.features.stations.matching import Match
+    from nodes.features.stations.transactions.matching import Match
 
     name = report.transaction_id or "0"
     return [Match(name, report, named)] if int(name) > 0 else await original(matcher, report, named)
 
 
-@planted_bug("nodes.features.stations.missing_ids:ended_by", "P11", budget_seeds=100, needs_stations=True)
+@planted_bug("nodes.features.stations.transactions.missing_ids:ended_by", "P11", budget_seeds=100, needs_stations=True)
 def refused_stop_ends_other_plug(
     original: Callable[..., tuple[Session, Point] | tuple[None, None]],
     connectors: Connectors,
@@ -170,7 +174,7 @@ async def _named_charge_takes(
     session: Session,
     report: TransactionReport,
 ) -> list[Match]:
-    from nodes.features.stations.matching import Match
+    from nodes.features.stations.transactions.matching import Match
 
     if is_taken and not session.is_open:
         return [Match(session.transaction_id or "", report, session)]
@@ -181,7 +185,7 @@ _CLOSED_BILL_OPEN = {"nodes.domain.stations.transaction_rules:_before_end": _clo
 
 
 @planted_bug(
-    "nodes.features.stations.matching:Matcher._up_to_end",
+    "nodes.features.stations.transactions.matching:Matcher._up_to_end",
     "P11",
     budget_seeds=50,
     needs_stations=True,
@@ -198,7 +202,7 @@ async def late_reading_grows_closed_bill(
 
 
 @planted_bug(
-    "nodes.features.stations.matching:Matcher._up_to_end",
+    "nodes.features.stations.transactions.matching:Matcher._up_to_end",
     "P11",
     budget_seeds=50,
     needs_stations=True,
@@ -218,11 +222,11 @@ def _few_ids(original: Callable[..., str], station_id: str, report: TransactionR
 
 
 @planted_bug(
-    "nodes.features.stations.matching:_is_start_of",
+    "nodes.features.stations.transactions.matching:_is_start_of",
     "P11",
     budget_seeds=50,
     needs_stations=True,
-    also={"nodes.features.stations.matching:_new_transaction_id": _few_ids},
+    also={"nodes.features.stations.transactions.matching:_new_transaction_id": _few_ids},
 )
 def colliding_start_taken_for_repetition(
     original: Callable[..., bool], session: Session, start: TransactionReport
@@ -240,7 +244,9 @@ def stop_before_hang_up_dropped(original: Callable[..., None], connection: Conne
     original(connection, keeps_calls=False)
 
 
-@planted_bug("nodes.features.stations.forgotten_charges:_is_forgotten", "P11", budget_seeds=50, needs_stations=True)
+@planted_bug(
+    "nodes.features.stations.transactions.forgotten_charges:_is_forgotten", "P11", budget_seeds=50, needs_stations=True
+)
 def forgotten_charge_blocks_point(original: Callable[..., bool], doubt: Any) -> bool:
     """A session whose end the station never reports (``no-stop``, ``forgets-charge``) lasts until the window is over.
 
@@ -249,13 +255,17 @@ def forgotten_charge_blocks_point(original: Callable[..., bool], doubt: Any) -> 
     return False
 
 
-@planted_bug("nodes.features.stations.remote_stops:_needs_stop", "P11", budget_seeds=50, needs_stations=True)
+@planted_bug(
+    "nodes.features.stations.transactions.remote_stops:_needs_stop", "P11", budget_seeds=50, needs_stations=True
+)
 def stop_sent_once(original: Callable[..., bool], stop: Any, actor: Any, connector: int) -> bool:
     """A remote stop that fails, is rejected or has no effect is never repeated. Reported as ``stop-not-repeated``."""
     return not stop.attempts
 
 
-@planted_bug("nodes.features.stations.matching:Matcher.id_at_station", "P11", budget_seeds=200, needs_stations=True)
+@planted_bug(
+    "nodes.features.stations.transactions.matching:Matcher.id_at_station", "P11", budget_seeds=200, needs_stations=True
+)
 def stop_by_shared_id(original: Callable[..., str | None], matcher: Matcher, session: Session) -> str | None:
     """A remote stop uses the station's own transaction id although the charge at the other connector has the same id
     (``id-max``, ``id-zero``).
@@ -281,7 +291,7 @@ def unreadable_message_unnoticed(original: Callable[..., None], actor: StationAc
 
 
 @planted_bug(
-    "nodes.features.stations.withdrawals:CardWithdrawals._may_clear",
+    "nodes.features.stations.cards.withdrawals:CardWithdrawals._may_clear",
     "P11",
     budget_seeds=50,
     needs_stations=True,
@@ -298,7 +308,7 @@ async def cache_cleared_before_delivery(original: Any, withdrawals: Any, link: A
 
 
 @planted_bug(
-    "nodes.features.stations.doubts:PowerTotal.add",
+    "nodes.features.stations.transactions.doubts:PowerTotal.add",
     "P11",
     budget_seeds=50,
     needs_stations=True,

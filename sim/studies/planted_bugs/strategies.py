@@ -12,7 +12,10 @@ if TYPE_CHECKING:
 
 
 @planted_bug(
-    "sim.worlds.virtual.strategies:row_lock", "P1", budget_seeds=20, settings={"network": {"strategy": "row_lock"}}
+    "sim.worlds.virtual.strategies.built_in:row_lock",
+    "P1",
+    budget_seeds=20,
+    settings={"network": {"strategy": "row_lock"}},
 )
 async def lock_released_before_commit(original: Callable[..., Awaitable[None]], attempt: Attempt) -> None:
     """The strategy ``row_lock`` releases its lock after the read, so the next request reads the row before the commit is
@@ -31,7 +34,10 @@ async def lock_released_before_commit(original: Callable[..., Awaitable[None]], 
 
 
 @planted_bug(
-    "sim.worlds.virtual.strategies:optimistic", "P1", budget_seeds=20, settings={"network": {"strategy": "optimistic"}}
+    "sim.worlds.virtual.strategies.built_in:optimistic",
+    "P1",
+    budget_seeds=20,
+    settings={"network": {"strategy": "optimistic"}},
 )
 async def version_not_compared(original: Callable[..., Awaitable[None]], attempt: Attempt, tries: int) -> None:
     """The strategy ``optimistic`` commits without comparing the row's version. Reported as ``overlap-in-journal``."""

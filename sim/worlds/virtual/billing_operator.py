@@ -1,6 +1,6 @@
 """An operator who publishes tariffs, reads, corrects and refunds bills, and assigns energy, through the nodes' API.
 
-The operator's requests and the bills received go into the run's ``bills.jsonl`` (``sim.audit.bill_rows``).
+The operator's requests and the bills received go into the run's ``bills.jsonl`` (``sim.audit.billing.bill_rows``).
 """
 
 import asyncio

@@ -1,6 +1,6 @@
 """Knows what is durable on each simulated disk, and records that for every answer at the moment when its owner sends it.
 
-The audit compares the answers with these records (``sim.audit.p2_on_disk``).
+The audit compares the answers with these records (``sim.audit.durability.p2_on_disk``).
 """
 
 import sqlite3

@@ -4,10 +4,10 @@ from sim.city.city import City
 from sim.scenario.schema import Scenario
 from sim.worlds.virtual.billing_operator import BillingOperator
 from sim.worlds.virtual.feature import VirtualFeature
-from sim.worlds.virtual.parties.world import OutsideParties
-from sim.worlds.virtual.partners import PartnerOperators
+from sim.worlds.virtual.ocpi.world import OutsideParties
+from sim.worlds.virtual.partners.operators import PartnerOperators
 from sim.worlds.virtual.received import ReceivedLog
-from sim.worlds.virtual.stations import VirtualStations
+from sim.worlds.virtual.stations.feature import VirtualStations
 from sim.worlds.virtual.world import VirtualWorld
 
 

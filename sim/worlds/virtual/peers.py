@@ -15,7 +15,7 @@ from sim.scenario.quantities import VEHICLES
 from sim.worlds.virtual.connections import BrokenError, Connections, Listener, RefusedError
 from sim.worlds.virtual.network import Chance
 from sim.worlds.virtual.node_adapter import NodeAdapter
-from sim.worlds.virtual.proxy import Proxy
+from sim.worlds.virtual.partners.proxy import Proxy
 
 
 class Peer(Listener, Protocol):

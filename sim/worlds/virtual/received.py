@@ -1,6 +1,6 @@
 """Records the data that drivers, readers and subscribers of the broker receive, for the audit of P12.
 
-``sim.audit.received`` describes the file. Recording schedules nothing, and so doesn't change a run.
+``sim.audit.reading.received`` describes the file. Recording schedules nothing, and so doesn't change a run.
 
 Responses with a driver's bookings are all recorded. The other texts belong to no driver, and mostly differ only in
 numbers: of such similar texts the first ``_ALIKE_MAX`` are kept. A leaked name, card or trip makes a text differ in

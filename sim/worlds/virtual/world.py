@@ -20,10 +20,10 @@ from sim.engine.randomness import Randomness
 from sim.scenario.faults import Fault, Move
 from sim.scenario.schedules.plan import plan_faults
 from sim.scenario.schema import Scenario
-from sim.worlds.virtual.attempts import Attempts
 from sim.worlds.virtual.broker import VirtualBroker
+from sim.worlds.virtual.checks.convergence import NotReadyError
+from sim.worlds.virtual.checks.view_setbacks import OnSetback
 from sim.worlds.virtual.connections import Connections
-from sim.worlds.virtual.convergence import NotReadyError
 from sim.worlds.virtual.disk_contents import SentAnswers
 from sim.worlds.virtual.fault_injector import FaultInjector, InjectedFaults
 from sim.worlds.virtual.feature import VirtualFeature
@@ -31,14 +31,14 @@ from sim.worlds.virtual.forger import Forger
 from sim.worlds.virtual.host import Host, SharedServices
 from sim.worlds.virtual.machines import CLUSTER, Machines
 from sim.worlds.virtual.network import Addresses, Chance, Network
-from sim.worlds.virtual.own_attempts import OwnAttempts
+from sim.worlds.virtual.partners.proxy import Proxy
 from sim.worlds.virtual.peers import VirtualTarget
-from sim.worlds.virtual.proxy import Proxy
 from sim.worlds.virtual.received import ReceivedLog
-from sim.worlds.virtual.site_world import add_meters
-from sim.worlds.virtual.strategies import optimistic, row_lock
-from sim.worlds.virtual.unserialised import Unserialised
-from sim.worlds.virtual.view_setbacks import OnSetback
+from sim.worlds.virtual.stations.site_world import add_meters
+from sim.worlds.virtual.strategies.attempts import Attempts
+from sim.worlds.virtual.strategies.built_in import optimistic, row_lock
+from sim.worlds.virtual.strategies.own_attempts import OwnAttempts
+from sim.worlds.virtual.strategies.unserialised import Unserialised
 
 _CALM_WARM_UP_S = 45.0
 """The last part of the warm-up, in which no node is killed. A node that is killed at each start would never get ready."""

@@ -25,7 +25,7 @@ from nodes.requests.actions import ReadSnapshot
 from nodes.requests.principal import Role
 from nodes.requests.request import Request
 from nodes.util.documents import DocumentError, parse_document
-from sim.scenario import keys
+from sim.scenario.keys import listing as keys
 from sim.scenario.load import load_scenario
 from sim.worlds.process import free_port
 from tests.nodes.attacks.network import network

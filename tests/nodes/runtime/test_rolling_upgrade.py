@@ -15,7 +15,7 @@ from urllib.request import Request, urlopen
 import pytest
 from websockets.sync.client import connect
 
-from bench.loop_time import RELEASE
+from bench.one_node.loop_time import RELEASE
 from bench.release import ROOT, unpack
 from sim.worlds.process import free_port
 from tests.support.waiting import wait_until

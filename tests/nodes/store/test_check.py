@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 from sqlalchemy import make_url
 
-from bench.history_database import write_history
+from bench.one_node.history_database import write_history
 from nodes.store.backup import back_up
 from nodes.store.schema_version import SCHEMA_VERSION
 from tests.nodes.commands import run_command

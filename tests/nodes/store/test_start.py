@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 from sqlalchemy import URL, Engine, event, make_url
 
-from bench.history_database import write_history
+from bench.one_node.history_database import write_history
 from nodes.errors import StoreCorrupt
 from nodes.node import LOADERS
 from nodes.store.queries import find_readings

@@ -12,7 +12,7 @@ from nodes.features.history.archiver import parse_keep_history
 from nodes.util.command_line import seconds_parser
 from nodes.util.durations import seconds_of
 from sim.scenario.durations import with_plain_durations
-from sim.scenario.limits import parse_limit
+from sim.scenario.limits.parser import parse_limit
 
 _ARGUMENTS = {"w": "weeks", "d": "days", "h": "hours", "m": "minutes", "min": "minutes", "s": "seconds"}
 _READERS = (

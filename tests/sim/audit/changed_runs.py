@@ -13,7 +13,7 @@ from nodes.ports import Batch
 from nodes.store.models.history_writes import REWRITTEN
 from nodes.store.sqlite.file import FLEETING, open_engine
 from sim.audit import audit
-from sim.audit.companies import Companies, read_companies
+from sim.audit.partners.companies import Companies, read_companies
 from sim.worlds.virtual.disk import ClosedDatabase
 
 SCENARIO = Path("companies_exploration")

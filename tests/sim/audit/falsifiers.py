@@ -9,8 +9,8 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from sim.audit.audit_input import AuditInput
-from sim.audit.history import RESPONSE_MEMBERS, Operation
+from sim.audit.reading.audit_input import AuditInput
+from sim.audit.reading.history import RESPONSE_MEMBERS, Operation
 from sim.records.history import Json
 from tests.sim.audit.changed_runs import execute
 

@@ -3,7 +3,7 @@
 from typing import Any
 
 from sim.audit.point_model import PointLog
-from sim.audit.rows import Event
+from sim.audit.reading.rows import Event
 from tests.sim.audit.scripted_run import A, at
 from tests.sim.audit.simulated_node import TERMS
 

@@ -14,7 +14,7 @@ from sqlalchemy import create_engine
 from nodes.store.models import Row as Model
 from nodes.store.schema_version import SCHEMA_VERSION
 from sim.audit import AuditResult
-from sim.audit.rows import SCHEMA_VERSIONS
+from sim.audit.reading.rows import SCHEMA_VERSIONS
 from tests.sim.audit.in_parts import audited_both_ways
 
 Row = dict[str, Any]
@@ -31,7 +31,7 @@ TRIP = "trip"
 @cache
 def schema() -> list[str]:
     """Return the statements that make a real node's tables, without those of bills: scripted nodes issue none."""
-    assert SCHEMA_VERSIONS[-1] == SCHEMA_VERSION, "add the new columns to sim.audit.rows"
+    assert SCHEMA_VERSIONS[-1] == SCHEMA_VERSION, "add the new columns to sim.audit.reading.rows"
     engine = create_engine("sqlite://")
     Model.metadata.create_all(engine)
     with engine.connect() as connection:

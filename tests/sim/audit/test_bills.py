@@ -9,9 +9,9 @@ import orjson
 import pytest
 
 from sim.audit import Verdict, audit
-from sim.audit.audit_input import read_audit_input
-from sim.audit.p9_bills import check_bills
-from sim.audit.run_metadata import Fault
+from sim.audit.billing.p9_bills import check_bills
+from sim.audit.reading.audit_input import read_audit_input
+from sim.audit.reading.run_metadata import Fault
 from sim.audit.verdicts import Findings
 from sim.runs.run_folder import RunFolder
 from sim.runs.virtual_run import VirtualRun

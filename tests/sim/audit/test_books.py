@@ -9,7 +9,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from sim.audit import Verdict
-from sim.audit.p9_billing import cost_minor
+from sim.audit.billing.p9_billing import cost_minor
 from tests.sim.audit.mutation import expect
 from tests.sim.audit.run_folder import POINT
 from tests.sim.audit.scripted_run import Script, scripted_run

@@ -6,11 +6,11 @@ from types import SimpleNamespace as Record
 
 import pytest
 
+from sim.audit.billing.p9_claims import check_claims, check_unanswered_starts
 from sim.audit.leaps import Clocks
-from sim.audit.p9_claims import check_claims, check_unanswered_starts
-from sim.audit.p14_partners import is_by_wrong_clock
-from sim.audit.received import FILE
-from sim.audit.run_metadata import RunMetadata
+from sim.audit.partners.p14_partners import is_by_wrong_clock
+from sim.audit.reading.received import FILE
+from sim.audit.reading.run_metadata import RunMetadata
 
 HOUR = 3_600_000
 END_MS = 2_000_000

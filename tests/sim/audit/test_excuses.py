@@ -11,7 +11,7 @@ from rich.console import Console
 from nodes.features.drivers.directory.ring import Ring, mark_of
 from sim.audit import audit, verdicts
 from sim.audit.verdicts import Excuse
-from sim.report.terminal import print_promises
+from sim.report.terminal.summary import print_promises
 from sim.report.verdict import promises_from
 from tests.sim.audit.laboratory import Laboratory
 from tests.sim.audit.refusals import last_witness

@@ -14,8 +14,8 @@ from typing import NamedTuple
 import pytest
 
 from sim.audit import AuditError, audit
-from sim.audit.audit_input import read_audit_input
-from sim.audit.history import Operation
+from sim.audit.reading.audit_input import read_audit_input
+from sim.audit.reading.history import Operation
 from sim.audit.verdicts import Verdict
 from sim.records.history import FUNCTIONS, read_history
 from sim.runs.run_folder import RunFolder

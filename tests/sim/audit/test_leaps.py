@@ -4,8 +4,8 @@ from pathlib import Path
 
 import pytest
 
-from sim.audit.rows import Event, SessionRow
-from sim.audit.usage import Stage
+from sim.audit.billing.usage import Stage
+from sim.audit.reading.rows import Event, SessionRow
 from tests.sim.audit.run_folder import RunFolder
 from tests.sim.audit.scripted_run import C, at, scripted_run
 from tests.sim.audit.timed_run import YEAR, add_fault, release, virtual_run, with_leap

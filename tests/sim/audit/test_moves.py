@@ -6,9 +6,9 @@ import pytest
 
 from nodes.actors.point_actor import PointActor
 from sim.audit import audit
-from sim.audit.audit_input import read_audit_input
 from sim.audit.point_model import PointLog
-from sim.audit.rows import Event
+from sim.audit.reading.audit_input import read_audit_input
+from sim.audit.reading.rows import Event
 from sim.runs.run_folder import RunFolder
 from sim.runs.virtual_run import VirtualRun
 from sim.scenario.load import load_scenario

@@ -5,8 +5,8 @@ from pathlib import Path
 import pytest
 
 from sim.audit import Verdict
-from sim.audit.audit_input import read_audit_input
 from sim.audit.export import elle_lines
+from sim.audit.reading.audit_input import read_audit_input
 from tests.sim.audit.laboratory import Laboratory
 from tests.sim.audit.mutation import expect
 from tests.sim.audit.run_folder import RESERVATION, SESSION, Row, RunFolder

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from sim.audit import audit
-from sim.audit.audit_input import read_audit_input
+from sim.audit.reading.audit_input import read_audit_input
 from sim.report.audited import audit_and_report
 from sim.report.challenges import challenge_words
 from sim.runs.run_folder import RunFolder

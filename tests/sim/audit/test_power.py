@@ -5,8 +5,8 @@ from datetime import UTC, datetime
 import orjson
 import pytest
 
-from sim.audit.p13_power import check_site
-from sim.audit.sites import read_sites
+from sim.audit.site_power.p13_power import check_site
+from sim.audit.site_power.sites import read_sites
 from sim.audit.verdicts import Findings, Verdict
 from sim.audit.violation_story import violation_story
 from sim.errors import AuditError

@@ -1,7 +1,7 @@
 """What a reservation costs is checked against the price that its point had."""
 
-from sim.audit.point_prices import wrong_prices
-from sim.audit.rows import Event
+from sim.audit.billing.point_prices import wrong_prices
+from sim.audit.reading.rows import Event
 
 
 def journal(*events: tuple[str, int, dict[str, object]]) -> list[Event]:

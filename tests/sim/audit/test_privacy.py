@@ -12,8 +12,8 @@ from nodes.ports import Message
 from nodes.requests.request import Request
 from nodes.responses.answer import Answer
 from sim.audit import Verdict, audit
-from sim.audit.audit_input import AuditInput, read_audit_input
 from sim.audit.p12_privacy import check_privacy
+from sim.audit.reading.audit_input import AuditInput, read_audit_input
 from sim.audit.verdicts import Findings, PromiseResult
 from sim.errors import AuditError
 from sim.runs.run_folder import RunFolder

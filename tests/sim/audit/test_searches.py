@@ -2,9 +2,9 @@
 
 import pytest
 
-from sim.audit.audit_input import read_audit_input
-from sim.audit.companies import Companies
-from sim.audit.p7_searches import check_searches
+from sim.audit.convergence.p7_searches import check_searches
+from sim.audit.partners.companies import Companies
+from sim.audit.reading.audit_input import read_audit_input
 from sim.audit.verdicts import Findings
 from tests.sim.audit.scripted_run import A, B, C, D, scripted_run
 

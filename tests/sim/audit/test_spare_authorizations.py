@@ -4,8 +4,8 @@ from types import SimpleNamespace as Record
 
 import pytest
 
-from sim.audit.bill_rows import AuthorizationRow, Books, PartnerBillRow
-from sim.audit.p14_lies import check_untrue_copies
+from sim.audit.billing.bill_rows import AuthorizationRow, Books, PartnerBillRow
+from sim.audit.partners.p14_lies import check_untrue_copies
 
 CONTRACT = "C@home"
 POINT = "owner.p"

@@ -7,12 +7,12 @@ import pytest
 
 from nodes.util.documents import DocumentError
 from sim.audit import audit
-from sim.audit.audit_input import read_audit_input
-from sim.audit.p15_limits import _check_site
-from sim.audit.p15_waiting import _Replay
 from sim.audit.point_model import PointState
-from sim.audit.run_metadata import Fault
+from sim.audit.reading.audit_input import read_audit_input
+from sim.audit.reading.run_metadata import Fault
 from sim.audit.verdicts import Findings
+from sim.audit.waiting.p15_limits import _check_site
+from sim.audit.waiting.p15_waiting import _Replay
 from sim.report.audited import audit_and_report
 from sim.runs.model_run import ModelRun
 from sim.runs.run_folder import RunFolder

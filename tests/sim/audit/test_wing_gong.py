@@ -7,7 +7,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from sim.audit.p5_search import Call, Kind, search
+from sim.audit.linearizability.p5_search import Call, Kind, search
 
 
 def any_order(calls: list[Call]) -> bool:

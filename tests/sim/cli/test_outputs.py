@@ -7,7 +7,7 @@ import pytest
 import recarga
 from nodes.util.files import checked_output
 from sim.cli import app
-from sim.report.ci_files import remove_earlier_results, write_ci_files
+from sim.report.ci.ci_files import remove_earlier_results, write_ci_files
 from tests.support.cli_runner import CliRunner
 
 

@@ -2,7 +2,7 @@
 
 from pathlib import Path
 
-from sim.cli.run import Mode, RemoteOptions, rerun_command
+from sim.cli.run.command import Mode, RemoteOptions, rerun_command
 from sim.worlds.process import BrokerKind
 
 

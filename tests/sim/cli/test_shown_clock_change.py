@@ -3,7 +3,7 @@
 from datetime import UTC, datetime, timedelta
 from zoneinfo import ZoneInfo
 
-from sim.cli.shown_series import show_series
+from sim.cli.show.shown_series import show_series
 
 
 def test_the_repeated_hour_counts_twice(tmp_path, capsys):

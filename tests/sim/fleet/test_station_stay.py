@@ -16,8 +16,8 @@ from sim.records.history import read_history
 from sim.runs.model_run import ModelRun
 from sim.runs.run_folder import RunFolder
 from sim.runs.virtual_run import VirtualRun
+from sim.scenario.advice.modes import check_local, ignored_without_nodes
 from sim.scenario.load import LoadedScenario, scenario_from_data
-from sim.scenario.modes import check_local, ignored_without_nodes
 
 BATTERY = {"capacity_wh": 20_000, "soc_at_arrival": 0.5, "max_power_w": 11_000}
 

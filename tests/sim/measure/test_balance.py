@@ -5,10 +5,10 @@ from random import Random
 
 import pytest
 
-from sim.measure.balance import meter
-from sim.measure.economics import annuity, years_to_pay_back
-from sim.report import power
+from sim.measure.site_power.balance import meter
+from sim.measure.site_power.economics import annuity, years_to_pay_back
 from sim.report.html import render
+from sim.report.site_power import power
 from tests.sim.measure.planning import play
 
 pytestmark = pytest.mark.slow

@@ -2,7 +2,7 @@ from datetime import timedelta
 
 import pytest
 
-from sim.measure.vehicle_outcomes import HourlyService, Service, VehicleOutcomes, Waiting
+from sim.measure.drivers.vehicle_outcomes import HourlyService, Service, VehicleOutcomes, Waiting
 
 
 def test_fates_are_counted_by_class_and_the_largest_class_comes_first() -> None:

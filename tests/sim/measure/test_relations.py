@@ -4,9 +4,9 @@ from itertools import pairwise
 
 import pytest
 
-from sim.report import balance, power
 from sim.report.html import render
 from sim.report.model import Note
+from sim.report.site_power import balance, power
 from tests.sim.measure.planning import play
 
 pytestmark = pytest.mark.slow

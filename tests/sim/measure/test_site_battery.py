@@ -5,10 +5,10 @@ from dataclasses import replace
 
 import pytest
 
-from sim.measure.balance import battery, figures, storage
-from sim.measure.power import sites_power
+from sim.measure.site_power.balance import battery, figures, storage
+from sim.measure.site_power.power import sites_power
 from sim.records.power_log import read_power_log
-from sim.report.balance import figure_rows, sentences, table
+from sim.report.site_power.balance import figure_rows, sentences, table
 from tests.sim.measure.planning import CAR, play, report_of, scenario
 
 pytestmark = pytest.mark.slow

@@ -11,12 +11,12 @@ from statistics import fmean
 import pytest
 
 import recarga
-from sim.measure.limits import Measured, judge_limit
-from sim.measure.live_figures import LiveMeasured
+from sim.measure.limits.judging import Measured, judge_limit
+from sim.measure.limits.live_figures import LiveMeasured
 from sim.measure.recording import Recorder, read_recording
 from sim.report.files import read_report
 from sim.report.routes import outlier_words
-from sim.scenario.limits import Limit
+from sim.scenario.limits.parser import Limit
 
 DURATION_S = 12
 KINDS = ("reserve", "cancel", "start", "meter", "stop", "read")

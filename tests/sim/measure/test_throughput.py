@@ -8,11 +8,11 @@ from random import Random
 
 import pytest
 
-from sim.measure.limits import Measured, judge_limit
+from sim.measure.limits.judging import Measured, judge_limit
 from sim.measure.recording import read_recording
 from sim.report.build import build_report
 from sim.report.run_files import read_run_files
-from sim.scenario.limits import Limit
+from sim.scenario.limits.parser import Limit
 from sim.studies.experiments.comparison import compare
 from sim.studies.experiments.figures import format_value
 from sim.studies.experiments.measuring import measure, records_of

@@ -9,10 +9,10 @@ import warnings
 import pytest
 
 import recarga
-from sim.measure.limits import Measured, judge_limit
+from sim.measure.limits.judging import Measured, judge_limit
 from sim.measure.recording import read_recording
 from sim.report.files import read_report
-from sim.scenario.limits import Limit
+from sim.scenario.limits.parser import Limit
 from sim.scenario.load import scenario_from_data
 from sim.studies.experiments.comparison import compare
 

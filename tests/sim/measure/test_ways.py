@@ -6,11 +6,11 @@ from pathlib import Path
 import pytest
 
 from sim.measure.latency_breakdown import SLOWEST_MAX, latency_breakdown, queues, slowest
-from sim.measure.limits import Measured, judge_limit
+from sim.measure.limits.judging import Measured, judge_limit
 from sim.measure.node_record import NodeRecord
 from sim.measure.recording import Recording, read_recording
 from sim.measure.timeline import heatmap, latency_over_time, timeline
-from sim.scenario.limits import Limit
+from sim.scenario.limits.parser import Limit
 from tests.sim.measure.made_run import MadeRun
 
 

@@ -5,8 +5,8 @@ from datetime import UTC, date, datetime, timedelta
 
 import pytest
 
-from sim.measure.drivers import Day, Drivers, FullTime, Slot, Visits, WaitingTimes
-from sim.measure.limits import NOT_TESTED
+from sim.measure.drivers.results import Day, Drivers, FullTime, Slot, Visits, WaitingTimes
+from sim.measure.limits.judging import NOT_TESTED
 from sim.report.answers import day_rows, is_about_servers, reasons, server_figures, shortage
 from sim.report.html import render
 from sim.report.model import Report

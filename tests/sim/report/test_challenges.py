@@ -5,7 +5,7 @@ import json
 import pytest
 
 from sim.measure.columns import Operations, Outcome, Tally
-from sim.measure.faults import Fault, Moment
+from sim.measure.faults.effects import Fault, Moment
 from sim.report.challenges import _hits_a_change
 from tests.sim.cli.commands import recarga
 

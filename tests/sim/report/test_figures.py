@@ -7,7 +7,7 @@ from datetime import UTC, datetime
 import pytest
 
 from sim.measure.columns import Tally
-from sim.measure.faults import Fault, Moment
+from sim.measure.faults.effects import Fault, Moment
 from sim.report.figures.canvas import NARROW, WIDE, Scale, Size, fault_flags
 from sim.report.figures.demand import demand_figure, rate_of, small_strips
 from sim.report.figures.distribution import SHADES, shade

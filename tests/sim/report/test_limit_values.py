@@ -2,7 +2,7 @@
 
 import pytest
 
-from sim.measure.limits import LimitVerdict
+from sim.measure.limits.judging import LimitVerdict
 from sim.report.verdict import failed_words, limit_value
 
 

@@ -12,7 +12,7 @@ import pytest
 from junitparser import Error, Failure
 from markdown_it import MarkdownIt
 
-from sim.report.ci_files import Case, case_table, write_ci_files
+from sim.report.ci.ci_files import Case, case_table, write_ci_files
 from sim.scenario.load import load_scenario
 from sim.scenario.report_kind import report_kind
 from sim.util.wording import figure, milliseconds, share

@@ -7,7 +7,7 @@ from decimal import Decimal
 
 import pytest
 
-from sim.measure.limits import LimitVerdict
+from sim.measure.limits.judging import LimitVerdict
 from sim.report.verdict import limit_value
 from tests.sim.cli.commands import recarga
 from tests.sim.report.load_tests import history, play

@@ -9,11 +9,11 @@ from pathlib import Path
 import pytest
 
 from sim.audit import audit
-from sim.report import row_tables
 from sim.report.build import build_report
 from sim.report.files import write_report
 from sim.report.model import Report
-from sim.report.row_tables import REQUESTS, SESSIONS, VEHICLES, write_requests, write_row_tables
+from sim.report.tables import row_tables
+from sim.report.tables.row_tables import REQUESTS, SESSIONS, VEHICLES, write_requests, write_row_tables
 from sim.runs.model_run import ModelRun
 from sim.runs.run_folder import RunFolder
 from sim.runs.virtual_run import VirtualRun

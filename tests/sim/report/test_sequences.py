@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from sim.measure.exchanges import lines_between
+from sim.measure.contention.exchanges import lines_between
 from sim.records.history import read_history
 from sim.report.audited import audit_and_report
 from sim.report.build import build_report

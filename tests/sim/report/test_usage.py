@@ -2,12 +2,12 @@
 
 import pytest
 
-from sim.measure.limit_figures import Measured
-from sim.measure.limits import judge_limit
+from sim.measure.limits.figures import Measured
+from sim.measure.limits.judging import judge_limit
 from sim.measure.node_record import NodeRecord, NodeUsage, Usage
 from sim.measure.recording import Recording
 from sim.measure.run_metadata import RunBegin, facts_from
-from sim.scenario.limits import Limit
+from sim.scenario.limits.parser import Limit
 from tests.sim.report.load_tests import cases_of, history, plain, play
 
 LEAK = """\

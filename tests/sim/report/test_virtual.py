@@ -9,7 +9,7 @@ from rich.console import Console
 
 from sim.report.captions import first_faults, world_words
 from sim.report.model import Report
-from sim.report.terminal import print_report
+from sim.report.terminal.summary import print_report
 from tests.sim.report.conftest import Reported
 from tests.sim.report.page import read_page
 from tests.sim.report.sample_runs import EVERY_KIND

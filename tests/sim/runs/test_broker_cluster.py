@@ -2,7 +2,7 @@
 
 import pytest
 
-from bench.compare_cluster import FAULTS, outage_after, seconds_until_gossip_flows
+from bench.networks.compare_cluster import FAULTS, outage_after, seconds_until_gossip_flows
 from bench.release import ROOT
 from sim.fleet.fleet import Fleet
 from sim.scenario.load import load_scenario

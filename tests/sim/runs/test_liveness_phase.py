@@ -12,7 +12,7 @@ from nodes.domain.ids import owner_of
 from nodes.requests.actions import PlanTrip, ReadPoint, StopWish
 from nodes.requests.request import Request
 from sim.audit import Verdict, audit
-from sim.audit.audit_input import read_audit_input
+from sim.audit.reading.audit_input import read_audit_input
 from sim.engine.loop import VirtualLoop
 from sim.fleet.client.request_client import Identity
 from sim.fleet.client.target import NoAnswerError

@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from sim.audit.history import Pairing
+from sim.audit.reading.history import Pairing
 from sim.fleet.client.target import NoAnswerError
 from sim.runs.final_reads import read_final_points
 from sim.runs.local_run import LocalRun

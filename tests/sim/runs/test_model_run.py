@@ -7,14 +7,14 @@ import orjson
 import pytest
 from rich.console import Console
 
-from bench.compare_worlds import SCENARIOS, figures
+from bench.laboratory.compare_worlds import SCENARIOS, figures
 from sim.audit import audit
 from sim.records.history import read_history
 from sim.report.build import build_report
 from sim.report.html import render
 from sim.report.model import Report
 from sim.report.run_files import read_run_files
-from sim.report.terminal import print_report
+from sim.report.terminal.summary import print_report
 from sim.report.wording import share
 from sim.runs.model_run import ModelRun
 from sim.runs.run_folder import RunFolder

@@ -4,8 +4,8 @@ from pathlib import Path
 
 import pytest
 
-from bench.compare_rough import SCENARIO
-from bench.rough_phases import RoughHistory, read_rough_history
+from bench.networks.compare_rough import SCENARIO
+from bench.networks.rough_phases import RoughHistory, read_rough_history
 from sim.audit import audit
 from sim.audit.verdicts import Verdict
 from sim.runs.local_run import LocalRun

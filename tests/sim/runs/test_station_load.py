@@ -32,9 +32,9 @@ from sim.runs.remote_run import RemoteRun
 from sim.runs.run_folder import RunFolder
 from sim.runs.stations import own_stations
 from sim.runs.virtual_run import VirtualRun
-from sim.scenario.limits import parse_limit
+from sim.scenario.advice.overridden import overriding
+from sim.scenario.limits.parser import parse_limit
 from sim.scenario.load import load_scenario
-from sim.scenario.overridden import overriding
 from sim.worlds.credentials import Credentials, token_issuer
 from sim.worlds.local import LocalWorld
 from sim.worlds.process import free_port

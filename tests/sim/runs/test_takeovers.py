@@ -16,8 +16,8 @@ import pytest
 from nodes.util.documents import DocumentError
 from sim.runs.local_run import LocalRun
 from sim.runs.run_folder import RunFolder
+from sim.scenario.advice.modes import check_local
 from sim.scenario.load import load_scenario
-from sim.scenario.modes import check_local
 from sim.worlds.postgres import Unavailable, find_postgres
 from sim.worlds.process import ChildError, find_server
 

@@ -16,8 +16,8 @@ from sim.measure.revenue import sales_of
 from sim.records.history import select_history
 from sim.report.build import report_of
 from sim.report.files import read_report
-from sim.report.row_tables import _sessions
 from sim.report.run_files import read_run_files
+from sim.report.tables.row_tables import _sessions
 from sim.runs.model_run import ModelRun
 from sim.runs.run_folder import RunFolder
 from sim.scenario.load import scenario_from_data

@@ -5,8 +5,8 @@ import pytest
 
 from nodes.util.documents import parse_document
 from sim.scenario.durations import unit_of_key, with_plain_durations
-from sim.scenario.json_schema import scenario_json_schema
-from sim.scenario.keys import sections
+from sim.scenario.keys.json_schema import scenario_json_schema
+from sim.scenario.keys.listing import sections
 from sim.scenario.load import load_scenario, load_sweep, scenario_from_data
 from sim.studies.experiments.grid import read_axis
 from tests.sim.scenario.scenario_files import SMALLEST, refusal_of, write

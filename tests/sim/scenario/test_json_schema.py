@@ -11,7 +11,7 @@ import pytest
 
 from nodes.util.documents import DocumentError, parse_document
 from sim.fleet.fleet import Fleet
-from sim.scenario.json_schema import scenario_json_schema
+from sim.scenario.keys.json_schema import scenario_json_schema
 from sim.scenario.load import load_scenario
 from sim.scenario.schema import Scenario
 from tests.sim.scenario.scenario_files import SMALLEST
@@ -60,7 +60,7 @@ def test_there_are_scenarios() -> None:
 def test_the_committed_schema_is_up_to_date() -> None:
     """``make schemas`` updates it."""
     committed = (SCENARIOS / "scenario.schema.json").read_text()
-    command = [sys.executable, "-m", "sim.scenario.json_schema"]
+    command = [sys.executable, "-m", "sim.scenario.keys.json_schema"]
     made = subprocess.run(command, capture_output=True, text=True, timeout=60, check=True, cwd=SCENARIOS.parent)
     assert made.stdout == committed
     assert json.loads(committed) == scenario_json_schema()

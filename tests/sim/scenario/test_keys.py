@@ -7,8 +7,8 @@ from pathlib import Path
 import pytest
 
 from nodes.util.documents import read_document
-from sim.scenario import keys
-from sim.scenario.keys import Key, sections, yaml_flow
+from sim.scenario.keys import listing as keys
+from sim.scenario.keys.listing import Key, sections, yaml_flow
 from sim.scenario.schema import Scenario
 from tests.sim.cli.commands import recarga
 
@@ -32,7 +32,7 @@ def test_keys_have_type_unit_range_default_and_example(by_path: dict[str, Key]) 
 
 
 def test_every_key_has_an_example(by_path: dict[str, Key]) -> None:
-    """Of a new key, add one to sim/scenario/key_examples.yaml. Mappings are described by their own keys."""
+    """Of a new key, add one to sim/scenario/keys/key_examples.yaml. Mappings are described by their own keys."""
     assert [key.path for key in by_path.values() if not key.example and "mapping" not in key.value] == []
 
 
@@ -57,7 +57,7 @@ def test_the_examples_are_valid_scenarios() -> None:
 @pytest.mark.slow
 def test_the_committed_page_is_up_to_date() -> None:
     """``make schemas`` updates it."""
-    command = [sys.executable, "-P", "-m", "sim.scenario.reference_page"]
+    command = [sys.executable, "-P", "-m", "sim.scenario.keys.reference_page"]
     made = subprocess.run(command, capture_output=True, text=True, check=True, cwd=ROOT)
     assert made.stdout == (ROOT / "docs/reference/scenario_keys.md").read_text()
 

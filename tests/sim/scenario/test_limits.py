@@ -10,8 +10,8 @@ from hypothesis import strategies as st
 
 from nodes.util.documents import DocumentError
 from sim.records.history import FUNCTIONS
-from sim.scenario.limit_terms import COUNTS, DISTRIBUTIONS, KINDS, SCALARS, Comparison, Figure, Number, Term
-from sim.scenario.limits import parse_limit
+from sim.scenario.limits.parser import parse_limit
+from sim.scenario.limits.terms import COUNTS, DISTRIBUTIONS, KINDS, SCALARS, Comparison, Figure, Number, Term
 from sim.scenario.load import load_scenario
 
 

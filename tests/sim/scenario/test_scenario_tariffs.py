@@ -7,8 +7,8 @@ import pytest
 from nodes.domain.tariffs.pricing import price_now_minor
 from nodes.util.documents import DocumentError
 from sim.fleet.fleet import Fleet
+from sim.scenario.advice.modes import check_remote
 from sim.scenario.load import LoadedScenario, load_scenario, scenario_from_data
-from sim.scenario.modes import check_remote
 
 SCENARIO = """\
 name: priced

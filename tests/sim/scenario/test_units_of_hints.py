@@ -6,8 +6,8 @@ from pathlib import Path
 import pytest
 
 from nodes.util.documents import DocumentError
-from sim.scenario.keys import all_paths
-from sim.scenario.limits import parse_limit
+from sim.scenario.keys.listing import all_paths
+from sim.scenario.limits.parser import parse_limit
 from sim.scenario.load import load_scenario
 
 SIZES = [

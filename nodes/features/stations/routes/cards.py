@@ -19,7 +19,7 @@ from nodes.errors import Forbidden
 from nodes.features.drivers.blocks import Blocks
 from nodes.features.drivers.notices import Notices
 from nodes.features.drivers.routes.accounts import authority_of
-from nodes.features.stations.card_notices import CardNotices, card_subject, state_of
+from nodes.features.stations.cards.card_notices import CardNotices, card_subject, state_of
 from nodes.features.stations.gateway import StationGateway
 from nodes.features.stations.operator import StationOperator
 from nodes.features.stations.schemas import CardAnswer, CardBody, CardPage

@@ -21,7 +21,7 @@ from nodes.domain.stations.readings import Reading, with_energies
 from nodes.features.stations.gateway import StationGateway
 from nodes.features.stations.queries import find_archived_readings
 from nodes.features.stations.schemas import ReadingsAnswer, SignedValuesAnswer
-from nodes.features.stations.signatures import checked, transparency_xml
+from nodes.features.stations.transactions.signatures import checked, transparency_xml
 from nodes.requests.actions import CallApi
 from nodes.requests.request import Request
 from nodes.responses.answer import Answer

@@ -10,7 +10,7 @@ from nodes.domain.alerts import Alert, AlertDetails, AlertKind, Condition
 from nodes.domain.billing.bill import BillCause, BillKind, Corrections
 from nodes.domain.history.erasure import UNKNOWN_DRIVER
 from nodes.features.alerts.monitor import AlertMonitor
-from nodes.features.stations.pending import STANDBY_WH
+from nodes.features.stations.transactions.pending import STANDBY_WH
 from nodes.util.supervisor import Supervisor
 from nodes.util.trusted_clock import TrustedClock
 from tests.nodes.features.partners.examples import PLACE, bill_of

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from nodes.domain.stations.readings import Reading
-from nodes.features.stations.doubts import PowerTotal
+from nodes.features.stations.transactions.doubts import PowerTotal
 from tests.nodes.features.alerts.alerting import alerts
 from tests.nodes.features.billing.charges import bills, correct
 from tests.nodes.features.stations.virtual_site import VERSIONS, Box, VirtualSite, charging, play

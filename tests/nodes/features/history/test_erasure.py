@@ -90,7 +90,7 @@ webhook_message: id receiver
 
 @pytest.fixture(autouse=True)
 def _clear_caches_at_once(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("nodes.features.stations.withdrawals.QUIET_S", 0)
+    monkeypatch.setattr("nodes.features.stations.cards.withdrawals.QUIET_S", 0)
 
 
 def test_every_column_of_text_is_erased_or_known_to_be_impersonal() -> None:

@@ -12,10 +12,10 @@ from nodes.domain.stations.station import Card
 from nodes.errors import DriverBlocked, StoreFailed
 from nodes.features.billing.queries import list_bills
 from nodes.features.points_files.tariff_entries import CatalogEntries
-from nodes.features.stations.delivery import QUIET_S
 from nodes.features.stations.ocpp.schemas import Version
 from nodes.features.stations.ocpp.times import time_text
 from nodes.features.stations.queries import find_transaction
+from nodes.features.stations.transactions.delivery import QUIET_S
 from nodes.ports import Batch, Outcome
 from nodes.requests.request import Request
 from nodes.store.queries import find_reservation, journal_after

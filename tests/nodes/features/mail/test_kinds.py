@@ -7,7 +7,7 @@ import pytest
 
 from nodes.domain.commands import Cancel, Meter, PlugIn, ReportFault, Reserve, ReserveNow, Stop
 from nodes.requests.actions import FollowPower
-from sim.scenario.quirks import Quirk
+from sim.scenario.stations.quirks import Quirk
 from tests.nodes.features.mail.mailing import HOUR_MS, booked_from_line, give_address, give_tariff, play
 from tests.nodes.features.site_power import garage as sites
 from tests.nodes.features.stations import virtual_site

@@ -6,8 +6,8 @@ from random import Random
 import pytest
 
 from nodes.features.points_files import read_points
-from nodes.features.series.layouts import LOAD, PRICE
-from nodes.features.series.reader import Reader, read_series
+from nodes.features.series_files.layouts import LOAD, PRICE
+from nodes.features.series_files.reader import Reader, read_series
 from nodes.util.documents import DocumentError
 
 NAMES = ["Depot", "Depot 2", "depot-2", "Depot 2 2", "Depot 3", "車庫", "A long name " * 6]

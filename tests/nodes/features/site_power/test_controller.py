@@ -18,7 +18,7 @@ from nodes.features.stations.ocpp.times import time_text
 from nodes.requests.actions import FollowPower, ReadSession
 from sim.city.battery import linear_taper
 from sim.city.charger.energy import Vehicle
-from sim.scenario.quirks import Quirk
+from sim.scenario.stations.quirks import Quirk
 from tests.nodes.features.site_power.garage import (
     LIMIT_W,
     MAX_W,

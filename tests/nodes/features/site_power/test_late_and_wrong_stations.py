@@ -12,7 +12,7 @@ from nodes.domain.tariffs.pricing import read_tariff
 from nodes.features.site_power.limits import SiteLimits
 from nodes.features.tariffs.entries import TariffEntry
 from nodes.requests.actions import FollowPower
-from sim.scenario.quirks import Quirk
+from sim.scenario.stations.quirks import Quirk
 from tests.nodes.features.site_power.examples import site
 from tests.nodes.features.site_power.garage import MAX_W, SITE, play
 

@@ -9,7 +9,7 @@ import pytest
 from nodes.domain.commands import PlugIn
 from nodes.features.stations.ocpp.schemas import CallFailed, ErrorCode, Version
 from nodes.requests.actions import FollowPower
-from sim.scenario.quirks import Quirk
+from sim.scenario.stations.quirks import Quirk
 from tests.nodes.features.site_power.garage import MAX_W, OVERLOAD_MS, SITE, Charger, Garage, play
 from tests.nodes.features.stations.virtual_site import VERSIONS
 

@@ -5,8 +5,8 @@ from typing import Any
 
 import pytest
 
-from sim.audit.databases import read_database
 from sim.audit.point_model import PointLog
+from sim.audit.reading.databases import read_database
 from tests.nodes.running import MINUTE, Client, Reply, running_node
 
 pytestmark = pytest.mark.slow

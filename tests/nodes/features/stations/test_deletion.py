@@ -132,7 +132,7 @@ async def test_a_station_that_may_have_more_to_report_stays(
         assert "connector in use" in await refusal(place, STATION)
         await station.shows("Available")
         station.task.cancel()
-        monkeypatch.setattr("nodes.features.stations.calls.CALL_TIMEOUT_S", 0.1)
+        monkeypatch.setattr("nodes.features.stations.connections.calls.CALL_TIMEOUT_S", 0.1)
         assert "doesn't respond" in await refusal(place, STATION)
         monkeypatch.undo()
         assert "seconds ago" in await refusal(place, STATION)
@@ -240,7 +240,7 @@ async def test_late_charges_are_billed_to_who_had_the_card_also_after_restarts(
 async def test_a_clock_that_is_behind_does_not_bill_the_former_driver(
     place: Site, kind: Any, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("nodes.features.stations.authorization.BACKLOG_MS", 0)
+    monkeypatch.setattr("nodes.features.stations.cards.authorization.BACKLOG_MS", 0)
     async with connected(place.url, kind=kind) as station:
         await station.boot()
         await place.ask("DELETE", CARD)

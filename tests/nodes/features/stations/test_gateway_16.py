@@ -146,7 +146,9 @@ async def test_a_driver_starts_and_stops_by_app(place: Site) -> None:
 
 async def test_a_start_by_app_that_was_stopped_is_nobodys(place: Site, monkeypatch: pytest.MonkeyPatch) -> None:
     """The station still waits for a car, and the next one is somebody else's; but a driver who shows the card may charge."""
-    monkeypatch.setattr("nodes.features.stations.authorization._SAME_CAR_MS", 0)  # the next car comes at once here
+    monkeypatch.setattr(
+        "nodes.features.stations.cards.authorization._SAME_CAR_MS", 0
+    )  # the next car comes at once here
     await place.accept()
     await place.ask("PUT", "/v1/cards/TAG1", driver_id="ana")
     async with connected(place.url) as station:

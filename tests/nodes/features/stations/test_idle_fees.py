@@ -14,7 +14,7 @@ from nodes.domain.commands import Meter, PlugIn
 from nodes.domain.sites.site import GridLimit
 from nodes.features.stations.ocpp.schemas import Version
 from nodes.requests.actions import FollowPower, ReadSession
-from sim.scenario.quirks import Quirk
+from sim.scenario.stations.quirks import Quirk
 from tests.nodes.features.site_power import garage as at_site
 from tests.nodes.features.site_power.garage import MAX_W, Garage
 from tests.nodes.features.stations.idle_cars import assign_tariff, cost, full_car, says

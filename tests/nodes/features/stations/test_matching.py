@@ -602,7 +602,7 @@ async def test_starts_with_the_same_hash_get_different_ids_and_their_repetitions
     garage, start_wh, monkeypatch
 ):
     monkeypatch.setattr(
-        "nodes.features.stations.matching.number_for",
+        "nodes.features.stations.transactions.matching.number_for",
         lambda text: int(text.split()[5]) + 1 if len(text.split()) > 5 else 1,
     )
     starts = []

@@ -6,10 +6,10 @@ from typing import Any
 
 import pytest
 
-from nodes.features.stations.delivery import QUIET_S
 from nodes.features.stations.ocpp.schemas import CallFailed, ErrorCode, Version
+from nodes.features.stations.transactions.delivery import QUIET_S
 from sim.city.charger.configuration import STARTED_MEASURANDS
-from sim.scenario.quirks import Quirk
+from sim.scenario.stations.quirks import Quirk
 from tests.nodes.features.site_power.garage import SITE, Charger, Garage, play
 from tests.nodes.features.stations.virtual_site import VERSIONS
 

@@ -20,7 +20,7 @@ from nodes.domain.stations.ocmf import SignedValue, key_in_hex
 from nodes.features.stations.ocpp.meter_values import register_of
 from nodes.features.stations.ocpp.schemas import Version
 from nodes.features.stations.ocpp.times import time_text
-from nodes.features.stations.signatures import checked, transparency_xml
+from nodes.features.stations.transactions.signatures import checked, transparency_xml
 from nodes.store.queries import find_readings, find_session, find_signed_values
 from sim.city.charger.energy import Vehicle
 from sim.city.charger.station import Model, Station

@@ -5,7 +5,7 @@ from dataclasses import replace
 import pytest
 
 from nodes.domain.stations.station import Card
-from nodes.features.stations.card_notices import _takes_away
+from nodes.features.stations.cards.card_notices import _takes_away
 
 CARD = Card(id_tag="A1", driver_id="ana", created_ms=1, parent="FLEET", concurrent=True, expires_ms=5_000)
 

@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from nodes.features.series.formats import rows_in_format
-from nodes.features.series.series_file import SeriesFile
+from nodes.features.series_files.formats import rows_in_format
+from nodes.features.series_files.series_file import SeriesFile
 from nodes.util.documents import DocumentError, parse_document
 from nodes.util.documents.table_json import parse_json
 from nodes.util.documents.tables import parse_table, read_table

@@ -1,4 +1,4 @@
-"""Which stations ``recarga up`` starts. That they charge: ``tests/sim/cli/test_up.py``."""
+"""Which stations ``recarga up`` starts. That they charge: ``tests/sim/cli/demo/test_up.py``."""
 
 from sim.city.charger.background import plan_stations
 

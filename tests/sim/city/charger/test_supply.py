@@ -10,7 +10,7 @@ from sim.city.charger.station import Model
 from sim.city.charger.times import to_text
 from sim.city.charger.v16 import Dialect16
 from sim.city.charger.v201 import Dialect201
-from sim.scenario.quirks import Quirk
+from sim.scenario.stations.quirks import Quirk
 from tests.sim.city.charger.central import START_MS, play
 
 BOTH = pytest.mark.parametrize("dialect", [Dialect16, Dialect201])

@@ -4,8 +4,8 @@ import pytest
 
 from nodes.util.documents import DocumentError
 from sim.fleet.fleet import Fleet
-from sim.report import power
 from sim.report.html import render
+from sim.report.site_power import power
 from sim.runs.virtual_run import VirtualRun
 from tests.sim.measure.planning import play, report_of, scenario
 

@@ -20,8 +20,8 @@ from sim.records.power_log import PowerLog, read_power_log
 from sim.report.build import build_report
 from sim.runs.model_run import ModelRun
 from sim.runs.run_folder import RunFolder
+from sim.scenario.advice.modes import check_remote
 from sim.scenario.load import load_scenario
-from sim.scenario.modes import check_remote
 from sim.studies.experiments.file_hashes import file_hashes
 
 HOUR = 3_600

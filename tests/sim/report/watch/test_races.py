@@ -3,7 +3,7 @@
 import pytest
 
 from sim.measure.columns import Operations, Outcome
-from sim.measure.race_count import Claim
+from sim.measure.contention.race_count import Claim
 from sim.report.watch.races import race_result
 
 

@@ -6,9 +6,9 @@ from types import SimpleNamespace
 
 import pytest
 
-from sim.measure.faults import Faults
+from sim.measure.drivers.point_waits import PointPeriod, PointWaits
+from sim.measure.faults.effects import Faults
 from sim.measure.gossip_counts import GossipCounts
-from sim.measure.point_waits import PointPeriod, PointWaits
 from sim.report.watch.hosts import is_active, state_of
 from sim.report.watch.layout import PLACES_MAX, Layout
 from sim.report.watch.occupancy import Occupancy, Use

@@ -10,16 +10,16 @@ import pytest
 import recarga
 from nodes.util.documents import DocumentError
 from sim.fleet.fleet import Fleet
-from sim.measure.economics import sites_economics
+from sim.measure.site_power.economics import sites_economics
 from sim.report.build import report_of
-from sim.report.economics import lines
 from sim.report.html import render
 from sim.report.model import Report
 from sim.report.run_files import read_run_files
+from sim.report.site_power.economics import lines
 from sim.runs.model_run import ModelRun
 from sim.runs.run_folder import RunFolder
+from sim.scenario.advice.plausibility import probable_mistakes
 from sim.scenario.load import load_scenario
-from sim.scenario.plausibility import probable_mistakes
 from sim.studies.experiments.model import AxisRow, CellRow, Interval, Payback, RunRow
 from sim.studies.experiments.page import read_sweep
 from sim.studies.experiments.payback import payback_answer, payback_columns, payback_of

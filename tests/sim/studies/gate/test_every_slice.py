@@ -9,7 +9,7 @@ import pytest
 
 import recarga
 from sim.measure.columns import Outcome
-from sim.scenario.limit_terms import KINDS, NAMED_TAGS, ROUTES
+from sim.scenario.limits.terms import KINDS, NAMED_TAGS, ROUTES
 from sim.studies.experiments.comparison import compare, compare_sides
 from sim.studies.experiments.load_comparison_page import load_sentences
 from tests.sim.studies.gate.drawn_loads import LOAD_S, History, Load, side_of

@@ -74,7 +74,7 @@ def test_a_server_without_a_check_is_not_said_to_have_a_race(parts: str, fault: 
 def test_a_crowd_that_is_refused_because_of_a_late_cancellation_is_no_violation(monkeypatch) -> None:
     """The host's speed decides how many crowds come before a cancellation's effect. None of those counts as a race."""
     judged = Mock(wraps=is_decided)
-    monkeypatch.setattr("sim.studies.outside.report.is_decided", judged)
+    monkeypatch.setattr("sim.studies.outside.reporting.report.is_decided", judged)
     write_scenario("points reserve cancel")
     with serving(Bays(dict(THREE), fault="cancels-late")) as urls:
         said = recarga(

@@ -4,7 +4,7 @@ import pytest
 
 from sim.studies.outside.gaps import Phase, gaps_of
 from sim.studies.outside.record import Call, Kind
-from sim.studies.outside.report import build_report
+from sim.studies.outside.reporting.report import build_report
 from tests.sim.studies.outside.halls import Halls, Shape
 from tests.sim.studies.outside.records import bench_of, bench_with, booking, call, point, race, returning
 

@@ -8,9 +8,9 @@ import pytest
 from sim.scenario.race import RaceSettings
 from sim.studies.outside import reuse
 from sim.studies.outside.checks import Check, violations_of
-from sim.studies.outside.confidence import ruled_out
 from sim.studies.outside.corking import CORK, Cork, new_socket
 from sim.studies.outside.record import Kind
+from sim.studies.outside.reporting.confidence import ruled_out
 from tests.sim.studies.outside.halls import Halls, Shape, pause
 from tests.sim.studies.outside.records import booking, cancel, point, race
 

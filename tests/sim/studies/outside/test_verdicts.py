@@ -5,8 +5,8 @@ from pathlib import Path
 
 import pytest
 
-from sim.studies.outside.advice import ADVICE
 from sim.studies.outside.checks import Check
+from sim.studies.outside.reporting.advice import ADVICE
 from tests.sim.studies.outside.bays import Bays, write_scenario
 from tests.sim.studies.outside.races import race, report, with_verdict
 

@@ -32,7 +32,9 @@ def test_a_bug_says_what_it_breaks_and_how_that_is_reported(bug: PlantedBug) -> 
     assert bug.promise in {f"P{number}" for number in range(1, 17)} | {SLO, MAILBOX}
     assert 1 <= bug.budget_seeds <= BUDGET_SEEDS_MAX
     assert "Reported as " in bug.description
-    assert all(change.address.startswith(("nodes.", "sim.worlds.virtual.strategies:")) for change in bug.changes)
+    assert all(
+        change.address.startswith(("nodes.", "sim.worlds.virtual.strategies.built_in:")) for change in bug.changes
+    )
 
 
 def test_names_are_unique() -> None:

@@ -1,0 +1,1 @@
+"""Benchmarks of the simulator, the load generator and the commands."""

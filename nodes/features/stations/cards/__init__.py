@@ -1,0 +1,1 @@
+"""Cards and app tags: who may charge at a station."""

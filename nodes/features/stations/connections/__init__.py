@@ -1,0 +1,1 @@
+"""A station's connection: credentials, calls, and the times in its messages."""

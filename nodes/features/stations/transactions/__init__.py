@@ -1,0 +1,1 @@
+"""Turns the stations' reports of transactions into sessions."""

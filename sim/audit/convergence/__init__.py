@@ -1,0 +1,1 @@
+"""P7: views, membership and searches come to agree."""

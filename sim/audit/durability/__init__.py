@@ -1,0 +1,1 @@
+"""P2: nothing that was acknowledged is lost."""

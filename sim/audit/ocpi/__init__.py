@@ -1,0 +1,1 @@
+"""P16: what outside parties have allowed and received."""

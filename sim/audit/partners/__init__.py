@@ -1,0 +1,1 @@
+"""P14, and the part of P12 about partners."""

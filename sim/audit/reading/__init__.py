@@ -1,0 +1,1 @@
+"""Reads a run's history and databases, and indexes them for the checks."""

@@ -1,0 +1,1 @@
+"""P13: the circuits and the energy balance of sites."""

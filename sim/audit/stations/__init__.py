@@ -1,0 +1,1 @@
+"""P11: the energy that charging stations have counted."""

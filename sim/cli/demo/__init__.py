@@ -1,0 +1,1 @@
+"""The command ``recarga up``, and the contents of its network."""

@@ -1,0 +1,1 @@
+"""The command ``recarga run``, and its options."""

@@ -1,0 +1,1 @@
+"""The output of ``recarga show`` for each kind of file."""

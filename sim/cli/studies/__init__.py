@@ -1,0 +1,1 @@
+"""The commands that play many runs, or compare runs."""

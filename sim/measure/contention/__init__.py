@@ -1,0 +1,1 @@
+"""Races, crowds, and the concentration of demand."""

@@ -1,0 +1,1 @@
+"""What faults and outages did to the requests."""

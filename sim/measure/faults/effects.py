@@ -1,0 +1,426 @@
+"""The faults of a run: type, duration, recovery, and the requests and views meanwhile."""
+
+from bisect import bisect_left, bisect_right
+from collections import Counter
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from math import inf
+from typing import Any
+
+from sim.measure.columns import Operations, Outcome, Tally
+from sim.measure.faults.recovery import Symptoms
+from sim.measure.faults.takeover_waits import Waiting, waiting
+from sim.measure.staleness import Staleness
+from sim.scenario.faults import STANDBY_KINDS
+from sim.util.wording import duration, numeral, percent
+
+OBSERVED = "restart"
+"""The kind of a fault that the run has observed, but not caused."""
+_NAMES = {
+    "failover": "failover of the database",
+    "broker_crash": "crash of the broker",
+    "broker_pause": "pause of the broker",
+    "partition": "network partition",
+    "one_way": "one-way partition",
+    "loss": "lost messages",
+    "delay": "delayed messages",
+    "duplicate": "duplicated messages",
+    "reorder": "reordered messages",
+    "disk_slow": "slow disk",
+    "cpu_slow": "slow CPU",
+    "disk_full": "full disk",
+    "store_lock": "locked database",
+    "restore": "outdated backup",
+    "clock_jump": "clock jump",
+    "clock_drift": "clock drift",
+    "gossip_loss": "lost gossip",
+    "gossip_repeat": "repeated gossip",
+    "gossip_forge": "forged gossip",
+}
+"""Display names of the fault kinds whose names differ from the names in scenarios."""
+
+
+def named(kind: str, node: str | None) -> str:
+    """Return the fault's name: ``crash of server2``, ``pause of the broker``, ``lost messages``."""
+    name = _NAMES.get(kind, kind.replace("_", " "))
+    return name if node is None else f"{name} of {node}"
+
+
+def _hosts_words(parameters: Mapping[str, Any]) -> str:
+    """Return the end of a network fault's name, which says whom the fault affects; empty if it affects all hosts."""
+    match parameters:
+        case {"hosts": [_, *_] as hosts}:
+            return f" of {_first_few(hosts)}"
+        case {"from": [*senders], "to": [*receivers]}:
+            return f" from {_first_few(senders)} to {_first_few(receivers)}"
+        case {"groups": [*groups]}:
+            return f" ({_first_few([_first_few(group) for group in groups], ' | ')})"
+    return ""
+
+
+def _first_few(names: Sequence[str], separator: str = ", ") -> str:
+    return separator.join(names if len(names) <= _NAMES_MAX else [*names[: _NAMES_MAX - 1], "…"])
+
+
+def details(kind: str, parameters: Mapping[str, Any]) -> str:
+    """Return the fault's parameters in words (``20 % of all messages``); empty if there are none."""
+    describe = _DETAILS.get(kind)
+    try:
+        return "" if describe is None else describe(parameters)
+    except (KeyError, TypeError, ValueError):  # another version's history, or one that was changed by hand
+        return ""
+
+
+def _share(parameters: Mapping[str, Any]) -> str:
+    return percent(parameters["share"])
+
+
+def _of_messages(parameters: Mapping[str, Any]) -> str:
+    hosts = parameters.get("hosts")
+    return f"messages from or to {', '.join(hosts)}" if hosts else "all messages"
+
+
+def _delayed(parameters: Mapping[str, Any]) -> str:
+    """Return a delay's distribution in words."""
+    ((kind, numbers), *_) = parameters["delay_ms"].items()
+    if kind in {"uniform", "triangular"}:
+        return f"by {numeral(numbers[0], 3)} to {numeral(numbers[-1], 3)} ms"
+    about = {"constant": "", "exponential": " on average", "lognormal": " in the median"}[kind]
+    return f"by {numeral(numbers[0] if kind == 'lognormal' else numbers, 3)} ms{about}"
+
+
+def _slowed(parameters: Mapping[str, Any]) -> str:
+    return f"{numeral(parameters['factor'], 3)} times as slow"
+
+
+def _jump(parameters: Mapping[str, Any]) -> str:
+    by_s = parameters["by_s"]
+    return f"{numeral(abs(by_s), 3)} s {'behind' if by_s < 0 else 'ahead'}"
+
+
+def _drift(parameters: Mapping[str, Any]) -> str:
+    ppm = parameters["ppm"]
+    return f"{numeral(abs(ppm), 3)} ppm too {'slow' if ppm < 0 else 'fast'}"
+
+
+_AFTER = {"kill": "after a kill", "stop": "after a planned stop", "freeze": "after a freeze"}
+_DETAILS: dict[str, Callable[[Mapping[str, Any]], str]] = {
+    OBSERVED: lambda given: f"observed, not caused by the run: the node's epoch rose to {given['epoch']}",
+    "crash": lambda given: "a graceful stop" if given.get("graceful") else "",
+    "takeover": lambda given: _AFTER[given["after"]],
+    "partition": lambda given: " | ".join(", ".join(group) for group in given["groups"]),
+    "one_way": lambda given: f"nothing from {', '.join(given['from'])} to {', '.join(given['to'])}",
+    "loss": lambda given: f"{_share(given)} of {_of_messages(given)}",
+    "delay": lambda given: f"{_of_messages(given)}, {_delayed(given)}",
+    "duplicate": lambda given: f"{_share(given)} of {_of_messages(given)}",
+    "reorder": lambda given: f"{_share(given)} of {_of_messages(given)}, held back {_delayed(given)}",
+    "disk_slow": _slowed,
+    "cpu_slow": _slowed,
+    "restore": lambda given: f"used for {duration(given['old_s'])}",
+    "move": lambda given: (
+        f"to another machine, address {given['address']}; the old process "
+        f"{'is suspended' if given['paused'] else 'runs on'} while isolated, then reachable for {duration(given['old_s'])}"
+    ),
+    "clock_jump": _jump,
+    "clock_drift": _drift,
+    "gossip_loss": lambda given: f"{_share(given)} of the deliveries",
+    "gossip_repeat": lambda given: f"an old message after {_share(given)} of the deliveries",
+    "gossip_forge": lambda given: f"about {numeral(given['per_s'], 3)} a second",
+}
+
+
+_REQUEST_S_MAX = 120
+"""Longest duration of a request: clients time out after 60 s at most."""
+_CONVERGING_MS = 60_000
+"""How long after a fault's end the nodes' outdated views still count towards the fault: several rounds of repair.
+
+Gossip runs in the history's time, so this is the history's time too.
+"""
+_RESTARTS = ("crash", "restore", "move", OBSERVED, *STANDBY_KINDS)
+"""The faults that are mended only when a node is ready again, which is evidence of a recovery without any request."""
+_KEEPING_DOWN = ("crash", "pause", "disk_full", "failover")
+"""The faults during which a node serves nobody."""
+_NAMES_MAX = 3
+"""Most hosts of a list, and most groups of a partition, in a fault's name. ``Fault.details`` has all."""
+_REASONS_MAX = 4
+_OF_RECORD = ("state", "missed_moment", "by_hand")
+"""Members of a fault's record that are no parameters of the fault."""
+_MEMBERS = frozenset({"kind", "node", "at_s", "for_s"})
+"""Fault parameters that are reported separately, and so left out of ``Fault.parameters``."""
+
+
+@dataclass(frozen=True, slots=True)
+class Moment:
+    """A time in the run."""
+
+    at_s: float
+    """Seconds since the run began, in the history's time."""
+    civil_ms: int
+    """Milliseconds since 1970, in the scenario's time."""
+
+
+@dataclass(frozen=True, slots=True)
+class ViewsMeanwhile:
+    """Statistics of the views read from the beginning of a fault until shortly after its end, or until the next fault."""
+
+    looked: int
+    behind: int
+    """Number of stale views."""
+    worst_ms: float
+    """Greatest staleness, in the history's time."""
+    fresh_after_s: float | None
+    """Time from ``mended`` to the last view that lacked an event from before then, in the scenario's time.
+
+    0 if there was no such view, and None if there was no recovery.
+    """
+
+
+@dataclass(frozen=True, slots=True)
+class Fault:
+    """A fault, from its beginning to recovery."""
+
+    kind: str
+    node: str | None
+    """The affected node, or None for a fault of the broker or the network."""
+    for_s: float | None
+    """Duration of the fault as given in the scenario."""
+    broken: Moment
+    mending: Moment | None
+    """End of the fault, or None if the fault never ended."""
+    mended: Moment | None
+    """Time at which the fault was undone. After a restart, the time when the node was ready again."""
+    meanwhile: Tally
+    """Requests of all kinds that were under way between ``broken`` and ``mended``."""
+
+    reasons: dict[str, int] = field(default_factory=dict)
+    """Counts of the errors of the unavailable and unknown requests in ``meanwhile``, most frequent first."""
+    views: "ViewsMeanwhile | None" = None
+    """Staleness of views during the fault, or None if no view was read."""
+    parameters: dict[str, Any] = field(default_factory=dict)
+    """The fault's parameters in the scenario: ``share``, ``groups``, …"""
+    waiting: Waiting | None = None
+    """How long a takeover or failover kept drivers waiting. None for other faults."""
+    interrupted: int = 0
+    """Number of requests that were under way when the fault began, and got no decision."""
+    missed_moment: bool = False
+    """Whether the fault waited in vain for its ``moment`` or a commit, and began anyway."""
+    lingered_s: float | None = 0.0
+    """How long after ``mended`` drivers still got errors or stale lists. None if their requests don't show that."""
+    by_hand: bool = False
+    """Whether somebody who watched the run has ordered the fault."""
+
+    @property
+    def is_observed(self) -> bool:
+        """Whether the run only saw the fault, between the last answer before it (``broken``) and the first after it."""
+        return self.kind == OBSERVED
+
+    @property
+    def is_outage(self) -> bool:
+        """Whether the run caused the fault, and no standby served meanwhile."""
+        return not self.is_observed and self.kind not in STANDBY_KINDS
+
+    @property
+    def mended_s(self) -> float:
+        """The history's time at which the fault was undone; infinite if it never was."""
+        return inf if self.mended is None else self.mended.at_s
+
+    @property
+    def lasted_s(self) -> float | None:
+        """Time from the beginning of the fault to recovery, or None if there was no recovery."""
+        return None if self.mended is None else self.mended.at_s - self.broken.at_s
+
+    @property
+    def recovery_s(self) -> float | None:
+        """Time from the end of the fault to recovery, or None if there was no recovery, or none was measured."""
+        if self.mending is None or self.mended is None or self.lingered_s is None:
+            return None
+        return self.lingered_s + (self.mended.at_s - self.mending.at_s)
+
+    @property
+    def why_no_recovery(self) -> str:
+        """The words that stand for a missing ``recovery_s``. A fault that outlasted the run had no chance to recover."""
+        return "never" if self.mending and not self.mended else "not measured"
+
+    @property
+    def words(self) -> str:
+        """The fault's name: ``crash of server2``, ``pause of the broker (by hand)``, ``lost messages of server1``."""
+        return named(self.kind, self.node) + _hosts_words(self.parameters) + (" (by hand)" if self.by_hand else "")
+
+    @property
+    def details(self) -> str:
+        """The fault's parameters in words (``20 % of all messages``); empty if there are none."""
+        return details(self.kind, self.parameters)
+
+    def touches(self, node_id: str) -> bool:
+        """Whether the fault affects ``node_id``, or something that all nodes share."""
+        if self.node is not None:
+            return self.node == node_id
+        lists = [self.parameters.get(name) for name in ("hosts", "from", "to")]
+        hosts = [host for group in lists if isinstance(group, list) for host in group]
+        return not hosts or node_id in hosts
+
+    def ends_while_down(self, faults: Sequence["Fault"]) -> bool:
+        """Whether another of the run's ``faults`` kept the fault's node down when the fault was mended."""
+        if self.node is None or self.mended is None:
+            return False
+        return any(
+            other.kind in _KEEPING_DOWN
+            and other.touches(self.node)
+            and other.broken.at_s <= self.mended.at_s < other.mended_s
+            for other in faults
+        )
+
+
+def with_own_recovery(faults: Sequence[Fault]) -> list[Fault]:
+    """Return the faults that the run caused, except those whose node recovers only from another, longer fault."""
+    return [fault for fault in faults if not fault.is_observed and not fault.ends_while_down(faults)]
+
+
+class Faults:
+    """Collects faults from the history's lines."""
+
+    def __init__(self) -> None:
+        self._found: list[dict[str, Any]] = []
+        self.symptoms = Symptoms()
+
+    def add(self, kind: str, node: str | None, at_ns: int, civil_ms: int, value: Mapping[str, Any]) -> None:
+        """Process a ``nemesis`` line. Raises ``ValueError`` if the line ends a fault that hasn't begun."""
+        state = value["state"]
+        moment = Moment(at_ns / 1e9, civil_ms)
+        parameters = {name: member for name, member in value.items() if name not in _OF_RECORD}
+        if state == "broken":
+            self.symptoms.note_fault()
+            fault = {"kind": kind, "node": node, "for_s": value.get("for_s"), "mending": None, "mended": None}
+            fault["missed_moment"] = "missed_moment" in value
+            fault["by_hand"] = "by_hand" in value
+            self._found.append(fault | {"broken": moment, "parameters": parameters})
+            return
+        if state not in {"mending", "mended"}:
+            raise ValueError(f"a fault's state is broken, mending or mended, not {state!r}")
+        for fault in self._found:
+            same = (fault["kind"], fault["node"], fault["parameters"]) == (kind, node, parameters)
+            if same and fault[state] is None:
+                fault[state] = moment
+                return
+        raise ValueError(f"{named(kind, node)}: is {state}, but was not broken")
+
+    def add_observed(self, node: str, after: Moment, before: Moment, epoch: int) -> None:
+        """Add a restart that the run has observed between two moments."""
+        fault = {"kind": OBSERVED, "node": node, "for_s": None, "broken": after, "mending": None, "mended": before}
+        self._found.append(fault | {"parameters": {"epoch": epoch}})
+        self._found.sort(key=lambda found: found["broken"].at_s)
+
+    def longest_recovery_s(self) -> float | None:
+        """Return the longest recovery time of the scenario's faults; None if there was no fault, or one has no such time."""
+        faults = self.without_requests()
+        times_s = [
+            replace(fault, lingered_s=self._lingered_s(fault, faults)).recovery_s for fault in with_own_recovery(faults)
+        ]
+        known_s = [time_s for time_s in times_s if time_s is not None]
+        return max(known_s, default=None) if known_s == times_s else None
+
+    def _lingered_s(self, fault: Fault, faults: Sequence[Fault]) -> float | None:
+        """Return how long the symptoms outlasted a mended fault, or None if the drivers' requests don't show that."""
+        if fault.mended is None or fault.ends_while_down(faults):
+            return None
+        mended_s = fault.mended_s
+        starts_s = [other.broken.at_s for other in faults if other.mended_s > mended_s]
+        next_s = min((start_s for start_s in starts_s if start_s > mended_s), default=inf)
+        last_s = self.symptoms.last_s(mended_s, next_s)
+        may_have_other_cause = last_s > mended_s and min(starts_s, default=inf) <= mended_s
+        if fault.kind in _RESTARTS:
+            return 0.0 if may_have_other_cause else last_s - mended_s
+        proof_s = self.symptoms.proof_s(last_s, next_s)
+        return None if may_have_other_cause or proof_s is None else proof_s - mended_s
+
+    def _next_ms(self, fault: Mapping[str, Any]) -> float:
+        """Return the civil time at which the first fault after a fault's end begins."""
+        mended_ms = inf if fault["mended"] is None else fault["mended"].civil_ms
+        starts_ms = (other["broken"].civil_ms for other in self._found)
+        return min((start_ms for start_ms in starts_ms if start_ms > mended_ms), default=inf)
+
+    def without_requests(self) -> list[Fault]:
+        """Return the faults so far, without counting the requests during each."""
+        return [Fault(**fault, meanwhile=Tally()) for fault in self._found]
+
+    def rows_meanwhile(self, operations: Operations) -> set[int]:
+        """Return the requests that were under way during any fault."""
+        return {row for fault in self._found for row in _rows_meanwhile(fault, operations)}
+
+    def with_requests(self, operations: Operations, staleness: Staleness | None = None) -> list[Fault]:
+        """Return the faults in order of time, each with the requests and views meanwhile."""
+        faults = self.without_requests()
+        return [
+            Fault(
+                **{**fault, "parameters": _more(fault)},
+                meanwhile=_meanwhile(fault, operations),
+                reasons=_reasons(fault, operations),
+                views=None if staleness is None else _views(fault, staleness, self._next_ms(fault)),
+                waiting=_waiting(fault, operations),
+                interrupted=_interrupted(fault, operations),
+                lingered_s=self._lingered_s(bare, faults),
+            )
+            for fault, bare in zip(self._found, faults, strict=True)
+        ]
+
+
+def _more(fault: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the fault's parameters other than ``_MEMBERS``."""
+    return {name: parameter for name, parameter in fault["parameters"].items() if name not in _MEMBERS}
+
+
+def _reasons(fault: Mapping[str, Any], operations: Operations) -> dict[str, int]:
+    names = list(operations.errors)
+    counts = Counter[int]()
+    for row in _rows_meanwhile(fault, operations):
+        if operations.outcome[row] in (Outcome.UNAVAILABLE, Outcome.UNKNOWN):
+            counts[operations.error[row]] += 1
+    return {names[error] or "no error named": count for error, count in counts.most_common(_REASONS_MAX)}
+
+
+def _interrupted(fault: Mapping[str, Any], operations: Operations) -> int:
+    begin_ns = round(fault["broken"].at_s * 1e9)
+    sent_before = (row for row in _rows_meanwhile(fault, operations) if operations.sent_ns[row] <= begin_ns)
+    return sum(operations.outcome[row] in (Outcome.UNAVAILABLE, Outcome.UNKNOWN) for row in sent_before)
+
+
+def _waiting(fault: Mapping[str, Any], operations: Operations) -> Waiting | None:
+    if fault["kind"] not in STANDBY_KINDS:
+        return None
+    return waiting(operations, _rows_meanwhile(fault, operations), fault["node"], round(fault["broken"].at_s * 1e9))
+
+
+def _views(fault: Mapping[str, Any], staleness: Staleness, next_ms: float) -> ViewsMeanwhile | None:
+    mended: Moment | None = fault["mended"]
+    begin = bisect_left(staleness.at_ms, fault["broken"].civil_ms)
+    until_ms = inf if mended is None else min(next_ms, mended.civil_ms + _CONVERGING_MS * staleness.scale)
+    end = bisect_right(staleness.at_ms, until_ms)
+    if begin == end:
+        return None
+    behind = [row for row in range(begin, end) if staleness.behind_ms[row]]
+    fresh_after_s = None
+    if mended is not None:
+        # A view that lacks only later events shows the ordinary lag of gossip.
+        of_fault = (row for row in behind if staleness.stale_since_ms(row) <= mended.civil_ms)
+        last_ms = max((staleness.at_ms[row] for row in of_fault), default=mended.civil_ms)
+        fresh_after_s = max(0, last_ms - mended.civil_ms) / 1000
+    worst_ms = max(staleness.behind_ms[row] for row in range(begin, end))
+    return ViewsMeanwhile(end - begin, len(behind), worst_ms, fresh_after_s)
+
+
+def _rows_meanwhile(fault: Mapping[str, Any], operations: Operations) -> Iterator[int]:
+    """Yield the requests that were in flight during the fault."""
+    begin_ns = round(fault["broken"].at_s * 1e9)
+    sent_ns = operations.sent_ns
+    done_ns = operations.done_ns
+    first = bisect_right(sent_ns, begin_ns - _REQUEST_S_MAX * 10**9)
+    mended: Moment | None = fault["mended"]
+    last = len(operations) if mended is None else bisect_right(sent_ns, round(mended.at_s * 1e9))
+    return (row for row in range(first, last) if done_ns[row] < 0 or done_ns[row] >= begin_ns)
+
+
+def _meanwhile(fault: Mapping[str, Any], operations: Operations) -> Tally:
+    counts = [0, 0, 0, 0]
+    for row in _rows_meanwhile(fault, operations):
+        counts[operations.outcome[row]] += 1
+    return Tally.of(counts)

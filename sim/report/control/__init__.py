@@ -1,0 +1,1 @@
+"""The control run, which plays the same drivers without concurrency control."""

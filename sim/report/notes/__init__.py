@@ -1,0 +1,1 @@
+"""The notes on the limits and defaults that changed a run's figures."""

@@ -1,0 +1,1 @@
+"""A user's own checks of a run."""

@@ -1,0 +1,1 @@
+"""The limits on a run's figures, which the key ``slo`` lists."""

@@ -1,0 +1,1 @@
+"""The keys about companies, their partners, and outside parties."""

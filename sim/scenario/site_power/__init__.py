@@ -1,0 +1,1 @@
+"""The keys about sites: their chargers, demand, power and costs."""

@@ -1,0 +1,1 @@
+"""The keys about charging stations."""

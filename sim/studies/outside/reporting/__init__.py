@@ -1,0 +1,1 @@
+"""The report about another server: violations, their evidence, and advice."""

@@ -1,0 +1,1 @@
+"""Checks that look inside the simulated nodes, where the audit can't."""

@@ -1,0 +1,1 @@
+"""The companies of a simulated network, honest or not."""

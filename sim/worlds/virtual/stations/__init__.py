@@ -1,0 +1,1 @@
+"""The charging stations of a simulated network."""

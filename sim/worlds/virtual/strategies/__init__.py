@@ -1,0 +1,1 @@
+"""The alternatives to the mailbox, built in or written by a user."""
