@@ -95,12 +95,15 @@ def observe(
     def passed(civil_ms: int) -> float:
         return (civil_ms - recording.begin.civil_start_ms) / 1000 / scenario.time.duration_s
 
-    unserved, charger_waits, missed_energy = [], [], []
+    unserved = []
+    charger_waits = []
+    missed_energy = []
     for line in fates:
         visit = line["value"]
         if visit["fate"] == LOOKED:
             continue
-        at, vehicle = passed(visit.get("decided_ms", line["civil_ms"])), line["vehicle"]
+        at = passed(visit.get("decided_ms", line["civil_ms"]))
+        vehicle = line["vehicle"]
         label = ("visit", f"class.{line['class']}")
         unserved.append((at, vehicle, float(visit["fate"] not in GOT_ONE), label))
         if visit["fate"] == SERVED:

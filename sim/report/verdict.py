@@ -422,7 +422,8 @@ def _telling_digits(limit: LimitVerdict, usual: int, factor: int = 1) -> int:
     """Return how many significant digits show on which side of its bound a limit's figure is."""
     if limit.figure is None or limit.bound is None:
         return usual
-    value, bound = round(factor * limit.figure, 9), round(factor * limit.bound, 9)
+    value = round(factor * limit.figure, 9)
+    bound = round(factor * limit.bound, 9)
     for digits in range(usual, _DIGITS_MAX):
         shown, shown_bound = (float(numeral(side, digits, grouped=False)) for side in (value, bound))
         # People see the bound as it is written in the limit, or rounded like the figure.

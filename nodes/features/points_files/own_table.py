@@ -33,7 +33,7 @@ from nodes.util.documents.table_json import JsonTable
 from nodes.util.documents.tables import Row, Table, simplified
 
 COLUMNS_ADVICE = (
-    "name the right ones, or give defaults, in a file that names this one "
+    "name the right ones, or give defaults for max_power_w and connector, in a file that names this one "
     "(docs/reference/points_files.md#files-that-somebody-else-writes)"
 )
 _NAMELESS = (
@@ -122,15 +122,20 @@ def _nested_coordinates(table: Table, columns: dict[str, Column]) -> Problem | N
         return None
     members = {field: key for key in nested for field in fields_of([key])} if isinstance(nested, dict) else {}
     if {"latitude", "longitude"} <= members.keys():
-        what, note = "the coordinates are members of a mapping", ""
-        longitude, latitude = f"{name}.{members['longitude']}", f"{name}.{members['latitude']}"
+        what = "the coordinates are members of a mapping"
+        note = ""
+        longitude = f"{name}.{members['longitude']}"
+        latitude = f"{name}.{members['latitude']}"
     elif isinstance(nested, dict) and "coordinates" not in members:
-        what, note = f"a mapping of {', '.join(nested)} doesn't tell which member is the latitude", ""
+        what = f"a mapping of {', '.join(nested)} doesn't tell which member is the latitude"
+        note = ""
         longitude = latitude = f"{name}.MEMBER"
     else:
-        what, note = "a list doesn't tell which number is the latitude", " for GeoJSON's order"
+        what = "a list doesn't tell which number is the latitude"
+        note = " for GeoJSON's order"
         pair = f"{name}.{members['coordinates']}" if members else name
-        longitude, latitude = f"{pair}.0", f"{pair}.1"
+        longitude = f"{pair}.0"
+        latitude = f"{pair}.1"
     example = f"{{file: {FilePath(table.path).name}, columns: {{longitude: {longitude}, latitude: {latitude}}}}}"
     return table.problem(1, column.index, f"{what}; name both in another points file, such as {example}{note}")
 

@@ -47,7 +47,7 @@ _TOLERANCE = 0.05
 _WITHOUT_OBSERVATIONS = {ALL_P99: -1, "reserve_p50_ms": -1, ERRORS: -1, "served_share": 1}
 """The figures that judge a load test's sweep without observations, each with its better direction."""
 _VIRTUAL_NOTE = (
-    "virtual time finds changes of behaviour and settings, but charges a recorded CPU profile; to find slower code, "
+    "virtual time finds changes of behaviour and settings, but takes CPU times from a profile; to find slower code, "
     "compare runs on real processes (--mode local)"
 )
 
@@ -251,8 +251,8 @@ def _judged(before: Side, after: Side, leeway: Leeway, settings: int) -> Judgeme
 def _without_observations(before: Side, after: Side) -> str:
     lacking = listed(dict.fromkeys(str(side.source) for side in (before, after) if side.played() is None))
     return (
-        "Only the main figures were judged, and no slice or short harm, because observations are missing in "
-        f"{lacking}. Repeat that sweep with this version."
+        "No main figure is clearly worse. Single points and short harms were not judged, because "
+        f"observations are missing in {lacking}. Repeat that sweep with this version."
     )
 
 

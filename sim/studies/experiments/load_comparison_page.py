@@ -33,7 +33,10 @@ def _reasons(found: Comparison) -> list[str]:
     gains = [change_words(found, change) for change in found.changes if change.verdict == BETTER]
     match found.outcome:
         case ComparisonOutcome.WORSE:
-            failures = [f"{name} fails, and did not before: {why}" for name, why in found.newly_broken.items()]
+            failures = [
+                _of_setting(found, cell, f"The load test now fails, and did not before: {why}")
+                for cell, why in found.newly_broken.items()
+            ]
             return [*(change_words(found, change) for change in found.regressions), *failures, *found.invalid_runs]
         case ComparisonOutcome.INVALID:
             return found.invalid_runs or [

@@ -61,13 +61,15 @@ def lasting_finding(pairs: Pairs, source: Source, scores: Mapping[Slice, float])
     )
     subject = subject_words(label)
     if source.unit:
-        before, after = percentile(early, 0.5), percentile(late, 0.5)
+        before = percentile(early, 0.5)
+        after = percentile(late, 0.5)
         title = f"median {source.words} of {subject}"
         medians = f"{figure(before)} to {figure(after)} {source.unit}"
         tails = f"{figure(percentile(early, 0.99))} to {figure(percentile(late, 0.99))} {source.unit}"
         words = f"The {title} went from {medians}, and the p99 from {tails}"
     else:
-        before, after = sum(early) / len(early), sum(late) / len(late)
+        before = sum(early) / len(early)
+        after = sum(late) / len(late)
         title = f"{subject} that {source.words}"
         words = (
             f"{sum(late):,.0f} of {len(late):,} {subject} {source.words}; before, {sum(early):,.0f} of {len(early):,}"
@@ -96,17 +98,21 @@ def short_finding(hits: Sequence[Hit], source: Source, load_s: float, *, is_gain
     """Describe a short harm by its drivers, its time, and the tags that its observations share."""
     label = [part for part in hits[0].label if all(part in hit.label for hit in hits)]
     subject = subject_words(_narrowest(label))
-    lowest, highest = min(hits).value, max(hits).value
+    lowest = min(hits).value
+    highest = max(hits).value
     worst_before = max(hit.worst_before for hit in hits)
     when = _period_words(min(hit.at for hit in hits), max(hit.at for hit in hits), load_s)
     failures = sum(hit.label[0].startswith(ERRORS) for hit in hits)
     if failures == len(hits) and lowest == highest:  # the timeout only stands for the failures
-        met, calm = f"drivers' {subject} failed", "none failed around that time"
+        met = f"drivers' {subject} failed"
+        calm = "none failed around that time"
     else:
         values = " to ".join(dict.fromkeys(map(figure, (lowest, highest))))
         met = source.met.format(values=f"{values} {source.unit}", subject=subject)
         calm = f"at most {figure(worst_before)} {source.unit} around that time"
-        calm += ". A failure counts as the whole timeout" if failures else ""
+        if failures:
+            met = f"drivers' {subject} failed, or took up to {figure(highest)} {source.unit},"
+            calm += ". A failure counts as the whole timeout"
     victims = f"{len(hits):,} {met} {when}"
     words = f"Before, {victims}; now, {calm}" if is_gain else f"{victims}; before, {calm}"
     title = f"worst {source.words} of {subject} {when}"
@@ -129,7 +135,8 @@ def _narrowest(label: Label) -> Label:
 
 def subject_words(label: Iterable[str]) -> str:
     """Return the observations with a label in words: ``accepted reserve requests sent to server2``."""
-    before, after = [], []
+    before = []
+    after = []
     for part in label:
         tag, _, value = part.partition(".")
         if value:

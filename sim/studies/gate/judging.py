@@ -119,7 +119,8 @@ class _Direction:
             yield from worse_totals(self.baseline.runs, self.judged.runs, leeway.tolerance)
 
     def _double_bookings(self) -> Iterator[Finding]:
-        early, late = self.baseline.double_bookings, self.judged.double_bookings
+        early = self.baseline.double_bookings
+        late = self.judged.double_bookings
         if late - early > 3 * sqrt(early + late):  # three standard deviations of two Poisson counts
             yield Finding.of_total("double_bookings", "number of double bookings", "", early, late)
 

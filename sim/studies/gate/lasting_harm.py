@@ -59,12 +59,15 @@ class LastingRule:
     def _questions(
         self, source: Source, before: Sequence[Series], after: Sequence[Series]
     ) -> Iterator[tuple[Slice, Terms]]:
-        early_tally, late_tally = self._tally(source, before), self._tally(source, after)
+        early_tally = self._tally(source, before)
+        late_tally = self._tally(source, after)
         step = 1 if source.unit else 0
         odds = 1 + self._leeway.tolerance
         for where in filter(late_tally.__contains__, early_tally):
-            early_rungs, late_rungs = early_tally[where], late_tally[where]
-            early, late = _total(early_rungs), _total(late_rungs)
+            early_rungs = early_tally[where]
+            late_rungs = late_tally[where]
+            early = _total(early_rungs)
+            late = _total(late_rungs)
             blocks = early.keys() & late.keys()
             early_over: Counter[int] = Counter()
             late_over: Counter[int] = Counter()
@@ -100,7 +103,8 @@ class LastingRule:
         """Yield the highest rung that each observation reaches."""
         if not source.unit:
             return map(int, series.value)
-        tolerance, margin = self._leeway.tolerance, self._leeway.margin(source)
+        tolerance = self._leeway.tolerance
+        margin = self._leeway.margin(source)
         return (int(log1p(value * tolerance / margin) / log1p(tolerance)) for value in series.value)
 
 

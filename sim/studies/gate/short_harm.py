@@ -31,8 +31,10 @@ class Hit(NamedTuple):
 def short_harm(pairs: Pairs, source: Source, leeway: Leeway) -> list[Hit]:
     """Return the observations of a short harm, one for each driver; none if there is no such harm."""
     before, after = ([run[source] for run in side] for side in zip(*pairs, strict=True))
-    factor, margin = max(_FACTOR, 1 + leeway.tolerance), _MARGINS * leeway.margin(source)
-    hits, spared = _far_worse(before, after, factor, margin), _far_worse(after, before, factor, margin)
+    factor = max(_FACTOR, 1 + leeway.tolerance)
+    margin = _MARGINS * leeway.margin(source)
+    hits = _far_worse(before, after, factor, margin)
+    spared = _far_worse(after, before, factor, margin)
     return hits if len(hits) >= _DRIVERS_MIN + _DRIVERS_PER_SPARED * len(spared) else []
 
 

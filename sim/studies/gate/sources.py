@@ -37,7 +37,7 @@ WAIT = Source("wait_ms", "wait", "ms", 0.5, "drivers waited {values} for {subjec
 STALENESS = Source("staleness_ms", "staleness", "ms", 10, "changes were missing from other nodes' views for {values}")
 CHARGER_WAIT = Source("charger_wait_s", "wait for a charger", "s", 5, "drivers waited {values} for a charger", True)
 MISSED_ENERGY = Source("missed_energy", "missed energy", "%", 0.5, "drivers missed {values} of their energy", True)
-WAVE = Source("wave", "wave of refusals", "drivers", 0.1, "drivers were turned away in waves of {values}", True)
+WAVE = Source("wave", "wave of refusals", "drivers", 0.1, "drivers were turned away", True)
 OF_GRANTS = (NOT_ACCEPTED, UNSERVED, WAVE)
 """The sources in which a node that books a point twice looks good."""
 

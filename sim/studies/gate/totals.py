@@ -32,7 +32,8 @@ _TIMER_LATENESS_MS = 1.0
 def worse_totals(before: Sequence[Observations], after: Sequence[Observations], tolerance: float) -> Iterator[Finding]:
     """Yield a finding for each total that is far worse. Both sides must have played the same load."""
     for name, total in _TOTALS.items():
-        early, late = _mean(before, name), _mean(after, name)
+        early = _mean(before, name)
+        late = _mean(after, name)
         if early is None or late is None:
             continue
         good, bad = (late, early) if total.is_more_better else (early, late)

@@ -21,9 +21,11 @@ function progress(entry) {
       return;
     }
     const left = Math.max(0, (entry.retryAtMs ?? 0) - Date.now());
+    // A problem's own advice, such as another point, could lead to a second booking.
+    const why = entry.mayHaveArrived ? t("outbox.unanswered") : explain(entry.problem);
     const words = {
       sending: entry.tries > 1 ? t("outbox.again", { tries: entry.tries }) : t("outbox.sending"),
-      waiting: `${explain(entry.problem)} ${t("outbox.waiting", { left: brief(left) })}`,
+      waiting: `${why} ${t("outbox.waiting", { left: brief(left) })}`,
       deciding: t("outbox.deciding"),
     };
     text.textContent = words[entry.state];

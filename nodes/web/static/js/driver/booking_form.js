@@ -200,7 +200,7 @@ export function bookingForm(point, { onTrip }) {
     } catch {
       try {
         calendarData = await get(path, window);
-        setText(asOf, t("calendar.as_of", { when: moment(calendarData.as_of_ms ?? now()) }));
+        setText(asOf, t("calendar.as_of", { when: moment(calendarData.as_of_ms ?? now(), zone) }));
       } catch {
         setText(asOf, t("calendar.away"));
         return;
