@@ -18,7 +18,7 @@ class GridLimit(ApiObject):
     limit_a: float | None = None
 
 
-class Site(Identified):
+class SiteRecord(Identified):
     """A site. ``raw`` is its whole definition, which ``Sites.put`` takes."""
 
     name: str
@@ -74,22 +74,22 @@ class Sites:
 
     async def list(self) -> ListResult:
         """Return the sites of all nodes, sorted by id."""
-        return await self._network.list_everywhere(Site, "/v1/sites", lambda site: site.id)
+        return await self._network.list_everywhere(SiteRecord, "/v1/sites", lambda site: site.id)
 
-    async def get(self, site_id: str) -> Site:
+    async def get(self, site_id: str) -> SiteRecord:
         """Return a site. Raises ``NotFound``."""
-        return await self._network.get(Site, _path(site_id))
+        return await self._network.get(SiteRecord, _path(site_id))
 
-    async def put(self, site_id: str, definition: Json, if_version: int | None = None) -> Site:
+    async def put(self, site_id: str, definition: Json, if_version: int | None = None) -> SiteRecord:
         """Create or replace a site. Raises ``InvalidRequest``, whose ``body["errors"]`` lists the problems.
 
         With ``if_version``, the site must still have this version; 0: the site must be new.
         """
-        return await self._network.read(Site, "PUT", _path(site_id), definition, {"if_version": if_version})
+        return await self._network.read(SiteRecord, "PUT", _path(site_id), definition, {"if_version": if_version})
 
-    async def delete(self, site_id: str) -> Site:
+    async def delete(self, site_id: str) -> SiteRecord:
         """Delete a site, and return the deleted site. The site's points are no longer limited."""
-        return await self._network.read(Site, "DELETE", _path(site_id))
+        return await self._network.read(SiteRecord, "DELETE", _path(site_id))
 
     async def limit(
         self,
@@ -100,14 +100,14 @@ class Sites:
         start_ms: int | None = None,
         limit_w: int | None = None,
         limit_a: float | None = None,
-    ) -> Site:
+    ) -> SiteRecord:
         """Set the grid limit called ``name``, beginning at ``start_ms`` or now."""
         body = {"start_ms": start_ms, "end_ms": end_ms, "limit_w": limit_w, "limit_a": limit_a}
-        return await self._network.read(Site, "PUT", _path(site_id, "limits", name), body)
+        return await self._network.read(SiteRecord, "PUT", _path(site_id, "limits", name), body)
 
-    async def lift(self, site_id: str, name: str) -> Site:
+    async def lift(self, site_id: str, name: str) -> SiteRecord:
         """Delete the grid limit called ``name``."""
-        return await self._network.read(Site, "DELETE", _path(site_id, "limits", name))
+        return await self._network.read(SiteRecord, "DELETE", _path(site_id, "limits", name))
 
     async def meter(
         self, site_id: str, *, power_w: float | None = None, currents_a: Sequence[float] | None = None

@@ -150,7 +150,7 @@ class Asset:
 
 
 @dataclass(frozen=True, slots=True)
-class Site:
+class WebFiles:
     """All files of the web client. ``version`` is a hash of the contents."""
 
     version: str
@@ -160,7 +160,7 @@ class Site:
 
 
 @cache
-def site(broker: str | None = None, api: str = "./", tiles: Tiles | None = OPENSTREETMAP) -> Site:
+def site(broker: str | None = None, api: str = "./", tiles: Tiles | None = OPENSTREETMAP) -> WebFiles:
     """Return the site. The first call reads and compresses over a hundred files, and so belongs in a thread.
 
     ``broker`` and ``tiles`` are as in ``web_routes``; ``api`` is the URL of the API relative to the page.
@@ -187,7 +187,7 @@ def site(broker: str | None = None, api: str = "./", tiles: Tiles | None = OPENS
     page = _STYLES.sub(f'<link rel="stylesheet" href="static/{_STYLE}">\n', page).replace(_ENTRY, _SCRIPT)
     page = page.replace(_LINK, f'="{version}/').replace(_SETTINGS, tags)
     files = {name: _asset(name, body) for name, body in bodies.items()}
-    return Site(version, _asset(_PAGE, page.encode()), files)
+    return WebFiles(version, _asset(_PAGE, page.encode()), files)
 
 
 def _text_parts(language: str, file: bytes) -> dict[str, bytes]:

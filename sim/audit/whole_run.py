@@ -16,7 +16,7 @@ from sim.audit.reading.audit_input import AuditInput
 from sim.audit.reading.outline import Outline
 from sim.audit.reading.rows import NodeRow
 from sim.audit.reading.run_metadata import RunMetadata
-from sim.audit.site_power.sites import Site
+from sim.audit.site_power.sites import AuditedSite
 from sim.audit.verdicts import Findings
 from sim.records.archives import Archive
 
@@ -49,7 +49,7 @@ class WholeRun(Protocol):
 
     whole_history: WholeHistory
     companies: Companies | None
-    sites: list[Site]
+    sites: list[AuditedSite]
 
     @property
     def metadata(self) -> RunMetadata:

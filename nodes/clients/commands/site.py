@@ -20,7 +20,7 @@ from nodes.clients.times import parse_duration_ms, parse_time_ms
 from nodes.domain.ids import is_point_id, owner_of
 
 if TYPE_CHECKING:
-    from nodes.clients.site_api import GridLimit, Site, Sites
+    from nodes.clients.site_api import GridLimit, SiteRecord, Sites
     from nodes.util.documents import Document
 
 _Site = Annotated[str, typer.Argument(metavar="SITE", help="The site's id, with its node: server1.depot.")]
@@ -249,14 +249,14 @@ def _signed_thousandths(text: str) -> int:
     return -parse_thousandths(text[1:]) if text.startswith("-") else parse_thousandths(text)
 
 
-def _print(context: CommandContext, site: "Site") -> None:
+def _print(context: CommandContext, site: "SiteRecord") -> None:
     if context.json:
         context.print_line(json_line(site.raw))
     else:
         context.print_tables(_sites_table([site], context.localizer, context.now_ms))
 
 
-def _sites_table(sites: "Iterable[Site]", localizer: Localizer, now_ms: int) -> Table:
+def _sites_table(sites: "Iterable[SiteRecord]", localizer: Localizer, now_ms: int) -> Table:
     table = _table(localizer, "site", "site_limit", "owned", "scheduler", "grid_limits")
     for site in sites:
         grid_limits = (
@@ -269,7 +269,7 @@ def _sites_table(sites: "Iterable[Site]", localizer: Localizer, now_ms: int) -> 
     return table
 
 
-def _limit_text(limited: "Site | GridLimit", localizer: Localizer) -> str:
+def _limit_text(limited: "SiteRecord | GridLimit", localizer: Localizer) -> str:
     amperes = None if limited.limit_a is None else f"3 × {limited.limit_a:g} A".replace(".", localizer.separator)
     return ", ".join(filter(None, (amperes, None if limited.limit_w is None else localizer.power(limited.limit_w))))
 

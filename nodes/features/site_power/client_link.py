@@ -2,7 +2,7 @@
 
 from nodes.domain.session import Session
 from nodes.features.site_power import safety
-from nodes.features.site_power.link import Link, Site
+from nodes.features.site_power.link import Link, LinkedSite
 from nodes.features.site_power.link_states import CLIENT_TRANSITIONS, REACHABLE, Event, State
 from nodes.features.site_power.safety import Count
 from nodes.features.site_power.slot import Slot
@@ -17,7 +17,7 @@ class ClientLink(Link):
 
     transitions = CLIENT_TRANSITIONS
 
-    def __init__(self, slot: Slot, site: Site) -> None:
+    def __init__(self, slot: Slot, site: LinkedSite) -> None:
         super().__init__(slot, site)
         slot.state = State.READY
         self._forget_later()

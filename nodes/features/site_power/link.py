@@ -18,7 +18,7 @@ from nodes.store.journal import Journal
 from nodes.util.supervisor import Work
 
 
-class Site(Protocol):
+class LinkedSite(Protocol):
     """The part of ``SiteController`` that links use."""
 
     clock: Clock
@@ -54,7 +54,7 @@ class Link(ABC):
 
     transitions: ClassVar[dict[State, dict[Event, State]]]
 
-    def __init__(self, slot: Slot, site: Site) -> None:
+    def __init__(self, slot: Slot, site: LinkedSite) -> None:
         self.slot = slot
         self.due_ms: int | None = None
         """The time at which a call to a station is repeated, or an HTTP client's deadline to ask or to acknowledge."""

@@ -7,7 +7,7 @@ from typing import Any
 from nodes.domain.session import Session
 from nodes.domain.sites.allotment import Grant
 from nodes.features.site_power import safety
-from nodes.features.site_power.link import Link, Site
+from nodes.features.site_power.link import Link, LinkedSite
 from nodes.features.site_power.link_states import STATION_TRANSITIONS, Event, State
 from nodes.features.site_power.safety import Count, Outcome
 from nodes.features.site_power.slot import Share, Slot
@@ -48,7 +48,7 @@ class StationLink(Link):
 
     transitions = STATION_TRANSITIONS
 
-    def __init__(self, slot: Slot, site: Site) -> None:
+    def __init__(self, slot: Slot, site: LinkedSite) -> None:
         super().__init__(slot, site)
         self.watch = StationWatch(slot, site, self.repeat)
         self.is_checking = False

@@ -2,7 +2,7 @@
 
 from collections.abc import Callable
 
-from nodes.features.site_power.link import Site
+from nodes.features.site_power.link import LinkedSite
 from nodes.features.site_power.slot import ENDS_AT_ZERO, Hindrance, Slot
 from nodes.features.site_power.usage import Reading
 
@@ -30,7 +30,7 @@ The reasons with weight 1 can also be caused by drivers.
 class StationWatch:
     """Watches one connector, and asks for missing readings. The watch has a timer only while a car is there."""
 
-    def __init__(self, slot: Slot, site: Site, repeat: Callable[[], None]) -> None:
+    def __init__(self, slot: Slot, site: LinkedSite, repeat: Callable[[], None]) -> None:
         """Create the watch. ``repeat`` is called to send the session's limit again."""
         self._repeat = repeat
         self.asked_w: float | None = None

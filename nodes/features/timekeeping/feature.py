@@ -65,7 +65,7 @@ class TimekeepingFeature(Feature):
         self._unconfirmed_ms = self._clock.leapt_ms
         """The leap at the start, until the clock is confirmed."""
         self._tell_of_start(self._start_ms)
-        if not self._clock.amnesty.ahead_ms:  # after a time off, only --trust-clock leaves no hold
+        if not self._clock.unreliable.ahead_ms:  # after a time off, only --trust-clock leaves no hold
             self._confirm_time_off()
 
     def _tell_of_start(self, now_ms: int) -> None:
@@ -90,7 +90,7 @@ class TimekeepingFeature(Feature):
         """
         if 0 < self._unconfirmed_ms == self._clock.leapt_ms:
             self._unconfirmed_ms = 0
-            self._clock.amnesty.confirmed_start_ms = self._start_ms
+            self._clock.unreliable.confirmed_start_ms = self._start_ms
             for point in self._node_actor.points():
                 self._node_actor.actors[point.id].reprice()
 
@@ -123,7 +123,7 @@ class TimekeepingFeature(Feature):
         """Raise ``ClockInDoubt`` if the node has started with a clock that is behind, and so has no time to go by."""
         clock = self._clock
         if not clock.is_count_exact and clock.is_in_doubt() and not clock.ahead_ms:
-            raise ClockInDoubt(f"{clock.amnesty.doubt}. An operator must {ADVICE}", retry_after_s=60)
+            raise ClockInDoubt(f"{clock.unreliable.doubt}. An operator must {ADVICE}", retry_after_s=60)
 
     async def confirm(self) -> None:
         """Take the machine's time as right, and wait until all points have that time on disk."""
@@ -139,7 +139,7 @@ class TimekeepingFeature(Feature):
         """The pulse: end a hold or a doubt if there is a reason, and store the time when that is due."""
         clock = self._clock
         clock.believe_if_steady()
-        if clock.amnesty.ahead_ms:
+        if clock.unreliable.ahead_ms:
             self._supervisor.once("clock_comparison", self._compare_with_server, key="comparison")
         if clock.monotonic_s() >= self._mark_due_s:
             if not clock.is_provisional:
@@ -170,8 +170,8 @@ class TimekeepingFeature(Feature):
         self._mark_due_s = clock.monotonic_s() + _MARK_S
         mark = ClockMark(
             id=self._node_id,
-            at_ms=now_ms - clock.amnesty.ahead_ms,
-            ahead_ms=clock.amnesty.ahead_ms or None,
+            at_ms=now_ms - clock.unreliable.ahead_ms,
+            ahead_ms=clock.unreliable.ahead_ms or None,
             leapt_to_ms=clock.leapt_to_ms or None,
         )
         self._node_actor.journal.register(mark)
@@ -182,7 +182,7 @@ class TimekeepingFeature(Feature):
 
         If the node dies before its next mark and the clock returns, the start must bring those points back.
         """
-        if 0 < leap_ms == self._clock.amnesty.ahead_ms:
+        if 0 < leap_ms == self._clock.unreliable.ahead_ms:
             self._node_actor.journal.register(ClockMark(id=self._node_id, at_ms=now_ms - leap_ms, leapt_to_ms=now_ms))
 
     def _keep_responses(self, redating: Redating) -> None:
@@ -219,6 +219,6 @@ class TimekeepingFeature(Feature):
                 self._time_passed(point.id)
 
     def _conditions(self, now_ms: int) -> Iterator[Condition]:
-        if (fault := self._clock.amnesty.doubt) is not None:
+        if (fault := self._clock.unreliable.doubt) is not None:
             since_ms = self._clock.doubted_since_ms or now_ms
             yield Condition(AlertKind.CLOCK_IN_DOUBT, self._node_id, since_ms, AlertDetails(fault=fault))

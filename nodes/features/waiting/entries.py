@@ -191,7 +191,7 @@ class Entries:
 
     def _expire(self, entry_id: str) -> None:
         entry = self.line.entries[entry_id]
-        if entry.created_ms < self._clock.amnesty.held_before_ms:
+        if entry.created_ms < self._clock.unreliable.held_before_ms:
             self.line.overdue.add(entry_id)
         else:
             self._end(entry, EntryStatus.EXPIRED)

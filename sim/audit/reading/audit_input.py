@@ -18,7 +18,7 @@ from sim.audit.reading.history import History, OnLine, Operation, owner_of, read
 from sim.audit.reading.rows import Event, ReservationRow, SessionRow, TripRow, Witness
 from sim.audit.reading.run_metadata import RunMetadata
 from sim.audit.requests import Callers, Request, requests_of, under_clients_keys
-from sim.audit.site_power.sites import Site, read_sites
+from sim.audit.site_power.sites import AuditedSite, read_sites
 from sim.audit.stations.records import Stations, read_stations
 from sim.audit.verdicts import Findings
 from sim.errors import AuditError
@@ -32,7 +32,7 @@ class AuditInput:
     databases: dict[str, Database]
     stations: Stations | None = None
     """The charging stations' own measurements; None: the run had no stations."""
-    sites: list[Site] = field(default_factory=list)
+    sites: list[AuditedSite] = field(default_factory=list)
     """The sites that have a limit, with the power that flowed at each site."""
     companies: Companies | None = None
     """The run's companies; None: the run had no companies.
@@ -173,7 +173,7 @@ def read_audit_input(folder: Path, on_line: OnLine = lambda _: None) -> AuditInp
     return input_of(history, databases, read_sites(folder, history.metadata.civil_start_ms))
 
 
-def input_of(history: History, databases: dict[str, Database], sites: list[Site]) -> AuditInput:
+def input_of(history: History, databases: dict[str, Database], sites: list[AuditedSite]) -> AuditInput:
     """Return the input of the checks, with the run's further files. Raises ``AuditError``."""
     folder = history.path.parent
     for operation in history:

@@ -32,7 +32,7 @@ from dataclasses import dataclass
 from itertools import pairwise
 from math import inf
 
-from sim.audit.site_power.sites import NOTICE_S, Draw, Fuse, Site
+from sim.audit.site_power.sites import NOTICE_S, AuditedSite, Draw, Fuse
 from sim.audit.verdicts import Findings
 from sim.audit.violation_story import civil
 from sim.audit.whole_run import WholeRun, of_run
@@ -76,7 +76,7 @@ def check_power(run: WholeRun, findings: Findings) -> None:
         check_site(site, findings)
 
 
-def check_site(site: Site, findings: Findings) -> None:
+def check_site(site: AuditedSite, findings: Findings) -> None:
     """Check one site."""
     wrong_clocks_s = [line["from_s"] for line in site.of("wrong_clock") if site.depends_on_clocks]
     end_s = min(wrong_clocks_s, default=inf)
@@ -107,14 +107,14 @@ def check_site(site: Site, findings: Findings) -> None:
     _check_withheld(site, end_s, findings)
 
 
-def _could_talk(site: Site, at_s: float) -> bool:
+def _could_talk(site: AuditedSite, at_s: float) -> bool:
     """Whether the node has been able to talk to all stations for ``NOTICE_S``, the time to notice and act, by
     ``at_s``.
     """
     return any(from_s + NOTICE_S <= at_s <= until_s for from_s, until_s in site.reachable)
 
 
-def _is_handed_on(site: Site, overload: _Overload) -> bool:
+def _is_handed_on(site: AuditedSite, overload: _Overload) -> bool:
     at_s = overload.from_s
 
     def drawn_w(point: str, before_s: float) -> float:
@@ -137,7 +137,7 @@ def _is_handed_on(site: Site, overload: _Overload) -> bool:
     )
 
 
-def _check_unmanaged(site: Site, findings: Findings) -> None:
+def _check_unmanaged(site: AuditedSite, findings: Findings) -> None:
     """Check that joining a site removes no limit from a station, and limits every station that takes profiles."""
     for draw in (draw for draw in site.draws if draw.conduct == "unmanaged"):
         since = f"from {_when(site, draw.from_s)} on"
@@ -151,7 +151,7 @@ def _check_unmanaged(site: Site, findings: Findings) -> None:
             findings.violated("not-limited", draw.point, message)
 
 
-def _moments(site: Site, end_s: float) -> Iterator[tuple[float, float, list[float], list[Draw]]]:
+def _moments(site: AuditedSite, end_s: float) -> Iterator[tuple[float, float, list[float], list[Draw]]]:
     """Yield each time span in which power flows and can only fall, with the limits and the draws in it."""
     waiting = sorted(site.draws, key=lambda draw: -draw.from_s)
     edges = {edge for draw in waiting for edge in (draw.from_s, draw.until_s)}.union(site.limit_changes_s, [end_s])
@@ -170,7 +170,7 @@ def _moments(site: Site, end_s: float) -> Iterator[tuple[float, float, list[floa
         yield from_s, until_s, limits_w, draws
 
 
-def _overloads(site: Site, end_s: float, findings: Findings) -> dict[str, list[_Overload]]:
+def _overloads(site: AuditedSite, end_s: float, findings: Findings) -> dict[str, list[_Overload]]:
     """Return the overloads by kind.
 
     ``any``: all overloads. ``avoidable``: a vehicle that obeys had more than its reserved share meanwhile, so the node
@@ -228,7 +228,7 @@ def _evident_w(draw: Draw, at_s: float) -> float:
     return max(0.0, power_w - draw.ampere_w) / _VOLTAGE_TOLERANCE if draw.conduct == "disobeys" else power_w
 
 
-def _report(site: Site, check: str, overload: _Overload, detail: str, findings: Findings) -> None:
+def _report(site: AuditedSite, check: str, overload: _Overload, detail: str, findings: Findings) -> None:
     fuse = site.fuses[overload.fuse]
     at_s = overload.from_s
     draws = sorted(overload.draws, key=lambda draw: -draw.from_s)
@@ -252,15 +252,15 @@ def _report(site: Site, check: str, overload: _Overload, detail: str, findings: 
     findings.violated(check, draws[0].point, message, facts=lines)
 
 
-def _amount(site: Site, fuse: Fuse, power_w: float) -> str:
+def _amount(site: AuditedSite, fuse: Fuse, power_w: float) -> str:
     return f"{power_w:,.0f} W" if fuse.phase is None else f"{power_w / site.voltage_v:,.1f} A"
 
 
-def _when(site: Site, at_s: float) -> str:
+def _when(site: AuditedSite, at_s: float) -> str:
     return f"{at_s:.3f} s ({civil(round((site.start_s + at_s) * 1000))[:-4]} UTC)"
 
 
-def _check_withheld(site: Site, end_s: float, findings: Findings) -> None:
+def _check_withheld(site: AuditedSite, end_s: float, findings: Findings) -> None:
     """Check that no vehicle waits at an idle site with enough power: giving no power at all would never overload."""
     if site.definition.get("scheduler", "fair") not in _USING_ALL_POWER:
         return
@@ -277,7 +277,7 @@ def _check_withheld(site: Site, end_s: float, findings: Findings) -> None:
                 findings.violated(check, point, message)
 
 
-def _has_room(site: Site, point: str, least_a: int, from_s: float, until_s: float) -> bool:
+def _has_room(site: AuditedSite, point: str, least_a: int, from_s: float, until_s: float) -> bool:
     """Whether the point's minimum and all reserved shares always fitted. Limits that the node was told aren't judged."""
     if site.of("grid_limit") or site.of("meter"):
         return False

@@ -60,7 +60,7 @@ class Draw(NamedTuple):
 
 
 @dataclass(slots=True)
-class Site:
+class AuditedSite:
     """A site with a limit. Times are seconds since the scenario's start."""
 
     name: str
@@ -250,7 +250,7 @@ def _curve_w(steps: list[Json], minute: int) -> float:
     return float(min(steps, key=lambda step: _minutes_since(step, minute))["power_w"]) if steps else 0.0
 
 
-def read_sites(folder: Path, civil_start_ms: int | None) -> list[Site]:
+def read_sites(folder: Path, civil_start_ms: int | None) -> list[AuditedSite]:
     """Return the sites with a limit; none if the run has no such file. Raises ``AuditError``."""
     path = folder / FILE
     if civil_start_ms is None or not path.exists():
@@ -270,7 +270,7 @@ def read_sites(folder: Path, civil_start_ms: int | None) -> list[Site]:
         for name, lines in by_site.items():
             place = f"{path}: site {name}"
             if (first := lines["site"][0])["definition"] is not None:
-                sites.append(Site(name, first["node"], first["definition"], civil_start_ms / 1000, lines))
+                sites.append(AuditedSite(name, first["node"], first["definition"], civil_start_ms / 1000, lines))
     except (OSError, ValueError, TypeError, LookupError, AttributeError) as error:
         raise AuditError(f"{place}: {type(error).__name__}: {error}") from error
     return sites

@@ -211,7 +211,7 @@ class Dating:
 
     def _trusts_node(self) -> bool:
         clock = self._clock
-        return not (clock.is_in_doubt() or clock.amnesty.ahead_ms or clock.may_be_slow)
+        return not (clock.is_in_doubt() or clock.unreliable.ahead_ms or clock.may_be_slow)
 
     async def _adopt(self, shift_ms: int, now_ms: int) -> None:
         """Store a measured shift, and move the transactions that the slow clock has dated before."""

@@ -17,7 +17,7 @@ MAY_DIFFER = {
     "start_time": "only a start reads the stored time",
     "restored_ms": "a start sets this time anew",
     "station_changed_ms": "a start sets this time anew",
-    "amnesty": "a start waives fees by its own time off",
+    "unreliable": "a start waives fees by its own time off",
     "overdue": "a start decides anew which bookings it holds",
     "walk_ins": "a start loads only the walk-ins that may still count",
     "used_days": "a start loads only the days of sites that limit them",

@@ -25,10 +25,10 @@ class Watch:
     @property
     def state(self):
         has_machine_time = self.clock.now_ms() == self.machine.now_ms()
-        holds = self.clock.amnesty.held_before_ms > 0
+        holds = self.clock.unreliable.held_before_ms > 0
         doubts = self.clock.is_in_doubt()
-        assert doubts == (self.clock.amnesty.until_ms == MS_MAX) == (self.clock.amnesty.doubt is not None)
-        assert holds == (self.clock.amnesty.ahead_ms != 0)
+        assert doubts == (self.clock.unreliable.until_ms == MS_MAX) == (self.clock.unreliable.doubt is not None)
+        assert holds == (self.clock.unreliable.ahead_ms != 0)
         shown = {
             (True, False, False): "TRUSTED",
             (True, True, False): "HOLDING",
@@ -175,7 +175,7 @@ async def test_over_thirty_seconds_without_a_reading_are_a_gap(frozen_s, paused_
     watch = Watch()
     await watch.run(1000 * frozen_s)
     watch.jump(1000 * paused_s)
-    assert (watch.clock.amnesty.until_ms == watch.machine.now_ms()) == is_gap
+    assert (watch.clock.unreliable.until_ms == watch.machine.now_ms()) == is_gap
     assert watch.clock.has_just_woken() == is_gap
     await watch.run(3_000)
     assert (watch.clock.has_just_woken(), watch.clock.has_just_woken(waited_s=3)) == (False, is_gap)

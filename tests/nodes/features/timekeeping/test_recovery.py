@@ -91,7 +91,7 @@ def test_a_freeze_just_before_a_restart_is_no_time_off(tmp_path):
         note_freeze(place, 600)
         session = await place.ask(PlugIn("bia"), PLAIN)
         await place.restart()
-        assert (place.node.clock.leapt_ms, place.node.clock.amnesty.held_before_ms) == (0, 0)
+        assert (place.node.clock.leapt_ms, place.node.clock.unreliable.held_before_ms) == (0, 0)
         await asyncio.sleep(1_200)
         await place.ask(Stop(session["id"], 2_000), PLAIN)
         assert await bills(place, "incl_minor") == [(price_minor(20, 2_000),)]

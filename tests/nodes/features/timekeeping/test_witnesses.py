@@ -170,24 +170,24 @@ async def stop_three_hours_ago(folder, machines, **settings):
 async def test_the_option_or_an_operator_confirms_a_time_off(tmp_path, machines, trusts_clock):
     await stop_three_hours_ago(tmp_path, machines)
     async with running_node(tmp_path, trusts_clock=trusts_clock) as client:
-        amnesty = client.node.clock.amnesty
-        assert bool(amnesty.confirmed_start_ms) == trusts_clock
+        unreliable = client.node.clock.unreliable
+        assert bool(unreliable.confirmed_start_ms) == trusts_clock
         await client.post("/v1/clock/confirm", {})
-        assert amnesty.confirmed_start_ms
+        assert unreliable.confirmed_start_ms
 
 
 async def test_a_peer_confirms_a_time_off(tmp_path, machines):
     await stop_three_hours_ago(tmp_path, machines)
     async with companies(tmp_path) as net:
-        await until(lambda: net.nodes["server1"].clock.amnesty.confirmed_start_ms)
+        await until(lambda: net.nodes["server1"].clock.unreliable.confirmed_start_ms)
 
 
 async def test_postgresql_confirms_a_time_off_and_the_bookings_stay_held(tmp_path, machines, new_database):
     database = make_url(new_database())
     await stop_three_hours_ago(tmp_path, machines, database=database)
     async with running_node(tmp_path, database=database) as client:
-        await until(lambda: client.node.clock.amnesty.confirmed_start_ms)
-        assert client.node.clock.amnesty.held_before_ms
+        await until(lambda: client.node.clock.unreliable.confirmed_start_ms)
+        assert client.node.clock.unreliable.held_before_ms
 
 
 def operators_token(net, issued_days_ago):
