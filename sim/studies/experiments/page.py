@@ -25,6 +25,7 @@ from sim.report.tables.writing import write_csv
 from sim.scenario.limits.of_sites import OF_POWER
 from sim.scenario.limits.parser import parse_limit
 from sim.scenario.site_power.economics import PAYBACK
+from sim.studies.experiments.answers.limits import needs_titles, titled
 from sim.studies.experiments.figures import (
     Series,
     format_difference,
@@ -35,7 +36,6 @@ from sim.studies.experiments.figures import (
     sweep_figure,
 )
 from sim.studies.experiments.grid import yaml_text
-from sim.studies.experiments.limits_answer import needs_titles, titled
 from sim.studies.experiments.measures import (
     MARGIN,
     MEASURES,

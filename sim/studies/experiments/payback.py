@@ -11,7 +11,7 @@ from math import inf
 from sim.measure.site_power.economics import years_to_pay_back
 from sim.report.site_power.economics import NOT_GIVEN, amount, years
 from sim.report.wording import NOTHING, count, listed, share
-from sim.studies.experiments.limits_answer import hold_all, titled
+from sim.studies.experiments.answers.limits import hold_all, titled
 from sim.studies.experiments.measures import INTEREST, INVESTMENT, MARGIN, YEARLY_REVENUE
 from sim.studies.experiments.model import AxisRow, CellRow, Interval, Payback
 

@@ -17,8 +17,7 @@ from sim.report.findings import rank
 from sim.report.model import Note
 from sim.report.wording import count, duration
 from sim.scenario.schema import Scenario
-from sim.studies.experiments.grid import Axis, Cell
-from sim.studies.experiments.limits_answer import (
+from sim.studies.experiments.answers.limits import (
     IMPLIED,
     axis_title,
     delay_answer,
@@ -27,11 +26,13 @@ from sim.studies.experiments.limits_answer import (
     setting_name,
     titled,
 )
+from sim.studies.experiments.answers.saving import saving_answer
+from sim.studies.experiments.answers.strategy import strategy_answer
+from sim.studies.experiments.grid import Axis, Cell
 from sim.studies.experiments.measures import MEASURES, UNDECIDED, UNDECIDED_MAX, Measure
 from sim.studies.experiments.model import SCHEMA_VERSION, AxisRow, CellRow, Interval, RunRow, SweepReport
 from sim.studies.experiments.payback import payback_answer, payback_of
 from sim.studies.experiments.replication import Result
-from sim.studies.experiments.saving_answer import saving_answer
 from sim.studies.experiments.schedule import (
     CellState,
     Schedule,
@@ -42,7 +43,6 @@ from sim.studies.experiments.schedule import (
     pooled_percentile,
 )
 from sim.studies.experiments.setting_names import shapes_contention
-from sim.studies.experiments.strategy_answer import strategy_answer
 from sim.util.statistics.estimate import CONFIDENCE, Estimate, estimate, paired_difference, pooled_difference
 from sim.util.wording import flow_text, listed, share
 

@@ -22,8 +22,8 @@ from sim.report.terminal.summary import print_report
 from sim.runs.model_run import ModelRun
 from sim.runs.run_folder import RunFolder
 from sim.scenario.load import scenario_from_data
+from sim.studies.experiments.answers.limits import axis_title, limits_answer
 from sim.studies.experiments.figures import format_interval
-from sim.studies.experiments.limits_answer import axis_title, limits_answer
 from sim.studies.experiments.measures import MEASURES
 from sim.studies.experiments.model import AxisRow, CellRow, Interval, RunRow
 from sim.studies.experiments.one_replication import play

@@ -7,11 +7,11 @@ from pathlib import Path
 
 import pytest
 
+from sim.studies.experiments.answers.strategy import strategy_answer
 from sim.studies.experiments.grid import Axis, cells_of
 from sim.studies.experiments.model import AxisRow, Interval, SweepReport
 from sim.studies.experiments.page import render
 from sim.studies.experiments.schedule import Schedule, StoppingRule
-from sim.studies.experiments.strategy_answer import strategy_answer
 from sim.studies.experiments.summary import SweepOptions, summarise
 from sim.util.statistics.samples import Histogram
 from tests.sim.studies.experiments.made import result_of, rising, scenario_file, summed, task_for

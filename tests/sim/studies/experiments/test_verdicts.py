@@ -7,12 +7,12 @@ from random import Random
 import pytest
 
 from sim.report.findings import VERDICTS
+from sim.studies.experiments.answers.limits import limits_answer
+from sim.studies.experiments.answers.saving import saving_answer
 from sim.studies.experiments.comparison import compare
-from sim.studies.experiments.limits_answer import limits_answer
 from sim.studies.experiments.model import AxisRow, CellRow, RunRow, SweepReport
 from sim.studies.experiments.page import write_sweep
 from sim.studies.experiments.replication import Result, Task
-from sim.studies.experiments.saving_answer import saving_answer
 from sim.studies.experiments.summary import interval_of
 from sim.util.statistics.estimate import estimate
 from tests.sim.studies.experiments.made import result_of, summed

@@ -2,8 +2,8 @@
 
 from collections.abc import Sequence
 
+from sim.studies.experiments.answers.limits import titled
 from sim.studies.experiments.figures import format_value
-from sim.studies.experiments.limits_answer import titled
 from sim.studies.experiments.measures import DOUBLE_BOOKINGS, GOODPUT, MEASURES, OF_CONTENTION, P99
 from sim.studies.experiments.model import AxisRow, CellRow
 from sim.studies.experiments.setting_names import STRATEGY

@@ -5,7 +5,7 @@ from typing import Any
 import pytest
 
 from sim.scenario.schema import Scenario
-from sim.studies.experiments.limits_answer import axis_title, delay_answer, limits_answer
+from sim.studies.experiments.answers.limits import axis_title, delay_answer, limits_answer
 from sim.studies.experiments.model import AxisRow, CellRow, Interval, RunRow
 
 SERVED = "served_share >= 90 %"

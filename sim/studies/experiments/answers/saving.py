@@ -5,7 +5,7 @@ from collections.abc import Sequence
 
 from sim.report.site_power.economics import amount
 from sim.report.wording import share
-from sim.studies.experiments.limits_answer import hold_all, titled
+from sim.studies.experiments.answers.limits import hold_all, titled
 from sim.studies.experiments.measures import MARGIN
 from sim.studies.experiments.model import AxisRow, CellRow
 
