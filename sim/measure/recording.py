@@ -326,6 +326,7 @@ class Recorder:
             self.recording.arrived.add(line["vehicle"])
             self.recording.vehicle_requests += 1
         owner, route = owner_and_route(line)
+        driver = line["vehicle" if "vehicle" in line else "process"]
         row = operations.send(
             f,
             line.get("node", ""),
@@ -336,7 +337,7 @@ class Recorder:
             retried=key in self._undecided,
             owner=owner,
             is_forwarded=route == "forwarded",
-            vehicle=int(line.get("vehicle", line["process"])),
+            vehicle=int(driver),
         )
         if key in self._undecided:
             operations.retry_of[row] = self._undecided[key]
