@@ -230,7 +230,7 @@ async def _a_node_has_its_own_key_only(release: Release) -> None:
 
 async def _the_access_list_follows_new_points(release: Release, operator: str) -> None:
     """Mosquitto drops what its list doesn't allow yet, so the point changes until that is heard."""
-    point = {"id": "added", "name": "Novo", "max_power_w": 22_000, "price_per_kwh_minor": 189}
+    point = {"id": "added", "name": "Novo", "max_power_w": 22_000, "price_per_kwh_minor": 189, "currency": "BRL"}
     node = release.node("server2", operator)
     numbers = itertools.count(1)
     assert (await node.post("/v1/points", point, Idempotency_Key="new")).status == 201

@@ -51,7 +51,7 @@ async def test_all_targets_are_up_and_every_panel_has_data(duo: Project, prometh
 
 
 def _point() -> dict[str, Any]:
-    return {"id": "panels", "name": "Painel", "max_power_w": 22_000, "price_per_kwh_minor": 189}
+    return {"id": "panels", "name": "Painel", "max_power_w": 22_000, "price_per_kwh_minor": 189, "currency": "BRL"}
 
 
 async def _travel(server: Server, number: int) -> None:

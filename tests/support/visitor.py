@@ -14,7 +14,7 @@ from bench import proxies
 DOCS = Path(__file__).parents[2] / "docs"
 FROM_OUTSIDE = {"X-Forwarded-For": "203.0.113.7"}
 """The proxy appends to this header, so the node sees what it would see if the visitor were on another machine."""
-LEGACY = {"GET /", "POST /", "POST /reservar"}
+LEGACY = {"GET /", "POST /", "POST /reservar", "GET /v1/load-tests", "PUT /v1/load-tests/{id}"}
 _OCPI_MODULES = ("", "credentials", "locations", "locations/a/b", "tariffs", "sessions", "cdrs", "tokens/NL/REC/a")
 _OCPI_CHANGES = ("sessions/a/charging_preferences", "commands/START_SESSION", "commands/STOP_SESSION")
 

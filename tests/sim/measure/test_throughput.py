@@ -96,7 +96,7 @@ def test_every_rate_and_peak_agrees_with_the_history(tmp_path: Path, seed: int) 
     scenario["slo"] = [f"rate({count}) >= 0/s{when}" for count in SERIES.values() for when in ("", f" {window}")]
     (tmp_path / "drawn.yaml").write_text(json.dumps(scenario))
     out = tmp_path / "out"
-    terminal = recarga("run", tmp_path / "drawn.yaml", "--out", out).out
+    terminal = recarga("run", tmp_path / "drawn.yaml", "--out", out, "--details").out
     report = json.loads((out / "report.json").read_text())
     recount = Recount(out / "history.jsonl", scenario["time"]["duration_s"])
 
@@ -168,7 +168,7 @@ def test_times_and_units_follow_the_scenario(
         "faults: [{kind: crash, node: server1, at_s: 12m, for_s: 1m}]\n"
     )
     out = tmp_path / "out"
-    terminal = recarga("run", tmp_path / "quay.yaml", "--out", out).out
+    terminal = recarga("run", tmp_path / "quay.yaml", "--out", out, "--details").out
     assert re.search(f"F1 crash of server1 +{fault_time}", terminal)
     assert "/s (peak 7/s)" in terminal
     assert setting in (out / "report.html").read_text()

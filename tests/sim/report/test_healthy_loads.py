@@ -69,7 +69,8 @@ def check_requests(folder, text, page):
     for name, number in Counter(request["class"] for request in requests).items():
         assert re.search(rf"^  class.{name} +{number:,} ", text, re.MULTILINE)
         assert f" class.{name} {number:,} " in page
-    results = Counter(dict(re.findall(r"^  (P\d+) .*? (PASS|not tested) ", text, re.MULTILINE)).values())
+    last_table = text[text.rindex("\n  P1 ") :]
+    results = Counter(re.findall(r"^  P\d+ .*? (PASS|not tested) ", last_table, re.MULTILINE))
     assert f"kept the {results['PASS']} promises" in page
     untested = f", {results['not tested']} not tested" if results["not tested"] else ""
     assert f"{results['PASS']} promises kept{untested};" in plain((folder / "report.html").read_text())

@@ -36,6 +36,7 @@ def test_every_number_about_requests_follows_from_the_history(tmp_path, seed):
     terminal, report = play(
         folder,
         duration_s,
+        "--details",
         seed=seed,
         network={"nodes": rng.randint(1, 3), "points_per_node": 20},
         fleet={"ramp": ramp} if seed % 2 else {"rate_per_h": "12/s"},
@@ -59,12 +60,14 @@ def test_every_number_about_requests_follows_from_the_history(tmp_path, seed):
         times += f" {milliseconds(percentile(rows, 99))} ms" if errors else ""
         counts = f"{results['ok']} {results['fail']} {results['error']}"
         expected.append(f"{kind} {len(rows):,} {figure(len(rows) / duration_s)}/s {counts} {times}")
+    nodes = {request["node"] for request in requests}
     for text in map(plain, (terminal, (folder / "report.html").read_text(), (folder / "summary.md").read_text())):
         assert [words for words in expected if words not in text] == []
-        for node in {request["node"] for request in requests}:
+        for node in nodes if len(nodes) > 1 else ():  # a single node's row would repeat the row of all requests
             rows = [request for request in requests if request["node"] == node]
             decided = [row for row in rows if row["result"] != "error"]
-            assert re.search(f"{node} {len(rows)} [^%]+% {milliseconds(percentile(decided, 99))} ms", text)
+            p99 = milliseconds(percentile(decided, 99))
+            assert re.search(rf"node.{node} {len(rows)} (\S+ ){{4}}(\S+ ms ){{2}}{p99} ms", text)
 
     assert report["throughput"]["sent"]["peaks"][:duration_s] == [per_second[second] for second in range(duration_s)]
     failed = Counter(request["done_ns"] // 10**9 for request in errors)

@@ -130,7 +130,9 @@ def test_a_drawing_that_names_its_largest_value_has_room_for_it(run):
     labels = {
         figure.all("svg")[0].attributes["aria-label"]: figure for figure in run.page.all("figure") if figure.all("svg")
     }
-    named = {label: found[1] for label in labels if (found := re.search(r"(?:at most|peak) ([\d,.]+)", label))}
+    named = {
+        label: found[1] for label in labels if (found := re.search(r"(?:highest value is|peak) ([\d,.]*\d)", label))
+    }
     assert len(named) >= 4
     for label, value in named.items():
         assert float(value) <= axis_end(labels[label]) <= 2.5 * max(1, float(value)), label

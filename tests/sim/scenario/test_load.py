@@ -137,7 +137,7 @@ def test_a_resolved_scenario_can_be_read_again(tmp_path: Path) -> None:
 
 PLAIN = st.recursive(
     st.none() | st.booleans() | st.integers(-(2**63), 2**64 - 1) | st.floats(allow_nan=False, allow_infinity=False)
-    | st.text(max_size=30) | st.sampled_from(["22:00", "no", "1e3", "0x1F", "~", "<<", "=", "1_000", "2026-01-01", " x "]),
+    | st.text(max_size=30) | st.sampled_from(["22:00", "no", "1e3", "0x1F", "~", "<<", "=", "1_000", "2026-01-01", " x ", "\xa0x", "a #b\u2028c"]),
     lambda inner: st.lists(inner, max_size=3) | st.dictionaries(st.text(min_size=1, max_size=5), inner, max_size=3),
     max_leaves=8,
 )  # fmt: skip

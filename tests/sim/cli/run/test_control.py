@@ -73,7 +73,7 @@ def summary_lines(printed):
 
 
 def test_a_run_without_a_race_says_so_and_its_control_warns():
-    said, report = run(CALM, "--control")
+    said, report = run(CALM, "--control", "--details")
     assert (said.code, report["races"]["count"], report["control"]["double_bookings"]) == (0, 0, 0)
     assert re.findall(r"(P\d+) .* not tested +no two drivers raced for a point: set fleet.crowds", said.out) == [
         "P1",
@@ -85,7 +85,8 @@ def test_a_run_without_a_race_says_so_and_its_control_warns():
     assert "no two drivers raced for a point: set fleet.crowds" in page
     assert "no charger was booked twice" not in page
     assert report["promises"]["P1"]["verdict"] == "PASS", "programs read the same verdict as before"
-    assert f"kept the {said.out.count('  PASS  ')} promises that this run tested" in said.out.splitlines()[-1]
+    kept = set(re.findall(r"(P\d+) .*  PASS  ", said.out.rpartition(" P1 ")[2]))
+    assert f"kept the {len(kept)} promises that this run tested" in said.out.splitlines()[-1]
 
 
 @pytest.mark.parametrize(
@@ -158,9 +159,9 @@ def test_a_second_core_plays_the_same_control_run(request):
 def test_a_killed_worker_is_reported_and_the_main_run_is_kept(workers, monkeypatch):
     play = VirtualRun.play
 
-    def kill_worker_and_play(self, planted):
+    def kill_worker_and_play(self):
         workers[0].process.kill()
-        return play(self, planted)
+        return play(self)
 
     monkeypatch.setattr(VirtualRun, "play", kill_worker_and_play)
     Path("race.yaml").write_text(CALM)
@@ -170,7 +171,7 @@ def test_a_killed_worker_is_reported_and_the_main_run_is_kept(workers, monkeypat
 
 
 def test_an_interrupted_run_ends_the_worker_and_removes_its_files(workers, monkeypatch, tmp_path):
-    def interrupt(_self, _planted):
+    def interrupt(_self):
         raise KeyboardInterrupt
 
     monkeypatch.setattr(VirtualRun, "play", interrupt)

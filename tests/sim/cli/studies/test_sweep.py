@@ -218,9 +218,9 @@ def test_two_runs_are_compared_and_a_regression_has_its_exit_code(tmp_path: Path
     assert said.code == 99
     result = said.events[-1]
     assert result["regressed"]
-    assert ["quick", "served_share"] in result["regressions"]
+    assert ["quick", "unserved:visit:class.car"] in result["regressions"]
     back = recarga("compare", bad, good, "--json").events[-1]
-    assert ["quick", "served_share"] not in back["regressions"], "better is no regression"
+    assert back["regressions"] == [], "better is no regression"
     same = recarga("compare", good, good, "--fail-on-regression")
     assert (same.code, same.out.splitlines()[-1][:5]) == (0, "SAME:")
     page = tmp_path / "comparison.html"
