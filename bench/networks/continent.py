@@ -40,7 +40,7 @@ REAL = "node000"
 """The node that the script does not stand in for."""
 _CITIES = 400
 _IN_CITIES = 0.75
-_WITNESS = (1, 1)
+_VERSION = (1, 1)
 
 
 class Spot(NamedTuple):
@@ -101,7 +101,7 @@ class Continent:
         self._fed_hashes: dict[str, str] = {}
         self._now_ms = time.time_ns() // 1_000_000
         spec = PointSpec("Point", Location(0, 0), 22_000, Connector.IEC_62196_T2, 189)
-        self._template = availability_json(Point(f"{REAL}.p", spec, 1), self._now_ms, 1) | {"witness": _WITNESS}
+        self._template = availability_json(Point(f"{REAL}.p", spec, 1), self._now_ms, 1) | {"witness": _VERSION}
 
     def publish(self, broker: int, port: int) -> None:
         """Have the broker retain all births and points. Raw packets of MQTT 3.1.1: a client library would take minutes."""
@@ -186,7 +186,7 @@ class Continent:
         spots = [spot for spot in self._owned[node] if area.covers(spot.cell)]
         points_hash = PointsHash()
         for spot in spots:
-            points_hash.set(spot.id, _WITNESS)
+            points_hash.set(spot.id, _VERSION)
         return spots, points_hash.text
 
     def _position(self, node: str, area: Area) -> Json:

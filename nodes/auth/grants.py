@@ -130,18 +130,18 @@ class Authority:
     seal: str | None = None
     """The device's secret and the seal, as in the token; None unless the grant is an operator's link."""
 
-    def sign(self, payload: Signed, witness: Key | None = None) -> str:
+    def sign(self, payload: Signed, countersigner: Key | None = None) -> str:
         """Return the chain extended by the signed payload.
 
-        ``witness`` is the key of the node that has just checked the token.
+        ``countersigner`` is the key of the node that has just checked the token.
         """
         headers = {}
         digest = _digest(payload)
         if self.seal is not None:
             device_secret, headers["seal"] = self.seal.split(SEPARATOR)
             headers["device"] = Secret(device_secret).sign(digest)
-        if witness is not None:
-            headers["witness"] = sign_grant(witness, digest)
+        if countersigner is not None:
+            headers["witness"] = sign_grant(countersigner, digest)
         return self.chain + SEPARATOR + self.secret.sign(payload, headers)
 
 
@@ -225,7 +225,7 @@ def check_source(text: str, said: Signed, grant: SignedGrant, keys: KeySet, node
             raise Unauthenticated("the device that used the operator's link has not signed this")
 
 
-def is_witnessed(text: str, said: Signed, grant: SignedGrant, keys: KeySet) -> bool:
+def is_countersigned(text: str, said: Signed, grant: SignedGrant, keys: KeySet) -> bool:
     """Whether a node within the grant's scope has countersigned the payload, attesting that the token was valid."""
     try:
         return _read_of_node(_Digest, _header(text, "witness"), keys, grant.nodes) == _digest(said)

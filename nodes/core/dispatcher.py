@@ -394,8 +394,8 @@ class Dispatcher:
             return answer  # relayed to a partner, which it is about
         if is_problem(answer, FORKED):
             mark_forked(known, "as the node itself reports", self._clock.now_ms())
-        elif answer.witness is not None:
-            self._view.expect_epoch(owner, answer.witness[0])
+        elif answer.version is not None:
+            self._view.expect_epoch(owner, answer.version[0])
         return answer
 
 

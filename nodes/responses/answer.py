@@ -6,8 +6,10 @@ import orjson
 
 from nodes.domain.frozen import statically_frozen
 
-Witness = tuple[int, int]
-"""A point's version ``(epoch, seq)``, called ``witness`` in JSON: the state that an answer has read or created. Ordered like tuples."""
+PointVersion = tuple[int, int]
+"""A point's version ``(epoch, seq)``, called ``witness`` in JSON: the state that a response has read or created. Ordered like tuples."""
+JournalPosition = tuple[int, int]
+"""A node's epoch and the number of events in its journal: ``(epoch, ver)``."""
 
 
 class Timing(NamedTuple):
@@ -39,7 +41,7 @@ class Answer:
 
     status: int
     body: bytes
-    witness: Witness | None = None
+    version: PointVersion | None = None
     location: str | None = None
     """API path of the created resource."""
     retry_after_s: int | None = None

@@ -15,7 +15,7 @@ from sim.audit.leaps import is_taken_back
 from sim.audit.point_model import PointLog
 from sim.audit.reading.audit_input import AuditInput
 from sim.audit.reading.history import Operation
-from sim.audit.reading.rows import ReservationRow, SessionRow, Witness
+from sim.audit.reading.rows import PointVersion, ReservationRow, SessionRow
 from sim.audit.requests import Request
 from sim.audit.verdicts import Findings
 from sim.audit.violation_story import civil, span
@@ -144,7 +144,7 @@ class _Grant:
 
 
 def _check_acknowledged(audit_input: AuditInput, findings: Findings) -> None:
-    """Check the responses to vehicles alone, in the order of their witnesses."""
+    """Check the responses to vehicles alone, in the order of their versions."""
     for point_id, grants in _grants(audit_input).items():
         findings.checked += len(grants)
         held = Windows()
@@ -172,7 +172,7 @@ def _has_ended_unasked(audit_input: AuditInput, name: str, grant: Operation, fin
     row = audit_input.reservations.get(name)
     if row is None:
         return False
-    has_ended = row.released_ms is not None and (row.epoch, row.seq) < (grant.witness or (0, 0))
+    has_ended = row.released_ms is not None and (row.epoch, row.seq) < (grant.version or (0, 0))
     at_station = [session for session in audit_input.sessions_of[name] if session.station_id is not None]
     if at_station or row.reason in ("relocated", "over-limit"):
         was_moved = any(map(audit_input.was_moved_back, at_station))
@@ -198,18 +198,18 @@ def _grants(audit_input: AuditInput) -> dict[str, list[_Grant]]:
         if request.attempts[0].asked.get("retired") is True and request.may_have_acted:
             retirements[request.attempts[0].point].append(request)
     for operation in audit_input.acknowledged("reserve"):
-        if operation.point is None or operation.witness is None or operation.response["id"] in found[operation.point]:
+        if operation.point is None or operation.version is None or operation.response["id"] in found[operation.point]:
             continue
         response = operation.response
         point_id = operation.point
         free_from_ms = min(response["end_ms"], response["start_ms"] + no_show_ms.get(point_id, 0))
         release = min(
-            _releasable_index(audit_input, operation), _retired_index(retirements[point_id], operation.witness)
+            _releasable_index(audit_input, operation), _retired_index(retirements[point_id], operation.version)
         )
         grant = _Grant(operation, response["id"], response["start_ms"], response["end_ms"], free_from_ms, release)
         found[point_id][grant.id] = grant
     return {
-        point_id: sorted(grants.values(), key=lambda grant: grant.operation.witness or (0, 0))
+        point_id: sorted(grants.values(), key=lambda grant: grant.operation.version or (0, 0))
         for point_id, grants in found.items()
     }
 
@@ -225,12 +225,12 @@ def _releasable_index(audit_input: AuditInput, operation: Operation) -> float:
     return min((request.first_index for request in requests if request.may_have_acted), default=inf)
 
 
-def _retired_index(retirements: list[Request], granted: Witness) -> float:
+def _retired_index(retirements: list[Request], granted: PointVersion) -> float:
     """Return the line of the first request to retire the point that isn't known to have acted before that version."""
     later = (
         retirement
         for retirement in retirements
-        if all((response.witness or granted) >= granted for response in retirement.decisions)
+        if all((response.version or granted) >= granted for response in retirement.decisions)
     )
     return min((request.first_index for request in later), default=inf)
 

@@ -111,21 +111,21 @@ def _check_views(audit_input: AuditInput, findings: Findings) -> None:
     moved = {fault.node: fault.line for fault in reversed(metadata.faults) if fault.kind == "move"}  # the first of each
     unchecked = past = 0
     for view in audit_input.history.views:
-        if not view.is_ok or view.witness is None:
+        if not view.is_ok or view.version is None:
             continue
         if (view.end_index or 0) > forged_from:
             unchecked += 1
             continue
         owner = owner_of(view)
         log = audit_input.log_of(view)
-        why = audit_input.objection_to_version(view.point or "", view.witness)
+        why = audit_input.objection_to_version(view.point or "", view.version)
         is_after_move = (view.end_index or 0) > moved.get(owner, inf)
-        if why and log and is_after_move and view.witness[0] < audit_input.databases[owner].node.epoch:
+        if why and log and is_after_move and view.version[0] < audit_input.databases[owner].node.epoch:
             past += 1
             continue
         findings.checked += 1
         if why is not None:
-            version = version_text(view.witness)
+            version = version_text(view.version)
             message = f"{view.node} has a view of {view.point} at version {version}, which never existed: {why}"
             events = [] if log is None else log.events[-1:]
             findings.violated("view-of-nothing", view.point, message, operations=[view], events=events)

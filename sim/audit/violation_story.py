@@ -10,11 +10,11 @@ from sim.audit.reading.rows import (
     EntryRow,
     Event,
     PointRow,
+    PointVersion,
     ReservationRow,
     Row,
     SessionRow,
     TripRow,
-    Witness,
 )
 from sim.audit.verdicts import Violation
 from sim.util.wording import flow_text
@@ -40,7 +40,7 @@ _DURATION_MS_MAX = 10**11
 """Larger numbers of milliseconds are dates (from 1973 on), smaller ones durations."""
 
 
-def version_text(version: Witness | None) -> str:
+def version_text(version: PointVersion | None) -> str:
     """Return a point's version as it is on the wire: ``epoch-seq``."""
     return "none" if version is None else f"{version[0]}-{version[1]}"
 
@@ -133,7 +133,7 @@ def _operation_lines(operation: Operation) -> Iterator[tuple[int, str]]:
         yield operation.index, f"  history has no response to {operation.index}"
         return
     outcome = operation.outcome if operation.error is None else f"{operation.outcome}, {operation.error}"
-    version = "" if operation.witness is None else f", version {version_text(operation.witness)}"
+    version = "" if operation.version is None else f", version {version_text(operation.version)}"
     response = f"{who} gets {outcome}: {members_text(operation.response)}".rstrip(": ") + version
     yield operation.end_index, f"  history {operation.end_index}, {_seconds(operation.end_ns)}: {response}"
 

@@ -133,8 +133,8 @@ class Driver:
                 return outcome
             if outcome.error in TERMS_BY_ERROR and f != "move":
                 self.barred_by = outcome.error
-            if f == "reserve" and outcome.kind == "fail" and outcome.witness is not None:
-                self._observed = {request.point_id: (outcome.witness[0], outcome.witness[1], client.civil_ms())}
+            if f == "reserve" and outcome.kind == "fail" and outcome.version is not None:
+                self._observed = {request.point_id: (outcome.version[0], outcome.version[1], client.civil_ms())}
             if outcome.needs_another_node:
                 self._use_next_node()
             elif not (patient and outcome.may_be_retried):
@@ -275,9 +275,9 @@ class Driver:
             now_ms = client.civil_ms()
             usable = set(ids)
             self._observed = {
-                item["id"]: (witness[0], witness[1], now_ms)
+                item["id"]: (version[0], version[1], now_ms)
                 for item in items
-                if item["id"] in usable and (witness := item.get("witness"))
+                if item["id"] in usable and (version := item.get("witness"))
             }
         return ids
 

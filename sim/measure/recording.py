@@ -379,13 +379,13 @@ class Recorder:
         """Add a point's state that was seen in a read or a search. The audit's last reads come after all is settled."""
         views = self.recording.views
         point = line.get("point")
-        witness = line.get("witness")
+        version = line.get("witness")
         if point is None:
             return
         if line["f"] == "read":
             asked = invoked.get("value", {})
-            if witness is not None and asked.get("what") == "view" and not asked.get("last"):
-                views.shown(point, line["node"], (witness[1], self.recording.civil_ms(line["time_ns"])))
+            if version is not None and asked.get("what") == "view" and not asked.get("last"):
+                views.shown(point, line["node"], (version[1], self.recording.civil_ms(line["time_ns"])))
             return
         if line["f"] != "reserve":
             return
@@ -395,5 +395,5 @@ class Recorder:
         seen: Seen | None = None if state is None else (state[1], state[2])
         if seen is not None:
             views.shown(point, line["node"], seen)
-        if outcome is Outcome.REFUSED and line.get("error") == _WINDOW_TAKEN and witness is not None:
-            views.refused(point, seen, witness[1])
+        if outcome is Outcome.REFUSED and line.get("error") == _WINDOW_TAKEN and version is not None:
+            views.refused(point, seen, version[1])

@@ -20,7 +20,7 @@ def test_the_pages_of_a_snapshot_are_valid_and_match_their_hash() -> None:
     while True:
         page = read_snapshot_page("node001", json_bytes(continent.snapshot("node001", area, after, 3)))
         for point in page.items:
-            received.set(point.id, point.witness)
+            received.set(point.id, point.version)
         if page.next_after is None:
             break
         after = page.next_after

@@ -10,8 +10,8 @@ from nodes.api.schemas.fields import (
     Millis,
     NodeId,
     PointId,
+    PointVersion,
     SessionId,
-    Witness,
     response_field,
     response_field_without_range,
 )
@@ -82,7 +82,7 @@ class PointAnswer(ModelOf[_OfPoint, PointSpec, response_field]):
     )
     session_id: SessionId | None
     updated_ms: Millis
-    witness: Witness
+    witness: PointVersion
     as_of_ms: Millis = Field(description="time of this state, by the owner's clock")
     stale: bool = Field(description="whether the responding node's data about this point may be outdated")
     distance_m: int | None = Field(
@@ -141,7 +141,7 @@ class ReservationAnswer(ModelOf[AnswerModel, Reservation, response_field]):
     )
     departure_ms: Millis | None = Field(default=None, description="the driver's planned departure time, if stated")
     wanted_wh: int | None = Field(default=None, description="the total energy that the driver wants, in Wh, if stated")
-    witness: Witness
+    witness: PointVersion
 
 
 class EntryAnswer(ModelOf[AnswerModel, WaitingEntry, response_field]):
@@ -216,7 +216,7 @@ class SessionAnswer(ModelOf[AnswerModel, Session, response_field]):
     )
     departure_ms: Millis | None = Field(default=None, description="the driver's planned departure time, if stated")
     wanted_wh: int | None = Field(default=None, description="the total energy that the driver wants, in Wh, if stated")
-    witness: Witness
+    witness: PointVersion
 
 
 class SessionPage(HeldPageAnswer):
@@ -315,7 +315,7 @@ class ProblemAnswer(AnswerModel):
         description="`none`: the request has no effect; `unknown`: the request may have taken effect, or still "
         "may, so retry with the same idempotency key"
     )
-    witness: Witness | None = None
+    witness: PointVersion | None = None
     errors: list[FieldError] | None = None
     retry_after_s: int | None = None
 

@@ -20,7 +20,7 @@ from nodes.domain.events import PointChanged, PointCreated
 from nodes.domain.json_object import Json
 from nodes.ports import Clock, JournalEvent, Store
 from nodes.requests.actions import FindPoints, ReadConfirmedPosition, ReadJournal, ReadSnapshot
-from nodes.responses.answer import Answer, Witness
+from nodes.responses.answer import Answer, JournalPosition
 from nodes.responses.problems import JOURNAL_TRIMMED, problem
 from nodes.responses.record_json import availability_json
 from nodes.store.queries import journal_after
@@ -71,7 +71,7 @@ class ReplicationEndpoint:
             points = self._node_actor.actors
             self._changed.update((event.point_id, None) for event in events if event.point_id in points)
 
-    def position(self) -> Witness:
+    def position(self) -> JournalPosition:
         """Return this node's position: the epoch and the journal's head."""
         return self._node_actor.epoch, self._node_actor.journal.ver
 

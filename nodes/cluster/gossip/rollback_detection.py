@@ -21,7 +21,7 @@ from nodes.errors import RequestError
 from nodes.ports import Clock, Peers, Timer
 from nodes.requests.actions import ReadConfirmedPosition
 from nodes.requests.request import Request
-from nodes.responses.answer import Witness
+from nodes.responses.answer import JournalPosition
 from nodes.util.supervisor import Supervisor
 
 WEIGHT_NEEDED = 2
@@ -56,7 +56,7 @@ class RollbackDetector:
         peers: Peers,
         view: View,
         limits: Limits,
-        own: Callable[[], Witness],
+        own: Callable[[], JournalPosition],
         on_forked: Callable[[str], None],
         rivals: Rivals | None = None,
         *,

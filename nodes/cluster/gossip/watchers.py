@@ -48,8 +48,8 @@ class Watchers:
         cluster = self._cluster
         if view.area is not WORLD:
             self._of_view.append(feed_topic(cluster, _ALL, view.node_id))
-            witnessed = (node_id for node_id, node in view.nodes.items() if node.is_witnessed)
-            self._of_view += (node_topic(cluster, node_id, Kind.DIGEST) for node_id in witnessed)
+            followed = (node_id for node_id, node in view.nodes.items() if node.is_followed)
+            self._of_view += (node_topic(cluster, node_id, Kind.DIGEST) for node_id in followed)
         self._update()
 
     @contextmanager

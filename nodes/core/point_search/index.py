@@ -129,7 +129,7 @@ class PointIndex:
             "known_until_ms": until_ms if known_ms is None else min(known_ms, until_ms),
             "as_of_ms": view.data.as_of_ms,
             "stale": self._is_stale(owner_of(point_id)),
-            "witness": view.witness,
+            "witness": view.version,
         }
 
     def _free(self, point_ids: Iterator[str], window: Window, now_ms: int) -> Iterator[str]:
@@ -172,7 +172,7 @@ class PointIndex:
 
     def _foreign_json(self, view: PointView) -> Json:
         node = owner_of(view.data.id)
-        item = view.description | {"node": node, "witness": view.witness, "stale": self._is_stale(node)}
+        item = view.description | {"node": node, "witness": view.version, "stale": self._is_stale(node)}
         if (owner := self._view.nodes.get(node)) is not None and owner.shown[0] in _GONE:
             item["status"] = PointStatus.UNKNOWN
         return item

@@ -13,7 +13,7 @@ from typing import Annotated
 from pydantic import BaseModel, Field, ValidationError
 
 from nodes.auth.authenticator import Authenticator
-from nodes.auth.grants import SEPARATOR, Authority, Signed, check_source, is_witnessed, read_chain, read_signed
+from nodes.auth.grants import SEPARATOR, Authority, Signed, check_source, is_countersigned, read_chain, read_signed
 from nodes.cluster.gossip.view import NodeView
 from nodes.domain.drivers import LEEWAY_MS, CardState, DriverNotice
 from nodes.domain.fields import MS_MAX
@@ -144,7 +144,7 @@ class Notices:
         if not grant.was_valid(said.at_ms):
             raise Unauthenticated("it is dated when the operator's token wasn't valid")
         if (ended_ms := self._blocks.ended_ms(grant.jti, grant.exp * 1000)) is not None:
-            self._check_late(said, ended_ms, is_fetched or is_witnessed(signed, said, grant, keys))
+            self._check_late(said, ended_ms, is_fetched or is_countersigned(signed, said, grant, keys))
         return _notice(said, text, grant.nodes)
 
     def _not_ahead(self, notice: DriverNotice) -> DriverNotice:
@@ -155,8 +155,8 @@ class Notices:
     def _check_late(self, said: _Statement, ended_ms: int, is_attested: bool) -> None:
         """Raise ``Unauthenticated`` unless a notice is acceptable although its token has expired or was signed out.
 
-        A node that the token was valid for must attest the notice: as its witness or, because version 0.3.0 has no
-        witnesses, as the peer from which this node fetched the notice. That is enough for a block, which an operator
+        A node that the token was valid for must attest the notice: by countersigning it or, because version 0.3.0 has no
+        countersignatures, as the peer from which this node fetched the notice. That is enough for a block, which an operator
         can lift. For an erasure or the end of a block, this node must also know of a reason for the delay by itself.
         """
         is_in_time = said.at_ms <= ended_ms + LEEWAY_MS

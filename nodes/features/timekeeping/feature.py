@@ -159,7 +159,7 @@ class TimekeepingFeature(Feature):
         with suppress(StoreError):
             server_ms = await self._store.read(queries.find_server_time)
             if server_ms is not None and self._clock.agrees_with(server_ms):
-                self._clock.witness("PostgreSQL")
+                self._clock.note_same_time("PostgreSQL")
 
     def _mark(self) -> bool:
         """Store the time, unless a point has yet to record a leap: after a crash, the start must find that leap again."""

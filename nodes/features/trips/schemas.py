@@ -12,9 +12,9 @@ from nodes.api.schemas.fields import (
     Millis,
     NodeId,
     PointId,
+    PointVersion,
     PowerW,
     TripId,
-    Witness,
     response_field,
 )
 from nodes.api.schemas.requests import time_ms
@@ -139,7 +139,7 @@ class StopAnswer(ModelOf[AnswerModel, Reservation, _stop_field]):
     """A stop of a trip: the stop's reservation at the time of the trip's decision."""
 
     trip_id: TripId
-    witness: Witness
+    witness: PointVersion
 
 
 class _OfTrip(AnswerModel):

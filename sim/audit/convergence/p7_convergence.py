@@ -19,7 +19,7 @@ from sim.audit.linearizability.p5_explanations import objection_to_read
 from sim.audit.point_model import PointLog, PointState
 from sim.audit.reading.audit_input import AuditInput
 from sim.audit.reading.history import Operation, owner_of
-from sim.audit.reading.rows import Witness
+from sim.audit.reading.rows import PointVersion
 from sim.audit.verdicts import Findings
 from sim.audit.violation_story import version_text
 from sim.audit.whole_run import WholeRun, of_run, of_run_with
@@ -189,11 +189,11 @@ def _objection(audit_input: AuditInput, log: PointLog | None, view: Operation) -
         return "the owner's journal has no such point"
     epoch = audit_input.databases[owner_of(view)].node.epoch
     expected = epoch, log.final.seq
-    if view.witness != expected and not _is_just_behind(audit_input, log, view, epoch):
-        return f"it has version {version_text(view.witness)}, the owner {version_text(expected)}"
+    if view.version != expected and not _is_just_behind(audit_input, log, view, epoch):
+        return f"it has version {version_text(view.version)}, the owner {version_text(expected)}"
     if view.response.get("stale") and not _has_just_changed(audit_input, view):
         return f"it has the owner's version {version_text(expected)}, but is marked as stale"
-    if view.witness != expected:
+    if view.version != expected:
         return None
     return objection_to_read(log.final, view) or _objection_to_status(audit_input, log.final, view)
 
@@ -239,9 +239,9 @@ def _lag_max_ms(audit_input: AuditInput) -> float:
 def _is_just_behind(audit_input: AuditInput, log: PointLog, view: Operation, epoch: int) -> bool:
     """Whether the view lacks only changes that the owner made by itself a moment ago, such as a no-show."""
     now_ms = _owners_time_ms(audit_input, view)
-    if now_ms is None or view.witness is None or view.witness[0] != epoch:
+    if now_ms is None or view.version is None or view.version[0] != epoch:
         return False
-    missing = [event for event in log.events if event.seq > view.witness[1]]
+    missing = [event for event in log.events if event.seq > view.version[1]]
     return bool(missing) and missing[0].at_ms > now_ms - _lag_max_ms(audit_input)
 
 
@@ -258,7 +258,7 @@ def _check_order(audit_input: AuditInput, ages: ViewAges, findings: Findings) ->
     ends = _process_ends(audit_input)
     by_view: dict[tuple[str, str], list[Operation]] = defaultdict(list)
     for view in audit_input.history.views:
-        has_version = view.is_ok and view.witness is not None
+        has_version = view.is_ok and view.version is not None
         if (has_version or ages.lacks_point(view)) and view.node is not None and view.point is not None:
             by_view[view.node, view.point].append(view)
     forged = _ForgedGossip(audit_input)
@@ -344,7 +344,7 @@ def _check_one_view(
         findings.checked += 1
         before = None if process is None else highest.get(process)
         if before is not None and _version(view) < _version(before):
-            versions = f"{version_text(before.witness)} to {version_text(view.witness)}"
+            versions = f"{version_text(before.version)} to {version_text(view.version)}"
             message = f"the view of {view.point} on {view.node} went back from version {versions}"
             events = [] if log is None else [event for event in log.events if event.seq == _version(view)[1]]
             findings.violated("view-went-back", view.point, message, operations=[before, view], events=events)
@@ -356,6 +356,6 @@ def _process(view: Operation, ends: list[int]) -> int | None:
     return process if process == bisect_right(ends, view.end_index or 0) else None
 
 
-def _version(view: Operation) -> Witness:
+def _version(view: Operation) -> PointVersion:
     """Return a view's version. A missing view is older than any version."""
-    return view.witness or (0, 0)
+    return view.version or (0, 0)

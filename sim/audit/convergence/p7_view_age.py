@@ -97,11 +97,11 @@ class ViewAges:
         allowed_s = self._repaired_s if is_marked else self._marked_s
         changes = self._acknowledged.get(view.point or "", [])
         old_enough = bisect_left(changes, view.time_ns - allowed_s * _S, key=lambda change: change.end_ns or 0)
-        if not old_enough or view.witness is None or (is_marked and self._was_cut_off(view, allowed_s)):
+        if not old_enough or view.version is None or (is_marked and self._was_cut_off(view, allowed_s)):
             return
         findings.checked += 1
         change = changes[old_enough - 1]
-        if change.witness is not None and view.witness < change.witness:
+        if change.version is not None and view.version < change.version:
             _report(view, change, is_marked, findings)
 
     def _was_cut_off(self, view: Operation, period_s: float) -> bool:
@@ -114,8 +114,8 @@ class ViewAges:
 def _report(view: Operation, change: Operation, is_marked: bool, findings: Findings) -> None:
     age_s = (view.time_ns - (change.end_ns or 0)) / _S
     lack = (
-        f"the view of {view.point} on {view.node} has version {version_text(view.witness)}, "
-        f"{age_s:.0f} s after its owner acknowledged version {version_text(change.witness)}"
+        f"the view of {view.point} on {view.node} has version {version_text(view.version)}, "
+        f"{age_s:.0f} s after its owner acknowledged version {version_text(change.version)}"
     )
     if is_marked:
         message = f"{lack}, although the two nodes could reach each other"
@@ -126,10 +126,10 @@ def _report(view: Operation, change: Operation, is_marked: bool, findings: Findi
 
 def _newest_versions(audit_input: AuditInput) -> dict[str, list[Operation]]:
     """Return for each point the operations whose response had a newer version than all earlier ones, by time of response."""
-    answered = (operation for operation in audit_input.history.operations if operation.is_ok and operation.witness)
+    answered = (operation for operation in audit_input.history.operations if operation.is_ok and operation.version)
     newest: dict[str, list[Operation]] = defaultdict(list)
     for operation in sorted(answered, key=lambda operation: operation.end_ns or 0):
         earlier = newest[operation.point or ""]
-        if not earlier or (operation.witness or ()) > (earlier[-1].witness or ()):
+        if not earlier or (operation.version or ()) > (earlier[-1].version or ()):
             earlier.append(operation)
     return newest

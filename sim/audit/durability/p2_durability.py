@@ -160,13 +160,13 @@ class _Kept:
     def operated(self, operation: Operation) -> None:
         """Check that the journal has the version of the point that an operator's change was acknowledged with."""
         log = self._audit_input.log_of(operation)
-        if log is not None and operation.witness is not None and (reason := log.state_exists(operation.witness)):
+        if log is not None and operation.version is not None and (reason := log.state_exists(operation.version)):
             message = f"an operator's change of {operation.point} was acknowledged, but {reason}"
             self._findings.violated("event-lost", operation.point, message, operations=[operation])
 
     def _is_corrected(self, operation: Operation, row: ReservationRow | SessionRow, *, may_change: bool) -> bool:
         """Excuse a difference from a response if the value may change, and the row is newer than the response."""
-        is_newer = (row.epoch, row.seq) > (operation.witness or (0, 0))
+        is_newer = (row.epoch, row.seq) > (operation.version or (0, 0))
         return self._findings.excuses("corrected-later", operation, when=may_change and is_newer)
 
     def _compare(

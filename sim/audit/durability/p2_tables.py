@@ -155,5 +155,5 @@ def _point_of(row: AnyRow) -> str:
 
 def _events(audit_input: AuditInput, row: AnyRow) -> list[Event]:
     """Return the event that last changed the row."""
-    event = audit_input.logs[_point_of(row)].by_witness.get((row.epoch, row.seq))
+    event = audit_input.logs[_point_of(row)].by_version.get((row.epoch, row.seq))
     return [] if event is None else [event]

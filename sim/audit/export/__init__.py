@@ -11,7 +11,7 @@ from sim.audit.linearizability.p5_explanations import is_made_by
 from sim.audit.point_model import PointLog
 from sim.audit.reading.audit_input import AuditInput, read_audit_input
 from sim.audit.reading.history import Operation
-from sim.audit.reading.rows import Event, Witness
+from sim.audit.reading.rows import Event, PointVersion
 from sim.audit.requests import Request
 from sim.errors import AuditError
 
@@ -32,17 +32,17 @@ class _Register:
     """A point as a register: which request wrote which version."""
 
     log: PointLog
-    writers: dict[Witness, Request]
-    written: dict[int, Witness]
+    writers: dict[PointVersion, Request]
+    written: dict[int, PointVersion]
     """The version that each request wrote, by the request's first line."""
 
     def write(self, request: Request, event: Event) -> bool:
         """Record the request as the writer of the event's version. Return False if another request is the writer
         already.
         """
-        if self.writers.setdefault(event.witness, request) is not request:
+        if self.writers.setdefault(event.version, request) is not request:
             return False
-        self.written.setdefault(request.first_index, event.witness)
+        self.written.setdefault(request.first_index, event.version)
         return True
 
 
@@ -72,15 +72,15 @@ def _registers(audit_input: AuditInput) -> dict[str, _Register]:
     for request in audit_input.requests:
         register = registers.get(request.attempts[0].point or "")
         decision = request.decisions[0] if request.decisions else None
-        if register is not None and decision is not None and decision.is_ok and decision.witness is not None:
-            event = register.log.by_witness.get(decision.witness)
+        if register is not None and decision is not None and decision.is_ok and decision.version is not None:
+            event = register.log.by_version.get(decision.version)
             if event is not None and is_made_by(event, decision):
                 register.write(request, event)
         elif decision is None and request.may_have_acted:
             unknown.add(request.first_index)
     for register in registers.values():
         for event in register.log.events:
-            if event.witness not in register.writers:
+            if event.version not in register.writers:
                 callers = [caller for caller in audit_input.callers_of(event) if caller.first_index in unknown]
                 for caller in callers[:1]:
                     register.write(caller, event)
@@ -93,9 +93,9 @@ def _own_writes(audit_input: AuditInput, registers: dict[str, _Register]) -> Ite
     process = max((_process(operation) for operation in audit_input.history.operations), default=0)
     for point_id, register in registers.items():
         for event in register.log.events:
-            if event.witness not in register.writers:
+            if event.version not in register.writers:
                 process += 1
-                value = _write(point_id, event.witness)
+                value = _write(point_id, event.version)
                 yield _Line(-1, "invoke", process, 0, value)
                 yield _Line(-1, "info", process, 0, value)
 
@@ -111,12 +111,12 @@ def _request_lines(registers: dict[str, _Register], request: Request) -> Iterato
     response = request.decisions[0] if request.decisions else request.attempts[-1]
     kind = "ok"
     asked = _read(point_id, None)
-    answered = _read(point_id, _version(register.log, response.witness))
+    answered = _read(point_id, _version(register.log, response.version))
     if version is not None:
         kind = "ok" if request.decisions else "info"
         asked = _write(point_id, version)
         answered = asked
-    elif not request.decisions or response.witness is None:
+    elif not request.decisions or response.version is None:
         kind = "info" if request.may_have_acted else "fail"
         answered = asked
         if kind == "info" and first.f != "read":
@@ -135,22 +135,22 @@ def _process(operation: Operation) -> int:
     return operation.process if operation.worker is None else operation.index
 
 
-def _version(log: PointLog, witness: Witness | None) -> Witness | None:
-    """Return the version of the last event in the state that a witness names."""
-    if witness is None or log.state_exists(witness) is not None:
-        return witness
-    return log.event_at(witness[1]).witness
+def _version(log: PointLog, version: PointVersion | None) -> PointVersion | None:
+    """Return the version of the last event in the state that a response names."""
+    if version is None or log.state_exists(version) is not None:
+        return version
+    return log.event_at(version[1]).version
 
 
-def _write(point_id: str, version: Witness) -> str:
+def _write(point_id: str, version: PointVersion) -> str:
     return f"[[:w {_text(point_id)} {_value(version)}]]"
 
 
-def _read(point_id: str, version: Witness | None) -> str:
+def _read(point_id: str, version: PointVersion | None) -> str:
     return f"[[:r {_text(point_id)} {'nil' if version is None else _value(version)}]]"
 
 
-def _value(version: Witness) -> str:
+def _value(version: PointVersion) -> str:
     return f'"{version[0]}-{version[1]}"'
 
 
@@ -177,7 +177,7 @@ def _operation(request: Request, last: int) -> dict[str, Any]:
         output |= {
             "error": response.error,
             "status": response.status,
-            "witness": response.witness,
+            "witness": response.version,
             "value": response.response,
         }
     return {

@@ -1,4 +1,4 @@
-"""P5, second method: searches for an order of reserve and cancel requests that explains their responses, without witnesses.
+"""P5, second method: searches for an order of reserve and cancel requests that explains their responses, without versions.
 
 Windows that don't overlap, not even through others, are independent, so a point's requests fall into small groups that are
 searched separately (``sim.audit.linearizability.p5_search``). Other changes of windows (sessions, moves, no-shows, clients outside the run) aren't

@@ -419,7 +419,7 @@ def objection_to_repeat(
     others = [caller for caller in audit_input.callers_of(earlier) if caller is not request or request.is_outlived]
     is_own = earlier.type in {"session.started", "session.metered", SETTLED} or earlier.data.get("reason") == "driver"
     if is_own and not others:
-        return f"its event has version {version_text(earlier.witness)}, and no other request can have caused it"
+        return f"its event has version {version_text(earlier.version)}, and no other request can have caused it"
     return None
 
 

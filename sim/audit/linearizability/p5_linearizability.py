@@ -1,7 +1,7 @@
 """P5: the requests to each point are linearizable: a real-time order explains every response.
 
-Every response carries a *witness*, the version of the point's state, which gives the order. So no search is needed: the
-journal is replayed once, every response is compared with the state that it names, and the order of witnesses with the real
+Every response carries the version of the point's state (``witness``), which gives the order. So no search is needed: the
+journal is replayed once, every response is compared with the state that it names, and the order of versions with the real
 time of requests and responses. O(n log n).
 """
 
@@ -27,7 +27,7 @@ from sim.audit.linearizability.p5_explanations import (
 from sim.audit.point_model import PointLog, PointState
 from sim.audit.reading.audit_input import AuditInput
 from sim.audit.reading.history import RESPONSE_MEMBERS, Operation
-from sim.audit.reading.rows import Event, Witness
+from sim.audit.reading.rows import Event, PointVersion
 from sim.audit.requests import Request, is_decision
 from sim.audit.verdicts import Findings
 from sim.audit.violation_story import version_text
@@ -49,13 +49,13 @@ def check_preconditions(audit_input: AuditInput, findings: Findings) -> None:
                     "precondition-ignored", operation.point, message, operations=[operation], events=[event]
                 )
         for refused in request.attempts:
-            if refused.error == "precondition-failed" and refused.witness == demanded:
+            if refused.error == "precondition-failed" and refused.version == demanded:
                 required = version_text(demanded)
                 message = f"the request required version {required} (If-Match), and was refused at that version"
                 findings.violated("precondition-unfounded", refused.point, message, operations=[refused])
 
 
-def _demanded(request: Request) -> Witness | None:
+def _demanded(request: Request) -> PointVersion | None:
     found = request.attempts[0].asked.get("if_match")
     if request.attempts[0].f not in ("reserve", "cancel") or not isinstance(found, list) or len(found) != 2:
         return None
@@ -75,7 +75,7 @@ def _made(audit_input: AuditInput) -> dict[str, list[Event]]:
 
 def _effects(
     audit_input: AuditInput, request: Request, made: list[Event]
-) -> Iterator[tuple[Operation, Witness, Event]]:
+) -> Iterator[tuple[Operation, PointVersion, Event]]:
     """Yield each event that the request caused, as the operation, the version before the event, and the event."""
     first = request.attempts[0]
     for event in made:
@@ -83,28 +83,28 @@ def _effects(
             yield first, (event.epoch, event.seq - 1), event
     log = audit_input.log_of(first)
     for decision in request.decisions[:1]:
-        event_told = None if log is None or decision.witness is None else log.by_witness.get(decision.witness)
+        event_told = None if log is None or decision.version is None else log.by_version.get(decision.version)
         if event_told is not None and event_told not in made and decision.is_ok and is_made_by(event_told, decision):
             yield decision, (event_told.epoch, event_told.seq - 1), event_told
 
 
 @dataclass(frozen=True, slots=True)
 class Answer:
-    """A response with a witness, and the lines between which its state was read."""
+    """A response with a version, and the lines between which its state was read."""
 
     operation: Operation
     request: Request
-    witness: Witness
+    version: PointVersion
     end_index: int
     """The line after which all requests were certainly sent after the response (``Operation.latest_index``)."""
 
 
 def check_real_time(audit_input: AuditInput, log: PointLog, answers: Sequence[Answer], findings: Findings) -> None:
-    """Check one point's responses, sorted by witness."""
+    """Check one point's responses, sorted by version."""
     earliest: Answer | None = None
     events = list(log.events)
-    for witness, same in groupby(reversed(answers), key=lambda answer: answer.witness):
-        while events and events[-1].witness > witness:
+    for version, same in groupby(reversed(answers), key=lambda answer: answer.version):
+        while events and events[-1].version > version:
             _check_cause(audit_input, log, events.pop(), earliest, findings)
         together = list(same)
         for answer in together:
@@ -121,8 +121,8 @@ def _check_answer(log: PointLog, answer: Answer, earliest: Answer | None, findin
     if earliest is None or request.first_index <= earliest.end_index:
         return
     message = (
-        f"the request in history {request.first_index} got version {version_text(answer.witness)}, although a response "
-        f"before it, in history {earliest.operation.end_index}, already had the later version {version_text(earliest.witness)}"
+        f"the request in history {request.first_index} got version {version_text(answer.version)}, although a response "
+        f"before it, in history {earliest.operation.end_index}, already had the later version {version_text(earliest.version)}"
     )
     operations = [earliest.operation, request.attempts[0], answer.operation]
     findings.violated("real-time", log.point_id, message, operations=operations)
@@ -139,8 +139,8 @@ def _check_cause(
     first = min(callers, key=lambda request: request.first_index)
     if earliest.end_index < first.first_index:
         message = (
-            f"the response in history {earliest.operation.end_index}, of version {version_text(earliest.witness)}, contains "
-            f"{event.type} {version_text(event.witness)}, which was first requested in history {first.first_index}"
+            f"the response in history {earliest.operation.end_index}, of version {version_text(earliest.version)}, contains "
+            f"{event.type} {version_text(event.version)}, which was first requested in history {first.first_index}"
         )
         operations = [earliest.operation, first.attempts[0]]
         findings.violated("real-time", log.point_id, message, operations=operations, events=[event])
@@ -197,7 +197,7 @@ def check_linearizability(audit_input: AuditInput, findings: Findings) -> None:
             continue
         existing = [answer for answer in found if _exists(audit_input, log, answer, findings)]
         replay = _Replay(audit_input, log, findings)
-        for seq, together in groupby(existing, key=lambda answer: answer.witness[1]):
+        for seq, together in groupby(existing, key=lambda answer: answer.version[1]):
             replay.hold(seq, list(together))
         unchecked += replay.unchecked
         check_real_time(audit_input, log, existing, findings)
@@ -210,30 +210,30 @@ def check_linearizability(audit_input: AuditInput, findings: Findings) -> None:
 
 
 def _answers(audit_input: AuditInput, findings: Findings) -> dict[str, list[Answer]]:
-    """Return all responses with a witness, by point and sorted by witness."""
+    """Return all responses with a version, by point and sorted by version."""
     found: dict[str, list[Answer]] = defaultdict(list)
     for request in audit_input.requests:
         for operation in request.attempts:
-            witness = operation.witness
+            version = operation.version
             end_index = operation.latest_index
             if operation.outcome == "info" or operation.point is None or operation.response.get("stale"):
                 continue
-            if witness is not None and end_index is not None:
-                found[operation.point].append(Answer(operation, request, witness, end_index))
+            if version is not None and end_index is not None:
+                found[operation.point].append(Answer(operation, request, version, end_index))
             elif operation.is_ok and (operation.f in RESPONSE_MEMBERS or "status" in operation.response):
                 _violated_order(findings, "no-witness", operation, "the response about a point has no version")
     for answers in found.values():
-        answers.sort(key=lambda answer: (answer.witness, answer.operation.index))
+        answers.sort(key=lambda answer: (answer.version, answer.operation.index))
     return found
 
 
 def _exists(audit_input: AuditInput, log: PointLog, answer: Answer, findings: Findings) -> bool:
     """Whether the state that the response names ever existed on disk."""
     findings.checked += 1
-    why = audit_input.objection_to_version(log.point_id, answer.witness)
+    why = audit_input.objection_to_version(log.point_id, answer.version)
     if why is not None:
-        text = f"the response has version {version_text(answer.witness)}, which never existed: {why}"
-        events = [event for event in log.events if event.seq == answer.witness[1]]
+        text = f"the response has version {version_text(answer.version)}, which never existed: {why}"
+        events = [event for event in log.events if event.seq == answer.version[1]]
         findings.violated("no-such-state", log.point_id, text, operations=[answer.operation], events=events)
     return why is None
 
@@ -261,7 +261,7 @@ class _Replay:
 
     def _check_grant(self, answer: Answer) -> None:
         if objection := objection_to_grant(self._state, answer.operation):
-            event = self._log.by_witness[answer.witness]
+            event = self._log.by_version[answer.version]
             is_overdue = not objection_to_grant(self._state, answer.operation, event.at_ms)
             if not self._findings.excuses(
                 "gave-way", event, when=is_overdue and self._audit_input.clocks.may_hold(event)
@@ -271,7 +271,7 @@ class _Replay:
     def _check_read(self, answer: Answer) -> None:
         read = answer.operation
         if objection_to_read(self._state, read):
-            held_at_ms = self._audit_input.clocks.held_at_ms(read, self._log.by_witness.get(answer.witness))
+            held_at_ms = self._audit_input.clocks.held_at_ms(read, self._log.by_version.get(answer.version))
             objection = objection_to_read(self._state, read, held_at_ms)
             if not self._findings.excuses("held", read, when=objection is None):
                 self._explain(answer, "read-unexplained", objection)
@@ -283,8 +283,8 @@ class _Replay:
             self._applied += 1
 
     def _made(self, answer: Answer) -> bool:
-        """Whether the response's witness names the event that the response describes."""
-        event = self._log.by_witness.get(answer.witness)
+        """Whether the response's version names the event that the response describes."""
+        event = self._log.by_version.get(answer.version)
         return event is not None and answer.operation.is_ok and is_made_by(event, answer.operation)
 
     def _hold_after(self, answer: Answer) -> None:
@@ -320,9 +320,9 @@ class _Replay:
         operation = answer.operation
         about = self._log.about.get(str(operation.response.get("id", operation.subject)), [])
         shown = [event for event in about if operation.is_ok and is_made_by(event, operation)]
-        shown = shown or [event for event in about if event.seq <= answer.witness[1]][-1:]
-        events = {event.ver: event for event in [*shown, self._log.by_witness.get(answer.witness)] if event}
-        message = f"version {version_text(answer.witness)} does not explain the response: {objection}"
+        shown = shown or [event for event in about if event.seq <= answer.version[1]][-1:]
+        events = {event.ver: event for event in [*shown, self._log.by_version.get(answer.version)] if event}
+        message = f"version {version_text(answer.version)} does not explain the response: {objection}"
         self._findings.violated(check, self._log.point_id, message, operations=[operation], events=events.values())
 
 

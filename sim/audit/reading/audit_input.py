@@ -15,7 +15,7 @@ from sim.audit.point_model import PointLog, point_logs
 from sim.audit.reading.databases import Database, node_of, read_databases
 from sim.audit.reading.erasures import with_names
 from sim.audit.reading.history import History, OnLine, Operation, owner_of, read_operations
-from sim.audit.reading.rows import Event, ReservationRow, SessionRow, TripRow, Witness
+from sim.audit.reading.rows import Event, PointVersion, ReservationRow, SessionRow, TripRow
 from sim.audit.reading.run_metadata import RunMetadata
 from sim.audit.requests import Callers, Request, requests_of, under_clients_keys
 from sim.audit.site_power.sites import AuditedSite, read_sites
@@ -118,15 +118,15 @@ class AuditInput:
         """Whether a stop was acknowledged with the final cost. A station's later reading or state changes the cost."""
         events = self.events_about(stop.point, stop.response["id"])
         reports = (event for event in events if event.type in ("session.settled", "session.state"))
-        return all(event.witness <= (stop.witness or (0, 0)) for event in reports)
+        return all(event.version <= (stop.version or (0, 0)) for event in reports)
 
-    def objection_to_version(self, point_id: str, witness: Witness) -> str | None:
+    def objection_to_version(self, point_id: str, version: PointVersion) -> str | None:
         """Return why a point never had a version on disk, or None if the point had that version."""
         if point_id not in self.logs:
             return "its owner has no such point"
         epoch = self.databases[node_of(point_id)].node.epoch
         return (
-            f"its owner is only at epoch {epoch}" if witness[0] > epoch else self.logs[point_id].state_exists(witness)
+            f"its owner is only at epoch {epoch}" if version[0] > epoch else self.logs[point_id].state_exists(version)
         )
 
     def acknowledged(self, *functions: str) -> Iterator[Operation]:

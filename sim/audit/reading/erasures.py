@@ -34,7 +34,7 @@ def with_names(database: Database, history: History, folder: Path) -> Database:
     if not pseudonyms:
         return database
     names: dict[str, str] = {}
-    for identifier, name in _witnessed(database, history, folder):
+    for identifier, name in _seen_drivers(database, history, folder):
         if identifier in pseudonyms and not _PSEUDONYM.fullmatch(name):
             names.setdefault(pseudonyms[identifier], name)
     named: Database = substituted(replace(database, pseudonyms=pseudonyms), _PSEUDONYM, names)
@@ -61,7 +61,7 @@ def substituted(whole: Any, pattern: re.Pattern[str], originals: Mapping[str, st
     return replace(whole, **{name: named(getattr(whole, name)) for name in tables})
 
 
-def _witnessed(database: Database, history: History, folder: Path) -> Iterator[tuple[str | None, str]]:
+def _seen_drivers(database: Database, history: History, folder: Path) -> Iterator[tuple[str | None, str]]:
     """Yield ids of bookings and bills, each with the driver that a vehicle, a station or the operator has seen."""
     for operation in history.operations:
         if operation.f in ("reserve", "start", "trip") and (name := operation.asked.get("driver_id")):

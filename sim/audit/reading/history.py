@@ -17,7 +17,7 @@ from operator import attrgetter
 from pathlib import Path
 from typing import Any, NoReturn
 
-from sim.audit.reading.rows import Witness
+from sim.audit.reading.rows import PointVersion
 from sim.audit.reading.run_metadata import OnDisk, RunMetadata, read_on_disk
 from sim.audit.reading.sharing import share_members, shared
 from sim.errors import AuditError
@@ -85,7 +85,7 @@ class Operation:
     status: int | None = None
     retry_after_s: Any = None
     """``Retry-After`` of the response, unchecked."""
-    witness: Witness | None = None
+    version: PointVersion | None = None
     flaw: str | None = None
     """Description of the member that an ``ok`` completion lacks, if any."""
     on_disk: OnDisk | None = None
@@ -260,7 +260,7 @@ class Pairing:
         if "site_id" in operation.asked or (f == "move" and kind == "ok"):
             operation.point = _point_in(operation.response)  # the one that the node has chosen
         operation.error = self._text(line, "error")
-        operation.witness = self._witness(line)
+        operation.version = self._version(line)
         if "trip" in line:
             operation.trip = operation.trip or self._text(line, "trip")
         if "on_disk" in line:
@@ -283,7 +283,7 @@ class Pairing:
             raise self.error(line, f"{name} {value!r} is not a string")
         return value
 
-    def _witness(self, line: Json) -> Witness | None:
+    def _version(self, line: Json) -> PointVersion | None:
         found = line.get("witness")
         if found is None:
             return None

@@ -11,7 +11,7 @@ import orjson
 _MIGRATIONS = Path(__file__).parents[3] / "nodes" / "store" / "migrations"
 SCHEMA_VERSIONS = (1, *sorted(int(path.name[:4]) for path in _MIGRATIONS.glob("[0-9][0-9][0-9][0-9]_*.py")))
 """The schemas that this version's nodes can open. Taken from file names, because the audit runs no code of the nodes."""
-Witness = tuple[int, int]
+PointVersion = tuple[int, int]
 """A point's version, ``(epoch, seq)``."""
 
 
@@ -213,7 +213,7 @@ class AnswerRow(NamedTuple):
     created_ms: int
 
     @property
-    def witness(self) -> Witness | None:
+    def version(self) -> PointVersion | None:
         """The point's version in the response."""
         return None if self.epoch is None or self.seq is None else (self.epoch, self.seq)
 
@@ -244,7 +244,7 @@ class Event(NamedTuple):
     data: dict[str, Any]
 
     @property
-    def witness(self) -> Witness:
+    def version(self) -> PointVersion:
         """The version of the point after this event."""
         return self.epoch, self.seq
 

@@ -254,14 +254,14 @@ def _check_end(audit_input: AuditInput, transaction: Transaction, row: SessionRo
     end = next((event for event in events if event.type in ("session.stopped", "session.recorded")), None)
     what = f"transaction {transaction.id} of station {transaction.station}"
     free_at = transaction.free_at
-    if free_at is not None and events and (end is None or end.witness > free_at):
+    if free_at is not None and events and (end is None or end.version > free_at):
         message = f"session {row.id} blocked its point three minutes after the car of {what} was reported gone"
         findings.violated("point-blocked", row.point_id, message, rows=[row], events=events)
     if transaction.reason == "Remote" and end is not None and end.data.get("stop_reason") == "Remote":
         message = f"the node stopped {what}, although session {row.id} was active and nobody had asked to stop it"
         findings.violated("stopped-unasked", row.point_id, message, rows=[row], events=events)
     if (unasked_from := transaction.unasked_from) is not None:
-        has_ended = end is not None and end.type == "session.stopped" and end.witness <= unasked_from
+        has_ended = end is not None and end.type == "session.stopped" and end.version <= unasked_from
         if has_ended or transaction.stops_before:
             message = (
                 f"session {row.id} was to stop, but {what} went on charging for ten minutes without a request to "

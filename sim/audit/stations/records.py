@@ -5,7 +5,7 @@ from typing import Any, NamedTuple
 
 import orjson
 
-from sim.audit.reading.rows import Witness
+from sim.audit.reading.rows import PointVersion
 from sim.errors import AuditError
 
 FILE = "stations.json"
@@ -41,9 +41,9 @@ class Transaction(NamedTuple):
     """
     sampled_wh: int = 0
     """Energy that the station's other messages show, if the stop is ``withheld`` or ``uncertain``."""
-    free_at: Witness | None = None
+    free_at: PointVersion | None = None
     """Version of the point when the node had known for three minutes that the car was gone."""
-    unasked_from: Witness | None = None
+    unasked_from: PointVersion | None = None
     """Version of the point at the beginning of the last ten minutes in which energy flowed, and the node asked for no stop."""
     stops_before: int = 0
     """Number of the node's requests to stop this transaction, before the quiet period that ``unasked_from`` begins."""

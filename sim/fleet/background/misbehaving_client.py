@@ -18,7 +18,7 @@ from nodes.domain.commands import Cancel, Reserve, Stop
 from nodes.domain.ids import owner_of
 from nodes.requests.actions import is_command
 from nodes.requests.request import Request
-from nodes.responses.answer import Witness
+from nodes.responses.answer import PointVersion
 from sim.fleet.background.background_client import BackgroundClient
 from sim.fleet.background.random_steps import STEPS, Step, Visit, next_page, variations
 from sim.fleet.client.fleet_client import FleetClient
@@ -49,7 +49,7 @@ class MisbehavingClient(BackgroundClient):
     def _act(self) -> _Process:
         rng = self._rng
         visit = self._new_visit()
-        granted: list[tuple[Step, str, Witness | None]] = []
+        granted: list[tuple[Step, str, PointVersion | None]] = []
         for _ in range(_STEPS_PER_VISIT):
             step = self._draw_step(visit)
             if granted and rng.random() < _REUSE_SHARE:
@@ -64,7 +64,7 @@ class MisbehavingClient(BackgroundClient):
             if outcome.kind == "ok":
                 _remember(visit, step, outcome)
                 if is_command(step.action):
-                    granted.append((step, key, outcome.witness))
+                    granted.append((step, key, outcome.version))
         for f, kind, bookings in (("stop", Stop, visit.sessions), ("cancel", Cancel, visit.reservations)):
             for booking in bookings:
                 action = kind(booking["id"], driver_id=booking["driver_id"])

@@ -24,7 +24,7 @@ from nodes.requests.actions import (
     ReadTrip,
     StopWish,
 )
-from nodes.responses.answer import Witness
+from nodes.responses.answer import PointVersion
 from sim.fleet.client.target import ALL_NODES
 from sim.records.history import Json
 
@@ -42,7 +42,7 @@ class Step(NamedTuple):
     point_id: str
     action: Action
     value: Json
-    if_match: Witness | None = None
+    if_match: PointVersion | None = None
 
 
 @dataclass(slots=True)

@@ -419,8 +419,8 @@ def _add_completion(line: Json, invoke: Json, outcome: RequestOutcome, answer: A
         line["error"] = outcome.error
     if answer is not None:
         line["status"] = answer.status
-        if answer.witness is not None:
-            line["witness"] = answer.witness
+        if answer.version is not None:
+            line["witness"] = answer.version
     if "point" in invoke:
         line["point"] = invoke["point"]
     if (trip := invoke.get("trip") or trip_of(f, outcome.body)) is not None:

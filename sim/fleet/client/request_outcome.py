@@ -5,7 +5,7 @@ from typing import Any
 import orjson
 
 from nodes.domain.frozen import statically_frozen
-from nodes.responses.answer import Answer, Witness
+from nodes.responses.answer import Answer, PointVersion
 from sim.records.history import Json
 
 _UNKNOWN_OUTCOMES = frozenset({"owner-timeout", "deadline-exceeded", "store-failed", "internal-error"})
@@ -30,7 +30,7 @@ class RequestOutcome:
     """The answer's body as JSON data."""
     error: str = ""
     retry_after_s: float = 0.0
-    witness: Witness | None = None
+    version: PointVersion | None = None
     """The point's version, from the answer's ETag."""
 
     @property
@@ -61,12 +61,12 @@ def read_answer(answer: Answer) -> RequestOutcome:
             return RequestOutcome("fail", answer.status, body, IN_LINE)
         return RequestOutcome("info", answer.status, body, "not-decided", retry_after_s)
     if answer.status < 400 and isinstance(body, dict):
-        return RequestOutcome("ok", answer.status, body, witness=answer.witness)
+        return RequestOutcome("ok", answer.status, body, version=answer.version)
     if answer.status < 400:
         return RequestOutcome("info", answer.status, None, "unreadable", retry_after_s)
     slug = str(body.get("type", "")).removeprefix(_PROBLEM_PREFIX) if isinstance(body, dict) else "no-problem"
     unknown = slug in _UNKNOWN_OUTCOMES or (slug == "no-problem" and answer.status >= 500)
-    return RequestOutcome("info" if unknown else "fail", answer.status, body, slug, retry_after_s, answer.witness)
+    return RequestOutcome("info" if unknown else "fail", answer.status, body, slug, retry_after_s, answer.version)
 
 
 _RECORDED_MEMBERS: dict[str, tuple[str, ...]] = {

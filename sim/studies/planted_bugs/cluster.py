@@ -34,7 +34,7 @@ if TYPE_CHECKING:
     from nodes.ports import Clock, Peers
     from nodes.requests.claims import Claim
     from nodes.requests.request import Request
-    from nodes.responses.answer import Answer, Witness
+    from nodes.responses.answer import Answer, JournalPosition, PointVersion
     from nodes.store.database import Database
     from nodes.util.supervisor import Supervisor
 
@@ -158,16 +158,16 @@ def asked_before_fsync(
     scenario=("gossip_repeat", "reorder"),
 )
 def older_view_believed(
-    original: Callable[..., str], view: View, data: Availability, witness: Witness, epoch: int, node: NodeView
+    original: Callable[..., str], view: View, data: Availability, version: PointVersion, epoch: int, node: NodeView
 ) -> str:
     """A repeated or late message with an older version of a point replaces a newer version.
 
     Reported as ``view-went-back``.
     """
     known = view.points.get(data.id)
-    if known is not None and witness < known.witness and view.put(data.id, witness, data):
+    if known is not None and version < known.version and view.put(data.id, version, data):
         return "news"
-    return original(view, data, witness, epoch, node)
+    return original(view, data, version, epoch, node)
 
 
 @planted_bug(
@@ -187,7 +187,7 @@ def gap_not_noticed(original: Callable[..., None], view: View, node: NodeView) -
 
 
 def _ignore_empty_hash(
-    original: Callable[..., None], view: View, node_id: str, position: Witness, points_hash: str, now_ms: int
+    original: Callable[..., None], view: View, node_id: str, position: JournalPosition, points_hash: str, now_ms: int
 ) -> None:
     """Ignore a ping whose points hash is empty."""
     if points_hash:
@@ -240,10 +240,10 @@ async def repair_fetches_nothing(_original: Any, _anti_entropy: Any, node: NodeV
     settings={"virtual": {"crash_at_commit_share": 0}, "random_faults": _NO_DRAWN_FAULTS},
 )
 def charging_point_dropped(
-    original: Callable[..., bool], view: View, point_id: str, witness: Witness, data: Availability
+    original: Callable[..., bool], view: View, point_id: str, version: PointVersion, data: Availability
 ) -> bool:
     """A view drops a point for as long as a car charges there. Reported as ``view-missing``."""
-    is_stored = original(view, point_id, witness, data)
+    is_stored = original(view, point_id, version, data)
     if data.status == "CHARGING" and point_id in view.points:
         view.forget(point_id)
     return is_stored
@@ -259,7 +259,7 @@ def forged_version_stays(
 
     Reported as ``view-late``.
     """
-    newer = [point for point in points if point.id not in view.points or view.points[point.id].witness <= point.witness]
+    newer = [point for point in points if point.id not in view.points or view.points[point.id].version <= point.witness]
     original(view, newer, asked)
 
 
@@ -392,7 +392,7 @@ def old_backup_served(
     peers: Peers,
     view: View,
     limits: Limits,
-    own: Callable[[], Witness],
+    own: Callable[[], JournalPosition],
     on_forked: Callable[[str], None],
     rivals: Rivals | None = None,
     *,

@@ -22,7 +22,7 @@ if TYPE_CHECKING:
     from nodes.domain.session import Session
     from nodes.errors import RecargaError
     from nodes.requests.actions import Query
-    from nodes.responses.answer import Answer, Witness
+    from nodes.responses.answer import Answer, PointVersion
     from nodes.util.supervisor import Supervisor
     from nodes.util.trusted_clock import TrustedClock
 
@@ -195,7 +195,7 @@ def read_from_old_copy(
     query: Query,
     point: Point,
     subject: Reservation | Session | None,
-    witness: Witness,
+    version: PointVersion,
     now_ms: int,
 ) -> Answer:
     """Reads of a point return a copy that is renewed only every eight changes. Reported as ``real-time``."""
@@ -204,7 +204,7 @@ def read_from_old_copy(
     old_copy = _old_copies.get(id(point))
     if isinstance(query, ReadPoint) and old_copy is not None:
         return old_copy.answer
-    return original(query, point, subject, witness, now_ms)
+    return original(query, point, subject, version, now_ms)
 
 
 @planted_bug("nodes.domain.reservation_rules:may_cancel", "P5", budget_seeds=50, scenario=("nuisance_per_hour",))

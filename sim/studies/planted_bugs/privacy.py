@@ -17,7 +17,7 @@ if TYPE_CHECKING:
     from nodes.ports import JournalEvent
     from nodes.requests.actions import Query
     from nodes.requests.request import Request
-    from nodes.responses.answer import Answer, Witness
+    from nodes.responses.answer import Answer, PointVersion
 
 _PUBLIC_EVENT = "nodes.cluster.event_stream:own_event_item"
 
@@ -73,12 +73,12 @@ def anybody_reads_a_booking(
     query: Query,
     point: Point,
     subject: Reservation | Session | None,
-    witness: Witness,
+    version: PointVersion,
     now_ms: int,
 ) -> Answer:
     """Anybody can read a reservation or session by id alone. Reported as ``name-shown``."""
     anybodys: Any = query
-    return original(query if subject is None else replace(anybodys, driver_id=None), point, subject, witness, now_ms)
+    return original(query if subject is None else replace(anybodys, driver_id=None), point, subject, version, now_ms)
 
 
 @planted_bug("nodes.core.dispatcher:without_needless_token", "P12", budget_seeds=5)

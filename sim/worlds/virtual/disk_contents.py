@@ -129,7 +129,7 @@ def _report(request: Request, answer: Answer) -> tuple[str, int | str, bool] | N
     if is_success and isinstance(action, PlanTrip | CancelTrip | ReadTrip):
         trip = answer.json()
         return trip["id"], trip["status"], answer.status == 201
-    seq = 0 if answer.witness is None else answer.witness[1]
+    seq = 0 if answer.version is None else answer.version[1]
     if isinstance(action, ReserveAny | MoveReservation):  # the node chooses the point, and a waiting entry has none
         return (answer.json().get("point_id") or request.point_id, seq, True) if is_success else None
     return (request.point_id, seq, True) if seq else None

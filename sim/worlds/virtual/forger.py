@@ -73,9 +73,9 @@ class Forger:
     def _busy_points(self) -> Message:
         rng = self._rng
         point_id = self._rng.choice(self._points)
-        witness = 1 + rng.randrange(_EPOCHS_AHEAD), rng.randrange(_VERSIONS_AHEAD)
+        version = 1 + rng.randrange(_EPOCHS_AHEAD), rng.randrange(_VERSIONS_AHEAD)
         data: dict[str, object] = {
-            "points": [self._state(point_id) | {"witness": witness}],
+            "points": [self._state(point_id) | {"witness": version}],
             "points_hash": f"{rng.getrandbits(64):016x}",
         }
         return self._node_message(Kind.POINTS, data, owner_of(point_id))

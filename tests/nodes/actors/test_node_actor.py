@@ -412,12 +412,12 @@ async def test_an_idle_node_sets_no_timers(bench: Bench) -> None:
 
 async def test_if_match_acts_only_on_what_was_seen(bench: Bench) -> None:
     """An operator must not overwrite a change that they have not seen."""
-    seen = (await bench.ask(ReadPoint())).witness
+    seen = (await bench.ask(ReadPoint())).version
     changed = await bench.ask(ChangePoint(maintenance=True), if_match=seen)
     assert changed.status == 200
     late = await bench.ask(ChangePoint(maintenance=False), if_match=seen)
     assert late.status == 412
-    assert late.witness == changed.witness
+    assert late.version == changed.version
 
 
 async def test_a_draining_node_finishes_what_it_has_and_takes_nothing_new(bench: Bench) -> None:
@@ -448,7 +448,7 @@ async def test_a_restart_raises_the_epoch_and_keeps_what_was_acknowledged(bench:
     assert list(again.actor.actors[POINT].point.reservations) == [reserved["id"]]
     started = await again.ask(StartReservation(str(reserved["id"])))
     assert started.status == 409
-    assert started.witness == (2, 2)
+    assert started.version == (2, 2)
     lost.cancel()
 
 
@@ -584,7 +584,7 @@ async def test_only_the_wanted_end_of_a_reservation_counts_as_success(bench):
     def succeeds(command, status):
         ended = replace(held, status=status, trip_id="mine")
         refusal = UnknownReservation(identifier)
-        return refused_answer(command=command, refusal=refusal, ended=ended, witness=(1, 1), now_ms=0).status == 200
+        return refused_answer(command=command, refusal=refusal, ended=ended, version=(1, 1), now_ms=0).status == 200
 
     assert succeeds(CommitStop(identifier, "mine"), ReservationStatus.CANCELED)
     assert not succeeds(CommitStop(identifier, "mine"), ReservationStatus.REJECTED)

@@ -118,7 +118,7 @@ async def test_a_repeat_after_a_restart_has_the_first_answer_and_its_witness() -
     again = start(bench.clock, bench.store.disk)
     assert await again.reserve(60, "k") == first
     assert slugs([await again.reserve(90, "k")]) == ["idempotency-key-reused"]
-    assert (await again.ask(ReadPoint())).witness == (2, 2)
+    assert (await again.ask(ReadPoint())).version == (2, 2)
 
 
 async def test_a_key_expires_across_a_restart_too() -> None:

@@ -5,7 +5,7 @@ import pytest
 
 from nodes.auth.algorithm import Algorithm
 from nodes.auth.authenticator import OWN_TOKEN_S, Authenticator
-from nodes.auth.grants import Authority, Secret, is_witnessed, new_grant, read_chain, sign_grant, token_with
+from nodes.auth.grants import Authority, Secret, is_countersigned, new_grant, read_chain, sign_grant, token_with
 from nodes.auth.key_file import FixedKeys, write_key_file
 from nodes.auth.keys import KEYS_MAX, new_key, read_keys
 from nodes.auth.revocations import REVOKED_MAX, Revocation
@@ -68,7 +68,7 @@ def test_an_expired_operator_invites_nobody():
 
 def test_a_witness_with_an_unknown_key_is_none():
     texts = (Authority(CHAIN, SECRET).sign(GRANT, key).rpartition("~")[2] for key in (OF_NODES, UNKNOWN))
-    assert [is_witnessed(text, GRANT, GRANT, KEYS) for text in texts] == [True, False]
+    assert [is_countersigned(text, GRANT, GRANT, KEYS) for text in texts] == [True, False]
 
 
 def test_a_node_signs_no_token_for_a_grant_that_names_no_node():

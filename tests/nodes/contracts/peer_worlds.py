@@ -95,7 +95,7 @@ class HttpOwner(Owner):
 
     def answer(self, answer: Answer) -> None:
         headers = [] if answer.retry_after_s is None else [f"Retry-After: {answer.retry_after_s}"]
-        headers += [] if answer.witness is None else [f'ETag: "{answer.witness[0]}-{answer.witness[1]}"']
+        headers += [] if answer.version is None else [f'ETag: "{answer.version[0]}-{answer.version[1]}"']
         headers += [] if answer.location is None else [f"Location: {answer.location}"]
         self._strange.behave = answers(f"{answer.status} Whatever", answer.body, *headers)
 

@@ -89,7 +89,7 @@ async def test_nothing_of_an_older_database_is_lost(old: Path) -> None:
     assert [entry.reservation_id for entry in first.calendar] == ["server1.a.r1-8", "server1.a.r1-2", "server1.a.r1-11"]
     assert first.session is not None and (first.session.id, first.session.energy_wh) == ("server1.a.s1-9", 1_000)
     assert (second.spec.name, second.maintenance, first.in_doubt) == ("Cais", True, {})
-    assert found is not None and found.answer.witness == (1, 2)
+    assert found is not None and found.answer.version == (1, 2)
     assert ended is not None and ended.cost_minor == 567
     assert [stamped.ver for stamped in told] == list(range(1, 14))
 

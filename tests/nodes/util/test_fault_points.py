@@ -140,7 +140,7 @@ async def test_slow_ways_come_to_the_same_answers(place: str) -> None:
         again = await asyncio.gather(*(bench.reserve(60 * number, f"key-{number}") for number in range(1, 6)))
         assert again == answers
         read = await bench.actor.handle(Request(POINT, ReadPoint()))
-        told.append([(answer.status, answer.body, answer.witness) for answer in (*answers, read)])
+        told.append([(answer.status, answer.body, answer.version) for answer in (*answers, read)])
         assert odd is None or odd.asked
     assert told[0] == told[1]
 

@@ -67,9 +67,9 @@ def _records(run: AuditInput, operation: Operation) -> Iterator[tuple[str, str]]
 
 def _own_event(operation: Operation) -> str | None:
     """Return the SQL condition for the event that an acknowledged change has made."""
-    if operation.f == "read" or not operation.is_ok or operation.witness is None:
+    if operation.f == "read" or not operation.is_ok or operation.version is None:
         return None
-    return f"point_id = '{operation.point}' and point_seq = {operation.witness[1]}"
+    return f"point_id = '{operation.point}' and point_seq = {operation.version[1]}"
 
 
 def _add(table: str, name: str, columns: tuple[str, ...], by: int) -> Falsification:

@@ -100,7 +100,7 @@ class Laboratory:
     def deliver(self, pending: Pending) -> None:
         reply = pending.reply
         assert reply is not None
-        members: Row = {"status": reply.status, "witness": reply.witness, "point": pending.point, "key": pending.key}
+        members: Row = {"status": reply.status, "witness": reply.version, "point": pending.point, "key": pending.key}
         if reply.error is None:
             told = {name: reply.body[name] for name in _TOLD[pending.f]}
             self._line(pending.process, "ok", pending.f, value=told, **members)

@@ -80,16 +80,16 @@ class SimulatedNode:
         except Refused as refused:
             body = {"type": f"urn:recarga:problem:{refused.slug}", "status": refused.status}
             reply = Reply(refused.status, body)
-        reply.witness = [self.epoch, point.seq]
+        reply.version = [self.epoch, point.seq]
         if key is not None:
             self.replies[key] = reply
             self._keep_reply(key, reply, now_ms)
         return reply
 
     def _keep_reply(self, key: str, reply: Reply, now_ms: int) -> None:
-        assert reply.witness is not None
+        assert reply.version is not None
         row = {"key": key, "fingerprint": "f", "status": reply.status, "body": reply.body, "created_ms": now_ms}
-        self.tables[ANSWER].append(row | {"epoch": reply.witness[0], "seq": reply.witness[1]})
+        self.tables[ANSWER].append(row | {"epoch": reply.version[0], "seq": reply.version[1]})
 
     def write(self, point: "SimulatedPoint", kind: str, data: Row, now_ms: int) -> tuple[int, int]:
         self.ver += 1

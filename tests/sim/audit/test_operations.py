@@ -43,7 +43,7 @@ def test_an_invocation_and_its_completion_are_one_operation(tmp_path: Path):
     )
     found = read_operations(path)
     first, second = found.operations
-    assert (first.index, first.end_index, first.outcome, first.witness) == (1, 3, "ok", (1, 2))
+    assert (first.index, first.end_index, first.outcome, first.version) == (1, 3, "ok", (1, 2))
     assert (second.outcome, second.error, second.key) == ("fail", "window-taken", "k2")
     assert found.ended
 

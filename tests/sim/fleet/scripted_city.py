@@ -65,7 +65,7 @@ def accepted(request: Request) -> Answer:
             body |= {"status": "ACTIVE", "started_ms": 1, "reservation_id": f"{point}.r"}
         case Meter() | Stop():
             body |= {"status": "ACTIVE", "energy_wh": action.energy_wh, "cost_minor": 5, "ended_ms": 1}
-    return Answer(200, orjson.dumps(body), witness=(1, 2))
+    return Answer(200, orjson.dumps(body), version=(1, 2))
 
 
 def trip(trip_id: str, plan: PlanTrip, status: int = 201, word: str = "CONFIRMED") -> Answer:

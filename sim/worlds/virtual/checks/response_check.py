@@ -113,7 +113,7 @@ class CheckingAdapter:
 
         The audit (P4) judges status, version and body, because it knows when a key has expired.
         """
-        name = request.key, answer.status, answer.witness, answer.body
+        name = request.key, answer.status, answer.version, answer.body
         first_request, first = self._successes.setdefault(name, (request, answer))
         if first != answer and first_request.action == request.action:
             raise WrongResponse(f"{self._node_id} has answered the key {request.key} with {answer}, after {first}")

@@ -17,7 +17,7 @@ from nodes.errors import PeerUnreachable
 from nodes.ports import Message
 from nodes.requests.actions import ReadJournal, ReadSnapshot
 from nodes.requests.request import Request
-from nodes.responses.answer import Answer, Witness
+from nodes.responses.answer import Answer, PointVersion
 from nodes.responses.problems import FORKED, JOURNAL_TRIMMED, problem
 from nodes.util.hooks import Observers
 from nodes.util.supervisor import Supervisor
@@ -31,7 +31,7 @@ ROUND_S = 8.0
 class Owner:
     """``server2`` with these points. ``on_ask`` is called while a response is on its way."""
 
-    def __init__(self, points: dict[str, Witness], *, epoch: int = 1, ver: int = 9) -> None:
+    def __init__(self, points: dict[str, PointVersion], *, epoch: int = 1, ver: int = 9) -> None:
         self.points = points
         self.epoch = epoch
         self.ver = ver
@@ -118,8 +118,8 @@ class Reader:
             event("recarga/recarga/server2/digest", {"points_hash": text}, subject="server2", epoch=epoch, ver=ver)
         )
 
-    def versions(self) -> dict[str, Witness]:
-        return {point_id: view.witness for point_id, view in self.view.points.items()}
+    def versions(self) -> dict[str, PointVersion]:
+        return {point_id: view.version for point_id, view in self.view.points.items()}
 
     @property
     def state(self) -> NodeState:

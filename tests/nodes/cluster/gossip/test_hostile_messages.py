@@ -277,11 +277,11 @@ def test_each_message_is_counted_once_and_no_version_goes_back(
     seen = knowing()
     for number, (kind, place, value) in enumerate(attacks, 4):
         before = dict(seen.points), seen._hashes[NODE].text
-        witness = seen.points[POINT].witness
+        witness = seen.points[POINT].version
         epoch = seen.nodes[NODE].born_epoch
         news = seen.hear(changed(lawful()[kind], place, value), OWN, NOW)
         assert seen.counts.total() == number
-        assert seen.points[POINT].witness >= witness
+        assert seen.points[POINT].version >= witness
         assert seen.nodes[NODE].born_epoch >= epoch
         assert seen.nodes[NODE].state is NodeState.UNKNOWN  # gossip alone makes nobody alive, and nobody dead
         assert set(seen.points) == {POINT}

@@ -175,7 +175,7 @@ async def test_busy_points_take_turns_in_messages_that_nodes_accept() -> None:
     assert sorted(told) == sorted(ids)
     view = View("server2", "recarga", Limits())
     assert all(view.hear(each, (1, 0), clock.now_ms()) for each in for_nodes)
-    assert {known.witness for known in view.points.values()} == {(1, 40)}
+    assert {known.version for known in view.points.values()} == {(1, 40)}
     stopping = asyncio.ensure_future(node.stop())
     await clock.advance(1)
     await stopping

@@ -11,7 +11,7 @@ from nodes.config import Limits
 from nodes.errors import PeerUnreachable
 from nodes.requests.actions import ReadConfirmedPosition
 from nodes.requests.request import Request
-from nodes.responses.answer import Answer, Witness
+from nodes.responses.answer import Answer, PointVersion
 from nodes.util.supervisor import Supervisor
 from tests.nodes.cluster.gossip.views import NOW, birth
 from tests.nodes.manual_clock import ManualClock, run_ready_tasks
@@ -23,7 +23,7 @@ OWN = (3, 100)
 class Peers:
     """The position of ``server1`` that each peer reports, and whether the peer has a configured address of it."""
 
-    words: dict[str, tuple[Witness, bool] | Exception | Answer] = field(default_factory=dict)
+    words: dict[str, tuple[PointVersion, bool] | Exception | Answer] = field(default_factory=dict)
     asked: list[str] = field(default_factory=list)
 
     async def ask(self, node_id: str, url: str, request: Request, timeout_ms: int) -> Answer:
@@ -42,7 +42,7 @@ class Peers:
 
 
 class Asker:
-    def __init__(self, words: dict[str, tuple[Witness, bool] | Exception | Answer], *configured: str) -> None:
+    def __init__(self, words: dict[str, tuple[PointVersion, bool] | Exception | Answer], *configured: str) -> None:
         self.clock = ManualClock(NOW)
         self.peers = Peers(words)
         self.reasons: list[str] = []
@@ -69,7 +69,7 @@ LESS = ((3, 100), True)
 
 
 @pytest.mark.parametrize("seen", [(3, 101), (4, 1), (9, 900)])
-async def test_one_peer_with_configured_addresses_on_both_sides_is_enough(seen: Witness) -> None:
+async def test_one_peer_with_configured_addresses_on_both_sides_is_enough(seen: PointVersion) -> None:
     asker = Asker({"server2": (seen, True), "server3": LESS}, "server2", "server3")
     await asker.past.check()
     (reason,) = asker.reasons
@@ -77,7 +77,7 @@ async def test_one_peer_with_configured_addresses_on_both_sides_is_enough(seen: 
 
 
 @pytest.mark.parametrize("seen", [(0, 0), (3, 100), (2, 100), (3, 7)])
-async def test_peers_that_have_seen_no_more_have_no_effect(seen: Witness) -> None:
+async def test_peers_that_have_seen_no_more_have_no_effect(seen: PointVersion) -> None:
     asker = Asker({"server2": (seen, True)}, "server2")
     await asker.past.check()
     assert asker.reasons == []

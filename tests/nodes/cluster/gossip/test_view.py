@@ -27,7 +27,7 @@ def test_only_newer_versions_are_accepted() -> None:
     assert hear(seen, availability(seq=5)) == "repeated"
     assert hear(seen, availability(epoch=2, seq=5)) == "news"
     assert hear(seen, availability(epoch=1, seq=9)) == "stale"
-    assert seen.points["server2.a"].witness == (2, 5)
+    assert seen.points["server2.a"].version == (2, 5)
 
 
 def test_the_same_version_at_a_later_time_is_accepted() -> None:
@@ -56,7 +56,7 @@ def test_any_order_of_messages_leads_to_the_same_view(order: list[int]) -> None:
     seen = view()
     for index in order:
         seen.hear(messages[index], OWN, NOW)
-    assert seen.points["server2.a"].witness == max((1 + n // 6, 1 + n % 7) for n in range(12))
+    assert seen.points["server2.a"].version == max((1 + n // 6, 1 + n % 7) for n in range(12))
 
 
 @pytest.mark.parametrize(
@@ -250,7 +250,7 @@ def test_one_message_updates_many_points() -> None:
     b = availability("server2.b", seq=3)
     c = availability("server2.c")
     assert hear(seen, points(late_a, b, c, points_hash=truth.text, ver=7)) == "news"
-    assert {point_id: known.witness for point_id, known in seen.points.items()} == {
+    assert {point_id: known.version for point_id, known in seen.points.items()} == {
         "server2.a": (1, 5),
         "server2.b": (1, 3),
         "server2.c": (1, 1),

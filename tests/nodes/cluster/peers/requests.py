@@ -214,7 +214,7 @@ ANSWERS = st.builds(
     Answer,
     status=st.sampled_from([200, 201, 400, 404, 409, 412, 421, 422, 429, 503, 504]),
     body=BODIES,
-    witness=st.none() | st.tuples(st.integers(0, 10**15 - 1), st.integers(0, 10**15 - 1)),
+    version=st.none() | st.tuples(st.integers(0, 10**15 - 1), st.integers(0, 10**15 - 1)),
     location=st.none() | st.sampled_from(["/v1/points/server1.a", "/v1/reservations/server1.a.r1-2"]),
     retry_after_s=st.none() | st.integers(0, 600),
 )

@@ -11,7 +11,7 @@ import pytest_asyncio
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
-from nodes.cluster.peers.http_encoding import answer_from, deadline_ms, etag, http_request, timing_from, witness_from
+from nodes.cluster.peers.http_encoding import answer_from, deadline_ms, etag, http_request, timing_from, version_from
 from nodes.cluster.peers.http_peers import HttpPeers
 from nodes.domain.commands import (
     BeginTransaction,
@@ -137,15 +137,15 @@ async def test_points_are_found_by_name(owner: Owner, name: str) -> None:
 @pytest.mark.parametrize("text", ["", "-", "1", "1-", "-1", "1-2-3", "a-b", "1.5-2", "²-1", "1-" + "9" * 16, "*", " "])
 async def test_an_invalid_etag_has_no_version(text: str) -> None:
     """Also one that ``int`` would accept and a database would not."""
-    assert witness_from(text) is None
-    assert witness_from(f'"{text}"') is None
+    assert version_from(text) is None
+    assert version_from(f'"{text}"') is None
 
 
 @given(st.tuples(st.integers(0, 10**15 - 1), st.integers(0, 10**15 - 1)))
 async def test_a_version_survives_changes_of_its_etag(witness: tuple[int, int]) -> None:
     """Weak or strong, quoted or bare, as proxies rewrite it."""
     tag = etag(witness)
-    assert [witness_from(text) for text in (tag, f"W/{tag}", tag.strip('"'), f" {tag} ")] == [witness] * 4
+    assert [version_from(text) for text in (tag, f"W/{tag}", tag.strip('"'), f" {tag} ")] == [witness] * 4
 
 
 @pytest.mark.parametrize(

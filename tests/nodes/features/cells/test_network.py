@@ -130,7 +130,7 @@ async def test_a_change_reaches_the_holders_by_their_feeds_and_no_other_node(net
     asked = sum(each.node.anti_entropy.questions for each in network.nodes.values())
     witness = tuple((await owner.send("PATCH", "/v1/points/server1.a", {"name": "New"})).body["witness"])
     for holder in (each for each in network.holders("server1.a") if each is not owner):
-        await until(lambda: holder.node.view.points["server1.a"].witness == witness)  # noqa: B023 - awaited in this round
+        await until(lambda: holder.node.view.points["server1.a"].version == witness)  # noqa: B023 - awaited in this round
     (item,) = (await found_at(stranger, network.places["server1.a"]))["items"]
     assert (item["name"], item["stale"]) == ("New", False)
     assert "server1.a" not in stranger.node.view.points

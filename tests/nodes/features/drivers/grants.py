@@ -28,7 +28,7 @@ def token_from(net, issued_ms, *nodes):
     return operator_token(signing_key(net.keys, (Role.OPERATOR, "iara")), to, issued_ms, 3_600)
 
 
-async def is_taken(net, authority, subject, at_ms, *, blocked=True, witness=None, sender="server2", at="server1"):
-    text = authority.sign(_Statement(subject=subject, is_blocked=blocked, at_ms=at_ms), witness)
+async def is_taken(net, authority, subject, at_ms, *, blocked=True, countersigner=None, sender="server2", at="server1"):
+    text = authority.sign(_Statement(subject=subject, is_blocked=blocked, at_ms=at_ms), countersigner)
     node = net.caller(sign(node_key(net, sender), Grant("recarga", Role.NODE, sender), now_ms(net), 600), at)
     return (await node.send("POST", "/v1/driver-notices", {"items": [text]})).body["refused"] == []

@@ -89,7 +89,7 @@ async def test_after_its_token_has_expired_a_block_still_arrives_and_its_end_for
     issued_ms = now_ms(net) + HOUR_MS
     old = authority_of(token_from(net, issued_ms))
     monkeypatch.setattr(net.nodes["server1"].clock, "now_ms", lambda: issued_ms + HOUR_MS + late_ms)
-    assert await is_taken(net, old, driver_subject("eva"), issued_ms + 1, blocked=blocked, witness=node_key(net))
+    assert await is_taken(net, old, driver_subject("eva"), issued_ms + 1, blocked=blocked, countersigner=node_key(net))
 
 
 async def test_a_node_that_is_full_of_notices_takes_only_those_that_replace_one_or_lift_a_block(net, monkeypatch):

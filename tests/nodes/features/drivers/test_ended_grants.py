@@ -61,29 +61,29 @@ async def test_an_expired_token_erases_and_unblocks_nobody(net, monkeypatch, nod
     old = authority_of(token_from(net, issued_ms, *nodes))
     monkeypatch.setattr(clock, "now_ms", lambda: issued_ms + 2 * HOUR_MS)
     for subject in (erasure_subject("olavo"), driver_subject("olavo")):
-        for witness in (None, node_key(net)):
-            assert not await is_taken(net, old, subject, issued_ms + 1, blocked=False, witness=witness)
+        for countersigner in (None, node_key(net)):
+            assert not await is_taken(net, old, subject, issued_ms + 1, blocked=False, countersigner=countersigner)
     assert not await is_taken(net, old, driver_subject("olavo"), issued_ms + 1)
     assert net.nodes["server1"].drivers.erasure_of("olavo") is None
 
 
 async def test_a_token_for_one_company_signs_nothing_at_a_competitors_node(net):
     valid = authority_of(token_from(net, now_ms(net), "server1"))
-    assert not await is_taken(net, valid, driver_subject("paulo"), now_ms(net), witness=node_key(net))
+    assert not await is_taken(net, valid, driver_subject("paulo"), now_ms(net), countersigner=node_key(net))
     secret = Secret()
     to = Grant("recarga", Role.DRIVER, "paulo", frozenset(["server1"]))
     grant = new_grant(secret, to, now_ms(net), 600, node="server2")
     assert await net.statuses(token_with(node_key(net), grant, valid.sign(grant), secret)) == [401, 401]
 
 
-async def test_a_late_block_counts_if_a_node_of_its_token_has_witnessed_it(net):
+async def test_a_late_block_counts_if_a_node_of_its_token_has_countersigned_it(net):
     """So a block arrives after a partition that lasts longer than its token."""
     issued_ms = now_ms(net) - 2 * HOUR_MS
     old = authority_of(token_from(net, issued_ms))
     subject = driver_subject("quim")
     assert not await is_taken(net, old, subject, issued_ms + 1)
-    assert not await is_taken(net, old, subject, now_ms(net), witness=node_key(net)), "dated after its expiry"
-    assert await is_taken(net, old, subject, issued_ms + 1, witness=node_key(net))
+    assert not await is_taken(net, old, subject, now_ms(net), countersigner=node_key(net)), "dated after its expiry"
+    assert await is_taken(net, old, subject, issued_ms + 1, countersigner=node_key(net))
     token = net.token(Role.DRIVER, "quim")
     assert (await net.caller(token).get("/v1/session")).status == 403
     await net.nodes["server1"].actor.flushed()  # the refusal doesn't wait until the name is stored
@@ -105,7 +105,7 @@ async def test_a_used_link_signs_nothing(net, options):
     to = Grant("recarga", Role.DRIVER, "rita", frozenset(["server1", "server2"]))
     grant = new_grant(secret, to, now_ms(net), 600, node="server2")
     for forger in (used, own_seal, other_seal, guessed):
-        assert not await is_taken(net, forger, driver_subject("rita"), now_ms(net), witness=node_key(net))
+        assert not await is_taken(net, forger, driver_subject("rita"), now_ms(net), countersigner=node_key(net))
         assert await net.statuses(token_with(node_key(net), grant, forger.sign(grant), secret)) == [401, 401]
 
     at_other_node = net.caller(device, "server2")
@@ -189,7 +189,9 @@ async def test_an_operators_device_that_is_signed_out_signs_nothing(net, monkeyp
     assert (await net.statuses(device), await net.statuses(phone)) == ([401, 401], [200, 200])
     later_ms = now_ms(net) + HOUR_MS
     monkeypatch.setattr(net.nodes["server1"].clock, "now_ms", lambda: later_ms)
-    assert not await is_taken(net, authority_of(device), driver_subject("walter"), later_ms, witness=node_key(net))
+    assert not await is_taken(
+        net, authority_of(device), driver_subject("walter"), later_ms, countersigner=node_key(net)
+    )
 
 
 async def test_signing_out_leaves_a_printed_token_valid(net):

@@ -352,10 +352,10 @@ async def test_a_rivals_points_get_only_their_share_of_the_view(three):
     view._limits = replace(view._limits, view_points_max=8)
     for owner, fitting in ((B, [True, False, False]), (C, [True, True, True])):
         point = view.points[f"{owner}.a"]
-        assert [view.put(f"{owner}.p{number}", point.witness, point.data) for number in range(3)] == fitting
+        assert [view.put(f"{owner}.p{number}", point.version, point.data) for number in range(3)] == fitting
     view.forget(f"{B}.p0")
-    assert view.put(f"{B}.p1", point.witness, point.data)
-    assert not view.put(f"{B}.p1", point.witness, point.data.model_copy(update={"busy": [(1, 2)]}))
+    assert view.put(f"{B}.p1", point.version, point.data)
+    assert not view.put(f"{B}.p1", point.version, point.data.model_copy(update={"busy": [(1, 2)]}))
 
 
 async def test_a_rival_holds_anti_entropy_only_for_a_time(two, monkeypatch):

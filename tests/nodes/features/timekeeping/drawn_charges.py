@@ -51,7 +51,7 @@ class Day:
     outage: Outage | None = None
     restarts: tuple[int, ...] = ()
     heartbeat_interval: int = 5
-    is_witnessed: bool = False
+    has_second_clock: bool = False
     """Whether a peer confirms the machine's clock whenever that clock is right."""
 
     def energy_wh(self, minute):
@@ -144,8 +144,8 @@ class _Player:
             await self._change_machine(minute, is_out)
             self._read_meter(minute, is_out)
             if not is_out:
-                if day.is_witnessed and not self._machine_error_ms:
-                    self._place.node.clock.witness("a peer")
+                if day.has_second_clock and not self._machine_error_ms:
+                    self._place.node.clock.note_same_time("a peer")
                 await self._report(minute)
             left_ms = self._start_ms + (minute + 1) * MINUTE_MS - self._true_ms()
             if is_out:  # neither a paused process nor the next process sees this time pass

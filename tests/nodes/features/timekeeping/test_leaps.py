@@ -246,7 +246,7 @@ def test_a_booking_that_displaces_a_held_one_is_answered_with_its_own_version(tm
         point = place.node.actor.point(POINT)
         next_version = (point.epoch, point.seq + 1)
         answer = await place.node.handle(Request(POINT, ReserveNow("bia", 600)))
-        assert (answer.witness, await status_of(place, reservation_id)) == (next_version, "CANCELED")
+        assert (answer.version, await status_of(place, reservation_id)) == (next_version, "CANCELED")
 
     play(tmp_path, story)
 

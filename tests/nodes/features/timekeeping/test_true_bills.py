@@ -19,7 +19,7 @@ _FOLLOWER = Day(Version.V1_6, power_w=11_000, reading_interval=2, takes_node_tim
 
 @pytest.mark.parametrize("seed", _SEEDS)
 def test_no_driver_pays_for_a_drawn_bad_day(tmp_path, seed):
-    day = replace(drawn_day(seed), is_witnessed=seed % 2 == 1)
+    day = replace(drawn_day(seed), has_second_clock=seed % 2 == 1)
     outcome = outcome_of(day, tmp_path)
     assert outcome.billed_minor <= day.true_minor + _ROUNDING_MINOR or outcome.is_named, day
     if day.version is not None:  # an app's energy is limited by the time that the node has seen
@@ -42,10 +42,10 @@ def test_an_outage_is_billed_if_the_clock_is_confirmed_and_named_if_it_changes_t
     since = rng.randrange(35, 60)
     outage = Outage(since, since + rng.choice((20, 90, 180, 3_000)), is_pause=False)
     day = replace(drawn_day(seed), version=rng.choice(VERSIONS), minutes=170, wrong_clock=None, outage=outage)
-    day = replace(day, queues_readings=rng.random() < 0.2, is_witnessed=rng.random() < 0.5)
+    day = replace(day, queues_readings=rng.random() < 0.2, has_second_clock=rng.random() < 0.5)
     outcome = outcome_of(day, tmp_path)
     is_true = outcome.billed_minor == pytest.approx(day.true_minor, abs=_ROUNDING_MINOR)
-    assert is_true or not day.is_witnessed, day
+    assert is_true or not day.has_second_clock, day
     # Readings in whole watt-hours leave some seconds unproven. They aren't billed, and less than a minute opens no alert.
     lacks_seconds = round(price_minor(day.minutes - 1, outcome.energy_wh)) < outcome.billed_minor < day.true_minor
     assert outcome.is_doubtful != (is_true or lacks_seconds), day
@@ -55,12 +55,12 @@ def test_an_outage_is_billed_if_the_clock_is_confirmed_and_named_if_it_changes_t
 @pytest.mark.parametrize("error", [-20, -180])
 def test_a_slow_clock_that_is_corrected_at_a_restart_and_confirmed_adds_no_minute(tmp_path, error, takes_node_time):
     faults = {"wrong_clock": WrongClock(-25, 32, error, True), "restarts": (32,)}
-    day = replace(_FOLLOWER, takes_node_time=takes_node_time, is_witnessed=True, **faults)
+    day = replace(_FOLLOWER, takes_node_time=takes_node_time, has_second_clock=True, **faults)
     assert outcome_of(day, tmp_path).billed_minor <= day.true_minor + _ROUNDING_MINOR
 
 
 def test_a_charge_by_app_that_loses_minutes_is_named(tmp_path):
-    day = Day(None, power_w=11_000, outage=Outage(12, 42, is_pause=False), is_witnessed=True)
+    day = Day(None, power_w=11_000, outage=Outage(12, 42, is_pause=False), has_second_clock=True)
     outcome = outcome_of(day, tmp_path)
     assert outcome.billed_minor < day.true_minor and outcome.is_doubtful
 

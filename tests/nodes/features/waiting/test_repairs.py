@@ -145,8 +145,8 @@ async def test_the_limit_holds_when_the_replacement_fails_too(yard):
 async def test_a_move_needs_no_key_and_stays_at_its_point_with_if_match_or_without_a_site(yard):
     _, longer = await hemmed_in(yard)
     ask = yard.node.dispatcher.ask
-    assert (await ask(Request(POINT, longer, if_match=yard.node.actor.actors[POINT].witness))).status == 409
-    assert (await ask(Request(POINT, longer, if_match=yard.node.actor.actors[SECOND].witness))).status == 412
+    assert (await ask(Request(POINT, longer, if_match=yard.node.actor.actors[POINT].version))).status == 409
+    assert (await ask(Request(POINT, longer, if_match=yard.node.actor.actors[SECOND].version))).status == 412
     assert (await ask(Request(POINT, longer))).json()["point_id"] == SECOND
     alone = await yard.reserve("caio", ELSEWHERE)
     assert (await yard.send(ELSEWHERE, MoveReservation(alone["id"], end_ms=longer.end_ms)))["id"] == alone["id"]

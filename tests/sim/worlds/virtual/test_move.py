@@ -137,7 +137,7 @@ async def test_the_old_process_is_fenced_once_it_is_reachable_again(small: Small
     written = moving.past.actor.journal.ver
     ended = await moving.bring_back()
     while not ended.done():
-        seen += [running(small.world.hosts[node_id]).view.points[point_id].witness for node_id in (A, B, C)]
+        seen += [running(small.world.hosts[node_id]).view.points[point_id].version for node_id in (A, B, C)]
         await asyncio.sleep(0.1)
     assert set(seen) == {version(running(moving.new), point_id)}, "no view went back, nor ahead to what was lost"
     assert moving.past.membership.prober.probes > probes, "it has asked who is there"
@@ -209,7 +209,7 @@ async def test_a_node_that_has_met_the_new_process_discards_answers_of_the_old_o
     assert len(_reservations(moving.past, point_of(small, MOVER))) == 1, "the old process has done it"
     assert _reservations(running(moving.new), point_of(small, MOVER)) == []
     again = await ask(small, A, wish(small, 1))
-    assert (again.status, again.witness) == (201, version(running(moving.new), point_of(small, MOVER)))
+    assert (again.status, again.version) == (201, version(running(moving.new), point_of(small, MOVER)))
     await ended
 
 

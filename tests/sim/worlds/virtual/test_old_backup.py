@@ -74,14 +74,14 @@ def test_a_node_on_an_old_backup_refuses_requests_until_the_right_database_is_ba
     async def body(small: SmallWorld) -> None:
         owner, other = hosts(small)
         mending = await set_back(small, owner)
-        before = running(other).view.points[f"{owner.id}.{owner.entries[0][0]}"].witness
+        before = running(other).view.points[f"{owner.id}.{owner.entries[0][0]}"].version
         assert "has seen epoch" in (running(owner).forked or "")
         assert is_forked(await ask(small, owner, owner)), "reads too: what it would tell is old"
         assert is_forked(await ask(small, owner, owner, 1))
         assert is_forked(await ask(small, other, owner, 1))
         known = running(other).view.nodes[owner.id]
         assert known.shown == (NodeState.FORKED, Reason(ReasonCode.OLD_HISTORY, detail="as the node itself reports"))
-        assert running(other).view.points[f"{owner.id}.{owner.entries[0][0]}"].witness == before
+        assert running(other).view.points[f"{owner.id}.{owner.entries[0][0]}"].version == before
         assert (await ask(small, other, other, 1)).status == 201, "the rest of the network goes on"
         await asyncio.sleep(OLD_S / 2)
         assert known.forked == "as the node itself reports", "anti-entropy gives the same reason"
@@ -181,7 +181,7 @@ def test_forged_gossip_stops_no_node_and_views_recover(tmp_path: Path) -> None:
             for point_id, view in running(host).view.points.items():
                 point = running(small.world.hosts[point_id.partition(".")[0]]).actor.point(point_id)
                 assert point is not None
-                assert view.witness == (point.epoch, point.seq)
+                assert view.version == (point.epoch, point.seq)
             assert running(host).forked is None
             assert {node.state for node in running(host).view.nodes.values()} == {NodeState.ALIVE}
 

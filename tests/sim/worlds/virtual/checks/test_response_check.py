@@ -63,6 +63,6 @@ async def test_a_repetition_may_differ_only_in_its_timing(changed):
 
 async def test_a_start_whose_key_has_expired_may_find_its_session_running():
     """The audit, which knows when keys expire, judges the status."""
-    running = Answer(200, FIRST.body, FIRST.witness)
+    running = Answer(200, FIRST.body, FIRST.version)
     adapter = checking(FIRST, running)
     assert [await adapter.ask(CANCEL, 60_000, None) for _ in range(2)] == [FIRST, running]

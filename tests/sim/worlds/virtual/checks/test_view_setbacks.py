@@ -13,7 +13,7 @@ def test_only_an_older_version_of_a_point_that_is_still_in_the_view_is_a_setback
         view.put(point_id, (1, 9), known.data)
         view.put(point_id, (1, 8), known.data)
         view.forget(point_id)
-        view.put(point_id, known.witness, known.data)
+        view.put(point_id, known.version, known.data)
         assert setbacks == [("server1", point_id, (1, 9), (1, 8))]
 
     SmallWorld(tmp_path).play(body)
