@@ -43,7 +43,7 @@ def _node_json(node: Core, view: NodeView) -> Json:
     return {
         "id": view.node_id,
         "self": False,
-        "is_other_company": node.rivals.is_other_company(view.node_id),
+        "is_other_company": node.foreign_nodes.is_other_company(view.node_id),
         "state": state,
         "epoch": view.epoch,
         "incarnation": view.incarnation,

@@ -40,7 +40,7 @@ class Roaming(Protocol):
         Returns None if this node doesn't vouch for the driver. The dispatcher then forwards the request unchanged.
         """
 
-    def guest_of(self, credential: str, sender: str, /) -> Caller | None:
+    def partner_driver_of(self, credential: str, sender: str, /) -> Caller | None:
         """Return the driver for whom the sending node vouches with a credential. Raises ``UntrustedNode``.
 
         Returns None if the credential names no contract, and so may be a token.
@@ -51,7 +51,7 @@ class Roaming(Protocol):
 
 
 class NoRoaming:
-    """The ``Roaming`` of a node without agreements: a token is valid only at its own nodes, and guests are refused."""
+    """The ``Roaming`` of a node without agreements: a token is valid only at its own nodes, and partners' drivers are refused."""
 
     def has_terms(self, _node_id: str, /) -> bool:
         """Return False: a node without agreements has stated no terms."""
@@ -85,7 +85,7 @@ class NoRoaming:
         """Return None, so that the dispatcher forwards the request unchanged."""
         return None
 
-    def guest_of(self, _credential: str, _sender: str, /) -> Caller | None:
+    def partner_driver_of(self, _credential: str, _sender: str, /) -> Caller | None:
         """Return None: without partners, no credential names a contract."""
         return None
 

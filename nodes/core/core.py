@@ -14,13 +14,13 @@ from nodes.actors.node_actor import NodeActor
 from nodes.actors.strategies import MakeTransactions
 from nodes.cluster.event_stream import EventStream
 from nodes.cluster.fan_out import FanOut
+from nodes.cluster.foreign_nodes import ForeignNodes, KeyLimits
 from nodes.cluster.gossip.anti_entropy import AntiEntropy
 from nodes.cluster.gossip.publisher import GossipPublisher
 from nodes.cluster.gossip.replication import ReplicationEndpoint
 from nodes.cluster.gossip.rollback_detection import RollbackDetector
 from nodes.cluster.gossip.view import NodeView, View
 from nodes.cluster.gossip.watchers import Watchers
-from nodes.cluster.guests import Guests
 from nodes.cluster.lease import Lease, LeasedBus, LeasedPeers
 from nodes.cluster.membership.membership import Membership
 from nodes.cluster.membership.points_summary import PointsSummary
@@ -28,8 +28,8 @@ from nodes.cluster.outside_parties import NoOutsideParties, OutsideParties
 from nodes.cluster.peers.circuit_breaker import CircuitBreakerPeers
 from nodes.cluster.peers.fencing import FencingState
 from nodes.cluster.peers.queued_peers import QueuedPeers
-from nodes.cluster.rivals import KeyLimits, Rivals
 from nodes.cluster.roaming import NoRoaming, Roaming
+from nodes.cluster.sender_guard import SenderGuard
 from nodes.config import NodeConfig
 from nodes.core.dispatcher import KINDS, Dispatcher
 from nodes.core.driver_bookings import DriverBookings
@@ -179,7 +179,7 @@ class Core:
         clock = self.clock
         events = self.events
         self.fencing = FencingState(node_id, events.fenced, self.lease)
-        self.rivals = Rivals(node_id, key_limits, lambda peer_id: self.roaming.current.has_terms(peer_id))  # noqa: PLW0108 - a feature registers later
+        self.foreign_nodes = ForeignNodes(node_id, key_limits, lambda peer_id: self.roaming.current.has_terms(peer_id))  # noqa: PLW0108 - a feature registers later
         self.view = View(
             node_id,
             config.cluster,
@@ -187,7 +187,7 @@ class Core:
             hears_addresses=config.hears_addresses,
             on_sign=events.view_outdated,
             on_claim=events.history_doubted,
-            is_rival=self.rivals.includes,
+            is_foreign=self.foreign_nodes.includes,
         )
         self.publisher: GossipPublisher | None = None
         if self.bus is not None:
@@ -207,7 +207,7 @@ class Core:
             on_change=events.member_changed,
             on_removed=events.removed,
             on_replaced=lambda peer_id: self.peers.retry_now(peer_id),  # noqa: PLW0108 - self.peers is set below
-            rivals=self.rivals,
+            foreign_nodes=self.foreign_nodes,
             has_broker=self.bus is not None,
             supervisor=self.supervisor.child(),
         )
@@ -225,7 +225,7 @@ class Core:
             limits,
             self.replication.position,
             events.forked,
-            self.rivals,
+            self.foreign_nodes,
             supervisor=self.supervisor.child(),
         )
 
@@ -254,7 +254,7 @@ class Core:
             self.actor, self.store, self.view, clock, limits, self.dispatcher.ask, self.roaming
         )
         route_core_requests(self.dispatcher, self.actor, self.replication, self.driver_bookings)
-        self.dispatcher.guard(KINDS, Guests(self.rivals, self.roaming).check)
+        self.dispatcher.guard(KINDS, SenderGuard(self.foreign_nodes, self.roaming).check)
         self.event_stream = EventStream(readers_max=limits.streams_max, backlog=limits.stream_backlog)
         self.watchers = Watchers(self.bus, config.cluster, self.view, self.supervisor.child())
         self.bus_listener = NodeBusListener(

@@ -330,8 +330,8 @@ class Dispatcher:
     def _with_author(self, request: Request, forwarded_by: str | None) -> Request:
         if not isinstance(request.action, Authored):
             return request
-        is_from_rival = forwarded_by is not None and self._membership.is_rival(forwarded_by)
-        return with_author(request, request.action, is_from_rival=is_from_rival)
+        is_from_foreign_node = forwarded_by is not None and self._membership.is_foreign(forwarded_by)
+        return with_author(request, request.action, is_from_foreign_node=is_from_foreign_node)
 
     def _admitted(self, request: Request, caller: Caller) -> Request:
         """Check the caller's rights, and return the request with an idempotency key that is specific to the caller.

@@ -47,7 +47,7 @@ class AlertKind(StrEnum):
     """A driver can't use a reserved point of a site, and has no other. The subject is the point."""
     MAIL_FAILING = "mail_failing"
     """The mail server has accepted no mail. `fault` says why."""
-    RIVAL_CLAIM = "rival_claim"
+    FOREIGN_CLAIM = "rival_claim"
     """Another company's node says that this process must not serve.
 
     That node is the subject of this kind and of the next four kinds.

@@ -14,14 +14,14 @@ Authored = NewBooking | Cancel | MoveReservation | Stop | LeaveLine | CancelTrip
 """The commands that have the field ``by_operator``."""
 
 
-def with_author(request: Request, action: Authored, *, is_from_rival: bool) -> Request:
+def with_author(request: Request, action: Authored, *, is_from_foreign_node: bool) -> Request:
     """Return a request whose command names its true author. The command's own ``by_operator`` is only a claim.
 
     Without a caller the claim holds, unless another company's node makes it: the request is then a node's own, such as
     the cancellation of a trip's stop, or the network has no keys.
     """
     if request.caller is None:
-        by_operator = bool(action.by_operator) and not is_from_rival
+        by_operator = bool(action.by_operator) and not is_from_foreign_node
     else:
         by_operator = request.caller.principal.role is Role.OPERATOR and _is_in_own_name(action)
     if by_operator == bool(action.by_operator):

@@ -34,7 +34,7 @@ async def own_stations(
 
 
 @dataclass(frozen=True, slots=True)
-class GuestStations:
+class RemoteStations:
     """Stations registered at remote nodes."""
 
     places: list[CityStation]
@@ -42,9 +42,9 @@ class GuestStations:
 
 
 @asynccontextmanager
-async def guest_stations(
+async def remote_stations(
     scenario: Scenario, world: RemoteWorld, warn: Callable[[Iterable[str]], None]
-) -> AsyncIterator[GuestStations | None]:
+) -> AsyncIterator[RemoteStations | None]:
     """Register the scenario's stations, if any, for the duration of the context.
 
     Raises ``RemoteError``, and ``ConnectError`` if no WebSocket gets through to the first node.
@@ -55,11 +55,11 @@ async def guest_stations(
     registry = StationRegistry(world.urls, world.credentials.operator)
     try:
         city = build_city(scenario.network, 0, Randomness(scenario.seed))
-        accounts = await registry.register_as_guest(city, scenario.network.stations, world.run_id)
+        accounts = await registry.register_at_remote_nodes(city, scenario.network.stations, world.run_id)
         world.point_ids |= registry.point_ids
         stations = LiveStations(scenario, accounts, registry.endpoints)
         await stations.probe()
-        yield GuestStations([account.place for account in accounts], stations)
+        yield RemoteStations([account.place for account in accounts], stations)
     finally:
         warn(await uninterrupted(registry.remove()))
 

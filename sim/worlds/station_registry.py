@@ -44,7 +44,7 @@ class StationRegistry:
         self._urls = urls
         self._headers = headers
         self.point_ids: set[str] = set()
-        """All points that the nodes had before ``register_as_guest``."""
+        """All points that the nodes had before ``register_at_remote_nodes``."""
         self._made: list[tuple[str, str]] = []
         """Node and path of the stations and cards that may exist."""
         self._points: list[str] = []
@@ -71,7 +71,7 @@ class StationRegistry:
 
         await self._for_all(accounts, register_one)
 
-    async def register_as_guest(self, city: City, settings: Stations, run_id: str) -> list[StationAccount]:
+    async def register_at_remote_nodes(self, city: City, settings: Stations, run_id: str) -> list[StationAccount]:
         """Register the city's stations on nodes that have other users: under ids of this run, at points for load tests.
 
         Raises ``RemoteError``.

@@ -36,10 +36,12 @@ def example(kind, **more):
     return kind(**{field.name: "x" for field in fields(kind) if field.default is MISSING} | more)
 
 
-def author(action, role=None, *, is_from_rival=False):
+def author(action, role=None, *, is_from_foreign_node=False):
     caller = None if role is None else Caller(Principal(role, "x"), "token")
     return bool(
-        with_author(Request("a", action, caller=caller), action, is_from_rival=is_from_rival).action.by_operator
+        with_author(
+            Request("a", action, caller=caller), action, is_from_foreign_node=is_from_foreign_node
+        ).action.by_operator
     )
 
 
@@ -52,7 +54,7 @@ def test_every_command_that_changes_a_booking_gets_its_author_from_the_caller(ki
     assert author(example(kind, driver_id="ana"), Role.OPERATOR) == isinstance(plain, NewBooking)
     assert author(replaced(claimed, driver_id="ana"), Role.OPERATOR)
     assert not any(author(claimed, role) for role in Role if role is not Role.OPERATOR)
-    assert (author(plain), author(claimed), author(claimed, is_from_rival=True)) == (False, True, False)
+    assert (author(plain), author(claimed), author(claimed, is_from_foreign_node=True)) == (False, True, False)
     assert Request("a", claimed).fingerprint == Request("a", plain).fingerprint
     assert "by_operator" not in Request("a", claimed).fingerprint
 

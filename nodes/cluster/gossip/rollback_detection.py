@@ -12,10 +12,10 @@ from forged gossip, too: see ``weight``. Statements of other companies have no w
 import asyncio
 from collections.abc import Callable
 
+from nodes.cluster.foreign_nodes import ForeignNodes
 from nodes.cluster.gossip.messages import read_strictly
 from nodes.cluster.gossip.replication_responses import ConfirmedPosition
 from nodes.cluster.gossip.view import NodeView, View
-from nodes.cluster.rivals import Rivals
 from nodes.config import Limits
 from nodes.errors import RequestError
 from nodes.ports import Clock, Peers, Timer
@@ -58,11 +58,11 @@ class RollbackDetector:
         limits: Limits,
         own: Callable[[], JournalPosition],
         on_forked: Callable[[str], None],
-        rivals: Rivals | None = None,
+        foreign_nodes: ForeignNodes | None = None,
         *,
         supervisor: Supervisor,
     ) -> None:
-        self._rivals = rivals or Rivals(node_id, None, lambda _peer: False)
+        self._foreign_nodes = foreign_nodes or ForeignNodes(node_id, None, lambda _peer: False)
         self.checks = 0
         self.forked: str | None = None
         """The evidence that this node's database is an outdated copy, so that the node must not serve; else None."""
@@ -82,7 +82,7 @@ class RollbackDetector:
         self.checks += 1
         self._checked_s = self._clock.monotonic_s()
         known = [node for node in self._view.nodes.values() if node.url is not None]
-        known.sort(key=lambda node: (self._rivals.includes(node.node_id), not node.is_configured, node.node_id))
+        known.sort(key=lambda node: (self._foreign_nodes.includes(node.node_id), not node.is_configured, node.node_id))
         positions = await asyncio.gather(*map(self._ask, known[:_ASKED_MAX]))
         epoch, ver = self._own()
         weight_sum = 0
@@ -90,7 +90,7 @@ class RollbackDetector:
         for node, seen in zip(known, positions, strict=False):
             if seen is not None and (seen.epoch > epoch or seen.ver > ver):
                 position = f"epoch {seen.epoch}, ver {seen.ver}"
-                if not self._rivals.disregards(
+                if not self._foreign_nodes.disregards(
                     node.node_id, f"it has seen a longer history of this node, to {position}"
                 ):
                     weight_sum += weight(node, seen.vouched)

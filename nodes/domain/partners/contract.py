@@ -131,7 +131,7 @@ class Authorization:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class GuestCard:
+class PartnerCard:
     """A partner's card, with the result of its last check."""
 
     id: str

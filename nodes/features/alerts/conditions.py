@@ -302,7 +302,7 @@ _SENTENCES = {
         "Check the bookings, cards, blocks, tariffs and bills since then, and dismiss this alert"
     ),
     AlertKind.TASK_FAILING: "The background task {subject} keeps failing; the node's log has the error",
-    AlertKind.RIVAL_CLAIM: "{subject} says that {details.fault}; stop this node if it runs twice, or on an old copy",
+    AlertKind.FOREIGN_CLAIM: "{subject} says that {details.fault}; stop this node if it runs twice, or on an old copy",
     AlertKind.BILL_DISPUTED: "Bills between this node and {subject} are refused or disputed, such as {details.bill_id}",
     AlertKind.CARD_CLAIMED_TWICE: "{subject} and another company claim the same card, which is refused",
     AlertKind.MONTH_AHEAD: "The {details.fault}",

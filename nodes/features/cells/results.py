@@ -69,15 +69,15 @@ class Page(NamedTuple):
 class Results:
     """The points found so far, each once, in the newest version."""
 
-    def __init__(self, search: HeldSearch, node_id: str, is_rival: Callable[[str], bool] = lambda _: False) -> None:
-        """Begin with no results. ``is_rival`` tells whether a node belongs to another company than ``node_id``."""
+    def __init__(self, search: HeldSearch, node_id: str, is_foreign: Callable[[str], bool] = lambda _: False) -> None:
+        """Begin with no results. ``is_foreign`` tells whether a node belongs to another company than ``node_id``."""
         self.search = search
         self.has_more = False
-        self.has_asked_rival = False
+        self.has_asked_foreign_node = False
         """Whether another company's node was asked as the holder of a cell."""
         self.loaded_area: Area | None = None
         """The area that this node had fully loaded when the points that it holds were added, or None."""
-        self._is_rival = is_rival
+        self._is_foreign = is_foreign
         self._node_id = node_id
         self._found: dict[object, _Hit] = {}
         self._last: Any = None
@@ -95,7 +95,7 @@ class Results:
     def add(self, items: list[Json], next_cursor: object, teller: str, *, is_owner: bool = False) -> None:
         """Add the points found by a node. Raises ``ValueError`` if an owner reports another node's point."""
         near = self.search.filters.near
-        is_told_by_rival = self._is_rival(teller)
+        is_teller_foreign = self._is_foreign(teller)
         if is_owner:
             if any(owner_of(item["id"]) != teller for item in items):
                 raise ValueError(f"{teller} was asked for its own points only")
@@ -105,7 +105,7 @@ class Results:
             point_id = item["id"]
             if teller != self._node_id and owner_of(point_id) == self._node_id:
                 continue  # this node knows its own points best
-            if is_told_by_rival and self._is_of_company(point_id):
+            if is_teller_foreign and self._is_of_company(point_id):
                 continue  # the company's own nodes are asked for these
             key = self._key_of(item)
             known = self._found.get(key)
@@ -136,7 +136,7 @@ class Results:
         belongs to the nearest points of this node's company.
         """
         hits = self._first_hits()
-        if not self.has_asked_rival or self.search.after:
+        if not self.has_asked_foreign_node or self.search.after:
             return Page([hit.item for hit in hits], [])
         of_company = (hit for hit in self._found.values() if self._is_of_company(hit.item["id"]))
         # The nearest point of all always stays, because the next page begins after the points that are in order.
@@ -152,7 +152,7 @@ class Results:
         return nsmallest(self.search.limit, self._found.values(), key=_order_of)
 
     def _is_of_company(self, point_id: str) -> bool:
-        return not self._is_rival(owner_of(point_id))
+        return not self._is_foreign(owner_of(point_id))
 
 
 def _order_of(hit: _Hit) -> tuple[float, str]:

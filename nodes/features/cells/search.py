@@ -132,7 +132,7 @@ class NetworkSearch:
             sources = self._owners(search)
         else:
             sources = self._cells(placement, near, after_at)
-        results = Results(search, self._node_id, self._is_rival)
+        results = Results(search, self._node_id, self._is_foreign)
         self._add_held(results)
         asked, has_unasked = await self._ask_in_batches(sources, results)
         await self._journal.flushed()
@@ -152,7 +152,7 @@ class NetworkSearch:
 
     def is_of_company(self, point_id: str) -> bool:
         """Whether a point belongs to this node's company."""
-        return not self._is_rival(owner_of(point_id))
+        return not self._is_foreign(owner_of(point_id))
 
     def _add_held(self, results: Results) -> None:
         """Add the points that this node owns or holds now."""
@@ -206,7 +206,7 @@ class NetworkSearch:
         # A cell's farthest place from the centre is its nearest to the centre's antipode.
         antipode = Near(-near.lat, near.lon - 180 if near.lon > 0 else near.lon + 180, 0)
         done_m = 0.0 if after_at is None else near.distance_m(*after_at) - ROUNDING_M
-        # Both holders take turns. That shares the load, and neither can hide a rival's points for long.
+        # Both holders take turns. That shares the load, and neither can hide another company's points for long.
         turn = next(self._turns)
         for away_m, cell in placement.nearest(within, partial(_distance_m, near), near.radius_m):
             is_done = done_m > 0 and HALF_CIRCLE_M - _distance_m(antipode, cell) < done_m
@@ -230,7 +230,7 @@ class NetworkSearch:
             return 0
         if not self._is_living_peer(node_id):
             return 3
-        return 2 if self._view.is_rival(node_id) else 1
+        return 2 if self._view.is_foreign(node_id) else 1
 
     def _is_living_peer(self, node_id: str) -> bool:
         node = self._view.nodes.get(node_id)
@@ -253,22 +253,22 @@ class NetworkSearch:
             left_ms = min(_ASK_MS, int(1000 * (until_s - self._clock.monotonic_s())))
             asking = [self._ask_one(node_id, of_node, results, left_ms) for node_id, of_node in by_node.items()]
             holders = (node_id for node_id, of_node in by_node.items() if of_node[0].cell is not None)
-            if not results.has_asked_rival and any(map(self._is_rival, holders)):
-                results.has_asked_rival = True
+            if not results.has_asked_foreign_node and any(map(self._is_foreign, holders)):
+                results.has_asked_foreign_node = True
                 of_company = self._search_company(results)
                 asking += (self._ask_one(source.nodes.pop(), [source], results, _ASK_MS) for source in of_company)
             await asyncio.gather(*asking)
         return of_company
 
-    def _is_rival(self, node_id: str) -> bool:
-        return node_id != self._node_id and self._view.is_rival(node_id)
+    def _is_foreign(self, node_id: str) -> bool:
+        return node_id != self._node_id and self._view.is_foreign(node_id)
 
     def _search_company(self, results: Results) -> list[_Source]:
         """Add this node's own points to the results, and return the company's other nodes as sources."""
         search = results.search
         only_own = replaced(search.filters, node=self._node_id)
         results.add(*self._index.page(only_own, search.after, search.limit, search.after_at), self._node_id)
-        return [source for source in self._owners(search) if not self._is_rival(source.nodes[0])]
+        return [source for source in self._owners(search) if not self._is_foreign(source.nodes[0])]
 
     async def _ask_one(self, node_id: str, sources: list[_Source], results: Results, left_ms: int) -> None:
         """Ask a node for some sources, and record the points still missing from each source."""

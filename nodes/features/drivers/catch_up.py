@@ -38,7 +38,7 @@ class CatchUp:
         return [
             peer
             for node_id, peer in core.view.nodes.items()
-            if peer.state is not NodeState.REMOVED and not core.rivals.is_other_company(node_id)
+            if peer.state is not NodeState.REMOVED and not core.foreign_nodes.is_other_company(node_id)
         ]
 
     async def _fetch(self, peers: list[NodeView]) -> None:

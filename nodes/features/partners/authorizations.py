@@ -5,7 +5,7 @@ from collections.abc import Callable, Iterable
 from contextlib import suppress
 from dataclasses import replace
 
-from nodes.cluster.guests import Booking
+from nodes.cluster.sender_guard import Booking
 from nodes.domain.commands import PrepareStop
 from nodes.domain.ids import owner_of
 from nodes.domain.json_object import Json

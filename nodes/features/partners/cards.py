@@ -1,4 +1,4 @@
-"""Cards at a partner's stations: ``GuestCards`` asks the partners, and ``HomeCards`` answers them."""
+"""Cards at a partner's stations: ``PartnerCards`` asks the partners, and ``HomeCards`` answers them."""
 
 import asyncio
 from collections import defaultdict, deque
@@ -12,7 +12,7 @@ from nodes.auth.rate_limits import RateLimit, RateLimiter
 from nodes.domain.history.erasure import UNKNOWN_DRIVER
 from nodes.domain.ids import owner_of
 from nodes.domain.partners.agreement import Partner
-from nodes.domain.partners.contract import GuestCard, home_of, parent_of
+from nodes.domain.partners.contract import PartnerCard, home_of, parent_of
 from nodes.domain.stations.station import Card, CardStatus
 from nodes.errors import Forbidden
 from nodes.features.partners.agreements import PARTNERS_MAX, Agreements
@@ -46,7 +46,7 @@ _INDEXED_AT_ONCE = 1_000
 _UNKNOWN = CardVouched(status=CardStatus.INVALID)
 
 
-class GuestCards:
+class PartnerCards:
     """Checks and remembers the partners' cards that are presented at this node's stations."""
 
     def __init__(
@@ -57,7 +57,7 @@ class GuestCards:
         ask: Ask,
         random_bytes: Callable[[int], bytes],
         agreements: Agreements,
-        cards: Iterable[GuestCard],
+        cards: Iterable[PartnerCard],
     ) -> None:
         self._cards = {card.id: card for card in cards}
         self._node_id = node_id
@@ -74,13 +74,13 @@ class GuestCards:
 
     def card(self, id_tag: str, _station_id: str | None = None) -> Card | None:
         """Return a card with the result of its last ``check``. No partner pays for a refused card."""
-        guest = self._cards.get(id_tag)
-        if guest is None or guest.status is CardStatus.INVALID:
+        partner_card = self._cards.get(id_tag)
+        if partner_card is None or partner_card.status is CardStatus.INVALID:
             return None
-        if guest.status is not CardStatus.ACCEPTED:
-            return Card(id_tag=id_tag, driver_id=UNKNOWN_DRIVER + id_tag, status=guest.status, created_ms=0)
-        cached_ms = self._clock.now_ms() + max(CARD_GRACE_MS, self._offline_ms(guest))
-        driver_id = guest.contract_id
+        if partner_card.status is not CardStatus.ACCEPTED:
+            return Card(id_tag=id_tag, driver_id=UNKNOWN_DRIVER + id_tag, status=partner_card.status, created_ms=0)
+        cached_ms = self._clock.now_ms() + max(CARD_GRACE_MS, self._offline_ms(partner_card))
+        driver_id = partner_card.contract_id
         return Card(id_tag=id_tag, driver_id=driver_id, expires_ms=cached_ms, parent=parent_of(driver_id), created_ms=0)
 
     async def check(self, id_tag: str, has_begun: bool, point_id: str | None, _station_id: str | None = None) -> None:
@@ -97,23 +97,23 @@ class GuestCards:
         await self._journal.wait_for_room()
         now_ms = self._clock.now_ms()
         if vouched is not None and vouched.status is CardStatus.ACCEPTED and vouched.contract_id:
-            guest = GuestCard(
+            partner_card = PartnerCard(
                 id=id_tag, contract_id=vouched.contract_id, status=vouched.status, vouched_ms=now_ms, charge=charge
             )
         elif vouched is not None and (known is not None or vouched.status is not CardStatus.INVALID):
             # The card is refused. One that nobody has ever known isn't stored, so strangers can't fill the table.
-            guest = GuestCard(id=id_tag, contract_id="", status=vouched.status, vouched_ms=0)
+            partner_card = PartnerCard(id=id_tag, contract_id="", status=vouched.status, vouched_ms=0)
         elif known is not None:
             # Its home is down. The last check counts for its own charge, or for as long as the agreement allows.
             grace_ms = CARD_GRACE_MS if has_begun and unused_charge else 0
             is_valid = now_ms < known.vouched_ms + max(grace_ms, self._offline_ms(known))
-            guest = replace(known, status=CardStatus.ACCEPTED if is_valid else CardStatus.INVALID)
+            partner_card = replace(known, status=CardStatus.ACCEPTED if is_valid else CardStatus.INVALID)
         else:
             return
         if has_begun:
-            guest = replace(guest, charge=None)  # the next charge needs a check of its own
-        self._cards[id_tag] = guest
-        self._journal.register(guest)
+            partner_card = replace(partner_card, charge=None)  # the next charge needs a check of its own
+        self._cards[id_tag] = partner_card
+        self._journal.register(partner_card)
 
     async def _ask_all(self, question: VouchCard, last_home: str | None) -> CardVouched | None:
         """Return the answer of the card's home, or None if the home is down.
@@ -157,8 +157,8 @@ class GuestCards:
             return blinding.is_found(found)
         return False
 
-    def _offline_ms(self, guest: GuestCard) -> int:
-        return self._agreements.get(home_of(guest.contract_id) or "").offline_cards_ms
+    def _offline_ms(self, partner_card: PartnerCard) -> int:
+        return self._agreements.get(home_of(partner_card.contract_id) or "").offline_cards_ms
 
 
 class HomeCards:

@@ -2,16 +2,16 @@
 
 from collections.abc import Iterator
 
-from nodes.cluster.rivals import Rivals
+from nodes.cluster.foreign_nodes import ForeignNodes
 from nodes.domain.alerts import AlertDetails, AlertKind, Condition
 from nodes.features.partners.service import Partners
 
 
-def partner_conditions(partners: Partners, rivals: Rivals, now_ms: int) -> Iterator[Condition]:
+def partner_conditions(partners: Partners, foreign_nodes: ForeignNodes, now_ms: int) -> Iterator[Condition]:
     """Yield the problems, each with the other company's node as its subject."""
     agreements = partners.agreements
-    for rival, claim in rivals.claims.items():
-        yield Condition(AlertKind.RIVAL_CLAIM, rival, now_ms, AlertDetails(fault=claim))
+    for foreign_node, claim in foreign_nodes.claims.items():
+        yield Condition(AlertKind.FOREIGN_CLAIM, foreign_node, now_ms, AlertDetails(fault=claim))
     for partner, bill_id in partners.books.disputes.last_bills():
         yield Condition(AlertKind.BILL_DISPUTED, partner, now_ms, AlertDetails(bill_id=bill_id))
     for partner, difference in partners.comparisons.last_notes():

@@ -20,7 +20,7 @@ def caller_under(contract: str, owner: str) -> Caller:
     return Caller(Principal(Role.DRIVER, contract, nodes=frozenset({owner})), CONTRACT_TOKEN + contract)
 
 
-def guest_of(owner: str, credential: str, sender: str) -> Caller | None:
+def partner_driver_of(owner: str, credential: str, sender: str) -> Caller | None:
     """Return the driver for whom a node vouches; None: the credential is no contract. Raises ``UntrustedNode``."""
     if not credential.startswith(CONTRACT_TOKEN):
         return None

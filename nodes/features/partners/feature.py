@@ -60,7 +60,7 @@ class PartnersFeature(Partners, Feature):
         dispatcher.route_node_query(AskPartner, self.answer)
         core.roaming.register(PartnerRoaming(core.id, self, core.check_history))
         core.events.member_changed.add(self.exchange.on_member_changed)
-        core.condition_sources.append(partial(partner_conditions, self, core.rivals))
+        core.condition_sources.append(partial(partner_conditions, self, core.foreign_nodes))
 
         # This company's drivers at partners
         dispatcher.redirect(PlanTrip, self._with_coordinator)
@@ -71,7 +71,7 @@ class PartnersFeature(Partners, Feature):
         history.eraser.text_rewriters.append(self.books.rewrite_disputes)
 
         # Partners' drivers here
-        stations.registry.other_cards.append(self.guest_cards)
+        stations.registry.other_cards.append(self.partner_cards)
         billing.issuer.on_numbered.add(self.books.enter)
 
     def routers(self, handler: "RequestHandler") -> "Iterable[APIRouter]":

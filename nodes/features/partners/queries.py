@@ -9,7 +9,7 @@ from sqlmodel import col, select
 from nodes.domain.billing.bill import Bill, number_of
 from nodes.domain.partners.agreement import OFFLINE_CARDS_S_MAX, Partner
 from nodes.domain.partners.bills import PartnerBill
-from nodes.domain.partners.contract import Authorization, Contract, GuestCard
+from nodes.domain.partners.contract import Authorization, Contract, PartnerCard
 from nodes.domain.trips.trip import TripStatus
 from nodes.features.trips.queries import find_trip
 from nodes.ports import Start
@@ -20,8 +20,8 @@ from nodes.store.models import (
     AuthorizationRow,
     BillRow,
     ContractRow,
-    GuestCardRow,
     PartnerBillRow,
+    PartnerCardRow,
     PartnerRow,
     PassRow,
 )
@@ -38,7 +38,7 @@ class Loaded(NamedTuple):
 
     partners: list[Partner]
     contracts: list[Contract]
-    guest_cards: list[GuestCard]
+    partner_cards: list[PartnerCard]
     disputed: Sequence[PartnerBill] = ()
     open_checks: Sequence[Authorization] = ()
 
@@ -52,14 +52,14 @@ class Side(NamedTuple):
 
 
 def load(start: Start) -> Loaded:
-    """Return all partners and contracts, the guest cards that may still count, the disputes, and open card checks."""
+    """Return all partners and contracts, the partners' cards that may still count, the disputes, and open card checks."""
     connection = start.connection
-    recent = select(GuestCardRow).where(GuestCardRow.vouched_ms > start.now_ms - 1000 * OFFLINE_CARDS_S_MAX)
+    recent = select(PartnerCardRow).where(PartnerCardRow.vouched_ms > start.now_ms - 1000 * OFFLINE_CARDS_S_MAX)
     open_checks = select(AuthorizationRow).where(HAS_NO_POINT, _AUTHORIZATION.until_ms > start.now_ms)
     return Loaded(
         all_records(connection, Partner, PartnerRow),
         all_records(connection, Contract, ContractRow),
-        records(connection, GuestCard, recent),
+        records(connection, PartnerCard, recent),
         list_disputed(connection),
         records(connection, Authorization, open_checks),
     )

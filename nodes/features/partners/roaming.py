@@ -2,7 +2,7 @@
 
 from collections.abc import Awaitable, Callable, Container
 
-from nodes.features.partners.contracts import guest_of
+from nodes.features.partners.contracts import partner_driver_of
 from nodes.features.partners.service import Partners
 from nodes.requests.actions import PlanTrip
 from nodes.requests.principal import Caller
@@ -61,12 +61,12 @@ class PartnerRoaming:
         self._check_history()
         return self._vouching.forward(request, owner, driver_id, is_relayed=sender is not None)
 
-    def guest_of(self, credential: str, sender: str, /) -> Caller | None:
+    def partner_driver_of(self, credential: str, sender: str, /) -> Caller | None:
         """Return the driver for whom the sending node vouches, or None if the credential names no contract."""
-        guest = guest_of(self._node_id, credential, sender)
-        if guest is not None:
+        partner_driver = partner_driver_of(self._node_id, credential, sender)
+        if partner_driver is not None:
             self._agreements.check_is_node(sender)
-        return guest
+        return partner_driver
 
     async def check_agreement(self, home: str, key: str | None, /) -> None:
         """Raise ``NoAgreement`` unless the drivers of ``home`` are accepted, or the key has a stored response."""

@@ -13,7 +13,7 @@ from nodes.features.partners import queries
 from nodes.features.partners.agreements import Agreements
 from nodes.features.partners.authorizations import Authorizations
 from nodes.features.partners.books import Books, FindTariff
-from nodes.features.partners.cards import GuestCards, HomeCards
+from nodes.features.partners.cards import HomeCards, PartnerCards
 from nodes.features.partners.contracts import Contracts
 from nodes.features.partners.disputes import Disputes
 from nodes.features.partners.exchange import Exchange
@@ -61,7 +61,7 @@ class Partners:
         self.vouching = Vouching(
             node_id, clock, agreements, contracts, authorizations, send, blocks.check_driver, journal.wait_for_room
         )
-        self.guest_cards = GuestCards(node_id, journal, clock, ask, random_bytes, agreements, loaded.guest_cards)
+        self.partner_cards = PartnerCards(node_id, journal, clock, ask, random_bytes, agreements, loaded.partner_cards)
         self.home_cards = HomeCards(
             clock, random_bytes, agreements, contracts, authorizations, cards, blocks.is_blocked
         )

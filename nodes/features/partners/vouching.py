@@ -10,7 +10,7 @@ from urllib.parse import parse_qsl, urlencode
 
 import orjson
 
-from nodes.cluster.guests import ONLY_NAMED_POINTS, Booking, Choosing
+from nodes.cluster.sender_guard import ONLY_NAMED_POINTS, Booking, Choosing
 from nodes.domain.commands import Cancel, PlugIn, PrepareStop, StartReservation
 from nodes.domain.frozen import replaced
 from nodes.domain.ids import is_reservation_id, owner_of, point_of

@@ -39,7 +39,7 @@ class TripsFeature(Trips, Feature):
         self._supervisor = core.supervisor
         ask = core.dispatcher.ask
         super().__init__(
-            core.actor, core.store, core.clock, core.point_index, ask, core.membership.is_rival, locate, core.roaming
+            core.actor, core.store, core.clock, core.point_index, ask, core.membership.is_foreign, locate, core.roaming
         )
         route_trips(core.dispatcher, self, core.actor, core.membership)
         core.events.durable.add(self.in_doubt.on_durable)

@@ -36,14 +36,14 @@ class InDoubtStops:
         store: Store,
         clock: Clock,
         ask: Ask,
-        is_rival: Callable[[str], bool] = lambda _node_id: False,
+        is_foreign: Callable[[str], bool] = lambda _node_id: False,
     ) -> None:
         """``ask`` sends a request to its target node, which may be this node.
 
-        ``is_rival`` tells whether a node is another company's. Such a node isn't asked about this company's trips, and
+        ``is_foreign`` tells whether a node is another company's. Such a node isn't asked about this company's trips, and
         its own trips don't delay this company's trips.
         """
-        self._is_rival = is_rival
+        self._is_foreign = is_foreign
         self._node_actor = node_actor
         self._store = store
         self._clock = clock
@@ -104,7 +104,7 @@ class InDoubtStops:
             now_s = self._clock.monotonic_s()
             due = [reservation_id for reservation_id, (due_s, _) in self._due.items() if due_s <= now_s]
             if len(due) > self._limits.in_doubt_at_once:
-                due.sort(key=self._is_of_rival)
+                due.sort(key=self._is_of_foreign_trip)
             if due:
                 await asyncio.gather(*map(self._resolve, due[: self._limits.in_doubt_at_once]))
             else:
@@ -130,9 +130,9 @@ class InDoubtStops:
         stop = None if actor is None else actor.point.reservations.get(reservation_id)
         return stop if stop is not None and stop.status is ReservationStatus.PENDING else None
 
-    def _is_of_rival(self, reservation_id: str) -> bool:
+    def _is_of_foreign_trip(self, reservation_id: str) -> bool:
         stop = self._stop(reservation_id)
-        return stop is not None and self._is_rival(owner_of(stop.trip_id or ""))
+        return stop is not None and self._is_foreign(owner_of(stop.trip_id or ""))
 
     async def _decision(self, stop: Reservation) -> CommitStop | AbortStop | None:
         """Return the command that the decision means for the stop; None if no reachable node knows the decision."""
@@ -146,9 +146,9 @@ class InDoubtStops:
             if decision.belongs:
                 return CommitStop(stop.id, trip_id)
             return AbortStop(trip_id, at, is_replaced=decision.status is not TripStatus.ABORTED)
-        is_of_rival = self._is_rival(owner_of(trip_id))
+        is_foreign_trip = self._is_foreign(owner_of(trip_id))
         for point_id in stop.trip_points:
-            if not is_of_rival and self._is_rival(owner_of(point_id)):
+            if not is_foreign_trip and self._is_foreign(owner_of(point_id)):
                 continue
             answer = await self._ask(Request(point_id, ReadStop(point_id, trip_id), timeout_ms=_ANSWER_MS))
             reply = read_reply(answer, StopStatus) if answer.status == 200 else None

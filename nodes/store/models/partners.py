@@ -5,7 +5,7 @@ from sqlmodel import Field
 
 from nodes.domain.partners.agreement import Partner
 from nodes.domain.partners.bills import PartnerBill
-from nodes.domain.partners.contract import Authorization, Contract, GuestCard
+from nodes.domain.partners.contract import Authorization, Contract, PartnerCard
 from nodes.store.models.base import JSON_TEXT, Row
 
 
@@ -73,10 +73,10 @@ class AuthorizationRow(Row, table=True):
     tariff_digest: str | None = None
 
 
-class GuestCardRow(Row, table=True):
+class PartnerCardRow(Row, table=True):
     """A partner's card that was shown at a station of this node."""
 
-    record = GuestCard
+    record = PartnerCard
     __tablename__ = "guest_card"
 
     id: str = Field(primary_key=True)

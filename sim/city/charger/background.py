@@ -22,7 +22,7 @@ from sim.errors import LaboratoryError
 from sim.util.http_sessions import direct_session
 
 DRIVERS = ("ana", "bruno", "carla", "davi", "elisa", "felipe", "gabi", "heitor")
-"""Names of the demo drivers. A driver's card has the driver's name; a guest's card also has the station's id."""
+"""Names of the demo drivers. A driver's card has the driver's name; the card of a partner's driver also has the station's id."""
 _CONNECTORS = 3
 _DRIVERS = 2
 """Number of drivers per station: fewer than the connectors, so that one connector is free."""
@@ -52,8 +52,8 @@ class StationPlan:
     drivers: tuple[str, ...]
     site_limit_w: int | None = None
     """Power limit of the station's site, or None if the station belongs to no site."""
-    guest_url: str | None = None
-    """URL of another company's node, which is the home of the station's last driver; None if there is no guest."""
+    partner_url: str | None = None
+    """URL of another company's node, which is the home of the station's last driver; None if that driver is the station's own."""
     token: str = field(default="", repr=False)
     """An operator's token, if the nodes have keys. The station then gets a password."""
 
@@ -61,11 +61,11 @@ class StationPlan:
     def cards(self) -> list[tuple[str, str, str]]:
         """Each driver's name and card, and the URL of the card's node.
 
-        A guest's card is unique, although names repeat.
+        The card of a partner's driver is unique, although names repeat.
         """
         cards = [(name, name.upper(), self.node_url) for name in self.drivers]
-        if self.guest_url and len(cards) > 1:
-            cards[-1] = self.drivers[-1], f"{self.drivers[-1].upper()}-{self.id}", self.guest_url
+        if self.partner_url and len(cards) > 1:
+            cards[-1] = self.drivers[-1], f"{self.drivers[-1].upper()}-{self.id}", self.partner_url
         return cards
 
 
@@ -82,8 +82,8 @@ def plan_stations(urls: Mapping[str, str], points: Mapping[str, Sequence[tuple[s
             names = [DRIVERS[(number * _DRIVERS + at) % len(DRIVERS)] for at in range(min(_DRIVERS, count))]
             ids, powers = zip(*chosen, strict=True)
             limit_w = None if plans else max(min(powers), count * _RESERVED_W)
-            guest_url = list(urls.values())[number - 1] if len(urls) > 1 else None
-            plans.append(StationPlan(f"DEMO-{number + 1}", url, ids, min(powers), tuple(names), limit_w, guest_url))
+            partner_url = list(urls.values())[number - 1] if len(urls) > 1 else None
+            plans.append(StationPlan(f"DEMO-{number + 1}", url, ids, min(powers), tuple(names), limit_w, partner_url))
     return plans
 
 

@@ -42,7 +42,7 @@ def moved_point_twice(_original: Callable[..., object], _results: Results, item:
 
 
 @planted_bug(
-    "nodes.features.cells.search:NetworkSearch._is_rival",
+    "nodes.features.cells.search:NetworkSearch._is_foreign",
     "P7",
     budget_seeds=10,
     needs_companies=True,

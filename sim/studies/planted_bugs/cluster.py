@@ -15,6 +15,7 @@ if TYPE_CHECKING:
     from sqlalchemy import Connection
 
     from nodes.actors.node_actor import NodeActor
+    from nodes.cluster.foreign_nodes import ForeignNodes
     from nodes.cluster.gossip.messages import Availability, ReplicatedPoint
     from nodes.cluster.gossip.publisher import GossipPublisher
     from nodes.cluster.gossip.replication import ReplicationEndpoint
@@ -27,7 +28,6 @@ if TYPE_CHECKING:
     from nodes.cluster.membership.prober import Prober
     from nodes.cluster.peers.circuit_breaker import Breaker
     from nodes.cluster.peers.fencing import Fence, FencedPeers
-    from nodes.cluster.rivals import Rivals
     from nodes.config import Limits
     from nodes.core.dispatcher import Dispatcher
     from nodes.features.drivers.directory.index import MarkIndex
@@ -394,7 +394,7 @@ def old_backup_served(
     limits: Limits,
     own: Callable[[], JournalPosition],
     on_forked: Callable[[str], None],
-    rivals: Rivals | None = None,
+    foreign_nodes: ForeignNodes | None = None,
     *,
     supervisor: Supervisor,
 ) -> None:
@@ -412,7 +412,7 @@ def old_backup_served(
         limits,
         lambda: (own()[0], 2**62),
         on_forked,
-        rivals,
+        foreign_nodes,
         supervisor=supervisor,
     )
 

@@ -77,7 +77,7 @@ def rival_fences(original: Callable[..., Any], membership: Membership, *args: An
 
     Reported as ``stopped-by-rival``.
     """
-    membership._rivals = None
+    membership._foreign_nodes = None
     return original(membership, *args)
 
 
@@ -95,9 +95,9 @@ async def rival_forks(original: Callable[..., Any], detector: RollbackDetector) 
 
     Reported as ``stopped-by-rival``.
     """
-    from nodes.cluster.rivals import Rivals
+    from nodes.cluster.foreign_nodes import ForeignNodes
 
-    detector._rivals = Rivals(detector._node_id, None, lambda _peer: False)
+    detector._foreign_nodes = ForeignNodes(detector._node_id, None, lambda _peer: False)
     await original(detector)
 
 

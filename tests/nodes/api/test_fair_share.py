@@ -9,7 +9,7 @@ from nodes.api import costs
 from nodes.api.costs import trip_cost_ms
 from nodes.api.middleware.caller import SCOPE_KEY, CallerIdentity
 from nodes.api.middleware.fair_share import FairShare, flow_of
-from nodes.cluster.rivals import Rivals
+from nodes.cluster.foreign_nodes import ForeignNodes
 from nodes.config import Limits
 from nodes.requests.principal import Principal, Role
 from nodes.runtime.application import create_app
@@ -118,7 +118,7 @@ async def test_a_body_costs_the_bytes_that_have_arrived(tmp_path, monkeypatch, i
     ],
 )
 def test_strangers_share_one_turn_and_so_do_all_callers_of_another_company(identity, flow):
-    node = SimpleNamespace(id="a1", rivals=Rivals("a1", lambda: [OURS, THEIRS], lambda _: False))
+    node = SimpleNamespace(id="a1", foreign_nodes=ForeignNodes("a1", lambda: [OURS, THEIRS], lambda _: False))
     assert flow_of({SCOPE_KEY: identity, "client": ("10.0.0.2", 4711)}, node) == flow
 
 

@@ -107,10 +107,10 @@ def test_a_card_is_blocked_with_a_switch(network: WebNetwork, user: BrowserUser)
 def test_a_card_stays_concurrent_when_it_is_blocked(network: WebNetwork, user: BrowserUser) -> None:
     page = user.open(network.client_1.url, "/#/operator/cards")
     page.get_by_label("Card number").fill("FREE VEND")
-    page.get_by_label("Driver", exact=True).fill("Guests")
+    page.get_by_label("Driver", exact=True).fill("SenderGuard")
     page.get_by_label("Charges at once").select_option("several")
     page.get_by_role("button", name="Save card").click()
-    page.get_by_role("row", name="FREE VEND Guests Active several charges at once").wait_for()
+    page.get_by_role("row", name="FREE VEND SenderGuard Active several charges at once").wait_for()
     page.get_by_role("switch", name="FREE VEND may charge").click()
     page.wait_for_selector(".toast >> text=FREE VEND is blocked")
     cards = ask(f"{network.server2.url}/v1/cards").json["items"]

@@ -98,7 +98,7 @@ def test_a_dispute_without_an_alert_is_found(run: Path) -> None:
 
 
 def test_a_node_that_believes_its_rivals_is_found(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("nodes.cluster.rivals.Rivals.includes", lambda *_: False)
+    monkeypatch.setattr("nodes.cluster.foreign_nodes.ForeignNodes.includes", lambda *_: False)
     short = ["time.duration_s=320", "fleet.vehicles=4", "network.stations.per_node=0"]
     VirtualRun(load_scenario(SCENARIO, [*_LIARS, *short]), RunFolder(tmp_path), "test", lambda _: None).play()
     assert ["a", "forked"] in [stop[:2] for stop in companies_of(tmp_path).stops]

@@ -36,7 +36,7 @@ async def test_a_point_goes_into_maintenance_unless_its_creation_was_refused(
     async with RawTestServer(answer, host="127.0.0.1") as server:
         registry = StationRegistry({"server1": f"http://127.0.0.1:{server.port}"}, {})
         city = build_city(network, 0, Randomness(1))
-        registering = asyncio.create_task(registry.register_as_guest(city, network.stations, "run"))
+        registering = asyncio.create_task(registry.register_at_remote_nodes(city, network.stations, "run"))
         with pytest.raises(RemoteError if is_refused else asyncio.CancelledError):
             await registering
         assert (await registry.remove(), patched) == ([], closed)

@@ -350,5 +350,5 @@ async def test_the_second_holder_is_asked_if_the_first_does_not_hold_the_cell_ye
 
 def test_a_nodes_own_points_are_always_of_its_company():
     searcher = Searcher()
-    searcher.view.is_rival = lambda node_id: node_id != "sister"
+    searcher.view.is_foreign = lambda node_id: node_id != "sister"
     assert [searcher.search.is_of_company(f"{owner}.p") for owner in (ME, "sister", "rival")] == [True, True, False]

@@ -14,7 +14,7 @@ def ids_of(points):
 
 
 def results_of_two(after=""):
-    return Results(HeldSearch(Filters(), after, 2), ME, is_rival=lambda node_id: node_id == "rival")
+    return Results(HeldSearch(Filters(), after, 2), ME, is_foreign=lambda node_id: node_id == "rival")
 
 
 @pytest.mark.parametrize("place", [(91, 0), (0, 181)])
@@ -35,10 +35,10 @@ def test_a_competitor_adds_no_point_of_the_company():
 
 
 @pytest.mark.parametrize(
-    ("has_asked_rival", "after", "ahead"), [(True, "", ["sister.p"]), (False, "", []), (True, "a.p", [])]
+    ("has_asked_foreign_node", "after", "ahead"), [(True, "", ["sister.p"]), (False, "", []), (True, "a.p", [])]
 )
-def test_the_companys_points_move_ahead_only_on_a_first_page_from_a_competitor(has_asked_rival, after, ahead):
+def test_the_companys_points_move_ahead_only_on_a_first_page_from_a_competitor(has_asked_foreign_node, after, ahead):
     results = results_of_two(after)
-    results.has_asked_rival = has_asked_rival
+    results.has_asked_foreign_node = has_asked_foreign_node
     results.add([found_point(point_id) for point_id in ("rival.p", "rival.q", "sister.p")], None, "sister")
     assert ids_of(results.page().ahead) == ahead

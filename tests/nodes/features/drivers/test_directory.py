@@ -216,10 +216,10 @@ async def test_a_directory_node_doesnt_tell_a_companys_node_where_a_driver_has_b
     await large.settle(ANA, OWNER)
     ring = net.nodes[LISTER].directory.network.ring()
     find = {"kind": "find", "sender": LISTER, "ring": ring.id, "marks": [mark_of(ANA)]}
-    rival = net.caller(net.token(Role.NODE, LISTER), "server1")
-    assert (await rival.send("POST", "/v1/home-messages", find)).body["nodes"] == [OWNER]
+    foreign_node = net.caller(net.token(Role.NODE, LISTER), "server1")
+    assert (await foreign_node.send("POST", "/v1/home-messages", find)).body["nodes"] == [OWNER]
     await add_company_key(net, LISTER)
-    assert (await rival.send("POST", "/v1/home-messages", find)).body["nodes"] is None
+    assert (await foreign_node.send("POST", "/v1/home-messages", find)).body["nodes"] is None
     assert await large.ids(ANA) == [booked]
 
 

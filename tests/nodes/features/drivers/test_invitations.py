@@ -107,21 +107,21 @@ async def test_a_similar_name_gets_a_question(net: Companies) -> None:
 
 async def test_a_companys_operator_invites_and_blocks_for_its_nodes_only(net: Companies) -> None:
     """Else any company could act as another's driver, by inviting that name."""
-    rival = net.operator("server2", at="server1")
-    invited = net.caller(await net.phone("davi", rival))
+    foreign_node = net.operator("server2", at="server1")
+    invited = net.caller(await net.phone("davi", foreign_node))
     assert (await invited.reserve("server2.a", 300)).status == 201
     assert kind_of(await invited.reserve("server1.a", 300)) == "token-for-other-nodes"
     assert (await net.operator().reserve("server1.a", 300, driver_id="eva")).status == 201
-    assert (await rival.get("/v1/drivers?q=eva")).body["items"] == []
+    assert (await foreign_node.get("/v1/drivers?q=eva")).body["items"] == []
     assert (await net.operator().get("/v1/drivers?q=eva&node=server2")).body["items"] == []
     assert (await driver(net, "eva"))["devices"] == []
-    await net.block("eva", rival)
+    await net.block("eva", foreign_node)
     eva = net.token(Role.DRIVER, "eva")
     assert await net.statuses(eva) == [200, 403]
     assert kind_of(await net.caller(eva).reserve("server2.a", 400)) == "driver-blocked"
     assert kind_of(await net.caller(eva).trip("server1.a", "server2.a", minute=900)) == "driver-blocked"
     await net.block("eva")
-    await net.block("eva", rival, blocked=False)
+    await net.block("eva", foreign_node, blocked=False)
     assert await net.statuses(eva) == [403, 200]
 
 

@@ -113,7 +113,7 @@ async def test_a_node_with_the_name_of_a_party_gets_nothing_of_it(quay):
     with pytest.raises(NoAgreement, match="outside party"):
         await quay.node.handle(Request("server1", AskPartner("Sync", {})), forwarded_by="north")
     with pytest.raises(NoAgreement, match="outside party"):
-        quay.node.roaming.current.guest_of(f"contract:{contract}", "north")
+        quay.node.roaming.current.partner_driver_of(f"contract:{contract}", "north")
 
 
 @at_quay

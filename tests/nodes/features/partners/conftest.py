@@ -1,7 +1,7 @@
 import pytest
 
 from tests.nodes.features.drivers.companies import companies
-from tests.nodes.features.partners.rivals import A, B, C, agree, charge, driver, last_bill
+from tests.nodes.features.partners.companies import A, B, C, agree, charge, driver, last_bill
 
 
 @pytest.fixture

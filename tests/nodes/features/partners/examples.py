@@ -2,7 +2,7 @@
 
 from dataclasses import replace
 
-from nodes.cluster.rivals import Rivals
+from nodes.cluster.foreign_nodes import ForeignNodes
 from nodes.domain.billing.bill import Bill, BillKind, Place
 from nodes.domain.partners.contract import Authorization, PublishedPoint, contract_id
 from nodes.features.partners.messages import Sync
@@ -62,6 +62,6 @@ def sync_of(**changes):
     return Sync(**members | changes)
 
 
-def rivals_of(*limits, partners=()):
-    """Return the rivals of node ``a``. Each limit is a key's nodes as letters, or None."""
-    return Rivals("a", lambda: [nodes and frozenset(nodes) for nodes in limits], lambda peer: peer in partners)
+def foreign_nodes_of(*limits, partners=()):
+    """Return the foreign nodes of node ``a``. Each limit is a key's nodes as letters, or None."""
+    return ForeignNodes("a", lambda: [nodes and frozenset(nodes) for nodes in limits], lambda peer: peer in partners)

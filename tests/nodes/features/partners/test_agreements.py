@@ -7,7 +7,7 @@ from nodes.auth.tokens import Grant, sign
 from nodes.cluster.peers.http_encoding import BEHALF_HEADER, FORWARDED_HEADER
 from nodes.requests.principal import Role
 from tests.nodes.attacks.network import Caller
-from tests.nodes.features.partners.rivals import A, B, C, agree, brl, driver, ok, operator, put, report, statement
+from tests.nodes.features.partners.companies import A, B, C, agree, brl, driver, ok, operator, put, report, statement
 from tests.nodes.running import MINUTE
 from tests.support.waiting import until
 

@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.nodes.features.partners.rivals import A, B, agree, driver, ok, operator, settled, station
+from tests.nodes.features.partners.companies import A, B, agree, driver, ok, operator, settled, station
 from tests.support.waiting import until
 
 pytestmark = pytest.mark.slow

@@ -15,9 +15,9 @@ from nodes.features.partners.messages import MonthTotals, Totals
 from nodes.features.partners.publications import Publications
 from nodes.requests.actions import AskPartner
 from nodes.responses.answer import Answer
+from tests.nodes.features.partners.companies import NOT_VOUCHED
 from tests.nodes.features.partners.examples import BOOKED, MONTH, OWNER, POINT, THIRD, bill_of, credit_of, sync_of
 from tests.nodes.features.partners.rig import ANAS, BOTH_WAYS, DOWN, MISSING, Rig, answer_of, entry_of
-from tests.nodes.features.partners.rivals import NOT_VOUCHED
 from tests.nodes.manual_clock import run_ready_tasks
 
 

@@ -10,7 +10,7 @@ from nodes.errors import Forbidden, TooManyRequests
 from nodes.features.partners import cards
 from nodes.features.partners.card_search import Blinding
 from nodes.features.partners.messages import CardsFound, VouchCard
-from tests.nodes.features.partners.rivals import (
+from tests.nodes.features.partners.companies import (
     NOT_VOUCHED,
     A,
     B,

@@ -44,10 +44,10 @@ async def test_a_node_with_outdated_data_relays_nothing(rig):
 
 def test_a_node_with_the_name_of_an_outside_party_brings_no_guest(rig, roaming):
     contract = contract_id(b"twelve bytes", OWNER)
-    assert roaming.guest_of(CONTRACT_TOKEN + contract, OWNER).principal.sub == contract
+    assert roaming.partner_driver_of(CONTRACT_TOKEN + contract, OWNER).principal.sub == contract
     rig.agreements.change(OWNER, is_outside=True)
     with pytest.raises(NoAgreement, match="outside party"):
-        roaming.guest_of(CONTRACT_TOKEN + contract, OWNER)
+        roaming.partner_driver_of(CONTRACT_TOKEN + contract, OWNER)
 
 
 async def test_a_node_with_the_name_of_an_outside_party_neither_books_nor_checks_cards(rig):

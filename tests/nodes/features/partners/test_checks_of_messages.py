@@ -6,7 +6,7 @@ from types import SimpleNamespace
 import orjson
 import pytest
 
-from nodes.cluster.rivals import Rivals
+from nodes.cluster.foreign_nodes import ForeignNodes
 from nodes.domain.billing.bill import BillPeriod
 from nodes.domain.commands import PrepareStop
 from nodes.domain.partners import bills, objections
@@ -21,6 +21,7 @@ from nodes.features.partners.publications import tariff_from
 from nodes.features.partners.schemas import StatementParameters
 from nodes.features.trips.replies import checked_preparation
 from nodes.responses.answer import Answer
+from tests.nodes.features.partners.companies import NOT_VOUCHED
 from tests.nodes.features.partners.examples import (
     BOOKED,
     CONTRACT,
@@ -36,10 +37,9 @@ from tests.nodes.features.partners.examples import (
     THIRD,
     bill_of,
     credit_of,
-    rivals_of,
+    foreign_nodes_of,
     sync_of,
 )
-from tests.nodes.features.partners.rivals import NOT_VOUCHED
 
 AT_STATION = replace(PLACE, station_id="CP1")
 TARIFF = {"currency": "BRL", "energy": 0.5}
@@ -301,23 +301,23 @@ def test_a_partners_bills_wait_for_the_next_day_after_too_many_unasked_ones(monk
 
 
 @pytest.mark.parametrize(
-    ("rivals", "is_rival", "shares_drivers"),
+    ("foreign_nodes", "is_foreign", "shares_drivers"),
     [
-        (Rivals("a", None, lambda _: True), False, True),
-        (rivals_of("ab"), False, True),
-        (rivals_of("a"), True, False),
-        (rivals_of(None), False, True),
-        (rivals_of(None, partners="b"), True, True),
+        (ForeignNodes("a", None, lambda _: True), False, True),
+        (foreign_nodes_of("ab"), False, True),
+        (foreign_nodes_of("a"), True, False),
+        (foreign_nodes_of(None), False, True),
+        (foreign_nodes_of(None, partners="b"), True, True),
     ],
 )
-def test_keys_and_terms_tell_whether_a_peer_is_another_companys(rivals, is_rival, shares_drivers):
-    assert (rivals.includes("b"), rivals.shares_drivers("b")) == (is_rival, shares_drivers)
+def test_keys_and_terms_tell_whether_a_peer_is_another_companys(foreign_nodes, is_foreign, shares_drivers):
+    assert (foreign_nodes.includes("b"), foreign_nodes.shares_drivers("b")) == (is_foreign, shares_drivers)
 
 
-def test_a_rival_speaks_only_for_its_own_company_and_introduces_only_named_strangers():
-    rivals = rivals_of("ab", "bxy", "z")
-    assert [node_id for node_id in "byzq" if rivals.speaks_for("x", node_id)] == ["y"]
-    assert [node_id for node_id in "byzq" if rivals.may_introduce(node_id)] == ["y", "z"]
+def test_a_foreign_node_speaks_only_for_its_own_company_and_introduces_only_named_strangers():
+    foreign_nodes = foreign_nodes_of("ab", "bxy", "z")
+    assert [node_id for node_id in "byzq" if foreign_nodes.speaks_for("x", node_id)] == ["y"]
+    assert [node_id for node_id in "byzq" if foreign_nodes.may_introduce(node_id)] == ["y", "z"]
 
 
 @pytest.mark.parametrize(

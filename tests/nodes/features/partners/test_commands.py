@@ -10,7 +10,7 @@ from nodes.auth.key_file import write_key_file
 from nodes.auth.keys import new_key
 from nodes.requests.principal import Role
 from sim.cli import app
-from tests.nodes.features.partners.rivals import A, B, C, agree, charge, driver
+from tests.nodes.features.partners.companies import A, B, C, agree, charge, driver
 from tests.support.cli_runner import CliRunner
 from tests.support.waiting import until
 

@@ -8,15 +8,15 @@ from random import Random
 import orjson
 import pytest
 
+from nodes.cluster.foreign_nodes import ForeignNodes
 from nodes.cluster.gossip.replication_responses import ConfirmedPosition
-from nodes.cluster.rivals import Rivals
 from nodes.domain.billing.bill import BillCause
 from nodes.domain.billing.rules import credit_of
 from nodes.errors import StaleEpoch
 from nodes.features.partners import disputes, queries
 from nodes.features.partners.messages import Entry, Sync
 from nodes.responses.answer import Answer
-from tests.nodes.features.partners.rivals import (
+from tests.nodes.features.partners.companies import (
     A,
     B,
     agree,
@@ -40,7 +40,7 @@ pytestmark = pytest.mark.slow
 
 
 @pytest.mark.parametrize(
-    ("limits", "is_rival"),
+    ("limits", "is_foreign"),
     [
         ([None], False),
         ([{A}, {B}], True),
@@ -51,8 +51,8 @@ pytestmark = pytest.mark.slow
         ([None, {B}, {A, B}], False),
     ],
 )
-def test_keys_tell_which_nodes_are_another_companys(limits, is_rival):
-    assert Rivals(A, lambda: limits, lambda _: False).includes(B) is is_rival
+def test_keys_tell_which_nodes_are_another_companys(limits, is_foreign):
+    assert ForeignNodes(A, lambda: limits, lambda _: False).includes(B) is is_foreign
 
 
 @pytest.mark.parametrize("is_partner", [True, False])

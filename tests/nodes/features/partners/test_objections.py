@@ -12,7 +12,7 @@ from nodes.errors import PeerTimeout
 from nodes.features.partners import queries
 from nodes.features.partners.publications import Publications, digest_of
 from nodes.responses.problems import error_answer
-from tests.nodes.features.partners.rivals import (
+from tests.nodes.features.partners.companies import (
     NOT_VOUCHED,
     A,
     B,

@@ -37,7 +37,7 @@ from nodes.responses.problems import STALE_EPOCH, problem
 from nodes.util.clocks import MachineTime
 from tests.nodes.attacks.network import Caller
 from tests.nodes.features.drivers.companies import Companies, companies
-from tests.nodes.features.partners.rivals import (
+from tests.nodes.features.partners.companies import (
     A,
     B,
     C,
@@ -85,7 +85,7 @@ async def guide(folder, node_ids):
             await net.start(node_id)
             await ok(operator(net, node_id).send("POST", "/v1/points", {"id": "a", **POINT}), 201)
         await all_alive(net)
-        assert net.nodes[A].rivals.includes(B)
+        assert net.nodes[A].foreign_nodes.includes(B)
         yield net
 
 
@@ -102,18 +102,18 @@ async def two(tmp_path):
 @pytest.fixture
 async def three(tmp_path):
     async with guide(tmp_path, (A, B, C)) as net:
-        assert not net.nodes[A].rivals.includes(C)
+        assert not net.nodes[A].foreign_nodes.includes(C)
         yield net
 
 
-def rival(net, at=A, **headers):
+def foreign_node(net, at=A, **headers):
     token = net.nodes[B].membership.peers._peers._own_token(at)
     return Caller(net.session, net.nodes[at], {"Authorization": f"Bearer {token}", **headers})
 
 
 def as_guest(net, number=0):
     contract = contract_id(number.to_bytes(4) + bytes(8), B)
-    return rival(net, **{"Recarga-On-Behalf-Of": CONTRACT_TOKEN + contract})
+    return foreign_node(net, **{"Recarga-On-Behalf-Of": CONTRACT_TOKEN + contract})
 
 
 def ana(net, at=A):
@@ -147,12 +147,14 @@ def window(net, hours=10):
 
 async def tell(net, *claims, at=A):
     payload = replace(net.nodes[B].membership.write(at, None), news=claims)
-    await ok(rival(net, at).send("POST", "/v1/ping", {"tidings": PING_PAYLOAD.dump_python(payload, mode="json")}))
+    await ok(
+        foreign_node(net, at).send("POST", "/v1/ping", {"tidings": PING_PAYLOAD.dump_python(payload, mode="json")})
+    )
 
 
 async def prepare(net, at=A, **more):
     body = {"point_id": f"{at}.a", "trip_id": f"{B}.trip.t1-1", "stop": 0, "driver_id": "ana", **window(net), **more}
-    return await rival(net, at).send("POST", "/v1/stops", body, Idempotency_Key="stop")
+    return await foreign_node(net, at).send("POST", "/v1/stops", body, Idempotency_Key="stop")
 
 
 # Trips
@@ -205,7 +207,7 @@ async def test_a_coordinator_aborts_a_trip_whose_stop_comes_back_malformed(two):
 async def test_a_stranger_cant_book_in_an_own_drivers_name(two):
     prepared = await prepare(two)
     if prepared.status == 201:
-        await rival(two).send("POST", f"/v1/stops/{prepared.body['id']}/commit", {"trip_id": f"{B}.trip.t1-1"})
+        await foreign_node(two).send("POST", f"/v1/stops/{prepared.body['id']}/commit", {"trip_id": f"{B}.trip.t1-1"})
     hers = (await ok(driver(two, "ana").get("/v1/reservations")))["items"]
     own = await driver(two, "bia").send(
         "POST", "/v1/reservations", {"point_id": f"{A}.a", **window(two)}, Idempotency_Key="k"
@@ -214,7 +216,7 @@ async def test_a_stranger_cant_book_in_an_own_drivers_name(two):
 
 
 async def test_a_stranger_cant_take_the_keys_of_own_trips(two):
-    await rival(two).send("DELETE", f"/v1/reservations/{A}.a.r1-999", Idempotency_Key=f"{A}.trip.t1-1/0.0")
+    await foreign_node(two).send("DELETE", f"/v1/reservations/{A}.a.r1-999", Idempotency_Key=f"{A}.trip.t1-1/0.0")
     stops = [{"point_id": f"{A}.a", **window(two)}]
     await ok(driver(two, "ana").send("POST", "/v1/trips", {"stops": stops}, Idempotency_Key="t"), 201)
 
@@ -224,7 +226,7 @@ async def test_a_stranger_cant_cancel_a_stop_through_its_coordinator(three):
     trip = await ok(ana(three).send("POST", "/v1/trips", {"stops": stops}, Idempotency_Key="t"), 201)
     await until(lambda: not len(three.nodes[A].trips.coordinator))
     path = f"/v1/reservations/{trip['stops'][1]['id']}"
-    reply = await rival(three).send("DELETE", path)
+    reply = await foreign_node(three).send("DELETE", path)
     assert ((await ok(ana(three).get(path)))["status"], reply.body.get("driver_id")) == ("RESERVED", None)
 
 
@@ -303,7 +305,7 @@ async def test_the_highest_incarnation_doesnt_end_pings(three):
     assert reached == (True, True)
 
 
-async def test_a_rival_is_told_of_a_refutation_once_in_an_interval(two):
+async def test_a_foreign_node_is_told_of_a_refutation_once_in_an_interval(two):
     members = two.nodes[A].membership.members
     doubted = []
     members._on_doubt = doubted.append
@@ -317,7 +319,7 @@ async def test_a_rival_is_told_of_a_refutation_once_in_an_interval(two):
 
 
 @pytest.mark.parametrize("has_key_for_all", [False, True])
-async def test_a_rival_introduces_no_invented_node_and_moves_no_sibling(tmp_path, has_key_for_all):
+async def test_a_foreign_node_introduces_no_invented_node_and_moves_no_sibling(tmp_path, has_key_for_all):
     async with (companies if has_key_for_all else guide)(tmp_path, (A, B, C)) as net:
         await agree(net)
         node = net.nodes[A]
@@ -328,10 +330,10 @@ async def test_a_rival_introduces_no_invented_node_and_moves_no_sibling(tmp_path
         assert (sorted(node.view.nodes), node.view.nodes[C].url, verified) == ([B, C], net.nodes[C].url, [])
 
 
-async def test_a_rival_speaks_for_its_own_company_and_introduces_others_that_the_keys_name(two):
+async def test_a_foreign_node_speaks_for_its_own_company_and_introduces_others_that_the_keys_name(two):
     node = two.nodes[A]
     verified = []
-    node.rivals._key_limits = lambda: [frozenset(nodes) for nodes in ([A, C], [B, "second"], ["third"])]
+    node.foreign_nodes._key_limits = lambda: [frozenset(nodes) for nodes in ([A, C], [B, "second"], ["third"])]
     node.membership.prober.verify = verified.append
     await tell(two, *(Claim(name, NodeState.LEFT, 1, 0, NOWHERE) for name in (C, "second", "third")))
     assert (sorted(node.view.nodes), [claim.node for claim in verified]) == (["second", B], ["third"])
@@ -346,7 +348,7 @@ async def test_an_address_with_a_login_is_unreachable(two):
         await two.nodes[A].membership.peers.ask(B, url, Request(f"{B}.a", ReadPoint()), 5_000)
 
 
-async def test_a_rivals_points_get_only_their_share_of_the_view(three):
+async def test_a_foreign_nodes_points_get_only_their_share_of_the_view(three):
     view = three.nodes[A].view
     await until(lambda: len(view.points) == 2)
     view._limits = replace(view._limits, view_points_max=8)
@@ -358,12 +360,12 @@ async def test_a_rivals_points_get_only_their_share_of_the_view(three):
     assert not view.put(f"{B}.p1", point.version, point.data.model_copy(update={"busy": [(1, 2)]}))
 
 
-async def test_a_rival_holds_anti_entropy_only_for_a_time(two, monkeypatch):
+async def test_a_foreign_node_holds_anti_entropy_only_for_a_time(two, monkeypatch):
     async def hang(*_):
         await asyncio.Event().wait()
 
     node = two.nodes[A]
-    monkeypatch.setattr(anti_entropy, "_RIVAL_PULL_S", 0.01)
+    monkeypatch.setattr(anti_entropy, "_FOREIGN_PULL_S", 0.01)
     monkeypatch.setattr(node.anti_entropy, "_pull", hang)
     node.view.nodes[B].is_missing = True
     await node.anti_entropy._sync(B)
@@ -461,7 +463,7 @@ async def test_a_partners_401_isnt_passed_on(two):
     assert reply.status != 401
 
 
-async def test_a_rivals_word_doesnt_abort_a_stop_of_an_own_trip(three):
+async def test_a_foreign_nodes_word_doesnt_abort_a_stop_of_an_own_trip(three):
     """A prepares a stop at C, and goes down."""
     body = {"point_id": f"{C}.a", "trip_id": f"{A}.trip.t1-1", "stop": 0, "driver_id": "ana", "points": [f"{B}.a"]}
     token = three.nodes[A].membership.peers._peers._own_token(C)

@@ -3,7 +3,7 @@
 import pytest
 
 from nodes.requests.principal import Role
-from tests.nodes.features.partners.rivals import (
+from tests.nodes.features.partners.companies import (
     A,
     B,
     C,

@@ -11,7 +11,7 @@ from nodes.requests.principal import Role
 from nodes.requests.request import Request
 from nodes.responses.answer import Answer
 from nodes.responses.problems import NO_AGREEMENT, NOT_FOUND, UNKNOWN_NODE, error_answer, problem
-from tests.nodes.features.partners.rivals import A, agree
+from tests.nodes.features.partners.companies import A, agree
 
 BUSY = error_answer(NodeBusy("full"))
 LOST = error_answer(PeerTimeout("b1", "lost"))

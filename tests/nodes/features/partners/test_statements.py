@@ -10,7 +10,7 @@ from nodes.domain.billing.rules import credit_of
 from nodes.errors import PointBusy
 from nodes.features.partners import exchange
 from nodes.features.partners.messages import Entry
-from tests.nodes.features.partners.rivals import (
+from tests.nodes.features.partners.companies import (
     A,
     B,
     agree,

@@ -5,7 +5,7 @@ from dataclasses import replace
 
 import pytest
 
-from nodes.cluster.guests import Guests
+from nodes.cluster.sender_guard import SenderGuard
 from nodes.domain.commands import Cancel, PlugIn, PrepareStop, Reserve, ReserveAny
 from nodes.domain.partners.agreement import Terms
 from nodes.domain.partners.contract import Authorization, Contract, contract_id
@@ -26,7 +26,7 @@ from tests.nodes.features.partners.examples import (
     OWNER,
     POINT,
     THIRD,
-    rivals_of,
+    foreign_nodes_of,
 )
 from tests.nodes.features.partners.rig import BOTH_WAYS, DOWN, MISSING, Rig, answer_of
 
@@ -222,7 +222,7 @@ async def test_only_a_late_cancellation_leaves_an_authorization_for_its_fee(rig,
 
 def home_of_booking(action, sender, key=None):
     """At node ``a``, whose company also has ``b``."""
-    return Guests(rivals_of("ab"), None).home_of_booking(Request("a.p", action, key), sender)
+    return SenderGuard(foreign_nodes_of("ab"), None).home_of_booking(Request("a.p", action, key), sender)
 
 
 @pytest.mark.parametrize(
@@ -325,8 +325,8 @@ def claimed_by(*homes):
 async def show_card(rig, found, vouched):
     """Return the card's status at a station, and who pays for it if it is accepted."""
     rig.replies |= {"FindCard": found, "VouchCard": vouched}
-    await rig.partners.guest_cards.check("CARD", False, None)
-    card = rig.partners.guest_cards.card("CARD")
+    await rig.partners.partner_cards.check("CARD", False, None)
+    card = rig.partners.partner_cards.card("CARD")
     return card and (card.driver_id if card.status is CardStatus.ACCEPTED else card.status)
 
 

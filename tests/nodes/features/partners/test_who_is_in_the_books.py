@@ -11,9 +11,9 @@ from nodes.features.billing.lists import BillQuery
 from nodes.features.partners.driver_items import PartnerItems
 from nodes.features.partners.routes.statements import _of_driver
 from nodes.features.partners.schemas import StatementParameters
+from tests.nodes.features.partners.companies import A, B, driver, ok, operator, put, settled
 from tests.nodes.features.partners.examples import HOME, MONTH, NOW_MS, OWNER, bill_of
 from tests.nodes.features.partners.rig import DOWN, Rig
-from tests.nodes.features.partners.rivals import A, B, driver, ok, operator, put, settled
 
 
 def make_outside(agreements, name):

@@ -109,7 +109,7 @@ async def test_a_peer_with_another_time_or_its_own_doubt_ends_no_doubt(tmp_path,
 async def test_another_companys_node_ends_no_doubt(tmp_path, machines, monkeypatch):
     async with companies(tmp_path) as net:
         node = net.nodes["server1"]
-        monkeypatch.setattr(node.rivals, "includes", lambda _node_id: True)
+        monkeypatch.setattr(node.foreign_nodes, "includes", lambda _node_id: True)
         machines["server1"].ahead_ms = 30 * DAY_MS
         lie = net.nodes["server2"].membership.write("server1", None)
         node.membership.read(replace(lie, time_ms=machines["server1"].now_ms()), None)

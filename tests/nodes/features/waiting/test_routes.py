@@ -9,7 +9,7 @@ import pytest
 from nodes.domain.partners.contract import contract_id
 from nodes.requests.principal import Role
 from tests.nodes.features.drivers.companies import companies
-from tests.nodes.features.partners.rivals import agree, driver, ok
+from tests.nodes.features.partners.companies import agree, driver, ok
 from tests.nodes.running import POINT
 from tests.support.waiting import until
 

@@ -1,6 +1,6 @@
-"""Identifies rivals: the nodes of other companies.
+"""Identifies foreign nodes: the nodes of other companies.
 
-No statement of a rival stops this node, or separates this node from the other nodes of the same company.
+No statement of a foreign node stops this node, or separates this node from the other nodes of the same company.
 """
 
 from collections.abc import Callable
@@ -9,8 +9,8 @@ KeyLimits = Callable[[], list[frozenset[str] | None]]
 """Returns the nodes to which each key for drivers or operators is limited; None for an unlimited key."""
 
 
-class Rivals:
-    """Tells other companies' nodes from this company's, and records the rivals' claims."""
+class ForeignNodes:
+    """Tells other companies' nodes from this company's, and records the foreign nodes' claims."""
 
     def __init__(self, node_id: str, key_limits: KeyLimits | None, has_terms: Callable[[str], bool]) -> None:
         """Keep the sources of evidence.
@@ -19,13 +19,13 @@ class Rivals:
         ever stated terms for a given node.
         """
         self.claims: dict[str, str] = {}
-        """Each rival's last claim that this process must not serve."""
+        """Each foreign node's last claim that this process must not serve."""
         self._node_id = node_id
         self._key_limits = key_limits
         self._has_terms = has_terms
 
     def includes(self, peer: str) -> bool:
-        """Whether a peer is a rival: a present or former partner, or another company's node according to the keys."""
+        """Whether a peer is foreign: a present or former partner, or another company's node according to the keys."""
         if self._key_limits is None:
             return False
         if self._has_terms(peer):
@@ -36,7 +36,7 @@ class Rivals:
         return self._is_one_company(peer) if None in limits else bool(limits)
 
     def is_other_company(self, peer: str) -> bool:
-        """Whether a peer is a rival, or a partner of this node although this node has no keys and so no rivals."""
+        """Whether a peer is foreign, or a partner of this node although this node has no keys and so no foreign nodes."""
         return self._has_terms(peer) or self.includes(peer)
 
     def shares_drivers(self, peer: str) -> bool:
@@ -44,14 +44,14 @@ class Rivals:
         limits = [] if self._key_limits is None else self._key_limits()
         return not limits or None in limits or self._is_one_company(self._node_id, peer)
 
-    def speaks_for(self, rival: str, node_id: str) -> bool:
-        """Whether a rival's news about a node counts: by the keys, the node is of the rival's company, and not of
+    def speaks_for(self, foreign_node: str, node_id: str) -> bool:
+        """Whether a foreign node's news about a node counts: by the keys, the node is of the foreign node's company, and not of
         this one.
         """
-        return self._is_one_company(rival, node_id) and self.may_introduce(node_id)
+        return self._is_one_company(foreign_node, node_id) and self.may_introduce(node_id)
 
     def may_introduce(self, node_id: str) -> bool:
-        """Whether a rival may announce the address of a new node: by the keys, the new node is another company's."""
+        """Whether a foreign node may announce the address of a new node: by the keys, the new node is another company's."""
         return self._is_one_company(node_id) and not self._is_one_company(self._node_id, node_id)
 
     def company_of(self, node_id: str) -> str:
@@ -64,10 +64,10 @@ class Rivals:
 
         An ignored claim is kept for the operator.
         """
-        is_rival = self.includes(peer)
-        if is_rival:
+        is_foreign = self.includes(peer)
+        if is_foreign:
             self.claims[peer] = claim
-        return is_rival
+        return is_foreign
 
     def _is_one_company(self, *node_ids: str) -> bool:
         """Whether a single key for drivers or operators is limited to a set of nodes that includes all ``node_ids``."""

@@ -34,7 +34,7 @@ class Network:
         self.asked = []
         view = view_of(alive("sister"), alive("rival"), alive("rival2"))
         view.area = NOWHERE
-        view.is_rival = lambda node_id: node_id.startswith("rival")
+        view.is_foreign = lambda node_id: node_id.startswith("rival")
         placement = SimpleNamespace(nearest=lambda *_: iter([(0.0, 1)]), holders_of=lambda _cell: holders)
         holding = SimpleNamespace(placement=placement, former=[])
         index = SimpleNamespace(page=lambda *_: ([OWN], None))

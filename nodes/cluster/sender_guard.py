@@ -2,7 +2,7 @@
 
 from collections.abc import Awaitable
 
-from nodes.cluster.rivals import Rivals
+from nodes.cluster.foreign_nodes import ForeignNodes
 from nodes.cluster.roaming import Roaming
 from nodes.domain.commands import MoveReservation, PlugIn, PrepareStop, Reserve, ReserveAny, ReserveNow
 from nodes.domain.ids import is_trip_id, owner_of
@@ -21,14 +21,14 @@ time.
 ONLY_NAMED_POINTS = "a partner's driver reserves one named point at a time, and can't wait in line"
 
 
-class Guests:
+class SenderGuard:
     """Guards all requests against misuse by other nodes.
 
     Part of the core, so a node without agreements is guarded too.
     """
 
-    def __init__(self, rivals: Rivals, roaming: ExtensionPoint[Roaming]) -> None:
-        self._rivals = rivals
+    def __init__(self, foreign_nodes: ForeignNodes, roaming: ExtensionPoint[Roaming]) -> None:
+        self._foreign_nodes = foreign_nodes
         self._roaming = roaming
 
     def check(self, request: Request, sender: str | None) -> Awaitable[None] | None:
@@ -58,7 +58,7 @@ class Guests:
             raise Forbidden(f"the driver is a contract of {home}, and only that node books under it")
         # A stop comes without its driver's token, so nothing else shows that the name is the sender's to use.
         is_stop_by_name = isinstance(action, PrepareStop) and home is None
-        if is_stop_by_name and sender is not None and not self._rivals.shares_drivers(sender):
+        if is_stop_by_name and sender is not None and not self._foreign_nodes.shares_drivers(sender):
             raise Forbidden(f"{sender} is another company's node, which books only under its own contracts")
         return home
 
