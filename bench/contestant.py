@@ -103,12 +103,12 @@ def take_turns(contestants: Sequence[Contestant], options: Options) -> dict[str,
 def row(name: str, rounds: Sequence[Round]) -> Row:
     """Summarise a contestant's rounds: the median of each figure, and the largest maximum."""
     loads = [turn.load for turn in rounds]
-    answers = sum(sum(load.statuses.values()) for load in loads)
+    responses = sum(sum(load.statuses.values()) for load in loads)
     good = sum(count for load in loads for status, count in load.statuses.items() if status // 100 == 2)
     return {
         "contestant": name,
         "2xx/s": round(median(load.good_per_s for load in loads)),
-        "2xx %": round(100 * good / answers, 1),
+        "2xx %": round(100 * good / responses, 1),
         "p50 ms": round(median(load.p50_ms for load in loads), 2),
         "p99 ms": round(median(load.p99_ms for load in loads), 2),
         "p99.9 ms": round(median(load.p999_ms for load in loads), 2),

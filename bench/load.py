@@ -76,7 +76,7 @@ class _Tally:
 
 
 class _Connection(asyncio.Protocol):
-    """One keep-alive connection; the end of an answer sends the next request."""
+    """One keep-alive connection; the end of a response sends the next request."""
 
     def __init__(self, tally: _Tally) -> None:
         self._tally = tally
@@ -145,11 +145,11 @@ async def run_load(
     """Keep ``connections`` requests in flight for ``warmup_s + duration_s`` and report the last ``duration_s``.
 
     ``make_request(i)`` gives the bytes of the i-th request (see `encode_request`), counted from 0 in every run. Rates
-    count the answers that ended inside the window; requests then in flight are waited for and add their latency only,
-    so that a slow answer cannot hide behind the end. ``good_per_s`` counts 2xx alone. ``at_edge`` is called at the start
+    count the responses that ended inside the window; requests then in flight are waited for and add their latency only,
+    so that a slow response cannot hide behind the end. ``good_per_s`` counts 2xx alone. ``at_edge`` is called at the start
     and at the end of the window, to read the CPU time of others.
 
-    Raises `LoadError` at a status outside ``accept``, a lost connection, or an answer missing `DRAIN_S` after the end.
+    Raises `LoadError` at a status outside ``accept``, a lost connection, or a response missing `DRAIN_S` after the end.
     Cancelled, it leaves no connection open.
     """
     loop = asyncio.get_running_loop()

@@ -43,7 +43,7 @@ from bench.serving import serve
 from sim.worlds.process import free_port
 
 BUSY_TIMEOUT_MS = 30_000
-ANSWERS = frozenset({200, 409})  # 409: another request was just reserving the posto
+RESPONSES = frozenset({200, 409})  # 409: another request was just reserving the posto
 
 
 class Base(DeclarativeBase):
@@ -150,7 +150,7 @@ def reserve(session: Session, pedido: Pedido) -> dict[str, Any]:
 
 def refusal(session: Session, posto: Posto | None, nome: str) -> HTTPException:
     known = posto is not None or session.scalar(select(Posto.id).where(Posto.nome == nome)) is not None
-    # Frees the row and the connection now: the session is closed in a thread only after the answer, and threads that
+    # Frees the row and the connection now: the session is closed in a thread only after the response, and threads that
     # wait for the connection could keep that thread from ever running.
     session.rollback()
     return HTTPException(409, "Posto indisponível") if known else HTTPException(404, "Posto não encontrado")
@@ -223,7 +223,7 @@ def row_lock_server(points: int, *, server: Postgres | None = None, defaults: bo
         url = f"sqlite:///{folder}/baseline.db" if server is None else server.new_database(f"row_lock_{port}")
         argv = [sys.executable, "-m", "bench.row_lock_server", str(port), url, *(["--defaults"] if defaults else [])]
         name = f"row locks, {'SQLite' if server is None else 'PostgreSQL'}{', default settings' if defaults else ''}"
-        accept = ANSWERS | {500} if defaults else ANSWERS  # 500: "database is locked"
+        accept = RESPONSES | {500} if defaults else RESPONSES  # 500: "database is locked"
         helper_cpu_s = nothing_else if server is None else server.cpu_s
         requests = partial(new_requests, points)
         with contestant(name, argv, port, requests, accept=accept, helper_cpu_s=helper_cpu_s) as baseline:
@@ -255,8 +255,8 @@ def create_postos(port: int, points: int) -> None:
             "preco_kwh": 1.5,
         }
         url = f"http://127.0.0.1:{port}/?{urllib.parse.urlencode(posto)}"
-        with urllib.request.urlopen(urllib.request.Request(url, method="POST")) as answer:
-            answer.read()
+        with urllib.request.urlopen(urllib.request.Request(url, method="POST")) as response:
+            response.read()
 
 
 def main() -> None:

@@ -129,8 +129,8 @@ class _Sessions:
         if self._free:
             point_id = self._free.pop()
             action = PlugIn(f"driver-at-{point_id}", duration_s=600)
-            answer = await self._loads.ask(MAIN, "change", point_id, action, 201)
-            self._charging.append((point_id, answer.json()["id"], 0))
+            response = await self._loads.ask(MAIN, "change", point_id, action, 201)
+            self._charging.append((point_id, response.json()["id"], 0))
 
     async def meter(self, _client: int) -> None:
         point_id, session_id, energy_wh = self._charging.pop(0)

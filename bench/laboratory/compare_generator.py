@@ -108,11 +108,11 @@ def _take_turn(command: Callable[[_Load], list[str]], url: str, options: Options
         settings = {"URL": url, "RUN": os.urandom(4).hex(), "POINTS": _POINTS, "VEHICLES_PER_S": _VEHICLES_PER_S}
         settings |= {"CONNECTIONS": load.connections, "SECONDS": load.seconds}
         variables = os.environ | {name: str(value) for name, value in settings.items()}
-        earlier = _answers(url)[0] + load.connections
+        earlier = _responses(url)[0] + load.connections
         deadline_s = time.monotonic() + _START_S
         with subprocess.Popen(command(load), stdout=log, stderr=log, env=variables) as process:
             try:
-                while _answers(url)[0] <= earlier:
+                while _responses(url)[0] <= earlier:
                     if process.poll() is not None or time.monotonic() > deadline_s:
                         log.seek(0)
                         raise ServerError(f"{process.args!r} sent no requests:\n{log.read()[-2000:].decode()}")
@@ -120,13 +120,13 @@ def _take_turn(command: Callable[[_Load], list[str]], url: str, options: Options
                 edges = []
                 for pause_s in (options.warmup_s, measured_s):
                     time.sleep(pause_s)
-                    edges.append((*_answers(url), process_cpu_s(process.pid), time.monotonic()))
+                    edges.append((*_responses(url), process_cpu_s(process.pid), time.monotonic()))
             finally:
                 process.kill()
     return _Turn(*(after - before for before, after in zip(*edges, strict=True)))
 
 
-def _answers(url: str) -> tuple[float, float]:
+def _responses(url: str) -> tuple[float, float]:
     """Return how many reservations and cancellations the node has answered: all, and those with 2xx."""
     with build_opener(ProxyHandler({})).open(f"{url}/metrics") as response:
         lines = [

@@ -90,5 +90,5 @@ def _cpu_ms(nodes: Mapping[str, Server]) -> dict[str, float]:
 
 def _requests(node: Server) -> float:
     families = text_string_to_metric_families(read(node, "/metrics").decode())
-    answers = (sample for family in families if family.name == "recarga_answers" for sample in family.samples)
-    return sum(each.value for each in answers if not any(x in each.labels["operation"].lower() for x in _BACKGROUND))
+    responses = (sample for family in families if family.name == "recarga_answers" for sample in family.samples)
+    return sum(each.value for each in responses if not any(x in each.labels["operation"].lower() for x in _BACKGROUND))

@@ -81,7 +81,7 @@ def brute_force(by_lat: Sequence[Spot], near: Near, limit: int) -> list[str]:
 
 
 def _searches(by_lat: Sequence[Spot]) -> list[tuple[Near, list[str]]]:
-    """Return circles, each with the right answer."""
+    """Return circles, each with the right response."""
     rng = Random(2)
     places = (anywhere(rng) if turn % 2 else rng.choice(by_lat)[1:3] for turn in range(_SEARCHES))
     circles = (Near(round(lat, 4), round(lon, 4), _RADIUS_M) for lat, lon in places)

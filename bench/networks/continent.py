@@ -86,7 +86,7 @@ def write_points(file: Path, spots: Sequence[Spot]) -> Path:
 
 
 class Continent:
-    """All nodes but ``REAL``. As a holder, each answers only for the cells that the placement gives it."""
+    """All nodes but ``REAL``. As a holder, each responds only for the cells that the placement gives it."""
 
     def __init__(self, owned: dict[str, list[Spot]]) -> None:
         self.requests: Counter[str] = Counter()

@@ -18,7 +18,7 @@ from nodes.domain.commands import Cancel, Reserve
 from nodes.node import Node
 from nodes.ports import Message
 from nodes.requests.request import Request
-from nodes.responses.answer import Answer
+from nodes.responses.response import Response
 from sim.engine.loop import VirtualLoop
 from sim.engine.randomness import Randomness
 from sim.fleet.fleet import Fleet
@@ -142,7 +142,7 @@ class _Run:
             self._traffic.received_bytes += _size(message)
             receive(message)
 
-        async def asked(node_id: str, url: str, request: Request, timeout_ms: int) -> Answer:
+        async def asked(node_id: str, url: str, request: Request, timeout_ms: int) -> Response:
             self._traffic.peer_requests += 1
             return await ask(node_id, url, request, timeout_ms)
 
@@ -164,10 +164,10 @@ class _Run:
             start_ms = host.clock.now_ms() + _HOUR_MS
             action = Cancel(reservation_id) if reservation_id else Reserve("ana", start_ms, start_ms + _HOUR_MS)
             request = Request(point_id, action, key=f"{point_id}-{number}")
-            answer = await self._world.target.ask(owner, request, _TIMEOUT_MS)
-            assert answer.status in (200, 201), answer.body
+            response = await self._world.target.ask(owner, request, _TIMEOUT_MS)
+            assert response.status in (200, 201), response.body
             self._traffic.changes += 1
-            reservation_id = "" if reservation_id else orjson.loads(answer.body)["id"]
+            reservation_id = "" if reservation_id else orjson.loads(response.body)["id"]
 
 
 def _size(message: Message) -> int:

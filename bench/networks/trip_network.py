@@ -95,8 +95,8 @@ def _wait_for_views(port: int) -> None:
     """Wait until a node has views of all other nodes' points."""
     deadline_s = time.monotonic() + READY_S
     while time.monotonic() < deadline_s:
-        with urllib.request.urlopen(f"http://127.0.0.1:{port}/v1/nodes") as answer:
-            if sum(node["points_seen"] for node in json.load(answer)["items"]) == _POINTS * len(NODES):
+        with urllib.request.urlopen(f"http://127.0.0.1:{port}/v1/nodes") as response:
+            if sum(node["points_seen"] for node in json.load(response)["items"]) == _POINTS * len(NODES):
                 return
         time.sleep(0.1)
     raise ServerError(f"the node on {port} has no views of all other nodes' points after {READY_S:g} s")

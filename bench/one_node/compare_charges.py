@@ -133,7 +133,7 @@ def _filters(now_ms: int) -> dict[str, dict[str, Any]]:
 
 
 def _ask(port: int, query: dict[str, Any]) -> tuple[int, float]:
-    """Return the number of charges that fit, and the milliseconds that the answer took."""
+    """Return the number of charges that fit, and the milliseconds that the response took."""
     started_s = time.perf_counter()
     with urlopen(f"http://127.0.0.1:{port}/v1/charges?{urlencode(query | {'limit': 50})}") as response:
         page = orjson.loads(response.read())

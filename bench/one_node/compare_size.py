@@ -21,7 +21,7 @@ from nodes.domain.events import Event, PointCreated, ReservationReserved
 from nodes.domain.ids import reservation_id
 from nodes.domain.point import Connector, Location, Point, PointSpec
 from nodes.ports import Batch, JournalEvent
-from nodes.responses.answer import Answer, CachedResponse
+from nodes.responses.response import CachedResponse, Response
 from nodes.store.row_conversion import snapshot
 from nodes.store.sql_store import SqlStore
 from sim.worlds.process import free_port
@@ -76,8 +76,8 @@ def _request_ms(port: int, path: str, times: int = _TIMES) -> float:
     durations_s = []
     for _ in range(times):
         started_s = time.perf_counter()
-        with urllib.request.urlopen(f"http://127.0.0.1:{port}{path}") as answer:
-            answer.read()
+        with urllib.request.urlopen(f"http://127.0.0.1:{port}{path}") as response:
+            response.read()
         durations_s.append(time.perf_counter() - started_s)
     return median(durations_s) * 1e3
 
@@ -113,8 +113,10 @@ async def _fill(place: Path | URL, points: int, reservations: int) -> None:
                     name, f"driver-{index}", window_ms, window_ms + _HOUR_MS // 2, 189, "BRL", now_ms
                 )
                 batch.events.append(_applied(point, event, ver, now_ms, key))
-                batch.answers.append(
-                    CachedResponse(key, f"Reserve {point_id} {{}}", Answer(201, b"x" * 350, (epoch, index + 2)), now_ms)
+                batch.responses.append(
+                    CachedResponse(
+                        key, f"Reserve {point_id} {{}}", Response(201, b"x" * 350, (epoch, index + 2)), now_ms
+                    )
                 )
         await store.append(batch)
     await store.close()

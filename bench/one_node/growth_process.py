@@ -23,7 +23,7 @@ from bench.one_node import compare_size
 from nodes.actors.idempotency_cache import IdempotencyCache
 from nodes.config import Limits
 from nodes.features.points_files import read_points
-from nodes.responses.answer import Answer, CachedResponse
+from nodes.responses.response import CachedResponse, Response
 from nodes.store.backup import back_up
 from nodes.store.export import ExportedTable, export_lines
 from nodes.util.infrequent_gc import infrequent_gc
@@ -207,12 +207,12 @@ def export(folder: Path) -> int:
 def cache(folder: Path, keys: str) -> int:
     """Remember responses, and look up each key as a request does."""
     del folder
-    answers = IdempotencyCache(Limits(), lambda _: True)
+    responses = IdempotencyCache(Limits(), lambda _: True)
     for number in range(int(keys)):
         key = f"key-{number}"
-        assert answers.find(key, 0) is None
-        assert not answers.may_be_stored(key, 0)
-        answers.remember(CachedResponse(key, "", Answer(201, bytes(350)), 0), number, 0)
+        assert responses.find(key, 0) is None
+        assert not responses.may_be_stored(key, 0)
+        responses.remember(CachedResponse(key, "", Response(201, bytes(350)), 0), number, 0)
     return int(keys)
 
 

@@ -69,14 +69,14 @@ def run(options: Options, stations: int = _STATIONS) -> Result:
 async def _serve(port: int) -> None:
     """Answer without validating: on a small machine the library ``ocpp`` can't take so many stations in so short a time."""
 
-    async def answer(connection: ServerConnection) -> None:
+    async def respond(connection: ServerConnection) -> None:
         with suppress(ConnectionClosed):
             async for text in connection:
                 _, message_id, action, _ = json.loads(text)
                 await connection.send(json.dumps([3, message_id, _RESPONSES.get(action, {})]))
 
     allow_open_files(_STATIONS + 100)
-    async with serve(answer, "127.0.0.1", port, subprotocols=[Subprotocol("ocpp1.6")], backlog=_STATIONS) as server:
+    async with serve(respond, "127.0.0.1", port, subprotocols=[Subprotocol("ocpp1.6")], backlog=_STATIONS) as server:
         await server.serve_forever()
 
 

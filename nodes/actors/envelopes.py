@@ -9,15 +9,15 @@ from nodes.domain.reservation import Reservation
 from nodes.domain.session import Session
 from nodes.errors import DeadlineExceeded
 from nodes.requests.request import Request
-from nodes.responses.answer import Answer, CachedResponse, Timing
+from nodes.responses.response import CachedResponse, Response, Timing
 
 
 @dataclass(slots=True)
 class Envelope:
-    """A request in a point's mailbox, with the future of its answer and the data read from the store beforehand."""
+    """A request in a point's mailbox, with the future of its response and the data read from the store beforehand."""
 
     request: Request
-    reply: asyncio.Future[Answer]
+    reply: asyncio.Future[Response]
     deadline_s: float
     """The request's deadline, on the process's monotonic clock."""
     stored: CachedResponse | None = None

@@ -5,8 +5,9 @@ import re
 from contextlib import suppress
 from typing import Any
 
-from fastapi import FastAPI, Response
+from fastapi import FastAPI
 from fastapi import Request as HttpRequest
+from fastapi import Response as HttpResponse
 from fastapi.exceptions import RequestValidationError
 from starlette.exceptions import HTTPException
 from starlette.types import ASGIApp, Receive, Scope, Send
@@ -30,7 +31,7 @@ from nodes.responses.problems import (
     METHOD_NOT_ALLOWED,
     NOT_FOUND,
     ProblemType,
-    error_answer,
+    error_response,
     problem,
 )
 from nodes.util.logs import logged_path
@@ -58,8 +59,8 @@ EXPECTED_ERRORS = (RequestValidationError, HTTPException, RecargaError)
 def install(app: FastAPI) -> None:
     """Add the exception handlers to an application."""
 
-    async def on_expected(http: HttpRequest, error: Exception) -> Response:
-        return error_response(http, error)
+    async def on_expected(http: HttpRequest, error: Exception) -> HttpResponse:
+        return http_error(http, error)
 
     for kind in EXPECTED_ERRORS:
         app.add_exception_handler(kind, on_expected)
@@ -87,10 +88,10 @@ class UnexpectedErrors:
             raise
 
 
-def error_response(http: HttpRequest, error: Exception) -> Response:
+def http_error(http: HttpRequest, error: Exception) -> HttpResponse:
     """Return the response to a request refused with an exception in ``EXPECTED_ERRORS``."""
     if isinstance(error, RecargaError):
-        return respond(error_answer(error))
+        return respond(error_response(error))
     if isinstance(error, RequestValidationError):
         errors = [_field_error(item) for item in error.errors()[:_ERRORS_MAX]]
         detail = "; ".join(f"{item['field']}: {item['message']}" for item in errors)

@@ -29,14 +29,14 @@ class WebhookOutcome(ApiObject, ClientModelOf[schemas.WebhookOutcome, "status", 
 
 
 class ConfirmedClock(ApiObject):
-    """A node's answer to the confirmation of its clock."""
+    """A node's response to the confirmation of its clock."""
 
     node: str
     points_ahead: list[str] = []
 
 
 async def confirm_clocks(network: Network, now_ms: int) -> ListResult:
-    """Confirm the clock of each node that shows about ``now_ms``, and return the nodes' answers."""
+    """Confirm the clock of each node that shows about ``now_ms``, and return the nodes' responses."""
 
     async def confirm(node_id: str) -> list[ConfirmedClock]:
         reply = await network.client.ask("POST", f"/v1/clock/confirm?node={node_id}", body={"now_ms": now_ms})

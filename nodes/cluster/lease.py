@@ -15,7 +15,7 @@ from nodes.config import Limits
 from nodes.errors import BusError, Draining, StoreError, StoreFailed
 from nodes.ports import Bus, BusListener, Clock, Message, Peers
 from nodes.requests.request import Request
-from nodes.responses.answer import Answer
+from nodes.responses.response import Response
 from nodes.util.supervisor import Supervisor
 
 _log = logging.getLogger(__name__)
@@ -131,7 +131,7 @@ class LeasedPeers:
         self._peers = peers
         self._lease = lease
 
-    async def ask(self, node_id: str, url: str, request: Request, timeout_ms: int) -> Answer:
+    async def ask(self, node_id: str, url: str, request: Request, timeout_ms: int) -> Response:
         """Send a request to a peer, and return the response. Also raises ``Draining``, without the lease."""
         self._lease.check()
         return await self._peers.ask(node_id, url, request, timeout_ms)

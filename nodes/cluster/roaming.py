@@ -7,7 +7,7 @@ from nodes.errors import NoAgreement
 from nodes.requests.actions import PlanTrip
 from nodes.requests.principal import Caller
 from nodes.requests.request import Request
-from nodes.responses.answer import Answer
+from nodes.responses.response import Response
 
 
 class Roaming(Protocol):
@@ -34,7 +34,7 @@ class Roaming(Protocol):
     def vouches_for(self, request: Request, sender: str | None, /) -> bool:
         """Whether this node vouches for the caller of a request that goes to another node."""
 
-    def relay(self, request: Request, owner: str, sender: str | None, /) -> Awaitable[Answer] | None:
+    def relay(self, request: Request, owner: str, sender: str | None, /) -> Awaitable[Response] | None:
         """Send a driver's request to a partner under a contract, and return the awaitable response.
 
         Returns None if this node doesn't vouch for the driver. The dispatcher then forwards the request unchanged.
@@ -81,7 +81,7 @@ class NoRoaming:
         """Return False: a node without partners vouches for nobody."""
         return False
 
-    def relay(self, _request: Request, _owner: str, _sender: str | None, /) -> Awaitable[Answer] | None:
+    def relay(self, _request: Request, _owner: str, _sender: str | None, /) -> Awaitable[Response] | None:
         """Return None, so that the dispatcher forwards the request unchanged."""
         return None
 

@@ -54,7 +54,7 @@ from nodes.requests.actions import (
 )
 from nodes.requests.claims import Claim
 from nodes.requests.request import Request
-from nodes.responses.answer import Answer
+from nodes.responses.response import Response
 from nodes.store.queries import refuse_features_records
 from nodes.util.fair_queue import FairQueue
 from nodes.util.hooks import ExtensionPoint, Hook
@@ -91,7 +91,7 @@ def route_core_requests(
     dispatcher.route_node_query(FindPoints, lambda query, _sender: replication.find(query))
     dispatcher.route_node_query(ReadJournal, replication.journal)
     dispatcher.route_node_query(ReadSnapshot, replication.snapshot)
-    dispatcher.route_node_query(ReadBookings, bookings.answer)
+    dispatcher.route_node_query(ReadBookings, bookings.respond)
 
 
 class Core:
@@ -212,7 +212,7 @@ class Core:
             supervisor=self.supervisor.child(),
         )
         self.peers = CircuitBreakerPeers(self.membership.peers, clock, limits)
-        self.membership.peers.on_answer.add(self.peers.answered)
+        self.membership.peers.on_response.add(self.peers.answered)
         self.replication = ReplicationEndpoint(self.actor, self.store, self.view, self.publisher, clock, limits)
         self.anti_entropy = AntiEntropy(
             node_id, clock, self.membership.peers, self.view, limits, self.supervisor.child()
@@ -304,11 +304,11 @@ class Core:
         """The evidence that the node's database is an outdated copy, or None if there is no such evidence."""
         return self.rollback_detector.forked
 
-    def handle(self, request: Request, *, forwarded_by: str | None = None) -> Coroutine[Any, Any, Answer]:
+    def handle(self, request: Request, *, forwarded_by: str | None = None) -> Coroutine[Any, Any, Response]:
         """Answer a request, here or at the node that owns its point: see ``Dispatcher.handle``."""
         return self.dispatcher.handle(request, forwarded_by=forwarded_by)
 
-    async def catch_errors(self, handling: Awaitable[Answer]) -> Answer:
+    async def catch_errors(self, handling: Awaitable[Response]) -> Response:
         """Return the awaited answer, or the error response if awaiting raises: see ``Dispatcher.catch_errors``."""
         return await self.dispatcher.catch_errors(handling)
 
@@ -316,16 +316,16 @@ class Core:
         """Raise when this node's data is outdated: see ``Dispatcher.check_history``."""
         self.dispatcher.check_history()
 
-    async def list_points(self, filters: Filters, after: str, limit: int, *, is_timed: bool = False) -> Answer:
+    async def list_points(self, filters: Filters, after: str, limit: int, *, is_timed: bool = False) -> Response:
         """Return a page of the points of all nodes. The state shown for this node's own points is durable."""
         self.check_history()
         search = self.network_search() or self.search
         return await search.page(filters, after, limit, is_timed=is_timed)
 
-    def known_point(self, point_id: str) -> Answer | None:
+    def known_point(self, point_id: str) -> Response | None:
         """Return another node's point from this node's view. None if the view lacks the point, or this node owns it."""
         item = None if owner_of(point_id) == self.id else self.point_index.foreign(point_id)
-        return None if item is None else Answer(200, orjson.dumps(item), item["witness"])
+        return None if item is None else Response(200, orjson.dumps(item), item["witness"])
 
     async def _start_gossip(self) -> None:
         self.anti_entropy.start()  # without a broker, it is the only source of other nodes' points

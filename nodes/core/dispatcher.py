@@ -43,14 +43,14 @@ from nodes.requests.actions import (
 from nodes.requests.author import Authored, with_author
 from nodes.requests.principal import Caller, Role
 from nodes.requests.request import Request
-from nodes.responses.answer import Answer
-from nodes.responses.problems import FORKED, MISDIRECTED, NOT_FOUND, error_answer, is_problem, problem
+from nodes.responses.problems import FORKED, MISDIRECTED, NOT_FOUND, error_response, is_problem, problem
+from nodes.responses.response import Response
 from nodes.util.hooks import ExtensionPoint, Observers
 from nodes.util.trusted_clock import WAKING_S, TrustedClock
 
 Q = TypeVar("Q")
 
-Handler = Callable[[Request], Awaitable[Answer]]
+Handler = Callable[[Request], Awaitable[Response]]
 Guard = Callable[[Request, str | None], Awaitable[None] | None]
 """A check that runs before a handler, and raises ``RequestError`` to refuse the request.
 
@@ -79,7 +79,7 @@ class Route:
     guards: list[Guard] = field(default_factory=list)
     handler: Handler | None = None
     followers: list[Follower] = field(default_factory=list)
-    node_query: Callable[[Any, str | None], Awaitable[Answer]] | None = None
+    node_query: Callable[[Any, str | None], Awaitable[Response]] | None = None
 
     @property
     def is_handled(self) -> bool:
@@ -116,9 +116,9 @@ class Dispatcher:
         self._roaming: ExtensionPoint[Roaming] = roaming or ExtensionPoint(NoRoaming())
         self._running = 0
         """Number of calls of ``handle`` that haven't returned yet."""
-        self.after_forwarding: list[Callable[[Request, Answer], Awaitable[None]]] = []
+        self.after_forwarding: list[Callable[[Request, Response], Awaitable[None]]] = []
         """Callbacks that are awaited with each request that another node has answered, before the caller gets the
-        answer.
+        response.
         """
         self.on_sent: Observers[[Request, str]] = Observers()
         """Called with a request and its owner after the request was forwarded unchanged and has succeeded."""
@@ -150,7 +150,7 @@ class Dispatcher:
             self._unhandled(kind).handler = handler
 
     def take_over(self, kinds: Iterable[type], handler: Handler) -> None:
-        """Replace the core's handler of these kinds of request by a feature's handler, which adds to the core's answer."""
+        """Replace the core's handler of these kinds of request by a feature's handler, which adds to the core's response."""
         for kind in kinds:
             self.routes[kind].handler = handler
 
@@ -160,16 +160,16 @@ class Dispatcher:
         This is for handlers that wait for the disk outside a mailbox, and that have no steps to take after a commit.
         """
 
-        async def answer(request: Request) -> Answer:
+        async def respond(request: Request) -> Response:
             try:
                 async with asyncio.timeout(self._limits.wait_ms(request.timeout_ms) / 1000 + _AFTER_MAILBOX_S):
                     return await handler(request)
             except TimeoutError:
                 raise DeadlineExceeded("the outcome is unknown; retry with the same key", started=True) from None
 
-        return answer
+        return respond
 
-    def route_node_query(self, kind: type[Q], handler: Callable[[Q, str | None], Awaitable[Answer]]) -> None:
+    def route_node_query(self, kind: type[Q], handler: Callable[[Q, str | None], Awaitable[Response]]) -> None:
         """Register the handler of a query to the node as a whole.
 
         Unlike with ``route``, no guard runs: the handler gets the sender and must check the sender itself.
@@ -217,7 +217,7 @@ class Dispatcher:
 
     # Requests
 
-    async def handle(self, request: Request, *, forwarded_by: str | None = None) -> Answer:
+    async def handle(self, request: Request, *, forwarded_by: str | None = None) -> Response:
         """Answer a request, here or at the node that owns its point.
 
         Raises ``RequestError`` or ``StoreError`` when the request cannot be accepted. ``forwarded_by`` is the node that
@@ -237,7 +237,7 @@ class Dispatcher:
         while self._running > self._node_actor.in_flight and self._clock.monotonic_s() < deadline_s:
             await self._clock.sleep_s(_FINISH_POLL_S)
 
-    async def _route(self, request: Request, forwarded_by: str | None) -> Answer:
+    async def _route(self, request: Request, forwarded_by: str | None) -> Response:
         """Check a request, and pass the request to its handler or to the owner of its point."""
         # 1. A process that a later one has replaced answers nothing.
         self._fencing.check()
@@ -253,7 +253,7 @@ class Dispatcher:
         node_id = self._node_id
         owner = owner_of(request.point_id)
         if isinstance(action, Ping) and owner == node_id:
-            return await self._membership.answer(action)  # which checks its sender in its own way
+            return await self._membership.respond(action)  # which checks its sender in its own way
         forked = self._rollback_detector.forked
         if forwarded_by is not None and forked is None:
             self._membership.check_sender(forwarded_by, request)
@@ -278,8 +278,8 @@ class Dispatcher:
                 await checking
         if route.handler is None:
             return problem(NOT_FOUND, f"{node_id} lacks the feature that answers {type(action).__name__}")
-        answer = await route.handler(request)
-        if route.followers and answer.status < 300:
+        response = await route.handler(request)
+        if route.followers and response.status < 300:
             spent_ms = round(1000 * (self._clock.monotonic_s() - began_s))
             left_ms = self._limits.wait_ms(request.timeout_ms) - spent_ms
             await _run_followers(route, replaced(request, timeout_ms=max(1, left_ms)))
@@ -287,27 +287,27 @@ class Dispatcher:
         # 6. If the node was fenced or forked meanwhile, the current database may lack the request's effect.
         if self._fencing.refusal is not None or self._rollback_detector.forked is not None:
             raise PeerTimeout(node_id, "this process was replaced, or its data is outdated; retry with the same key")
-        return answer
+        return response
 
-    async def ask(self, request: Request) -> Answer:
+    async def ask(self, request: Request) -> Response:
         """Answer a request that this node makes itself.
 
         An error is returned as the response that a client would get.
         """
         return await self.catch_errors(self.handle(request))
 
-    async def catch_errors(self, handling: Awaitable[Answer]) -> Answer:
-        """Return the awaited answer, or the error response if awaiting raises (see ``error_answer``)."""
+    async def catch_errors(self, handling: Awaitable[Response]) -> Response:
+        """Return the awaited answer, or the error response if awaiting raises (see ``error_response``)."""
         try:
             return await handling
         except RecargaError as error:
-            return self.error_answer(error)
+            return self.error_response(error)
 
-    def error_answer(self, error: RecargaError) -> Answer:
+    def error_response(self, error: RecargaError) -> Response:
         """Convert an error to a response. A store error also stops the node, unless only a read has failed."""
         if isinstance(error, StoreError) and not isinstance(error, StoreUnreadable):
             self._node_actor.journal.fail(error)
-        return error_answer(error)
+        return error_response(error)
 
     def check_history(self) -> None:
         """Raise ``NotServing`` or ``Forked`` when this node's data is outdated and must not be read or changed."""
@@ -350,26 +350,26 @@ class Dispatcher:
             return request
         return replaced(request, key=caller.key(request.key))  # two callers may choose the same key
 
-    async def _forward(self, request: Request, owner: str, forwarded_by: str | None) -> Answer:
-        """Forward a request to the node that owns its point, and return that node's answer."""
+    async def _forward(self, request: Request, owner: str, forwarded_by: str | None) -> Response:
+        """Forward a request to the node that owns its point, and return that node's response."""
         if (relaying := self._roaming.current.relay(request, owner, forwarded_by)) is not None:
-            answer = await relaying
+            response = await relaying
         elif forwarded_by is not None:
             detail = f"{forwarded_by} forwarded a request about a point of {owner} to {self._node_id}"
             return problem(MISDIRECTED, detail, owner=owner)
         else:
-            answer = await self.send(request, owner)
-            if answer.status < 300:
+            response = await self.send(request, owner)
+            if response.status < 300:
                 self.on_sent(request, owner)
         for observer in self.after_forwarding:
-            await observer(request, answer)
+            await observer(request, response)
         is_change = not (is_query(request.action) or isinstance(request.action, TripQuery))
-        if is_change and answer.status < 400:
+        if is_change and response.status < 400:
             self.on_changed_elsewhere(owner, getattr(request.action, "driver_id", None))
-        return answer
+        return response
 
-    async def send(self, request: Request, owner: str) -> Answer:
-        """Send a request to another node, and record the epoch or fork that the answer reveals.
+    async def send(self, request: Request, owner: str) -> Response:
+        """Send a request to another node, and record the epoch or fork that the response reveals.
 
         Raises ``RequestError``.
         """
@@ -385,18 +385,18 @@ class Dispatcher:
         if url is None:
             raise PeerUnreachable(owner, "its address is not known yet")
         asked_s = self._clock.stopwatch_s() - request.waited_s if request.is_timed else 0.0
-        answer = await self._peers.ask(owner, url, request, self._limits.wait_ms(request.timeout_ms))
-        if request.is_timed and answer.timing is not None:
-            answer = replaced(answer, timing=answer.timing.forwarded(self._clock.stopwatch_s() - asked_s))
+        response = await self._peers.ask(owner, url, request, self._limits.wait_ms(request.timeout_ms))
+        if request.is_timed and response.timing is not None:
+            response = replaced(response, timing=response.timing.forwarded(self._clock.stopwatch_s() - asked_s))
         if self._buggify is not None and self._buggify("peers.no_answer"):
             raise PeerTimeout(owner, "its answer was lost")
         if owner != owner_of(request.point_id):
-            return answer  # relayed to a partner, which it is about
-        if is_problem(answer, FORKED):
+            return response  # relayed to a partner, which it is about
+        if is_problem(response, FORKED):
             mark_forked(known, "as the node itself reports", self._clock.now_ms())
-        elif answer.version is not None:
-            self._view.expect_epoch(owner, answer.version[0])
-        return answer
+        elif response.version is not None:
+            self._view.expect_epoch(owner, response.version[0])
+        return response
 
 
 def without_needless_token(request: Request, owner: str) -> Request:

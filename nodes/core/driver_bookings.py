@@ -28,8 +28,8 @@ from nodes.ports import Clock, DriverBooking, Store
 from nodes.requests.actions import BookingKind, ReadBookings
 from nodes.requests.principal import Caller
 from nodes.requests.request import Ask
-from nodes.responses.answer import Answer
 from nodes.responses.record_json import reservation_json, session_json, trip_json
+from nodes.responses.response import Response
 from nodes.store.queries import list_bookings
 from nodes.util.hooks import ExtensionPoint
 
@@ -55,9 +55,9 @@ class BookingsPage:
         """The cursor of the next page."""
         return None if self.following is None else f"{self.following[0]}_{self.following[1]}"
 
-    def answer(self) -> Answer:
+    def respond(self) -> Response:
         """Return the page as a response."""
-        return Answer(200, orjson.dumps({"items": self.items, "next_cursor": self.cursor, "missing": self.missing}))
+        return Response(200, orjson.dumps({"items": self.items, "next_cursor": self.cursor, "missing": self.missing}))
 
 
 class DriverBookings:
@@ -86,9 +86,9 @@ class DriverBookings:
         bookings.
         """
 
-    async def answer(self, query: ReadBookings, _sender: str | None) -> Answer:
+    async def respond(self, query: ReadBookings, _sender: str | None) -> Response:
         """Answer a request for this node's page."""
-        return (await self.own(query)).answer()
+        return (await self.own(query)).respond()
 
     async def own(self, query: ReadBookings) -> BookingsPage:
         """Return a page of the bookings on this node. Raises ``RequestError`` or ``StoreError``.

@@ -59,8 +59,8 @@ class NodeMetrics:
     """The node's metrics. Only requests are counted as they happen; everything else is read at each scrape."""
 
     def __init__(self, node: _Components) -> None:
-        self._answers = _Answers()
-        self.answered = self._answers.add
+        self._responses = _Responses()
+        self.answered = self._responses.add
         """Counts a response.
 
         The arguments are the operation (from a fixed set of names), the status and the seconds taken.
@@ -72,7 +72,7 @@ class NodeMetrics:
         The argument is the reason, from a fixed set of names.
         """
         self._node = node
-        self._collectors = (_State(node), _PROCESS, self._answers, self._refusals, _Turns(node.fair_queue))
+        self._collectors = (_State(node), _PROCESS, self._responses, self._refusals, _Turns(node.fair_queue))
 
     def text(self) -> bytes:
         """Return all metrics in Prometheus' text format."""
@@ -104,7 +104,7 @@ class _Process(ProcessCollector):
 _PROCESS = _Process(registry=None)
 
 
-class _Answers(Collector):
+class _Responses(Collector):
     """Counts responses and their durations, in plain numbers because this is on the hot path."""
 
     def __init__(self) -> None:
@@ -120,12 +120,12 @@ class _Answers(Collector):
         series[-1] += seconds
 
     def collect(self) -> Iterable[Metric]:
-        answers = CounterMetricFamily("recarga_answers", "Responses sent", labels=["operation", "status"])
+        responses = CounterMetricFamily("recarga_answers", "Responses sent", labels=["operation", "status"])
         by_operation: defaultdict[str, list[list[float]]] = defaultdict(list)
         for (operation, status), series in sorted(self._series.items()):
-            answers.add_metric([operation, str(status)], sum(series[:-1]))
+            responses.add_metric([operation, str(status)], sum(series[:-1]))
             by_operation[operation].append(series)
-        yield answers
+        yield responses
         seconds = HistogramMetricFamily(
             "recarga_answer_seconds", "Response time, with the wait for admission", labels=["operation"]
         )

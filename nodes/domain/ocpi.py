@@ -116,7 +116,7 @@ class Consent(StrEnum):
     GIVEN = "given"
     """The token may charge even if the provider can't be asked."""
     ON_REQUEST = "on_request"
-    """Each charge needs the provider's answer."""
+    """Each charge needs the provider's response."""
     REFUSED = "refused"
 
 

@@ -3,7 +3,7 @@
 Each use has a separate field rule: responses document ranges, request bodies have defaults, gossip accepts the values
 of newer nodes. So a model names a base, a record and a rule, and declares only the differences::
 
-    class PointAnswer(ModelOf[AnswerModel, PointSpec, response_field]):
+    class PointAnswer(ModelOf[ResponseModel, PointSpec, response_field]):
         status: PointStatus
 
 The models of clients derive from the models of responses in turn (``ClientModelOf``).
@@ -46,7 +46,7 @@ else:
             return create_model(f"{record.__name__}Of{base.__name__}", __base__=base, **given)
 
     class ClientModelOf:
-        """``ClientModelOf[Answer, "unread", …]``: a base class with the members of a response model of the API.
+        """``ClientModelOf[PointAnswer, "unread", …]``: a base class with the members of a response model of the API.
 
         The named members are left out (``None`` names no member), and so can't fail a read. Type checkers see the API's
         model, with all members and with the enums.
@@ -95,15 +95,15 @@ def _field(kind: type, value: Value, **more: Any) -> Any:
 
 
 @cache
-def _client_model(answer: type[BaseModel], *unread: str | None) -> type[BaseModel]:
+def _client_model(response: type[BaseModel], *unread: str | None) -> type[BaseModel]:
     """Return a model without ranges and patterns. A nullable member may also be missing, as in a stored response."""
     fields: dict[str, Any] = {}
-    for name, field in answer.model_fields.items():
+    for name, field in response.model_fields.items():
         if name not in unread:
             is_nullable = NoneType in get_args(field.annotation)
             default = None if is_nullable else ... if field.is_required() else field.default
             fields[name] = _client_type(field.annotation), default
-    return create_model(answer.__name__, __config__=ConfigDict(defer_build=True), **fields)
+    return create_model(response.__name__, __config__=ConfigDict(defer_build=True), **fields)
 
 
 def _client_type(kind: Any) -> Any:

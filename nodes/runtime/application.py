@@ -15,7 +15,7 @@ from nodes.api.documentation import DESCRIPTION, add_problem_schema, add_securit
 from nodes.api.examples import add_examples
 from nodes.api.middleware.auth import AuthMiddleware, guard, permitted_roles
 from nodes.api.middleware.body_limit import BodyLimit
-from nodes.api.middleware.counted_answers import CountedAnswers
+from nodes.api.middleware.counted_responses import CountedResponses
 from nodes.api.middleware.csrf import CsrfProtection
 from nodes.api.middleware.direct_calls import DirectCalls
 from nodes.api.middleware.fair_share import FairShare
@@ -87,7 +87,7 @@ class _Application(FastAPI):
             app = app.app
         for middleware, args, kwargs in reversed(outer):
             app = middleware(app, *args, **kwargs)
-        return CountedAnswers(errors.UnexpectedErrors(app), RouteTable(self.routes), self.state.metrics.answered)
+        return CountedResponses(errors.UnexpectedErrors(app), RouteTable(self.routes), self.state.metrics.answered)
 
 
 def _for_parties(create: Callable[[], ASGIApp], node: Node) -> ASGIApp:

@@ -15,7 +15,7 @@ from starlette.types import ASGIApp, Message, Receive, Scope, Send
 from nodes.ports import Peers
 from nodes.requests.actions import Ping
 from nodes.requests.request import Request
-from nodes.responses.answer import Answer
+from nodes.responses.response import Response
 from nodes.util.logs import logged_path, request_context
 from nodes.util.version import VERSION
 
@@ -56,15 +56,15 @@ class Traces:
         """Return the ``Peers`` port with a span for each request to a peer."""
         return _TracedPeers(peers, self)
 
-    async def ask(self, peers: Peers, node_id: str, url: str, request: Request, timeout_ms: int) -> Answer:
+    async def ask(self, peers: Peers, node_id: str, url: str, request: Request, timeout_ms: int) -> Response:
         """Send a request to another node within a span."""
         attributes = {"recarga.peer": node_id, "recarga.point_id": request.point_id}
         with self._tracer.start_as_current_span(
             f"ask {type(request.action).__name__}", kind=SpanKind.CLIENT, attributes=attributes
         ) as span:
-            answer = await peers.ask(node_id, url, request, timeout_ms)
-            span.set_attribute("http.response.status_code", answer.status)
-            return answer
+            response = await peers.ask(node_id, url, request, timeout_ms)
+            span.set_attribute("http.response.status_code", response.status)
+            return response
 
     @staticmethod
     def carry(headers: dict[str, str]) -> None:
@@ -86,7 +86,7 @@ class _TracedPeers:
         self._peers = peers
         self._traces = traces
 
-    async def ask(self, node_id: str, url: str, request: Request, timeout_ms: int) -> Answer:
+    async def ask(self, node_id: str, url: str, request: Request, timeout_ms: int) -> Response:
         if isinstance(request.action, Ping):
             return await self._peers.ask(node_id, url, request, timeout_ms)
         return await self._traces.ask(self._peers, node_id, url, request, timeout_ms)

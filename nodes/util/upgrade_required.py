@@ -1,4 +1,4 @@
-"""The answer to a station's handshake that a proxy has turned into a plain request."""
+"""The response to a station's handshake that a proxy has turned into a plain request."""
 
 import logging
 

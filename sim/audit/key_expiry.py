@@ -60,8 +60,8 @@ def _executions(metadata: RunMetadata, database: Database) -> Iterator[tuple[str
     ended_ms = metadata.clocks_ms.get(database.node.id)
     if ended_ms is None:
         return
-    answers = [(row.key, row.created_ms) for row in database.answers]
+    responses = [(row.key, row.created_ms) for row in database.responses]
     reservations = [(row.idempotency_key, row.created_ms) for row in database.reservations.values()]
     trips = [(row.idempotency_key, row.created_ms) for row in database.trips.values()]
-    for key, at_ms in (*answers, *reservations, *trips):
+    for key, at_ms in (*responses, *reservations, *trips):
         yield key, metadata.end_ns - int((ended_ms - at_ms) * 1_000_000 / metadata.scale)

@@ -70,7 +70,7 @@ def _check_retry_after(audit_input: AuditInput, findings: Findings) -> None:
 
 
 class _Seconds(NamedTuple):
-    """The answers of a part of the run, by the second in which they came."""
+    """The responses of a part of the run, by the second in which they came."""
 
     decided: Counter[int]
     failed: Counter[int]

@@ -51,7 +51,7 @@ def check_trips(audit_input: AuditInput, findings: Findings) -> None:
     for request in asked:
         for attempt in request.attempts:
             findings.checked += 1
-            _check_answer(audit_input, request, attempt, findings)
+            _check_response(audit_input, request, attempt, findings)
     for operation in audit_input.acknowledged("cancel_trip", "read"):
         if operation.trip is not None and operation.response["status"] in CONFIRMED:
             _check_acknowledged(audit_input, operation, findings)
@@ -155,7 +155,7 @@ def _askers(audit_input: AuditInput, trip: TripRow | None) -> list[Operation]:
     return [] if request is None else request.attempts[:3]
 
 
-def _check_answer(audit_input: AuditInput, request: Request, operation: Operation, findings: Findings) -> None:
+def _check_response(audit_input: AuditInput, request: Request, operation: Operation, findings: Findings) -> None:
     """Check that an acknowledged trip exists with the requested stops, and that a refused trip was not confirmed."""
     if operation.outcome == "ok":
         _check_acknowledged(audit_input, operation, findings)

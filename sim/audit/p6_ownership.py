@@ -75,7 +75,7 @@ def _check_kept(audit_input: AuditInput, database: Database, findings: Findings)
     """Check that only owners cache decisions."""
     by_key = audit_input.callers.by_key
     name = database.node.id
-    for kept in database.answers:
+    for kept in database.responses:
         request = by_key.get(kept.key)
         if request is None or request.attempts[0].point is None:
             continue

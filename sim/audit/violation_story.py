@@ -6,12 +6,12 @@ from typing import Any
 
 from sim.audit.reading.history import Operation
 from sim.audit.reading.rows import (
-    AnswerRow,
     EntryRow,
     Event,
     PointRow,
     PointVersion,
     ReservationRow,
+    ResponseRow,
     Row,
     SessionRow,
     TripRow,
@@ -61,7 +61,7 @@ _TABLES: dict[type, str] = {
     SessionRow: "session",
     TripRow: "trip",
     EntryRow: "waiting_entry",
-    AnswerRow: "idempotency_key",
+    ResponseRow: "idempotency_key",
 }
 _SHOWN: dict[type, tuple[str, ...]] = {
     PointRow: ("max_power_w", "price_per_kwh_minor", "maintenance", "fault", "epoch", "seq"),
@@ -103,7 +103,7 @@ _SHOWN: dict[type, tuple[str, ...]] = {
         "first_ver",
         "last_ver",
     ),
-    AnswerRow: ("status", "epoch", "seq"),
+    ResponseRow: ("status", "epoch", "seq"),
 }
 
 
@@ -147,7 +147,7 @@ def _event_line(event: Event) -> str:
 def _row_line(row: Row) -> str:
     shown = _SHOWN[type(row)]
     members = {name: value for name, value in row._asdict().items() if name in shown}
-    name = row.key if isinstance(row, AnswerRow) else row.id
+    name = row.key if isinstance(row, ResponseRow) else row.id
     return f"  table {_TABLES[type(row)]}, {name}: {members_text(members)}"
 
 

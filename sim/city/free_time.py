@@ -15,8 +15,8 @@ from sim.util.wording import count, duration
 _USUAL_WINDOW_MS = 60_000
 _HORIZON_SHARE = 0.9
 """Part of a point's horizon that crowds use. The rest allows for a node whose clock is behind."""
-_ANSWER_MS = 60_000
-"""Civil time that a crowd has for its answers, before the first of its windows can no longer be cancelled."""
+_RESPONSE_MS = 60_000
+"""Civil time that a crowd has for its responses, before the first of its windows can no longer be cancelled."""
 _FREE = b"\0"
 _WANTED = b"\1"
 _DOUBTFUL = b"\2"
@@ -67,7 +67,7 @@ def _slots_needed(crowd: Crowd) -> int:
 
 def _allowed_slots(point: CityPoint, crowd: Crowd, due_s: float) -> range:
     """Return the slots that the point's terms let a crowd reserve, and cancel afterwards."""
-    earliest_ms = (due_s + crowd.within_s) * 1000 + _ANSWER_MS + point.term_ms("cancel_until_s")
+    earliest_ms = (due_s + crowd.within_s) * 1000 + _RESPONSE_MS + point.term_ms("cancel_until_s")
     latest_ms = due_s * 1000 + _HORIZON_SHARE * point.term_ms("horizon_s")
     return range(ceil(earliest_ms / window_ms(point)), ceil(latest_ms / window_ms(point)))
 

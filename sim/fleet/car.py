@@ -24,7 +24,7 @@ _MS = 1000
 
 @dataclass(frozen=True, slots=True)
 class Reply:
-    """The value of a request's event. Without an answer from a node, ``status`` is 0 and ``body`` is None."""
+    """The value of a request's event. Without a response from a node, ``status`` is 0 and ``body`` is None."""
 
     ok: bool
     status: int
@@ -36,7 +36,7 @@ class Call(Process):
 
     @property
     def ok(self) -> bool:
-        """Whether the call has ended without an exception, as for any event. ``value.ok`` has the node's answer."""
+        """Whether the call has ended without an exception, as for any event. ``value.ok`` has the node's response."""
         if not self.triggered:
             raise AttributeError("this call has no value yet; yield the call first")
         return super().ok
@@ -148,7 +148,7 @@ class Car:
     def charge(self, reservation: Reply, *, wh: float) -> Event:
         """Wait for a reservation's start, plug in, charge ``wh`` watt-hours or until the window ends, and unplug.
 
-        The value is the answer to unplugging, or the refusal to plug in.
+        The value is the response to unplugging, or the refusal to plug in.
 
         ::
 

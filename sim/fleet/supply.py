@@ -11,8 +11,8 @@ from nodes.domain.ids import owner_of
 from nodes.requests.actions import FollowPower
 from nodes.requests.request import Request
 from sim.city.site_power.intake import Intake
-from sim.fleet.client.request_outcome import read_answer
-from sim.fleet.client.target import NoAnswerError, NotSentError
+from sim.fleet.client.request_outcome import read_response
+from sim.fleet.client.target import NoResponseError, NotSentError
 from sim.fleet.driver import Driver
 from sim.records.history import Json
 
@@ -65,7 +65,7 @@ class LimitFollower:
                 yield self._environment.timeout(_STARTING_ASK_S if power and power["reason"] == "starting" else _ASK_S)
 
     async def _ask(self) -> Json | None:
-        """Acknowledge the limit in force, and return the node's newest; None: there is no answer."""
+        """Acknowledge the limit in force, and return the node's newest; None: there is no response."""
         client = self._driver.client
         point_id = self._session["point_id"]
         request = Request(point_id, FollowPower(self._session["id"], self._applied, self._driver.id))
@@ -73,8 +73,8 @@ class LimitFollower:
         if client.city.companies is not None:
             node_id, request = client.city.companies.through_home(node_id, request)
         try:
-            outcome = read_answer(await client.target.ask(node_id, request, client.scenario.client.timeout_ms))
-        except (NotSentError, NoAnswerError):
+            outcome = read_response(await client.target.ask(node_id, request, client.scenario.client.timeout_ms))
+        except (NotSentError, NoResponseError):
             return None
         power: Json | None = outcome.body["power"] if outcome.kind == "ok" else None
         return power

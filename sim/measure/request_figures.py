@@ -86,7 +86,7 @@ class Requests:
     by_node: dict[str, RequestFigures]
     """The figures by the node to which the requests were sent, which may have forwarded them."""
     span_s: float
-    """The history's time until the last answer to a request that was due during the load."""
+    """The history's time until the last response to a request that was due during the load."""
     latency_over_time: LatencyOverTime | None
     """Percentiles of the requests of all kinds that were due during the load."""
     per_vehicle: float | None

@@ -78,7 +78,7 @@ class Attempt:
     def commit(self, row: Row, *, if_unchanged: bool = False) -> Coroutine[Any, Any, bool]:
         """Decide the request on the reservations of ``row``, and return True when the result is on disk. Await the call.
 
-        The driver gets the answer, which may be a refusal by the node's rules. Reservations that other attempts have
+        The driver gets the response, which may be a refusal by the node's rules. Reservations that other attempts have
         made since the read are overlooked. With ``if_unchanged``, the call returns False and has no effect if the
         point has changed since the read. After the request's deadline, the call returns True and has no effect.
         """

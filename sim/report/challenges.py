@@ -133,7 +133,7 @@ def _challenges(
 
 
 def _durability(report: Report, operations: Operations) -> Challenge:
-    """Return the challenge of P2: the changes whose answers were compared with the disk, or else the crashes that count."""
+    """Return the challenge of P2: the changes whose responses were compared with the disk, or else the crashes that count."""
     if (changes := report.run.figures.get("acknowledged_change")) is not None:
         return Challenge("acknowledged change", changes, "fleet.vehicles")
     kills = [fault for fault in report.faults if fault.kind in _KILLS]

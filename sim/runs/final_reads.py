@@ -1,4 +1,4 @@
-"""The last requests of a run on real nodes, whose answers the audit compares with the history and the databases."""
+"""The last requests of a run on real nodes, whose responses the audit compares with the history and the databases."""
 
 import asyncio
 from collections.abc import Mapping, Sequence

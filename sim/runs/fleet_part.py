@@ -199,7 +199,7 @@ def run_worker() -> NoReturn:
     worker = _Worker()
     Thread(target=loop.run_forever, daemon=True).start()
 
-    def answer(name: str, *arguments: Any) -> Any:
+    def respond(name: str, *arguments: Any) -> Any:
         if name == "clock":
             return time.monotonic_ns()
         try:
@@ -209,4 +209,4 @@ def run_worker() -> NoReturn:
         except Exception as error:
             raise WorkerError(str(error) if isinstance(error, OSError) else repr(error)) from error
 
-    serve(answer, lambda: _IDLE_S if worker.run is None else _SILENCE_S)
+    serve(respond, lambda: _IDLE_S if worker.run is None else _SILENCE_S)

@@ -1,4 +1,4 @@
-"""Liveness checks after all faults have ended: every request must now get an answer.
+"""Liveness checks after all faults have ended: every request must now get a response.
 
 Requests with an unknown outcome are repeated under their idempotency keys, open charges are stopped, a window is
 reserved and cancelled on every node, and every node is read. A request that stays unanswered reveals something that is

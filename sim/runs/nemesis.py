@@ -18,7 +18,7 @@ from sim.scenario.schema import Scenario
 
 _ORDERS_EVERY_S = 0.1
 Inject = Callable[[Fault, Callable[[], Awaitable[None]]], Awaitable[None]]
-_Answer = Callable[[str | None], None]
+_Respond = Callable[[str | None], None]
 """Answers a spectator's order with the reason for a refusal, or with None when the order has begun."""
 
 
@@ -65,27 +65,27 @@ class Nemesis:
         """SimPy process that carries out or refuses each order of a spectator, and answers the order."""
         while True:
             for order in spectator.take_orders():
-                answer = partial(spectator.answer, order)
+                respond = partial(spectator.respond, order)
                 if closing.triggered or self._limits.has_ended:
-                    answer("the vehicles are already leaving")
+                    respond("the vehicles are already leaving")
                 elif order.action == "end":
                     self._limits.end_by_hand()
-                    answer(None)
+                    respond(None)
                 else:
-                    self._begin_ordered(order, answer)
+                    self._begin_ordered(order, respond)
             yield self._environment.timeout(_ORDERS_EVERY_S * self._time.scale)
 
-    def _begin_ordered(self, order: Order, answer: _Answer) -> None:
+    def _begin_ordered(self, order: Order, respond: _Respond) -> None:
         """Break a host that is up. The fault ends by ``time.duration_s``, as it does in virtual time."""
         at_s = round(self._environment.now, 3)
         for_s = round(min(order.seconds * self._time.scale, self._time.duration_s - at_s), 3)
         if for_s <= 0:
-            answer("no more drivers arrive")
+            respond("no more drivers arrive")
         elif under_way := self._under_way(order.host):
             fault = under_way[0].fault
-            answer(f"the {named(fault.kind, fault.on_node)} is still under way")
+            respond(f"the {named(fault.kind, fault.on_node)} is still under way")
         else:
-            self._begin(order.fault(at_s, for_s), answer)
+            self._begin(order.fault(at_s, for_s), respond)
 
     def _play_planned(self, fault: Fault) -> Generator[Event, Any, None]:
         yield self._limits.or_aborted(self._environment.timeout(fault.at_s))
@@ -98,20 +98,20 @@ class Nemesis:
         unmended = (injection for injection in self._injections if not injection.mended.triggered)
         return [injection for injection in unmended if _host_of(injection.fault) == host]
 
-    def _begin(self, fault: Fault, answer: _Answer | None = None) -> Event:
-        """Begin a fault. ``answer`` belongs to the spectator's order, and is None for a planned fault."""
-        mended = self._pacer.event_of(self._play(fault, answer))
-        self._injections.append(_Injection(fault, answer is not None, mended))
+    def _begin(self, fault: Fault, respond: _Respond | None = None) -> Event:
+        """Begin a fault. ``respond`` belongs to the spectator's order, and is None for a planned fault."""
+        mended = self._pacer.event_of(self._play(fault, respond))
+        self._injections.append(_Injection(fault, respond is not None, mended))
         return mended
 
-    async def _play(self, fault: Fault, answer: _Answer | None) -> None:
+    async def _play(self, fault: Fault, respond: _Respond | None) -> None:
         async def hold() -> None:
             """Record the fault and wait for the fault's duration. The fault is active until this coroutine returns."""
             broken_s = self._pacer.now_s()
-            self._record.fault(fault, "broken", broken_s, by_hand=answer is not None)
+            self._record.fault(fault, "broken", broken_s, by_hand=respond is not None)
             self.played.append(fault.model_copy(update={"at_s": round(broken_s, 3)}))
-            if answer is not None:
-                answer(None)
+            if respond is not None:
+                respond(None)
             await asyncio.sleep(fault.for_s / self._time.scale)
             self._record.fault(fault, "mending", self._pacer.now_s())
 

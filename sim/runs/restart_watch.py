@@ -1,4 +1,4 @@
-"""Notices restarts of nodes that the run didn't cause, by the epochs in the nodes' answers."""
+"""Notices restarts of nodes that the run didn't cause, by the epochs in the nodes' responses."""
 
 from dataclasses import dataclass
 
@@ -8,7 +8,7 @@ from sim.scenario.faults import STANDBY_KINDS
 
 
 @dataclass(frozen=True, slots=True)
-class _Answer:
+class _Response:
     """The latest answer with a node's highest epoch."""
 
     epoch: int
@@ -17,13 +17,13 @@ class _Answer:
 
 
 class RestartWatch:
-    """Reads a history's lines while they are written. Each start of a node raises the epoch of the node's answers."""
+    """Reads a history's lines while they are written. Each start of a node raises the epoch of the node's responses."""
 
     def __init__(self) -> None:
         self.restarts: list[tuple[str, Json]] = []
         """Each unplanned restart: the node, and the content of the history's line ``restart``."""
         self._open: dict[int, Json] = {}
-        self._latest: dict[str, _Answer] = {}
+        self._latest: dict[str, _Response] = {}
         self._planned: dict[str, int] = {}
         """Number of planned crashes whose restart hasn't been seen yet, by node."""
         self._has_standbys = False
@@ -38,20 +38,20 @@ class RestartWatch:
         elif (invoke := self._open.pop(process, None)) is not None and line.get("witness") and line.get("point"):
             is_view = invoke.get("value", {}).get("what") == "view"  # a view may be of an earlier epoch
             if not is_view:
-                self._note_answer(invoke, line)
+                self._note_response(invoke, line)
 
     def _note_fault(self, line: Json) -> None:
         self._has_standbys |= line["f"] in STANDBY_KINDS
         if line["f"] == "crash" and line["value"]["state"] == "broken":
             self._planned[line["node"]] = self._planned.get(line["node"], 0) + 1
 
-    def _note_answer(self, invoke: Json, completion: Json) -> None:
+    def _note_response(self, invoke: Json, completion: Json) -> None:
         node_id = owner_of(completion["point"])
         epoch = completion["witness"][0]
         before = self._latest.get(node_id)
         if before is not None and epoch < before.epoch:
             return
-        self._latest[node_id] = _Answer(epoch, invoke["index"], invoke["time_ns"])
+        self._latest[node_id] = _Response(epoch, invoke["index"], invoke["time_ns"])
         if before is None or epoch == before.epoch:
             return
         planned = self._planned.pop(node_id, 0)

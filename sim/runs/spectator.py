@@ -52,5 +52,5 @@ class Spectator(Protocol):
     def take_orders(self) -> list[Order]:
         """Return the orders since the last call, without waiting."""
 
-    def answer(self, order: Order, refusal: str | None) -> None:
+    def respond(self, order: Order, refusal: str | None) -> None:
         """Take note that the run has begun to carry out an order, or has refused the order for a reason."""

@@ -152,7 +152,7 @@ class SplitFleet(WholeFleet):
         client = scenario.client.model_copy(update={"connections_max": ceil(scenario.client.connections_max / count)})
         shared = replace(assignment, scenario=scenario.model_copy(update={"client": client}))
         await asyncio.gather(*(part.worker.call("prepare", shared, at, count) for at, part in enumerate(self._parts)))
-        for part in self._parts:  # one at a time: the quicker the answers, the narrower the bounds
+        for part in self._parts:  # one at a time: the quicker the responses, the narrower the bounds
             part.offsets_ns.append(await part.worker.measure_clock())
 
     def history(self, file: BinaryIO, on_record: OnRecord) -> HistoryWriter:

@@ -18,8 +18,8 @@ from sim.errors import WorkerError
 _MODULE = "sim.runs.fleet_part"
 _START_S = 120.0
 """Time limit for a worker's start, and for planning a large fleet, on a busy machine."""
-_ANSWER_S = 15.0
-"""Time limit for a worker's answer during a run, after which the worker is considered lost."""
+_RESPONSE_S = 15.0
+"""Time limit for a worker's response during a run, after which the worker is considered lost."""
 _CLOCK_READINGS = 16
 _SENDING_S = 1.0
 """Time allowed for sending the fleet to the workers."""
@@ -48,7 +48,7 @@ class Worker:
 
     async def call(self, name: str, *arguments: Any) -> Any:
         """Call a method of ``sim.runs.fleet_part._Worker``."""
-        timeout_s = _START_S if name == "prepare" else _ANSWER_S
+        timeout_s = _START_S if name == "prepare" else _RESPONSE_S
         return await asyncio.get_running_loop().run_in_executor(self._thread, self._call, name, arguments, timeout_s)
 
     async def measure_clock(self) -> tuple[int, int]:
@@ -69,7 +69,7 @@ class Worker:
         highs = []
         for _ in range(_CLOCK_READINGS):
             asked_ns = time.monotonic_ns()
-            theirs_ns = self._call("clock", (), _ANSWER_S)
+            theirs_ns = self._call("clock", (), _RESPONSE_S)
             lows.append(theirs_ns - time.monotonic_ns())
             highs.append(theirs_ns - asked_ns)
         low, high = sorted((max(lows), min(highs)))  # drift may cross them

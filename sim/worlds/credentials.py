@@ -10,7 +10,7 @@ from nodes.auth.tokens import Grant, sign
 from nodes.requests.actions import PlanTrip, reports_energy
 from nodes.requests.principal import Role
 from nodes.requests.request import Request
-from nodes.responses.answer import Answer
+from nodes.responses.response import Response
 
 _LIFETIME_S = 86_400
 """Lifetime of a token: longer than any run."""
@@ -30,7 +30,7 @@ class Credentials:
         self._mint = mint
         self._tokens: dict[str, str] = {}
         self._drivers: dict[str, str] = {}
-        """The driver of each reservation, session and trip that an answer contained."""
+        """The driver of each reservation, session and trip that a response contained."""
         if token is None and mint is not None:
             token = mint(Role.OPERATOR, _OPERATOR)
         self.operator = {} if token is None else {"Authorization": f"Bearer {token}"}
@@ -54,12 +54,12 @@ class Credentials:
             self._tokens[driver] = self._mint(Role.DRIVER, driver)
         return {"Authorization": f"Bearer {self._tokens[driver]}"}
 
-    def learn(self, request: Request, answer: Answer) -> None:
-        """Remember the driver of the reservations, sessions and trips in an answer."""
-        driver = None if self._mint is None or answer.status >= 300 else self._driver_of(request)
+    def learn(self, request: Request, response: Response) -> None:
+        """Remember the driver of the reservations, sessions and trips in a response."""
+        driver = None if self._mint is None or response.status >= 300 else self._driver_of(request)
         if driver is None:
             return
-        body: Any = answer.json()
+        body: Any = response.json()
         given = [body, *(body["stops"] if isinstance(request.action, PlanTrip) else ())]
         for entry in given:
             for name in (entry.get("id"), entry.get("reservation_id")):

@@ -19,7 +19,7 @@ from urllib.parse import quote
 from httptools import HttpParserError, HttpParserUpgrade, HttpResponseParser
 from yarl import URL
 
-from sim.fleet.client.target import NoAnswerError, NotSentError
+from sim.fleet.client.target import NoResponseError, NotSentError
 
 Response = tuple[int, dict[str, str], bytes]
 """Status, the wanted headers, body."""
@@ -58,7 +58,7 @@ class HttpClient:
     async def request(
         self, method: str, path: str, headers: Mapping[str, str], body: bytes, timeout_s: float
     ) -> Response:
-        """Send a request and return the response. Raises ``NotSentError`` or ``NoAnswerError``.
+        """Send a request and return the response. Raises ``NotSentError`` or ``NoResponseError``.
 
         ``timeout_s`` includes the wait for a connection. The coroutine awaits only futures, and so needs no separate
         task.
@@ -107,7 +107,7 @@ class HttpClient:
             connection.abort()
 
     async def close(self) -> None:
-        """Close all connections. Requests under way raise ``NoAnswerError``."""
+        """Close all connections. Requests under way raise ``NoResponseError``."""
         for opening in self._opening:
             opening.cancel()
         for connection in list(self._open):
@@ -234,11 +234,11 @@ class _Connection(asyncio.Protocol):
         return self._response
 
     def abort(self, reason: str = "disconnected") -> None:
-        """Close the connection. A request under way gets ``NoAnswerError``."""
+        """Close the connection. A request under way gets ``NoResponseError``."""
         self.is_reusable = False
         self.transport.abort()
         if (response := self._take_future()) is not None:
-            response.set_exception(NoAnswerError(reason))
+            response.set_exception(NoResponseError(reason))
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         self.transport = cast("asyncio.Transport", transport)

@@ -61,8 +61,8 @@ async def stops_in_doubt(session: aiohttp.ClientSession, urls: Mapping[str, str]
     total = 0
     for url in urls.values():
         try:
-            async with session.get(f"{url}/metrics") as answer:
-                lines = (await answer.text()).splitlines()
+            async with session.get(f"{url}/metrics") as response:
+                lines = (await response.text()).splitlines()
         except (aiohttp.ClientError, TimeoutError):
             return None
         total += sum(int(float(line.removeprefix(_IN_DOUBT))) for line in lines if line.startswith(_IN_DOUBT))
@@ -95,8 +95,8 @@ async def _read_points(session: aiohttp.ClientSession, url: str) -> PointVersion
     cursor = ""
     try:
         while True:
-            async with session.get(f"{url}&limit={_PAGE}{cursor}") as answer:
-                page = await answer.json()
+            async with session.get(f"{url}&limit={_PAGE}{cursor}") as response:
+                page = await response.json()
             for item in page["items"]:
                 known[item["id"]] = (item["witness"][0], item["witness"][1]), item["stale"]
             if not page.get("next_cursor"):

@@ -197,9 +197,9 @@ class StationRegistry:
         content = b""
         try:
             for _ in range(_TRIES):
-                async with session.request(method, url, json=body, headers=headers) as answer:
-                    status = answer.status
-                    content = await answer.read()
+                async with session.request(method, url, json=body, headers=headers) as response:
+                    status = response.status
+                    content = await response.read()
                 if status not in _BUSY:
                     break
                 await asyncio.sleep(1)

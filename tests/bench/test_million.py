@@ -20,7 +20,7 @@ def test_the_pages_of_a_snapshot_are_valid_and_match_their_hash() -> None:
     while True:
         page = read_snapshot_page("node001", json_bytes(continent.snapshot("node001", area, after, 3)))
         for point in page.items:
-            received.set(point.id, point.version)
+            received.set(point.id, point.witness)
         if page.next_after is None:
             break
         after = page.next_after
@@ -33,7 +33,7 @@ def test_only_its_two_holders_answer_for_a_part_of_a_cell() -> None:
     spot = OWNED["node001"][0]
     near = Near(spot.lat, spot.lon, 1)
     search = HeldSearch(Filters(near=near), "", 5, cells=(spot.cell,))
-    answers = [answer for node in OWNED if (answer := continent.held(node, search))["lacks"] is not None]
+    responses = [response for node in OWNED if (response := continent.held(node, search))["lacks"] is not None]
     by_lat = sorted((each for spots in OWNED.values() for each in spots), key=lambda each: each.lat)
-    assert [[item["id"] for item in each["items"]] for each in answers] == [brute_force(by_lat, near, 5)] * 2
+    assert [[item["id"] for item in each["items"]] for each in responses] == [brute_force(by_lat, near, 5)] * 2
     assert brute_force(by_lat, near, 5) == [spot.id]

@@ -20,7 +20,7 @@ from nodes.features.site_power import queries as site_queries
 from nodes.features.stations import queries as station_queries
 from nodes.ports import Batch, DriverBooking, JournalEvent, Loader, Recovered
 from nodes.requests.actions import ReadBookings
-from nodes.responses.answer import CachedResponse
+from nodes.responses.response import CachedResponse
 from nodes.store.codec import decode_event, encode_event
 from nodes.store.empty import load_empty
 
@@ -31,7 +31,7 @@ class Disk:
 
     epoch: int = 0
     events: list[JournalEvent] = field(default_factory=list)
-    answers: dict[str, CachedResponse] = field(default_factory=dict)
+    responses: dict[str, CachedResponse] = field(default_factory=dict)
     stations: dict[str, Station] = field(default_factory=dict)
     cards: dict[str, Card] = field(default_factory=dict)
     sites: dict[str, Site] = field(default_factory=dict)
@@ -77,7 +77,7 @@ class GatedStore:
         loaded[site_queries.load] = site_queries.Loaded(sites, allotments)
         loaded[station_queries.load] = station_queries.Loaded(stations, cards, [])
         asked = {load: loaded[load] for load in loaders}
-        return Recovered(self.disk.epoch, ver, points, list(self.disk.answers), Catalog(), asked)
+        return Recovered(self.disk.epoch, ver, points, list(self.disk.responses), Catalog(), asked)
 
     async def read(self, query: Any, *arguments: Any) -> Any:
         """Call the method for the query, in place of it."""
@@ -95,7 +95,7 @@ class GatedStore:
             raise self.failure
         self.batches.append(batch)
         self.disk.events.extend(batch.events)
-        self.disk.answers.update({kept.key: kept for kept in batch.answers})
+        self.disk.responses.update({kept.key: kept for kept in batch.responses})
         for record in batch.registered.values():
             if isinstance(record, Card):
                 self.disk.cards[record.id_tag] = record
@@ -109,10 +109,10 @@ class GatedStore:
             if record.is_deleted:
                 del table[record.id]
 
-    async def answer_find_answer(self, key: str) -> CachedResponse | None:
+    async def answer_find_response(self, key: str) -> CachedResponse | None:
         self._check_open()
         await asyncio.sleep(0)
-        return self.disk.answers.get(key)
+        return self.disk.responses.get(key)
 
     async def answer_find_reservation(self, reservation_id: str) -> Reservation | None:
         found = await self._find(reservation_id)

@@ -15,7 +15,7 @@ from nodes.healthcheck import healthcheck
 from nodes.runtime.broker_acl.files import AccessFolder
 from nodes.runtime.broker_acl.sync import AclSync
 from nodes.util.redaction import redacted, redacted_url
-from nodes.web.proxy import Call, NoNodeAnswers, Upstream
+from nodes.web.proxy import Call, NoNodeResponds, Upstream
 from sim.cli import app
 from sim.worlds.process import free_port
 from tests.nodes.running import running_node
@@ -152,7 +152,7 @@ async def test_logs_of_failed_requests(tmp_path: Path, caplog: pytest.LogCapture
     await runner.cleanup()
     upstream = Upstream([gone := f"http://me:{SECRET}@127.0.0.1:{port}"])
     await upstream.start()
-    with pytest.raises(NoNodeAnswers):
+    with pytest.raises(NoNodeResponds):
         await upstream.send(Call("GET", "/", [], b""))
     await upstream.stop()
     assert "cannot connect to http://***@127.0.0.1" in caplog.text

@@ -79,15 +79,15 @@ class Page:
         return response.status, answer
 
     async def succeed(self, name):
-        status, answer = await self.execute(name)
-        assert status < 300, (name, answer)
-        return answer
+        status, response = await self.execute(name)
+        assert status < 300, (name, response)
+        return response
 
-    def _remember_ids(self, name, answer):
+    def _remember_ids(self, name, response):
         if name == "reserveWeekly":
-            assert "urn:recarga:problem" not in str(answer), answer
-            self._ids["r"] = re.search(r"[\w.-]+\.r\d+-\d+", str(answer))[0]
-        for item in (answer, *(answer["items"] if name == "listBills" else ())):
+            assert "urn:recarga:problem" not in str(response), response
+            self._ids["r"] = re.search(r"[\w.-]+\.r\d+-\d+", str(response))[0]
+        for item in (response, *(response["items"] if name == "listBills" else ())):
             if kind := _kind_of(item.get("id", "")):
                 self._ids[kind] = item["id"]
 
@@ -141,12 +141,12 @@ async def walk(url, token=None):
         has_bill = await take_first_steps(page)
         await page.succeed("reserve")
         for name in ORDER:
-            status, answer = await page.execute(name)
+            status, response = await page.execute(name)
             if status >= 300:
                 description = page.operations[name][2]["description"]
-                assert status < 500, (name, answer)
-                assert _NEEDS in description, (name, answer)
-                assert not _ONLY_AN_ID.search(description), (name, answer)
+                assert status < 500, (name, response)
+                assert _NEEDS in description, (name, response)
+                assert not _ONLY_AN_ID.search(description), (name, response)
                 refused.add(name)
     assert ("getBill" not in refused) == has_bill
     return refused

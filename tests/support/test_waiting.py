@@ -9,13 +9,13 @@ from tests.support.waiting import VIRTUAL_PATIENCE_S, until, wait_until
 
 
 async def test_a_coroutine_is_awaited_and_not_taken_as_true():
-    answers = [False, False, True]
+    responses = [False, False, True]
 
-    async def answer():
-        return answers.pop(0)
+    async def respond():
+        return responses.pop(0)
 
-    await until(answer, every_s=0)
-    assert not answers
+    await until(respond, every_s=0)
+    assert not responses
 
 
 def test_in_virtual_time_a_wait_has_a_limit_of_its_own():

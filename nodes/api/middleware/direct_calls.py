@@ -11,7 +11,7 @@ from fastapi.routing import APIRoute
 from starlette.routing import BaseRoute
 from starlette.types import ASGIApp, Message, Receive, Scope, Send
 
-from nodes.api.errors import EXPECTED_ERRORS, error_response
+from nodes.api.errors import EXPECTED_ERRORS, http_error
 from nodes.api.middleware.caller import identity_of
 from nodes.requests.principal import Role
 
@@ -80,7 +80,7 @@ class DirectCalls:
             scope["route"] = endpoint.route
             response = await endpoint.call(**arguments)
         except EXPECTED_ERRORS as error:
-            response = error_response(http, error)
+            response = http_error(http, error)
         await response(scope, receive, send)
 
 

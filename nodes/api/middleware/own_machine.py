@@ -8,7 +8,7 @@ from nodes.api.request_handler import respond
 from nodes.api.server.cross_origin import ALLOWED_ORIGIN_KEY
 from nodes.api.server.locality import is_from_elsewhere
 from nodes.errors import Forbidden
-from nodes.responses.problems import error_answer
+from nodes.responses.problems import error_response
 
 _REFUSAL = (
     "this node has no keys, so it serves only its own machine, at localhost. To serve others through a proxy, "
@@ -31,4 +31,4 @@ class OwnMachineOnly:
         if not is_from_elsewhere(scope.get("headers", ()), is_page_allowed=is_page_allowed):
             return self._app(scope, receive, send)
         self._refused(Forbidden.__name__)
-        return respond(error_answer(Forbidden(_REFUSAL)))(scope, receive, send)
+        return respond(error_response(Forbidden(_REFUSAL)))(scope, receive, send)

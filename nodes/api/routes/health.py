@@ -1,8 +1,9 @@
 """``/healthz``, ``/readyz``, ``/metrics``: for monitoring."""
 
 import orjson
-from fastapi import APIRouter, Response
+from fastapi import APIRouter
 from fastapi import Request as HttpRequest
+from fastapi import Response as HttpResponse
 
 from nodes.actors.admission import Source
 from nodes.api.documentation import success
@@ -23,7 +24,7 @@ def health_router(handler: RequestHandler) -> APIRouter:
     api = Operations("operation")
     node = handler.node
 
-    def health(status: str, code: int) -> Response:
+    def health(status: str, code: int) -> HttpResponse:
         body = {
             "status": status,
             "node": node.id,
@@ -32,7 +33,7 @@ def health_router(handler: RequestHandler) -> APIRouter:
         }
         if node.is_area_loaded() is not None:
             body["is_large"] = True
-        return Response(orjson.dumps(body), code, media_type="application/json")
+        return HttpResponse(orjson.dumps(body), code, media_type="application/json")
 
     @api.get(
         "/healthz",
@@ -43,7 +44,7 @@ def health_router(handler: RequestHandler) -> APIRouter:
         has_problems=False,
         source=Source.PROBE,
     )
-    async def is_alive() -> Response:
+    async def is_alive() -> HttpResponse:
         """Returns 200 while the process responds, even without a connection to the broker, which reservations don't
         need.
         """
@@ -64,7 +65,7 @@ def health_router(handler: RequestHandler) -> APIRouter:
         has_problems=False,
         source=Source.PROBE,
     )
-    async def is_ready() -> Response:
+    async def is_ready() -> HttpResponse:
         """Returns 503 if the node is stopping, has a failed or locked database, or must not serve (the log says why)."""
         if node.forked is not None:
             return health("forked", 503)
@@ -83,16 +84,16 @@ def health_router(handler: RequestHandler) -> APIRouter:
         OPERATORS | NODES | {Role.READER},
         {200: {"content": {"text/plain": {"schema": {"type": "string"}}}, "description": "Metrics"}},
         is_forwarded=False,
-        response_class=Response,
+        response_class=HttpResponse,
         cost="points",
         source=Source.PROBE,
     )
-    async def get_metrics(http: HttpRequest, asked: OnlyThisNode = None) -> Response:
+    async def get_metrics(http: HttpRequest, asked: OnlyThisNode = None) -> HttpResponse:
         """All metrics of the node in Prometheus' text format."""
         check_token_for(http, node.id)
         handler.check_is_this_node(asked)
         is_large = len(node.actor.actors) > _POINTS_AT_ONCE
         text = await node.metrics.text_in_steps() if is_large else node.metrics.text()
-        return Response(text, media_type=_METRICS_TYPE)
+        return HttpResponse(text, media_type=_METRICS_TYPE)
 
     return api.router

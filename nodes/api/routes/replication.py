@@ -2,8 +2,9 @@
 
 from typing import Annotated
 
-from fastapi import APIRouter, Query, Response
+from fastapi import APIRouter, Query
 from fastapi import Request as HttpRequest
+from fastapi import Response as HttpResponse
 
 from nodes.api.documentation import query_docs
 from nodes.api.operations import NODES, Operations
@@ -48,7 +49,7 @@ def replication_router(handler: RequestHandler) -> APIRouter:
         after: Annotated[int, Query(ge=0, le=_VER_MAX, description="only events after this `ver`")] = 0,
         limit: counted = limits.page_size,
         cells: _Cells = None,
-    ) -> Response:
+    ) -> HttpResponse:
         """Returns events without drivers, sorted by `ver`, which has no gaps.
 
         `points` has the present state of the points concerned.
@@ -70,7 +71,7 @@ def replication_router(handler: RequestHandler) -> APIRouter:
         after: Annotated[PointId | None, Query(description="`next_after` of the previous page")] = None,
         limit: counted = limits.page_size,
         cells: _Cells = None,
-    ) -> Response:
+    ) -> HttpResponse:
         """Returns the points sorted by id, in the present state at the owner.
 
         All pages together are complete up to the `head_ver` of the first page.
@@ -85,7 +86,7 @@ def replication_router(handler: RequestHandler) -> APIRouter:
         AttestedAnswer,
         docs=query_docs(),
     )
-    async def get_attested(http: HttpRequest, of: NodeId, node_id: AskedNode = None) -> Response:
+    async def get_attested(http: HttpRequest, of: NodeId, node_id: AskedNode = None) -> HttpResponse:
         """Returns the highest journal position that the node `of` itself has confirmed; gossip doesn't count.
 
         Before serving, a node asks the other nodes for its own position. A position higher than in the node's database

@@ -25,28 +25,28 @@ from nodes.domain.waiting.entry import WaitingEntry
 from nodes.responses.record_models import ModelOf
 
 
-class AnswerModel(BaseModel):
+class ResponseModel(BaseModel):
     """Base of response bodies. Later versions may add members."""
 
     model_config = ConfigDict(extra="allow", defer_build=True)  # clients read only the declarations
 
 
-class TermsAnswer(ModelOf[AnswerModel, Terms, response_field_without_range]):
+class TermsAnswer(ModelOf[ResponseModel, Terms, response_field_without_range]):
     """Terms of reserving and using a point, in seconds."""
 
 
-class LocationAnswer(ModelOf[AnswerModel, Location, response_field_without_range]):
+class LocationAnswer(ModelOf[ResponseModel, Location, response_field_without_range]):
     """The location of a point in WGS 84 degrees."""
 
 
-class NextFree(AnswerModel):
+class NextFree(ResponseModel):
     """The next free window; ``end_ms`` is null if no reservation follows."""
 
     start_ms: Millis
     end_ms: Millis | None
 
 
-class Taken(AnswerModel):
+class Taken(ResponseModel):
     """The time until which a point is in use or reserved."""
 
     until_ms: Millis
@@ -58,7 +58,7 @@ class Taken(AnswerModel):
     )
 
 
-class _OfPoint(AnswerModel):
+class _OfPoint(ResponseModel):
     id: PointId
     node: NodeId
 
@@ -90,7 +90,7 @@ class PointAnswer(ModelOf[_OfPoint, PointSpec, response_field]):
     )
 
 
-class MissingPointsAnswer(AnswerModel):
+class MissingPointsAnswer(ResponseModel):
     """Points that may be missing from a page, and the problem behind the gap."""
 
     node: NodeId = Field(
@@ -104,7 +104,7 @@ class MissingPointsAnswer(AnswerModel):
     detail: str
 
 
-class PointPage(AnswerModel):
+class PointPage(ResponseModel):
     """Points, sorted by id."""
 
     items: list[PointAnswer]
@@ -116,7 +116,7 @@ class PointPage(AnswerModel):
     )
 
 
-class CalendarAnswer(AnswerModel):
+class CalendarAnswer(ResponseModel):
     """Reserved windows of a point, sorted by time."""
 
     point_id: PointId
@@ -127,7 +127,7 @@ class CalendarAnswer(AnswerModel):
     known_until_ms: Millis | None = Field(description="the time up to which `busy` is complete")
 
 
-class ReservationAnswer(ModelOf[AnswerModel, Reservation, response_field]):
+class ReservationAnswer(ModelOf[ResponseModel, Reservation, response_field]):
     """A reservation, which blocks the window `[start_ms, released_ms or end_ms)`."""
 
     no_show_ms: Millis | None = Field(
@@ -144,7 +144,7 @@ class ReservationAnswer(ModelOf[AnswerModel, Reservation, response_field]):
     witness: PointVersion
 
 
-class EntryAnswer(ModelOf[AnswerModel, WaitingEntry, response_field]):
+class EntryAnswer(ModelOf[ResponseModel, WaitingEntry, response_field]):
     """A place in the line of a site or a point."""
 
     position: int | None = Field(
@@ -166,7 +166,7 @@ class ChangedPointAnswer(PointAnswer):
     )
 
 
-class MissingAnswer(AnswerModel):
+class MissingAnswer(ResponseModel):
     """A node that did not respond, and the problem."""
 
     node: NodeId
@@ -174,7 +174,7 @@ class MissingAnswer(AnswerModel):
     detail: str
 
 
-class HeldPageAnswer(AnswerModel):
+class HeldPageAnswer(ResponseModel):
     """A page of reservations, sessions or trips, newest first. `missing` names the nodes that did not respond."""
 
     next_cursor: str | None = Field(
@@ -191,7 +191,7 @@ class ReservationPage(HeldPageAnswer):
     items: list[ReservationAnswer]
 
 
-class SessionPower(AnswerModel):
+class SessionPower(ResponseModel):
     """A session's share of its site's power."""
 
     version: int = Field(
@@ -203,7 +203,7 @@ class SessionPower(AnswerModel):
     reason: Reason | None = Field(description="why the limit is below the point's maximum power")
 
 
-class SessionAnswer(ModelOf[AnswerModel, Session, response_field]):
+class SessionAnswer(ModelOf[ResponseModel, Session, response_field]):
     """A charging session."""
 
     stop_pending: bool = Field(
@@ -225,7 +225,7 @@ class SessionPage(HeldPageAnswer):
     items: list[SessionAnswer]
 
 
-class HistoryAnswer(AnswerModel):
+class HistoryAnswer(ResponseModel):
     """The position that a node's journal has reached, with a summary of the node's points."""
 
     node: NodeId
@@ -254,7 +254,7 @@ class ToldPointAnswer(PointAnswer):
     )
 
 
-class JournalItem(AnswerModel):
+class JournalItem(ResponseModel):
     """An event of the journal."""
 
     ver: int
@@ -285,7 +285,7 @@ class SnapshotAnswer(HistoryAnswer):
     )
 
 
-class AttestedAnswer(AnswerModel):
+class AttestedAnswer(ResponseModel):
     """The journal position that the node `of` has confirmed to the responding node; `0` if there is none."""
 
     of: NodeId
@@ -297,14 +297,14 @@ class AttestedAnswer(AnswerModel):
     )
 
 
-class FieldError(AnswerModel):
+class FieldError(ResponseModel):
     """A validation error of one field."""
 
     field: str
     message: str
 
 
-class ProblemAnswer(AnswerModel):
+class ProblemAnswer(ResponseModel):
     """Problem details (RFC 9457)."""
 
     type: str = Field(examples=["urn:recarga:problem:window-taken"])
@@ -320,7 +320,7 @@ class ProblemAnswer(AnswerModel):
     retry_after_s: int | None = None
 
 
-class HealthAnswer(AnswerModel):
+class HealthAnswer(ResponseModel):
     """The health or readiness of the node."""
 
     status: str
@@ -332,14 +332,14 @@ class HealthAnswer(AnswerModel):
     )
 
 
-class LagAnswer(AnswerModel):
+class LagAnswer(ResponseModel):
     """How far the view of a node's points is behind the node's journal."""
 
     events: int = Field(description="number of events that the view lacks")
     since_ms: Millis | None = Field(description="since when the view is known to be outdated")
 
 
-class ReasonValues(AnswerModel):
+class ReasonValues(ResponseModel):
     """Values that detail the reason for a node's state; null where the reason has no such value."""
 
     by: NodeId | None = Field(description="the node that reported the state")
@@ -347,7 +347,7 @@ class ReasonValues(AnswerModel):
     indirect: int | None = Field(description="number of failed pings by other nodes on the responding node's behalf")
 
 
-class BrokerAnswer(AnswerModel):
+class BrokerAnswer(ResponseModel):
     """A node's connection to the MQTT broker."""
 
     connected: bool
@@ -357,7 +357,7 @@ class BrokerAnswer(AnswerModel):
     detail: str | None = Field(description="the reason or the topics of the refusal", examples=["not authorized"])
 
 
-class NodeAnswer(AnswerModel):
+class NodeAnswer(ResponseModel):
     """A node as seen by the responding node."""
 
     id: NodeId
@@ -393,7 +393,7 @@ class NodeAnswer(AnswerModel):
     reason_values: ReasonValues
 
 
-class RemovedAnswer(AnswerModel):
+class RemovedAnswer(ResponseModel):
     """A node that was removed."""
 
     id: NodeId
@@ -407,13 +407,13 @@ class RemovedAnswer(AnswerModel):
     )
 
 
-class NodeList(AnswerModel):
+class NodeList(ResponseModel):
     """All known nodes, the responding node first."""
 
     items: list[NodeAnswer]
 
 
-class FollowAnswer(AnswerModel):
+class FollowAnswer(ResponseModel):
     """A session's power limit."""
 
     power: SessionPower | None = Field(

@@ -211,7 +211,7 @@ class LimitedHttpProtocol(HttpToolsProtocol):
 
     def send_400_response(self, msg: str) -> None:
         """Respond with 400, or only close if the client would take the 400 for an earlier request's response."""
-        if self._may_answer():
+        if self._may_respond():
             super().send_400_response(msg)
         else:
             self.transport.close()
@@ -329,18 +329,18 @@ class LimitedHttpProtocol(HttpToolsProtocol):
         elif now_s - self._unread[1] > self.limits.stalled_timeout_s:
             self.transport.abort()
 
-    def _close(self, answer: bytes) -> None:
-        """Close the connection, after sending ``answer`` unless the client would match it to another request."""
+    def _close(self, response: bytes) -> None:
+        """Close the connection, after sending ``response`` unless the client would match it to another request."""
         if not self.transport.is_closing():
-            if answer and self._may_answer():
-                self._send_refusal(answer)
+            if response and self._may_respond():
+                self._send_refusal(response)
             self.transport.close()
 
     def _send_refusal(self, response: bytes) -> None:
         """Send a response that the application hasn't made. A node's protocol also counts and logs the response."""
         self.transport.write(response)
 
-    def _may_answer(self) -> bool:
+    def _may_respond(self) -> bool:
         """Whether the client would take a response written now for the response to the present request."""
         cycle: Any = self.cycle  # uvicorn has none before the first request
         if cycle is None:

@@ -15,13 +15,13 @@ _log = logging.getLogger("nodes.requests")
 class Refusals:
     """The record of a server's refusals. The log gets sums, because a line would cost more than the refusal."""
 
-    def __init__(self, count_answer: Callable[[str, int, float], None]) -> None:
-        self._count_answer = count_answer
+    def __init__(self, count_response: Callable[[str, int, float], None]) -> None:
+        self._count_response = count_response
         self._unlogged: Counter[int] = Counter()
 
     def add(self, operation: str, status: int, waited_s: float) -> None:
         """Record a refusal that was sent."""
-        self._count_answer(operation, status, waited_s)
+        self._count_response(operation, status, waited_s)
         if not self._unlogged:
             asyncio.get_running_loop().call_later(_LOG_INTERVAL_S, self.log)
         self._unlogged[status] += 1

@@ -16,7 +16,7 @@ from nodes.api.server.route_table import OTHER, RouteTable
 from nodes.config import Limits
 from nodes.domain.ids import POINT_ID_PATTERN
 from nodes.errors import Draining, RequestError
-from nodes.responses.problems import error_answer
+from nodes.responses.problems import error_response
 from nodes.util.deadline_queue import Waiter
 
 WAIT_KEY = "recarga.wait"
@@ -118,14 +118,14 @@ def _encoded(
 ) -> tuple[bytes, bytes]:
     """Return the head and the body of the response to an error."""
     error = kind(detail)
-    answer = error_answer(error)
+    response = error_response(error)
     headers = [
         *default_headers,
-        (b"content-length", b"%d" % len(answer.body)),
+        (b"content-length", b"%d" % len(response.body)),
         (b"content-type", b"application/problem+json"),
         (b"retry-after", b"%d" % error.retry_after_s),
     ]
     if not keeps_alive:
         headers.append((b"connection", b"close"))
     lines = b"".join(b"%s: %s\r\n" % header for header in headers)
-    return STATUS_LINE[answer.status] + lines + b"\r\n", answer.body
+    return STATUS_LINE[response.status] + lines + b"\r\n", response.body

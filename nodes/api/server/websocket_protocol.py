@@ -137,7 +137,7 @@ class LimitedWebSocket(WebSocketsSansIOProtocol):
             self.loop.call_later(_QUIET_S, self._linger, until_s)
 
     def handle_pong(self, event: Any) -> None:
-        """Expect an answer to every ping from now on.
+        """Expect a response to every ping from now on.
 
         uvicorn's own timeout wants each ping's payload back. Some stations answer without it, or not at all, and would be
         disconnected every minute.

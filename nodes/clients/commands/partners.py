@@ -220,10 +220,12 @@ async def _connect(
 
     # Not retried: a party takes its token A only once.
     path = f"{_path(name)}/ocpi{query_text({'node': server})}"
-    answer = (await context.network.client.ask_once("POST", path, body=body, timeout_s=_CONNECT_S)).data
-    way = "invited" if answer.get("token_a") else "may_pull" if answer.get("token") else "registered"
-    values = {"url": plain(answer["versions_url"]), "token": plain(answer.get("token_a") or answer.get("token"))}
-    context.print_line(json_line(answer) if context.json else context.localizer(f"connect.{way}", name=name, **values))
+    response = (await context.network.client.ask_once("POST", path, body=body, timeout_s=_CONNECT_S)).data
+    way = "invited" if response.get("token_a") else "may_pull" if response.get("token") else "registered"
+    values = {"url": plain(response["versions_url"]), "token": plain(response.get("token_a") or response.get("token"))}
+    context.print_line(
+        json_line(response) if context.json else context.localizer(f"connect.{way}", name=name, **values)
+    )
 
 
 def _party_token(context: CommandContext, file: Path | None) -> str:

@@ -54,7 +54,7 @@ class BrokerConnection:
     """An ``aiomqtt.Client`` for a single connection: ``open``, then ``subscribe`` and ``publish``, and always
     ``close``.
 
-    ``subscribe`` and ``publish`` wait as long as bytes arrive, because the answer may be queued behind all retained
+    ``subscribe`` and ``publish`` wait as long as bytes arrive, because the response may be queued behind all retained
     messages. Both raise ``MqttError`` after a silence of ``broker_timeout_s``; ``open`` has no time limit.
 
     All calls raise ``MqttError`` as soon as the connection ends. With aiomqtt alone, calls outlast the connection, and
@@ -126,8 +126,8 @@ class BrokerConnection:
     async def subscribe(self, topics: Sequence[str]) -> list[str]:
         """Subscribe to topic filters. Returns the filters refused by the broker."""
         calls = (self._client.subscribe([(topic, self.qos) for topic in packet]) for packet in _packets_of(topics))
-        answers = cast("list[list[ReasonCode]]", await self._unless_ended(asyncio.gather(*calls)))
-        codes = (code for answer in answers for code in answer)
+        responses = cast("list[list[ReasonCode]]", await self._unless_ended(asyncio.gather(*calls)))
+        codes = (code for response in responses for code in response)
         return [topic for topic, code in zip(topics, codes, strict=False) if code.is_failure]
 
     async def unsubscribe(self, topics: Sequence[str]) -> None:

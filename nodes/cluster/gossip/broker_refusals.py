@@ -117,7 +117,7 @@ class RefusalTracker:
             _log.info("broker %s: %s", self.broker, reason)
 
     def on_subscribed(self, refused: Sequence[str]) -> None:
-        """Record the broker's answer to a subscription, with the ``refused`` topic filters."""
+        """Record the broker's response to a subscription, with the ``refused`` topic filters."""
         self._awaits_echo = not refused
         self._probe = None
         if refused:

@@ -20,9 +20,9 @@ from nodes.domain.events import PointChanged, PointCreated
 from nodes.domain.json_object import Json
 from nodes.ports import Clock, JournalEvent, Store
 from nodes.requests.actions import FindPoints, ReadConfirmedPosition, ReadJournal, ReadSnapshot
-from nodes.responses.answer import Answer, JournalPosition
 from nodes.responses.problems import JOURNAL_TRIMMED, problem
 from nodes.responses.record_json import availability_json
+from nodes.responses.response import JournalPosition, Response
 from nodes.store.queries import journal_after
 from nodes.util.hooks import Hook
 from nodes.util.long_work import paced
@@ -75,7 +75,7 @@ class ReplicationEndpoint:
         """Return this node's position: the epoch and the journal's head."""
         return self._node_actor.epoch, self._node_actor.journal.ver
 
-    async def find(self, query: FindPoints) -> Answer:
+    async def find(self, query: FindPoints) -> Response:
         """Return the points with the requested name, except retired points."""
         if self._named is None:
             self._named = defaultdict(set)
@@ -85,9 +85,9 @@ class ReplicationEndpoint:
         named = (point for point in candidates if point.spec.name == query.name)
         found = [{"id": point.id} for point in named if point.spec.retired_ms is None]
         await self._node_actor.flushed()
-        return Answer(200, orjson.dumps({"items": found, "next_cursor": None}))
+        return Response(200, orjson.dumps({"items": found, "next_cursor": None}))
 
-    async def journal(self, query: ReadJournal, holder: str | None = None) -> Answer:
+    async def journal(self, query: ReadJournal, holder: str | None = None) -> Response:
         """Return events in order, and the present state of the points changed by the events.
 
         If the requested part of the journal has been trimmed, the response is the problem ``journal-trimmed``, and the
@@ -113,9 +113,9 @@ class ReplicationEndpoint:
         page["points"] = self._points(list(dict.fromkeys(journal_event.point_id for journal_event in events)))
         page["next_after"] = last if last < page["head_ver"] else None
         await self._node_actor.flushed()
-        return Answer(200, orjson.dumps(page))
+        return Response(200, orjson.dumps(page))
 
-    async def snapshot(self, query: ReadSnapshot, holder: str | None = None) -> Answer:
+    async def snapshot(self, query: ReadSnapshot, holder: str | None = None) -> Response:
         """Return a page of points in the present state, sorted by id. A holder gets only the points in its area."""
         limit = min(query.limit, self._limits.page_size_max)
         await self._hash_first()
@@ -127,9 +127,9 @@ class ReplicationEndpoint:
         page["items"] = self._points(wanted)
         page["next_after"] = wanted[-1] if first + limit < len(points) else None
         await self._node_actor.flushed()
-        return Answer(200, orjson.dumps(page))
+        return Response(200, orjson.dumps(page))
 
-    def attested(self, query: ReadConfirmedPosition) -> Answer:
+    def attested(self, query: ReadConfirmedPosition) -> Response:
         """Return the position that another node has confirmed to this node.
 
         ``vouched`` in the response says that this node's operator configured the other node's address.
@@ -137,7 +137,7 @@ class ReplicationEndpoint:
         known = self._view.nodes.get(query.of)
         epoch, ver = (0, 0) if known is None else known.attested
         vouched = known is not None and known.is_configured
-        return Answer(200, orjson.dumps({"of": query.of, "epoch": epoch, "ver": ver, "vouched": vouched}))
+        return Response(200, orjson.dumps({"of": query.of, "epoch": epoch, "ver": ver, "vouched": vouched}))
 
     def _held(self, holder: str | None, area: Area | None) -> PointsHash | None:
         return None if holder is None or area is None else self.subscribe(holder, area)
@@ -193,7 +193,7 @@ class ReplicationEndpoint:
         return max(self._first_ver, self.removed_ver() + 1)
 
 
-def _trimmed(first_ver: int) -> Answer:
+def _trimmed(first_ver: int) -> Response:
     detail = f"the journal begins at ver {first_ver}; read a snapshot instead"
     return problem(JOURNAL_TRIMMED, detail, first_ver=first_ver)
 

@@ -21,7 +21,7 @@ from nodes.errors import RequestError
 from nodes.ports import Clock, Peers, Timer
 from nodes.requests.actions import ReadConfirmedPosition
 from nodes.requests.request import Request
-from nodes.responses.answer import JournalPosition
+from nodes.responses.response import JournalPosition
 from nodes.util.supervisor import Supervisor
 
 WEIGHT_NEEDED = 2
@@ -122,7 +122,7 @@ class RollbackDetector:
         assert node.url is not None
         request = Request(node.node_id, ReadConfirmedPosition(self._node_id))
         try:
-            answer = await self._peers.ask(node.node_id, node.url, request, self._limits.fork_check_ms)
-            return read_strictly(ConfirmedPosition, answer.body) if answer.status == 200 else None
+            response = await self._peers.ask(node.node_id, node.url, request, self._limits.fork_check_ms)
+            return read_strictly(ConfirmedPosition, response.body) if response.status == 200 else None
         except (RequestError, ValueError):
             return None

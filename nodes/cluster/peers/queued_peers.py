@@ -7,7 +7,7 @@ from nodes.config import Limits
 from nodes.errors import NodeBusy
 from nodes.ports import Clock, Peers
 from nodes.requests.request import Request
-from nodes.responses.answer import Answer
+from nodes.responses.response import Response
 from nodes.util.deadline_queue import EARLIER_WAIT_SHARE, AwaitedTurn, DeadlineQueue, Waiter, left_ms
 
 BACKGROUND_REQUESTS_MAX = 8
@@ -35,7 +35,7 @@ class QueuedPeers:
         self._limits = limits
         self._connections: dict[str, _Connections] = {}
 
-    async def ask(self, node_id: str, url: str, request: Request, timeout_ms: int) -> Answer:
+    async def ask(self, node_id: str, url: str, request: Request, timeout_ms: int) -> Response:
         """Send a request as soon as a connection is free. Raises ``NodeBusy`` if no connection is free in time."""
         connections = self._connections.get(node_id)
         if connections is None:

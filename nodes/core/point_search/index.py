@@ -19,9 +19,9 @@ from nodes.domain.ids import owner_of
 from nodes.domain.json_object import Json
 from nodes.domain.point import Connector, Point, PointStatus
 from nodes.ports import BrokerRefusal, Clock, ReportsRefusals
-from nodes.responses.answer import Answer, Timing
 from nodes.responses.problems import AREA_MISSING, problem
 from nodes.responses.record_json import point_json
+from nodes.responses.response import Response, Timing
 from nodes.store.journal import Journal
 
 __all__ = ["Filters", "Near", "PointIndex", "PointSearch"]
@@ -266,7 +266,7 @@ def _fits(filters: Filters, name: str, connector: str | None, max_power_w: int, 
 class Searcher(Protocol):
     """Answers searches for points."""
 
-    async def page(self, filters: Filters, after: str, limit: int, *, is_timed: bool = False) -> Answer:
+    async def page(self, filters: Filters, after: str, limit: int, *, is_timed: bool = False) -> Response:
         """Return a page of the points of all nodes."""
 
 
@@ -278,7 +278,7 @@ class PointSearch:
         self._point_index = point_index
         self._clock = clock
 
-    async def page(self, filters: Filters, after: str, limit: int, *, is_timed: bool = False) -> Answer:
+    async def page(self, filters: Filters, after: str, limit: int, *, is_timed: bool = False) -> Response:
         """Return a page of points. Raises ``StoreError``.
 
         Waits until own points are durable; the wait is the ``write`` part of ``Server-Timing``.
@@ -292,4 +292,4 @@ class PointSearch:
         found_s = self._clock.stopwatch_s()
         await self._journal.flushed()
         timing = Timing(0.0, found_s - asked_s, self._clock.stopwatch_s() - found_s)
-        return Answer(200, body, timing=timing if is_timed else None)
+        return Response(200, body, timing=timing if is_timed else None)

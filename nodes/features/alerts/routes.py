@@ -2,8 +2,9 @@
 
 from typing import Annotated
 
-from fastapi import APIRouter, Path, Query, Response
+from fastapi import APIRouter, Path, Query
 from fastapi import Request as HttpRequest
+from fastapi import Response as HttpResponse
 
 from nodes.api.middleware.caller import caller_of
 from nodes.api.operations import OPERATORS, Operations
@@ -17,7 +18,7 @@ from nodes.domain.json_object import Json
 from nodes.features.alerts.monitor import AlertMonitor
 from nodes.features.alerts.schemas import AlertAnswer, AlertList, WebhookOutcomes
 from nodes.requests.principal import Caller
-from nodes.responses.answer import Answer
+from nodes.responses.response import Response
 
 _ALERT_ID_PATTERN = NODE_ID_PATTERN[:-1] + r"\.a[0-9]{1,15}-[0-9]{1,15}$"
 _AlertPath = Annotated[str, Path(alias="id", pattern=_ALERT_ID_PATTERN, examples=["server1.a1793602800000-1"])]
@@ -35,45 +36,45 @@ def alerts_router(handler: RequestHandler, monitor: AlertMonitor) -> APIRouter:
             NodeId | None,
             Query(alias="node", description="list only this node's alerts; default: the alerts of all nodes"),
         ] = None,
-    ) -> Response:
+    ) -> HttpResponse:
         """An alert closes by itself when the problem is over.
 
         An alert about a bill lasts until the bill is corrected, or the alert is dismissed.
         """
 
-        async def own() -> Answer:
+        async def own() -> Response:
             return _list(await monitor.read(), [node.id], [])
 
         if asked is not None or read_headers(http).forwarded_by is not None:  # forwarding drops `node`
-            return await handler.answer_at(http, asked, own, ignores_lock=True)
-        return await handler.answer(lambda: _of_network(node, monitor, caller_of(http)))
+            return await handler.respond_at(http, asked, own, ignores_lock=True)
+        return await handler.respond(lambda: _of_network(node, monitor, caller_of(http)))
 
     @api.delete("/alerts/{id}", "dismissAlert", "Dismiss an alert about a bill or a restore", OPERATORS, AlertList)
-    async def dismiss_alert(http: HttpRequest, alert_id: _AlertPath) -> Response:
+    async def dismiss_alert(http: HttpRequest, alert_id: _AlertPath) -> HttpResponse:
         """Closes an open `doubtful_bill`, `stop_missing`, `bills_misdated` or `database_restored` alert.
 
         Returns its node's open alerts.
         """
 
-        async def answer() -> Answer:
+        async def respond() -> Response:
             monitor.dismiss(alert_id)
             return _list(await monitor.read(), [node.id], [])
 
-        return await handler.answer_at(http, owner_of(alert_id), answer)
+        return await handler.respond_at(http, owner_of(alert_id), respond)
 
     @api.post("/webhooks/test", "testWebhooks", "Send a test event to a node's webhooks", OPERATORS, WebhookOutcomes)
-    async def test_webhooks(http: HttpRequest, asked: AskedNode = None) -> Response:
+    async def test_webhooks(http: HttpRequest, asked: AskedNode = None) -> HttpResponse:
         """Sends a signed `webhook.test` to each webhook address configured at the node's start, without retries."""
 
-        async def answer() -> Answer:
+        async def respond() -> Response:
             return ok({"items": await monitor.webhooks.test()})
 
-        return await handler.answer_at(http, asked, answer, {})
+        return await handler.respond_at(http, asked, respond, {})
 
     return api.router
 
 
-async def _of_network(node: Core, monitor: AlertMonitor, caller: Caller | None) -> Answer:
+async def _of_network(node: Core, monitor: AlertMonitor, caller: Caller | None) -> Response:
     node.check_history()
     question = Question(caller, monitor.read, api_get("/v1/alerts"), _alerts_from)
     gathered = await node.fan_out.gather(node.fan_out.nodes_of(caller), question)
@@ -84,6 +85,6 @@ def _alerts_from(node_id: str, body: Json) -> list[Json]:
     return [read_tolerantly(AlertAnswer, alert) | {"node": node_id} for alert in body["items"]]
 
 
-def _list(items: list[Json], nodes: list[str], missing: list[Json]) -> Answer:
+def _list(items: list[Json], nodes: list[str], missing: list[Json]) -> Response:
     items.sort(key=lambda item: (-item["since_ms"], item["subject"]))
     return ok({"items": items, "nodes": nodes, "missing": missing})

@@ -3,16 +3,16 @@
 from pydantic import Field
 
 from nodes.api.schemas.fields import Millis, NodeId, response_field
-from nodes.api.schemas.responses import AnswerModel, MissingAnswer
+from nodes.api.schemas.responses import MissingAnswer, ResponseModel
 from nodes.domain.alerts import AlertDetails, AlertKind
 from nodes.responses.record_models import ModelOf
 
 
-class AlertDetailsAnswer(ModelOf[AnswerModel, AlertDetails, response_field]):
+class AlertDetailsAnswer(ModelOf[ResponseModel, AlertDetails, response_field]):
     """Details of an alert. Members that don't apply to the alert's kind are null."""
 
 
-class AlertAnswer(AnswerModel):
+class AlertAnswer(ResponseModel):
     """A problem that needs an operator."""
 
     id: str = Field(
@@ -28,7 +28,7 @@ class AlertAnswer(AnswerModel):
     text: str = Field(examples=["Station CP1 is offline"])
 
 
-class AlertList(AnswerModel):
+class AlertList(ResponseModel):
     """Open alerts, newest first."""
 
     items: list[AlertAnswer]
@@ -36,7 +36,7 @@ class AlertList(AnswerModel):
     missing: list[MissingAnswer]
 
 
-class WebhookOutcome(AnswerModel):
+class WebhookOutcome(ResponseModel):
     """A receiver's response to a test event."""
 
     node: NodeId
@@ -49,7 +49,7 @@ class WebhookOutcome(AnswerModel):
     waiting: int = Field(description="number of messages about alerts that the receiver hasn't confirmed")
 
 
-class WebhookOutcomes(AnswerModel):
+class WebhookOutcomes(ResponseModel):
     """The results of a test, with an item for each `--webhook` of the node."""
 
     items: list[WebhookOutcome]

@@ -19,9 +19,9 @@ from nodes.features.billing.lists import bill_json
 from nodes.features.stations.gateway import StationGateway
 from nodes.features.tariffs.catalog import offer_at
 from nodes.ports import Store
-from nodes.responses.answer import Answer
 from nodes.responses.problem_types import PROBLEM_TYPES
 from nodes.responses.problems import INVALID_REQUEST, UNKNOWN_STATION, problem
+from nodes.responses.response import Response
 
 UNKNOWN_BILL = PROBLEM_TYPES["unknown-bill"]
 _REPLACED = PROBLEM_TYPES["bill-replaced"]
@@ -56,25 +56,25 @@ class BillOperator:
         self._store = store
         self._find_tariff = find_tariff
 
-    async def correct(self, bill_id: str, correction: Correction, by: str, *, is_preview: bool = False) -> Answer:
+    async def correct(self, bill_id: str, correction: Correction, by: str, *, is_preview: bool = False) -> Response:
         """Credit a bill and issue the corrected bill. Raises ``RequestError`` or ``StoreError``."""
         with self._node_actor.count_request():
             async with self._issuer.lock:
-                answer = await self._correct(bill_id, correction, by, is_preview)
+                response = await self._correct(bill_id, correction, by, is_preview)
             await self._node_actor.flushed()
-        return answer
+        return response
 
     async def assign(
         self, station_id: str, number: int, assignment: Assignment, by: str, *, is_preview: bool = False
-    ) -> Answer:
+    ) -> Response:
         """Bill a station's unassigned report. Raises ``RequestError`` or ``StoreError``."""
         with self._node_actor.count_request():
             async with self._issuer.lock:
-                answer = await self._assign(station_id, number, assignment, by, is_preview)
+                response = await self._assign(station_id, number, assignment, by, is_preview)
             await self._node_actor.flushed()
-        return answer
+        return response
 
-    async def _correct(self, bill_id: str, correction: Correction, by: str, is_preview: bool) -> Answer:
+    async def _correct(self, bill_id: str, correction: Correction, by: str, is_preview: bool) -> Response:
         found = await self._issuer.find(BillQuery(number=number_of(bill_id)))
         if found is None or found[0].id != bill_id:
             return problem(UNKNOWN_BILL, f"there is no bill {bill_id}")
@@ -118,7 +118,9 @@ class BillOperator:
             bill = await self._bill(number_of(bill.replaces))
         return bill.corrections
 
-    async def _assign(self, station_id: str, number: int, assignment: Assignment, by: str, is_preview: bool) -> Answer:
+    async def _assign(
+        self, station_id: str, number: int, assignment: Assignment, by: str, is_preview: bool
+    ) -> Response:
         station = self._stations.registry.stations.get(station_id)
         if station is None:
             return problem(UNKNOWN_STATION, f"there is no station {station_id}")
@@ -139,7 +141,7 @@ class BillOperator:
         ):
             return problem(_NOT_ASSIGNABLE, "its transaction is still running, and may get a bill of its own")
         drafted = await self._draft(station, report, assignment)
-        if isinstance(drafted, Answer):
+        if isinstance(drafted, Response):
             return drafted
         if is_preview:
             return _preview(drafted[1], drafted[0])
@@ -152,7 +154,7 @@ class BillOperator:
 
     async def _draft(
         self, station: Station, report: UnassignedReport, assignment: Assignment
-    ) -> tuple[Bill | None, Bill] | Answer:
+    ) -> tuple[Bill | None, Bill] | Response:
         """Return the bill replaced by an assignment and the draft of the new bill, or else the problem."""
         energy_wh = assignment.energy_wh or report.energy_wh
         if energy_wh is None:
@@ -180,7 +182,7 @@ class BillOperator:
             draft.id_tag = None  # a card's id is a credential, and the payer can read the bill
         return None, rules.energy_bill(draft, tariff, Corrections(assigned_wh=energy_wh))
 
-    async def _repeated(self, bill: Bill) -> Answer:
+    async def _repeated(self, bill: Bill) -> Response:
         return _issued(None if bill.replaces is None else await self._bill(bill.number - 1), bill)
 
     async def _bill(self, number: int) -> Bill:
@@ -200,18 +202,18 @@ def _is_repeated(asked: Assignment, by: str, report: UnassignedReport, bill: Bil
     return is_same_payer and is_same_point and said == (assigned_wh, bill.issued_by, bill.reason)
 
 
-def _preview(draft: Bill, former: Bill | None) -> Answer:
+def _preview(draft: Bill, former: Bill | None) -> Response:
     most_wh = energy_limit_wh(draft.place.max_power_w, (draft.ended_ms - draft.started_ms) or _UNTIMED_MS)
     is_too_much = draft.energy_wh > max(most_wh, 0 if former is None else former.energy_wh)
     shown = {name: getattr(draft, name) for name in ("driver_id", "energy_wh", "incl_minor", "currency")}
-    return Answer(200, orjson.dumps(shown | {"most_wh": most_wh if is_too_much else None}))
+    return Response(200, orjson.dumps(shown | {"most_wh": most_wh if is_too_much else None}))
 
 
-def _issued(credit: Bill | None, bill: Bill) -> Answer:
+def _issued(credit: Bill | None, bill: Bill) -> Response:
     body = {"credit": None if credit is None else bill_json(credit), "bill": bill_json(bill)}
-    return Answer(201, orjson.dumps(body), location=f"/v1/bills/{bill.id}")
+    return Response(201, orjson.dumps(body), location=f"/v1/bills/{bill.id}")
 
 
-def _invalid(field: str, message: str) -> Answer:
+def _invalid(field: str, message: str) -> Response:
     errors = [{"field": field, "message": message}]
     return problem(INVALID_REQUEST, message if field == "id" else f"{field}: {message}", errors=errors)

@@ -17,7 +17,7 @@ from nodes.features.billing import queries
 from nodes.features.billing.periods import Period, PeriodKind, compared_periods, cuts_ms
 from nodes.ports import Store
 from nodes.requests.principal import Caller
-from nodes.responses.answer import Answer
+from nodes.responses.response import Response
 
 _Intervals = list[tuple[int, int]]
 _FIGURES = TypeAdapter(list[Figures])
@@ -49,7 +49,7 @@ class NetworkFigures:
         self._store = store
         self._fan_out = fan_out
 
-    async def read(self, query: FiguresQuery, node_ids: Sequence[str], caller: Caller | None) -> Answer:
+    async def read(self, query: FiguresQuery, node_ids: Sequence[str], caller: Caller | None) -> Response:
         """Return the sum of the given nodes' figures.
 
         Lists unreachable nodes in ``missing``. If the only node asked fails, returns the node's error.
@@ -73,7 +73,7 @@ class NetworkFigures:
             "current": _period_json(current, total, sums[: len(steps)]),
             "previous": _period_json(previous, total_before, sums[len(steps) :]),
         }
-        return gathered.answer(body)
+        return gathered.respond(body)
 
     async def _own(self, edges_ms: Sequence[int], intervals: _Intervals) -> list[Figures]:
         """Return this node's figures: the sums of the bills, plus the time of running charges."""

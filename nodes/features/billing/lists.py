@@ -20,8 +20,8 @@ from nodes.features.billing.other_items import OtherItems
 from nodes.features.site_power.registry import SiteRegistry
 from nodes.ports import Store
 from nodes.requests.principal import Caller
-from nodes.responses.answer import Answer
 from nodes.responses.record_json import record_json
+from nodes.responses.response import Response
 
 Position = tuple[int, str, int]
 """A bill's place in a list: time, node and number."""
@@ -56,10 +56,10 @@ def bill_json(bill: Bill, replaced_by: str | None = None) -> Json:
 class NodeMissing(Exception):
     """Raised if a node didn't return its bills."""
 
-    def __init__(self, node_id: str, answer: Answer) -> None:
-        super().__init__(f"{node_id} did not return its bills: {answer.body[:300].decode(errors='replace')}")
+    def __init__(self, node_id: str, response: Response) -> None:
+        super().__init__(f"{node_id} did not return its bills: {response.body[:300].decode(errors='replace')}")
         self.node_id = node_id
-        self.answer = answer
+        self.response = response
 
 
 @dataclass(slots=True)
@@ -114,7 +114,7 @@ class BillLists:
         *,
         after: str | None = None,
         has_totals: bool = True,
-    ) -> Answer:
+    ) -> Response:
         """Return a page of the given nodes' bills.
 
         Lists unreachable nodes in ``missing``. If the only node asked fails, returns the node's error.
@@ -131,7 +131,7 @@ class BillLists:
 
         async def page_of(node_id: str, after: str | None) -> Page:
             page = await self._fan_out.ask(node_id, self._question(query, caller, after, False))
-            if isinstance(page, Answer):
+            if isinstance(page, Response):
                 raise NodeMissing(node_id, page)
             return page
 
@@ -230,14 +230,14 @@ def _merged(
     place_of: Callable[[str], tuple[object, ...]],
     *,
     has_totals: bool,
-) -> Answer:
+) -> Response:
     """Merge the pages of several nodes into a single page. ``place_of`` orders the items' cursors."""
     pages = gathered.parts.values()
     items = [item for page in pages for item in page.items]
     items.sort(key=lambda item: place_of(cursor_of(item)), reverse=not query.is_oldest_first)
     has_more = len(items) > query.limit or any(page.has_more for page in pages)
     del items[query.limit :]
-    return gathered.answer(
+    return gathered.respond(
         {
             "items": items,
             "next_cursor": cursor_of(items[-1]) if has_more and items else None,
@@ -276,7 +276,7 @@ class ChargeLists:
 
     async def page(
         self, query: ChargeQuery, node_ids: Sequence[str], caller: Caller | None, cursor: str | None = None
-    ) -> Answer:
+    ) -> Response:
         """Return a page of the given nodes' charges.
 
         Lists unreachable nodes in ``missing``. If the only node asked fails, returns the node's error.

@@ -9,8 +9,9 @@ from typing import Annotated
 from zoneinfo import ZoneInfo
 
 import orjson
-from fastapi import APIRouter, Path, Query, Response
+from fastapi import APIRouter, Path, Query
 from fastapi import Request as HttpRequest
+from fastapi import Response as HttpResponse
 from fastapi.responses import StreamingResponse
 
 from nodes.api.documentation import listed, success
@@ -52,8 +53,8 @@ from nodes.features.billing.schemas import (
 from nodes.features.billing.service import Billing
 from nodes.features.billing.totals import read_totals
 from nodes.features.stations.routes.stations import StationPath
-from nodes.responses.answer import Answer
-from nodes.responses.problems import error_answer
+from nodes.responses.problems import error_response
+from nodes.responses.response import Response
 
 BillPath = Annotated[str, Path(alias="id", pattern=BILL_ID_PATTERN, examples=["server1.b1"])]
 _LANGUAGE = re.compile(r"[A-Za-z]{2,3}(-[A-Za-z0-9]{2,8}){0,2}")
@@ -70,7 +71,7 @@ def bills_router(handler: RequestHandler, billing: Billing) -> APIRouter:
     page[200]["content"] = {"text/csv": {"schema": {"type": "string"}}}
 
     @api.get("/bills", "listBills", "List or export bills", DRIVERS, page, cost="many")
-    async def list_bills(http: HttpRequest, asked: Annotated[BillsParameters, Query()]) -> Response:
+    async def list_bills(http: HttpRequest, asked: Annotated[BillsParameters, Query()]) -> HttpResponse:
         """Lists bills.
 
         Without `node`, the bills of a driver or card come from all nodes, and the bills of a point, site or session
@@ -83,7 +84,7 @@ def bills_router(handler: RequestHandler, billing: Billing) -> APIRouter:
         return await _list(handler, billing, http, asked)
 
     @api.get("/bills/{id}", "getBill", "Get a bill", DRIVERS, ReceiptAnswer | CdrAnswer, "unknown-bill")
-    async def get_bill(http: HttpRequest, bill_id: BillPath, asked: Annotated[BillParameters, Query()]) -> Response:
+    async def get_bill(http: HttpRequest, bill_id: BillPath, asked: Annotated[BillParameters, Query()]) -> HttpResponse:
         """Returns a bill, or with `format=ocpi` the bill's CDR.
 
         A partner's bill for a driver of this node comes from this node's copy.
@@ -94,8 +95,8 @@ def bills_router(handler: RequestHandler, billing: Billing) -> APIRouter:
         owner = owner_of(bill_id)
         is_owners = owner == handler.node.id or (not driver_id and (caller is None or caller.principal.is_for(owner)))
         if not is_owners and (copy := await billing.at_partners.receipt(bill_id, driver_id)):
-            return await handler.answer_at(http, None, lambda: billing.receipt(*copy, as_cdr))
-        return await handler.answer_at(http, owner, lambda: billing.show(bill_id, driver_id, as_cdr))
+            return await handler.respond_at(http, None, lambda: billing.receipt(*copy, as_cdr))
+        return await handler.respond_at(http, owner, lambda: billing.show(bill_id, driver_id, as_cdr))
 
     @api.post(
         "/bills/{id}/corrections",
@@ -106,12 +107,12 @@ def bills_router(handler: RequestHandler, billing: Billing) -> APIRouter:
         "unknown-bill",
         "bill-replaced",
     )
-    async def correct_bill(http: HttpRequest, bill_id: BillPath, body: CorrectionBody) -> Response:
+    async def correct_bill(http: HttpRequest, bill_id: BillPath, body: CorrectionBody) -> HttpResponse:
         """Issues a credit and a new bill. A bill is replaced once: the same request gets the same response again."""
         correction = Correction(
             body.reason, body.energy_wh, body.driver_id, body.refund_minor or 0, body.refund_all, body.revokes_refunds
         )
-        return await handler.answer_at(
+        return await handler.respond_at(
             http,
             owner_of(bill_id),
             lambda: billing.operator.correct(bill_id, correction, _operator(http), is_preview=body.preview),
@@ -133,13 +134,13 @@ def bills_router(handler: RequestHandler, billing: Billing) -> APIRouter:
         number: Annotated[int, Path(ge=1, examples=[1])],
         body: AssignmentBody,
         asked: AskedNode = None,
-    ) -> Response:
+    ) -> HttpResponse:
         """Bills a station's unassigned report.
 
         A report is billed once: the same request gets the same response again.
         """
         wanted = Assignment(**body.model_dump(exclude={"preview"}))
-        return await handler.answer_at(
+        return await handler.respond_at(
             http,
             asked,
             lambda: billing.operator.assign(station_id, number, wanted, _operator(http), is_preview=body.preview),
@@ -150,28 +151,28 @@ def bills_router(handler: RequestHandler, billing: Billing) -> APIRouter:
     return api.router
 
 
-async def _list(handler: RequestHandler, billing: Billing, http: HttpRequest, asked: BillsParameters) -> Response:
+async def _list(handler: RequestHandler, billing: Billing, http: HttpRequest, asked: BillsParameters) -> HttpResponse:
     caller = caller_of(http)
     query = _query(handler, http, asked)
     node_ids = _chosen(asked, billing.lists.nodes_of(query, caller, of_all=asked.all_nodes))
     parts = billing.export(query, node_ids, caller, export_format(http, asked))
     first: list[bytes] = []
 
-    async def answer() -> Answer:
+    async def respond() -> Response:
         if asked.format == "json":
             return await billing.lists.page(query, node_ids, caller, after=asked.cursor, has_totals=asked.totals)
         try:
             first.append(await anext(parts))  # an error here still becomes a status; later ones break the connection
         except NodeMissing as error:
-            return error.answer
-        return Answer(200, b"")
+            return error.response
+        return Response(200, b"")
 
     async def file() -> AsyncIterator[bytes]:
         yield first[0]
         async for part in parts:
             yield part
 
-    response = await handler.answer_of_nodes(http, node_ids, answer)
+    response = await handler.response_of_nodes(http, node_ids, respond)
     if not first:
         return linked(response, http)
     suffix, media_type = ("csv", "text/csv") if asked.format == "csv" else ("json", "application/json")
@@ -179,17 +180,17 @@ async def _list(handler: RequestHandler, billing: Billing, http: HttpRequest, as
     return StreamingResponse(file(), 200, {"Content-Disposition": f'attachment; filename="{name}"'}, media_type)
 
 
-def _totals_file(http: HttpRequest, asked: TotalsParameters, response: Response) -> Response:
+def _totals_file(http: HttpRequest, asked: TotalsParameters, response: HttpResponse) -> HttpResponse:
     """Return totals as CSV. Incomplete totals are an error, because a file can't tell payroll that rows are missing."""
     totals = orjson.loads(response.body)
     if totals["missing"]:
         missing = totals["missing"][0]
-        return respond(error_answer(PeerUnreachable(missing["node"], "the totals would lack its bills")))
+        return respond(error_response(PeerUnreachable(missing["node"], "the totals would lack its bills")))
     if totals["has_more"]:
         raise invalid("query", "format", "there are too many rows for one file; narrow the filters", asked.format)
     content = _csv_format(http, asked).totals(asked.by, totals["items"])
     headers = {"Content-Disposition": f'attachment; filename="totals-by-{asked.by}.csv"'}
-    return Response(content, headers=headers, media_type="text/csv")
+    return HttpResponse(content, headers=headers, media_type="text/csv")
 
 
 def _chosen(asked: Filters | FiguresParameters, concerned: list[str]) -> list[str]:
@@ -253,7 +254,7 @@ def _add_charges_and_figures(api: Operations, handler: RequestHandler, billing: 
     node = handler.node
 
     @api.get("/charges", "listCharges", "List charges", DRIVERS, listed(ChargePage), cost="many")
-    async def list_charges(http: HttpRequest, asked: Annotated[ChargesParameters, Query()]) -> Response:
+    async def list_charges(http: HttpRequest, asked: Annotated[ChargesParameters, Query()]) -> HttpResponse:
         """Lists charges from all nodes for which the token is valid: running charges first, then by the end, newest
         first. `from_ms` and `until_ms` concern the end; a running charge counts as ending now. Drivers get only their
         own charges.
@@ -266,13 +267,13 @@ def _add_charges_and_figures(api: Operations, handler: RequestHandler, billing: 
         query = ChargeQuery(bills, node.clock.now_ms(), asked.running, asked.totals)
         node_ids = _chosen(asked, billing.lists.nodes_of(bills, caller, of_all=True))
         page = partial(billing.charges.page, query, node_ids, caller, asked.cursor)
-        return linked(await handler.answer_of_nodes(http, node_ids, page), http)
+        return linked(await handler.response_of_nodes(http, node_ids, page), http)
 
     totals = success(SubtotalList, point=False)
     totals[200]["content"] = {"text/csv": {"schema": {"type": "string"}}}
 
     @api.get("/totals", "listTotals", "Add up bills per driver or point", OPERATORS, totals, cost="many")
-    async def list_totals(http: HttpRequest, asked: Annotated[TotalsParameters, Query()]) -> Response:
+    async def list_totals(http: HttpRequest, asked: Annotated[TotalsParameters, Query()]) -> HttpResponse:
         """Adds up the bills of all nodes for which the token is valid, selected by the end of the charges. Each
         currency has a separate row. Charges without a bill don't count. At most 2,000 rows are returned: narrow the
         filters if `has_more` is true.
@@ -293,13 +294,13 @@ def _add_charges_and_figures(api: Operations, handler: RequestHandler, billing: 
             caller,
             billing.at_partners,
         )
-        response = await handler.answer_of_nodes(http, node_ids, read)
+        response = await handler.response_of_nodes(http, node_ids, read)
         return (
             _totals_file(http, asked, response) if asked.format == "csv" and response.status_code == 200 else response
         )
 
     @api.get("/figures", "getFigures", "Get revenue, energy and utilisation", OPERATORS, ComparisonAnswer, cost="many")
-    async def get_figures(http: HttpRequest, asked: Annotated[FiguresParameters, Query()]) -> Response:
+    async def get_figures(http: HttpRequest, asked: Annotated[FiguresParameters, Query()]) -> HttpResponse:
         """Adds up the figures of all nodes for which the token is valid.
 
         Days on which clocks change have 23 or 25 hours. A correction or refund changes the figures of the charge's own
@@ -312,4 +313,4 @@ def _add_charges_and_figures(api: Operations, handler: RequestHandler, billing: 
         except ValueError as error:
             raise invalid("query", "date", str(error), str(asked.date)) from None
         node_ids = _chosen(asked, node.fan_out.nodes_of(caller))
-        return await handler.answer_of_nodes(http, node_ids, partial(billing.figures.read, query, node_ids, caller))
+        return await handler.response_of_nodes(http, node_ids, partial(billing.figures.read, query, node_ids, caller))

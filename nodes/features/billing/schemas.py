@@ -18,7 +18,7 @@ from nodes.api.schemas.fields import (
     TimeZone,
     response_field,
 )
-from nodes.api.schemas.responses import AnswerModel, MissingAnswer
+from nodes.api.schemas.responses import MissingAnswer, ResponseModel
 from nodes.domain.billing.bill import Bill, BillTotals
 from nodes.domain.billing.charges import Charge, ChargeTotals
 from nodes.domain.fields import Member
@@ -195,7 +195,7 @@ def _signed_field(member: Member) -> tuple[Any, Any]:
     return response_field(member)[0], ...
 
 
-class BillAnswer(ModelOf[AnswerModel, Bill, _signed_field]):
+class BillAnswer(ModelOf[ResponseModel, Bill, _signed_field]):
     """A bill or a credit. A credit has negative energy and amounts. The lines add up to the totals."""
 
     replaced_by: str | None = Field(description="id of the bill that replaced this bill after it was credited")
@@ -211,11 +211,11 @@ class ReceiptAnswer(BillAnswer):
     signed_values: str | None = Field(description="the API path at which the meter's signed values can be read")
 
 
-class TotalsAnswer(ModelOf[AnswerModel, BillTotals, _signed_field]):
+class TotalsAnswer(ModelOf[ResponseModel, BillTotals, _signed_field]):
     """Bills minus credits in one currency."""
 
 
-class BillPage(AnswerModel):
+class BillPage(ResponseModel):
     """A page of bills."""
 
     items: list[BillAnswer]
@@ -227,21 +227,21 @@ class BillPage(AnswerModel):
     )
 
 
-class CdrAnswer(AnswerModel):
+class CdrAnswer(ResponseModel):
     """A charge detail record, with the members defined by the requested version of OCPI."""
 
     id: str
     total_cost: dict[str, Any]
 
 
-class IssuedAnswer(AnswerModel):
+class IssuedAnswer(ResponseModel):
     """A new bill, and the credit of the replaced bill."""
 
     credit: BillAnswer | None
     bill: BillAnswer
 
 
-class DraftAnswer(AnswerModel):
+class DraftAnswer(ResponseModel):
     """A preview of the bill that a correction or an assignment would issue."""
 
     driver_id: str
@@ -261,15 +261,15 @@ class ChargesParameters(Filters):
     cursor: str | None = Field(default=None, pattern=_CHARGE_CURSOR)
 
 
-class ChargeAnswer(ModelOf[AnswerModel, Charge, _signed_field]):
+class ChargeAnswer(ModelOf[ResponseModel, Charge, _signed_field]):
     """A charge: a bill in force, including corrections, or a session without a bill."""
 
 
-class ChargeTotalsAnswer(ModelOf[AnswerModel, ChargeTotals, _signed_field]):
+class ChargeTotalsAnswer(ModelOf[ResponseModel, ChargeTotals, _signed_field]):
     """Totals of all charges of the list in one currency."""
 
 
-class ChargePage(AnswerModel):
+class ChargePage(ResponseModel):
     """A page of charges."""
 
     items: list[ChargeAnswer]
@@ -292,7 +292,7 @@ class TotalsParameters(Filters):
     )
 
 
-class SubtotalAnswer(AnswerModel):
+class SubtotalAnswer(ResponseModel):
     """The bills less the credits of a driver or a point, in a single currency."""
 
     id: str = Field(description="id of the driver or point")
@@ -306,7 +306,7 @@ class SubtotalAnswer(AnswerModel):
     )
 
 
-class SubtotalList(AnswerModel):
+class SubtotalList(ResponseModel):
     """Totals, sorted by the id of the driver or point."""
 
     items: list[SubtotalAnswer]
@@ -338,7 +338,7 @@ class FiguresParameters(BaseModel):
     )
 
 
-class RevenueAnswer(AnswerModel):
+class RevenueAnswer(ResponseModel):
     """Bills minus credits in one currency, without and with taxes."""
 
     currency: Currency
@@ -346,7 +346,7 @@ class RevenueAnswer(AnswerModel):
     incl_minor: int
 
 
-class FiguresAnswer(AnswerModel):
+class FiguresAnswer(ResponseModel):
     """The figures of an interval. Charges, energy and revenue come from the bills of charges ended in the interval."""
 
     from_ms: int
@@ -363,7 +363,7 @@ class FiguresAnswer(AnswerModel):
     utilisation: float | None = Field(description="`occupied_ms` / `offered_ms`, at most 1; null without points")
 
 
-class PeriodAnswer(AnswerModel):
+class PeriodAnswer(ResponseModel):
     """The figures of a day or month."""
 
     from_ms: int
@@ -372,7 +372,7 @@ class PeriodAnswer(AnswerModel):
     steps: list[FiguresAnswer] = Field(description="the figures of each hour or day of the period that has begun")
 
 
-class ComparisonAnswer(AnswerModel):
+class ComparisonAnswer(ResponseModel):
     """The figures of a period and of the preceding period."""
 
     period: PeriodKind

@@ -25,8 +25,8 @@ from nodes.ports import Store
 from nodes.requests.actions import CallApi
 from nodes.requests.principal import Caller
 from nodes.requests.request import Ask, Request
-from nodes.responses.answer import Answer
 from nodes.responses.problems import problem
+from nodes.responses.response import Response
 from nodes.store.queries import find_signed_values
 from nodes.util.long_work import in_thread
 from nodes.util.trusted_clock import TrustedClock
@@ -64,7 +64,7 @@ class Billing:
         self._find_tariff = find_tariff
         self._ask = ask
 
-    async def show(self, bill_id: str, driver_id: str | None, as_cdr: CdrFormat | None = None) -> Answer:
+    async def show(self, bill_id: str, driver_id: str | None, as_cdr: CdrFormat | None = None) -> Response:
         """Return a bill of this node with the tariff. If ``driver_id`` is given, other drivers' bills are not found."""
         found = await self._store.read(queries.list_bills, BillQuery(number=number_of(bill_id)))
         if not found or found[0][0].id != bill_id or driver_id not in (None, found[0][0].driver_id):
@@ -74,18 +74,18 @@ class Billing:
         own = None if bill.tariff_id is None else await self._find_tariff(bill.tariff_id)
         return await self.receipt(json, own, as_cdr)
 
-    async def receipt(self, json: Json, own: Tariff | None, as_cdr: CdrFormat | None) -> Answer:
+    async def receipt(self, json: Json, own: Tariff | None, as_cdr: CdrFormat | None) -> Response:
         """Return a bill of this node, or the copy of a partner's bill, with the tariff ``own``; or else the bill's
         CDR.
         """
         if as_cdr is not None:
-            return Answer(200, orjson.dumps(as_cdr.cdr(json, own, await self._signed_data(json, None))))
+            return Response(200, orjson.dumps(as_cdr.cdr(json, own, await self._signed_data(json, None))))
         bill = bill_from(json)
         tariff = own or simple_tariff(bill.price_per_kwh_minor, bill.currency)
         json["tariff"] = await in_thread(_described, tariff, is_long=len(tariff.elements) > _ELEMENTS_AT_ONCE)
         is_of_station = bill.session_id is not None and bill.place.station_id is not None
         json["signed_values"] = f"/v1/sessions/{bill.session_id}/signed-values" if is_of_station else None
-        return Answer(200, orjson.dumps(json))
+        return Response(200, orjson.dumps(json))
 
     async def export(
         self, query: BillQuery, node_ids: Sequence[str], caller: Caller | None, form: CsvFormat | CdrFormat
@@ -142,10 +142,10 @@ class Billing:
     async def _at_owner(self, bill: Json, form: str, caller: Caller | None) -> Json:
         owner = owner_of(bill["id"])
         path = f"/v1/bills/{owner}.b{bill['number']}?format={form}"
-        answer = await self._ask(Request(owner, CallApi("GET", path), caller=caller))
-        if answer.status != 200:
-            raise NodeMissing(owner, answer)
-        shown: Json = answer.json()
+        response = await self._ask(Request(owner, CallApi("GET", path), caller=caller))
+        if response.status != 200:
+            raise NodeMissing(owner, response)
+        shown: Json = response.json()
         return shown
 
 

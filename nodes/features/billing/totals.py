@@ -15,7 +15,7 @@ from nodes.features.billing import queries
 from nodes.features.billing.other_items import OtherItems
 from nodes.ports import Store
 from nodes.requests.principal import Caller
-from nodes.responses.answer import Answer
+from nodes.responses.response import Response
 
 TOTALS_MAX = 2_000
 """Maximum number of rows in a response of ``/v1/totals``: about 200 kB. A row is a driver or point in a currency."""
@@ -34,7 +34,7 @@ async def read_totals(
     node_ids: Sequence[str],
     caller: Caller | None,
     at_partners: OtherItems,
-) -> Answer:
+) -> Response:
     """Return the given nodes' totals ``by`` driver or point. A single driver's totals include bills ``at_partners``.
 
     Each node returns its first rows in the order of ids, so the returned rows are exact even if there are more. The
@@ -78,4 +78,4 @@ async def read_totals(
         for item in items:
             item["staff_number"] = staff_numbers.get(item["id"], "")
     has_more = len(items) > TOTALS_MAX or any(is_cut for _, is_cut in parts)
-    return gathered.answer({"items": items[:TOTALS_MAX], "has_more": has_more})
+    return gathered.respond({"items": items[:TOTALS_MAX], "has_more": has_more})

@@ -2,22 +2,23 @@
 
 from typing import Annotated
 
-from fastapi import APIRouter, Query, Response
+from fastapi import APIRouter, Query
 from fastapi import Request as HttpRequest
+from fastapi import Response as HttpResponse
 from pydantic import Field
 
 from nodes.api.costs import search_cost_ms
 from nodes.api.middleware.fair_share import turn_for
 from nodes.api.operations import ANY_TOKEN, NODES, Operations
 from nodes.api.request_handler import RequestHandler
-from nodes.api.schemas.responses import AnswerModel, MissingAnswer, PointAnswer
+from nodes.api.schemas.responses import MissingAnswer, PointAnswer, ResponseModel
 from nodes.core.point_search.index import Filters
 from nodes.features.cells.results import HELD_SEARCH, HeldSearch
 from nodes.features.cells.summary import PointGroup, Summaries
 from nodes.requests.actions import SearchHeld
 
 
-class HeldPointsAnswer(AnswerModel):
+class HeldPointsAnswer(ResponseModel):
     """Points that the responding node owns or holds."""
 
     items: list[PointAnswer]
@@ -28,7 +29,7 @@ class HeldPointsAnswer(AnswerModel):
     )
 
 
-class PointSummaryAnswer(AnswerModel):
+class PointSummaryAnswer(ResponseModel):
     """A summary of the locations, connectors and companies of points. Retired points don't count."""
 
     groups: list[PointGroup] = Field(
@@ -52,7 +53,7 @@ def cells_router(handler: RequestHandler, summaries: Summaries) -> APIRouter:
         HeldPointsAnswer,
         is_forwarded=False,
     )
-    async def search_held(http: HttpRequest, body: HeldSearch) -> Response:
+    async def search_held(http: HttpRequest, body: HeldSearch) -> HttpResponse:
         """Searches only the points that this node owns or holds. Changes nothing, and asks no other node."""
         near = body.filters.near
         radius_m = None if near is None else near.radius_m
@@ -72,9 +73,9 @@ def cells_router(handler: RequestHandler, summaries: Summaries) -> APIRouter:
     )
     async def get_summary(
         http: HttpRequest, own: Annotated[bool, Query(description="only this node's points")] = False
-    ) -> Response:
+    ) -> HttpResponse:
         """The summary of all nodes may be a minute old."""
-        return await handler.answer_of_nodes(
+        return await handler.response_of_nodes(
             http, [handler.node.id], summaries.of_node if own else summaries.of_network
         )
 

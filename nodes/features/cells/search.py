@@ -33,8 +33,8 @@ from nodes.features.cells.results import HELD_SEARCH, ROUNDING_M, HeldSearch, Re
 from nodes.ports import Clock
 from nodes.requests.actions import ReadPoint, SearchHeld
 from nodes.requests.request import Ask, Request
-from nodes.responses.answer import Answer, Timing
-from nodes.responses.problems import AREA_MISSING, error_answer, problem
+from nodes.responses.problems import AREA_MISSING, error_response, problem
+from nodes.responses.response import Response, Timing
 from nodes.store.journal import Journal
 
 K = TypeVar("K")
@@ -103,28 +103,28 @@ class NetworkSearch:
             return True
         return any(node.loaded is not WORLD and node.state is NodeState.ALIVE for node in self._view.nodes.values())
 
-    async def held(self, query: SearchHeld) -> Answer:
+    async def held(self, query: SearchHeld) -> Response:
         """Answer another node's search."""
         search = HELD_SEARCH.validate_python(query.search)
         items, following = self._index.page(search.filters, search.after, search.limit, search.after_at)
         body = orjson.dumps({"items": items, "next_cursor": following, "lacks": self._view.lacking(search.cells)})
         await self._journal.flushed()
-        return Answer(200, body)
+        return Response(200, body)
 
-    async def page(self, filters: Filters, after: str, limit: int, *, is_timed: bool = False) -> Answer:
+    async def page(self, filters: Filters, after: str, limit: int, *, is_timed: bool = False) -> Response:
         """Return a page of the points of all nodes. Raises ``StoreError``."""
         asked_s = self._clock.stopwatch_s()
         found = await self.find(filters, after, limit)
-        if isinstance(found, Answer):
+        if isinstance(found, Response):
             return found
         timing = Timing(0.0, 0.0, 0.0, self._clock.stopwatch_s() - asked_s) if is_timed else None
-        return Answer(200, orjson.dumps(found._asdict()), timing=timing)
+        return Response(200, orjson.dumps(found._asdict()), timing=timing)
 
-    async def find(self, filters: Filters, after: str, limit: int) -> Found | Answer:
+    async def find(self, filters: Filters, after: str, limit: int) -> Found | Response:
         """Return a page, or a problem if the location of the cursor's point can't be found out."""
         near = filters.near
         after_at = await self._place_of(after) if after and near is not None else None
-        if isinstance(after_at, Answer):
+        if isinstance(after_at, Response):
             return after_at
         search = HeldSearch(filters, after, limit, after_at)
         placement = self._holding.placement
@@ -177,13 +177,13 @@ class NetworkSearch:
             asked += batch + await self._ask_for(batch, results, until_s)
         return asked, following is not None
 
-    async def _place_of(self, point_id: str) -> Coordinates | Answer | None:
+    async def _place_of(self, point_id: str) -> Coordinates | Response | None:
         if point_id in self._cursors:
             return self._cursors[point_id]
-        answer = await self._ask(Request(point_id, ReadPoint(), timeout_ms=_ASK_MS))
-        if answer.status != 200:
-            return None if answer.status == 404 else answer
-        place = place_of(answer.json())
+        response = await self._ask(Request(point_id, ReadPoint(), timeout_ms=_ASK_MS))
+        if response.status != 200:
+            return None if response.status == 404 else response
+        place = place_of(response.json())
         return None if None in place else place
 
     def _owners(self, search: HeldSearch) -> Iterator[_Source]:
@@ -276,7 +276,7 @@ class NetworkSearch:
         lacks = await self._lacks_of(node_id, cells, results, left_ms)
         for source in sources:
             area = None if source.cell is None else box_of(source.cell)
-            if isinstance(lacks, Answer):
+            if isinstance(lacks, Response):
                 if not source.is_answered:
                     source.missing = [_missing(node_id, area, lacks)]
                 continue
@@ -289,7 +289,7 @@ class NetworkSearch:
 
     async def _lacks_of(
         self, node_id: str, cells: tuple[int, ...], results: Results, left_ms: int
-    ) -> list[str] | Answer:
+    ) -> list[str] | Response:
         """Add a node's points to the results. Returns the owners whose points the node lacks, or the node's problem."""
         if node_id == self._node_id:
             if results.loaded_area is not self._view.area:  # points may have arrived since the search began
@@ -297,20 +297,20 @@ class NetworkSearch:
             lacks = self._view.lacking(cells)
             return _NOT_HELD if lacks is None else lacks
         if left_ms < 1 or self._view.nodes[node_id].state in (NodeState.DEAD, NodeState.LEFT, NodeState.REMOVED):
-            return error_answer(PeerUnreachable(node_id, "it is down, or the time limit passed before it was asked"))
+            return error_response(PeerUnreachable(node_id, "it is down, or the time limit passed before it was asked"))
         search = results.search
         filters = search.filters if cells else replaced(search.filters, node=node_id)
         query = HELD_SEARCH.dump_python(
             HeldSearch(filters, search.after, search.limit, search.after_at, cells), mode="json", exclude_none=True
         )
-        answer = await self._ask(Request(node_id, SearchHeld(query), timeout_ms=left_ms))
-        if answer.status != 200:
-            return answer
+        response = await self._ask(Request(node_id, SearchHeld(query), timeout_ms=left_ms))
+        if response.status != 200:
+            return response
         try:
-            reply = read_reply(answer.body, search)
+            reply = read_reply(response.body, search)
             results.add(reply.items, reply.next_cursor, node_id, is_owner=not cells)
         except (LookupError, TypeError, ValueError):
-            return error_answer(PeerTimeout(node_id, "its response doesn't match the request"))
+            return error_response(PeerTimeout(node_id, "its response doesn't match the request"))
         if reply.lacks is None:
             return _NOT_HELD
         return [owner for owner in reply.lacks if owner in self._view.nodes]
@@ -343,6 +343,6 @@ def _missing_of(sources: Sequence[_Source]) -> list[Json]:
     return list(distinct.values())
 
 
-def _missing(node_id: str, area: object, answer: Answer) -> Json:
-    body = answer.json()
+def _missing(node_id: str, area: object, response: Response) -> Json:
+    body = response.json()
     return {"node": node_id, "area": area, "type": body.get("type"), "detail": str(body.get("detail", ""))}

@@ -21,7 +21,7 @@ from nodes.domain.fields import NAME_CHARS_MAX
 from nodes.domain.json_object import Json
 from nodes.ports import Clock, JournalEvent
 from nodes.requests.actions import CallApi
-from nodes.responses.answer import Answer
+from nodes.responses.response import Response
 from nodes.util.long_work import paced
 
 _OWN_GROUPS_MAX = 256
@@ -79,12 +79,12 @@ class Summaries:
         """Note own points that are new or changed."""
         self._is_own_outdated |= any(type(entry.event) in (PointCreated, PointChanged) for entry in events)
 
-    async def of_node(self) -> Answer:
+    async def of_node(self) -> Response:
         """Return the summary of this node's points. Raises ``StoreError``."""
         own = await self._own_summary()
-        return Answer(200, orjson.dumps(_body({self._node_actor.config.node_id: own}, own.groups, [])))
+        return Response(200, orjson.dumps(_body({self._node_actor.config.node_id: own}, own.groups, [])))
 
-    async def of_network(self) -> Answer:
+    async def of_network(self) -> Response:
         """Return the summary of all nodes' points. Raises ``RequestError`` or ``StoreError``."""
         async with self._merged_lock:
             now_s = self._clock.monotonic_s()
@@ -98,7 +98,7 @@ class Summaries:
                 groups = await _merge(all_groups, _GROUPS_MAX)
                 self._merged = orjson.dumps(_body(self._parts, groups, gathered.missing))
                 self._merged_until_s = now_s + _RETRY_S if gathered.problems else self._parts_until_s
-            return Answer(200, self._merged)
+            return Response(200, self._merged)
 
     async def _gather_lacking(self) -> Gathered[_OwnSummary]:
         lacking = [node_id for node_id in self._fan_out.nodes_of(None) if node_id not in self._parts]

@@ -3,8 +3,9 @@
 from collections.abc import Iterable, Sequence
 from dataclasses import asdict
 
-from fastapi import APIRouter, Response
+from fastapi import APIRouter
 from fastapi import Request as HttpRequest
+from fastapi import Response as HttpResponse
 
 from nodes.api.documentation import FILE_CONTENT
 from nodes.api.middleware.caller import caller_of
@@ -19,7 +20,7 @@ from nodes.features.drivers import queries
 from nodes.features.drivers.blocks import Blocks
 from nodes.features.drivers.invitations import Invitations
 from nodes.features.drivers.routes.accounts import drivers_of_other_nodes
-from nodes.responses.answer import Answer
+from nodes.responses.response import Response
 from nodes.util.documents import DocumentError, Problem
 from nodes.util.documents.problems import WHOLE_DOCUMENT
 from nodes.util.documents.workbooks import is_workbook
@@ -69,7 +70,7 @@ def import_router(handler: RequestHandler, blocks: Blocks, contacts: Iterable[Co
         docs=_FILE_BODY,
         is_forwarded=False,
     )
-    async def preview_import(http: HttpRequest) -> Response:
+    async def preview_import(http: HttpRequest) -> HttpResponse:
         """Checks a table of drivers and returns the planned import, without writing anything.
 
         The body is a CSV or .xlsx file of at most 64 kB, which holds about 1,000 rows. The table is compared with the
@@ -77,7 +78,7 @@ def import_router(handler: RequestHandler, blocks: Blocks, contacts: Iterable[Co
         """
         content = await http.body()
 
-        async def answer() -> Answer:
+        async def respond() -> Response:
             # Only an .xlsx file has its size checked before it is parsed. A huge sheet would abort the node's process.
             if is_workbook(content) and b"xl/workbook.xml" not in content:
                 return _preview(problems=[Problem("", 1, 1, WHOLE_DOCUMENT, "save the workbook as .xlsx or as CSV")])
@@ -91,14 +92,14 @@ def import_router(handler: RequestHandler, blocks: Blocks, contacts: Iterable[Co
             drivers = await in_thread(plan_import, table, known)
             return _preview(drivers, table.problems, table.notes)
 
-        return await handler.answer_at(http, None, answer)
+        return await handler.respond_at(http, None, respond)
 
     return api.router
 
 
 def _preview(
     drivers: Iterable[PlannedDriver] = (), problems: Iterable[Problem] = (), notes: Sequence[str] = ()
-) -> Answer:
+) -> Response:
     """Return an ``ImportPreviewAnswer``."""
     row_problems = []
     for problem in sorted(set(problems)):

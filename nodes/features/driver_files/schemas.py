@@ -3,10 +3,10 @@
 from pydantic import Field
 
 from nodes.api.schemas.fields import DriverId
-from nodes.api.schemas.responses import AnswerModel
+from nodes.api.schemas.responses import ResponseModel
 
 
-class PlannedDriverAnswer(AnswerModel):
+class PlannedDriverAnswer(ResponseModel):
     """A driver in the table, with the values merged from all rows about the driver."""
 
     driver_id: DriverId
@@ -17,14 +17,14 @@ class PlannedDriverAnswer(AnswerModel):
     is_new: bool = Field(description="whether no node knows the driver yet")
 
 
-class RowProblemAnswer(AnswerModel):
+class RowProblemAnswer(ResponseModel):
     """An error in the table."""
 
     line: int
     message: str
 
 
-class ImportPreviewAnswer(AnswerModel):
+class ImportPreviewAnswer(ResponseModel):
     """The data that an import would write. A client must write nothing while there are `problems`."""
 
     drivers: list[PlannedDriverAnswer]

@@ -319,8 +319,8 @@ class Blocks:
         """
         has = self._has(peer)
         call = CallApi("POST", NOTICES_PATH, {"items": texts})
-        answer = await self._ask(Request(peer.node_id, call, timeout_ms=self._node_actor.config.limits.list_ms))
-        receipt = answer.json() if answer.status == 200 else {}
+        response = await self._ask(Request(peer.node_id, call, timeout_ms=self._node_actor.config.limits.list_ms))
+        receipt = response.json() if response.status == 200 else {}
         refused = receipt.get("refused")
         if isinstance(refused, list):
             has.update(text for place, text in enumerate(texts) if place not in refused)

@@ -167,9 +167,9 @@ class Notices:
 async def _ask_for_page(peers: Peers, peer_id: str, url: str, call: CallApi, timeout_ms: int) -> NoticePage:
     """Return a page of notices. The request is repeated while the peer is too busy; the caller limits the time."""
     while True:
-        answer = await peers.ask(peer_id, url, Request(peer_id, call), timeout_ms)
-        if not is_problem(answer, PROBLEM_TYPES["node-busy"]):
-            return NoticePage.model_validate_json(answer.body)
+        response = await peers.ask(peer_id, url, Request(peer_id, call), timeout_ms)
+        if not is_problem(response, PROBLEM_TYPES["node-busy"]):
+            return NoticePage.model_validate_json(response.body)
         await asyncio.sleep(_BUSY_PAUSE_S)
 
 

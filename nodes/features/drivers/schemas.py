@@ -5,11 +5,11 @@ from typing import Annotated
 from pydantic import Field
 
 from nodes.api.schemas.fields import Body, DriverId, Millis, NodeId, Text
-from nodes.api.schemas.responses import AnswerModel, MissingAnswer
+from nodes.api.schemas.responses import MissingAnswer, ResponseModel
 from nodes.domain.drivers import NOTICES_AT_ONCE
 
 
-class DeviceAnswer(AnswerModel):
+class DeviceAnswer(ResponseModel):
     """An invitation, or the device that has signed in with the invitation."""
 
     id: str = Field(examples=["server1.9f86d081884c7d659a2feaa0c55ad015"])
@@ -24,7 +24,7 @@ class DeviceAnswer(AnswerModel):
     )
 
 
-class DriverAnswer(AnswerModel):
+class DriverAnswer(ResponseModel):
     """A driver: anybody with a booking, a card, a group, an invitation or a block."""
 
     id: DriverId
@@ -33,7 +33,7 @@ class DriverAnswer(AnswerModel):
     devices: list[DeviceAnswer]
 
 
-class DriverList(AnswerModel):
+class DriverList(ResponseModel):
     """A page of drivers, sorted by name."""
 
     items: list[DriverAnswer]
@@ -91,7 +91,7 @@ class OpeningBody(Body):
     )
 
 
-class OpeningAnswer(AnswerModel):
+class OpeningAnswer(ResponseModel):
     """The identity that an invitation signs in, and when the access expires."""
 
     role: str
@@ -110,7 +110,7 @@ class BlockBody(Body):
     blocked: bool
 
 
-class NoticeAnswer(AnswerModel):
+class NoticeAnswer(ResponseModel):
     """Confirms that the decision is stored, and in force at all of the operator's nodes except the pending nodes."""
 
     pending: list[NodeId] = Field(
@@ -124,7 +124,7 @@ class NoticesBody(Body):
     items: list[Annotated[str, Field(max_length=3_200, pattern=r"^[ -~]+$")]] = Field(max_length=NOTICES_AT_ONCE)
 
 
-class NoticesReceiptAnswer(AnswerModel):
+class NoticesReceiptAnswer(ResponseModel):
     """Confirms that the notices are stored, except for the refused notices."""
 
     refused: list[int] = Field(

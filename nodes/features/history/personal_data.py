@@ -90,7 +90,7 @@ def _known_names(connection: Connection) -> Iterator[str]:
     for table in _INDEXED:
         yield from driver_names(connection, _TABLES[table])
     card = _TABLES["card"].c
-    answer = _TABLES["idempotency_key"].c
+    response = _TABLES["idempotency_key"].c
     named = (_TABLES[table].c.driver_id for table in ("card", "contract", "driver_notice"))
     for column in (*named, _TABLES["invitation"].c.holder, _TABLES["contact"].c.id):
         yield from filter(None, connection.scalars(select(column).distinct()).all())
@@ -99,7 +99,7 @@ def _known_names(connection: Connection) -> Iterator[str]:
     for text in connection.scalars(select(card.deletions).where(card.deletions != "[]")).all():
         yield from map(orjson.loads, _DRIVER_IN_JSON.findall(text))
     for key, fingerprint in connection.execute(
-        select(answer.key, answer.fingerprint).where(answer.status >= 400)
+        select(response.key, response.fingerprint).where(response.status >= 400)
     ).all():
         yield key.partition("\ndriver ")[2]
         yield from map(orjson.loads, _DRIVER_IN_JSON.findall(fingerprint))

@@ -6,8 +6,9 @@ from functools import partial
 from typing import Annotated
 
 import orjson
-from fastapi import APIRouter, Query, Response
+from fastapi import APIRouter, Query
 from fastapi import Request as HttpRequest
+from fastapi import Response as HttpResponse
 from fastapi.responses import StreamingResponse
 
 from nodes.api.middleware.caller import caller_of, check_token_for, driver_of
@@ -28,7 +29,7 @@ from nodes.features.history.eraser import Eraser
 from nodes.features.history.schemas import DataPage, DriverData, ErasureAnswer, ErasureBody, NodeErasure
 from nodes.features.stations.registry import StationRegistry
 from nodes.requests.principal import Caller
-from nodes.responses.answer import Answer
+from nodes.responses.response import Response
 
 _Driver = Annotated[DriverId | None, Query(description=WHO_DRIVES)]
 _OnlyNode = Annotated[NodeId | None, Query(alias="node", description="only this node; default: all nodes")]
@@ -68,7 +69,7 @@ def _add_export(api: Operations, handler: RequestHandler) -> None:
         )
         return {"table": table, "rows": rows, "next_cursor": following}
 
-    async def data_of(node_id: str, driver_id: str, caller: Caller | None) -> Json | Answer:
+    async def data_of(node_id: str, driver_id: str, caller: Caller | None) -> Json | Response:
         tables: dict[str, list[Json]] = {}
         cursor: str | None = personal_data.EXPORTED[0]
         while cursor is not None:
@@ -77,8 +78,8 @@ def _add_export(api: Operations, handler: RequestHandler) -> None:
             try:
                 page = await node.fan_out.ask(node_id, question)
             except RecargaError as error:  # the status has been sent, so this node is missing like any other
-                page = node.dispatcher.error_answer(error)
-            if isinstance(page, Answer):
+                page = node.dispatcher.error_response(error)
+            if isinstance(page, Response):
                 return page
             tables.setdefault(page["table"], []).extend(page["rows"])
             cursor = page["next_cursor"]
@@ -104,7 +105,7 @@ def _add_export(api: Operations, handler: RequestHandler) -> None:
         is_forwarded=False,
         cost="many",
     )
-    async def export_driver(http: HttpRequest, driver_id: _Driver = None, asked: _OnlyNode = None) -> Response:
+    async def export_driver(http: HttpRequest, driver_id: _Driver = None, asked: _OnlyNode = None) -> HttpResponse:
         """Returns a driver's data from all nodes that the caller's token is for. Years of history take a while."""
         if asked is not None:
             check_token_for(http, asked)
@@ -127,17 +128,17 @@ def _add_export(api: Operations, handler: RequestHandler) -> None:
         cursor: Annotated[
             str, Query(max_length=200, pattern=_CURSOR, description="`next_cursor` of the previous page")
         ] = personal_data.EXPORTED[0],
-    ) -> Response:
+    ) -> HttpResponse:
         """Returns a page of the rows that a node holds about a driver.
 
         `GET /v1/driver-data` joins these pages. A page may be empty and still have a `next_cursor`.
         """
         whose = _whose(http, driver_id)
 
-        async def answer() -> Answer:
+        async def respond() -> Response:
             return ok(await own_page(whose, cursor))
 
-        return await handler.answer_at(http, asked, answer)
+        return await handler.respond_at(http, asked, respond)
 
 
 def _add_erasure(
@@ -157,7 +158,7 @@ def _add_erasure(
         await node.actor.flushed()
         return state
 
-    async def all_states(driver_id: str, caller: Caller | None) -> Answer:
+    async def all_states(driver_id: str, caller: Caller | None) -> Response:
         question = Question(
             caller, partial(own_state, driver_id), api_get("/v1/erasures", driver_id=driver_id), _state_from
         )
@@ -169,7 +170,7 @@ def _add_erasure(
             if last_ms is not None and (state.asked_ms or 0) < last_ms and state.state != "unreachable":
                 state.state = "not-received"
                 state.done_ms = None
-        return _erasure_answer(states)
+        return _erasure_response(states)
 
     async def cards_of(driver_id: str, caller: Caller | None) -> set[str]:
         """Return a driver's cards from all nodes: a card that one node knows may have been refused at another."""
@@ -185,7 +186,7 @@ def _add_erasure(
         return {id_tag for part in gathered.parts.values() for id_tag in part}
 
     @api.post("/v1/erasures", "eraseDriver", "Erase a driver", OPERATORS, ErasureAnswer)
-    async def erase_driver(http: HttpRequest, body: ErasureBody, asked: AskedNode = None) -> Response:
+    async def erase_driver(http: HttpRequest, body: ErasureBody, asked: AskedNode = None) -> HttpResponse:
         """Erases the driver in the background, at all nodes that the operator's token is for. An erasure can't be
         undone.
 
@@ -193,7 +194,7 @@ def _add_erasure(
         are cancelled, and a running charge is waited for. Bills keep their numbers and amounts under a pseudonym.
         """
 
-        async def answer() -> Answer:
+        async def respond() -> Response:
             authority = authority_of(handler, http)
             caller = caller_of(http)
             cards = tuple(sorted(map(card_digest, await cards_of(body.driver_id, caller))))[:CARDS_MAX]
@@ -203,22 +204,22 @@ def _add_erasure(
             return await all_states(body.driver_id, caller)
 
         at = asked or handler.callers_node(http)
-        return await handler.answer_at(http, at, answer, body.model_dump())
+        return await handler.respond_at(http, at, respond, body.model_dump())
 
     @api.get("/v1/erasures", "getErasure", "Get the progress of a driver's erasure", OPERATORS, ErasureAnswer)
     async def get_erasure(
         http: HttpRequest,
         driver_id: Annotated[DriverId, Query()],
         asked: _OnlyNode = None,
-    ) -> Response:
+    ) -> HttpResponse:
         """Returns the progress of the name's last erasure, at all nodes that the operator's token is for."""
 
-        async def own() -> Answer:
-            return _erasure_answer([await own_state(driver_id)])
+        async def own() -> Response:
+            return _erasure_response([await own_state(driver_id)])
 
         if asked is not None or read_headers(http).forwarded_by is not None:
-            return await handler.answer_at(http, asked, own)
-        return await handler.answer(lambda: all_states(driver_id, caller_of(http)))
+            return await handler.respond_at(http, asked, own)
+        return await handler.respond(lambda: all_states(driver_id, caller_of(http)))
 
 
 def _data_page_from(_node_id: str, body: Json) -> Json:
@@ -229,7 +230,7 @@ def _state_from(node_id: str, body: Json) -> NodeErasure:
     return NodeErasure.model_construct(None, **read_tolerantly(NodeErasure, body["nodes"][0]) | {"node": node_id})
 
 
-def _erasure_answer(states: list[NodeErasure]) -> Answer:
+def _erasure_response(states: list[NodeErasure]) -> Response:
     is_done = all(state.state == "done" for state in states)
     return ok({"is_done": is_done, "nodes": [state.model_dump() for state in states]})
 

@@ -5,11 +5,11 @@ from typing import Any, Literal
 from pydantic import Field, field_validator
 
 from nodes.api.schemas.fields import Body, DriverId, Millis, NodeId
-from nodes.api.schemas.responses import AnswerModel, MissingAnswer
+from nodes.api.schemas.responses import MissingAnswer, ResponseModel
 from nodes.domain.partners.contract import home_of
 
 
-class DriverData(AnswerModel):
+class DriverData(ResponseModel):
     """All data that the nodes hold about a driver."""
 
     driver_id: DriverId
@@ -20,7 +20,7 @@ class DriverData(AnswerModel):
     missing: list[MissingAnswer]
 
 
-class DataPage(AnswerModel):
+class DataPage(ResponseModel):
     """A page of a driver's rows in a single table of a node."""
 
     table: str
@@ -41,7 +41,7 @@ class ErasureBody(Body):
         return driver_id
 
 
-class NodeErasure(AnswerModel):
+class NodeErasure(ResponseModel):
     """The progress of an erasure at one node."""
 
     node: NodeId
@@ -65,7 +65,7 @@ class NodeErasure(AnswerModel):
     done_ms: Millis | None = None
 
 
-class ErasureAnswer(AnswerModel):
+class ErasureAnswer(ResponseModel):
     """The progress of an erasure at all nodes."""
 
     is_done: bool = Field(description="whether the erasure is complete at all listed nodes")

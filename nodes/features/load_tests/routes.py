@@ -2,8 +2,9 @@
 
 from typing import Annotated
 
-from fastapi import APIRouter, Path, Query, Response
+from fastapi import APIRouter, Path, Query
 from fastapi import Request as HttpRequest
+from fastapi import Response as HttpResponse
 from pydantic import BaseModel, Field
 
 from nodes.actors.admission import Source
@@ -11,7 +12,7 @@ from nodes.api.operations import EVERYBODY, OPERATORS, Operations
 from nodes.api.request_handler import RequestHandler, ok
 from nodes.features.load_tests.activity import Activity, ActivityLog
 from nodes.features.load_tests.queries import find_real_use
-from nodes.responses.answer import Answer
+from nodes.responses.response import Response
 from nodes.store.models import LoadTest
 
 
@@ -41,14 +42,14 @@ def load_tests_router(handler: RequestHandler, activity: ActivityLog) -> APIRout
         is_forwarded=False,
         legacy_roles=EVERYBODY,  # whoever can send load by the legacy API must be able to ask first
     )
-    async def get_real_use(http: HttpRequest) -> Response:
+    async def get_real_use(http: HttpRequest) -> HttpResponse:
         """The list is empty at a sample node, and at a node that only registered load tests have used."""
 
-        async def answer() -> Answer:
+        async def respond() -> Response:
             await node.actor.journal.flushed()
             return ok({"real_use": await node.store.read_long(find_real_use)})
 
-        return await handler.answer_at(http, None, answer)
+        return await handler.respond_at(http, None, respond)
 
     @api.get(
         "/load-tests/activity",
@@ -62,13 +63,13 @@ def load_tests_router(handler: RequestHandler, activity: ActivityLog) -> APIRout
     async def get_activity(
         http: HttpRequest,
         after: Annotated[int, Query(ge=0, description="the number of the last period that the caller has read")] = 0,
-    ) -> Response:
+    ) -> HttpResponse:
         """Each request ends a period. A load test calls this operation once in each step of its charts."""
 
-        async def answer() -> Answer:
+        async def respond() -> Response:
             return ok(activity.read(after))
 
-        return await handler.answer_at(http, None, answer, ignores_lock=True)
+        return await handler.respond_at(http, None, respond, ignores_lock=True)
 
     @api.put(
         "/load-tests/{id}",
@@ -85,14 +86,14 @@ def load_tests_router(handler: RequestHandler, activity: ActivityLog) -> APIRout
             str,
             Path(alias="id", pattern=r"^[a-z0-9-]{8,32}$", description="the test's random id", examples=["1f3a9c02"]),
         ],
-    ) -> Response:
+    ) -> HttpResponse:
         """Drivers and stations whose names contain the test's random id don't count as real use."""
 
-        async def answer() -> Answer:
+        async def respond() -> Response:
             node.actor.journal.register(LoadTest(test_id, node.clock.now_ms()))
             await node.actor.journal.flushed()
             return ok({"id": test_id})
 
-        return await handler.answer_at(http, None, answer)
+        return await handler.respond_at(http, None, respond)
 
     return api.router

@@ -3,8 +3,9 @@
 from collections.abc import Callable
 from typing import Annotated
 
-from fastapi import APIRouter, Path, Response
+from fastapi import APIRouter, Path
 from fastapi import Request as HttpRequest
+from fastapi import Response as HttpResponse
 
 from nodes.api.middleware.caller import driver_of
 from nodes.api.operations import DRIVERS, OPERATORS, Operations
@@ -15,7 +16,7 @@ from nodes.domain.mail import Contact
 from nodes.errors import Forbidden
 from nodes.features.mail.contacts import Contacts
 from nodes.features.mail.schemas import ContactAnswer, ContactBody, ContactList
-from nodes.responses.answer import Answer
+from nodes.responses.response import Response
 from nodes.util.long_work import paced
 
 _DriverPath = Annotated[DriverId, Path(examples=["ana"])]
@@ -33,7 +34,7 @@ def contacts_router(
         members = {name: getattr(contact, name) for name in _SHOWN}
         return {"driver_id": contact.id, **members, "has_mail": has_mail}
 
-    async def shown(driver_id: str) -> Answer:
+    async def shown(driver_id: str) -> Response:
         contact = contacts.get(driver_id)
         await handler.node.actor.flushed()
         return ok(contact_json(contact))
@@ -46,31 +47,31 @@ def contacts_router(
         ContactList,
         cost="many",
     )
-    async def list_contacts(http: HttpRequest, asked: AskedNode = None) -> Response:
+    async def list_contacts(http: HttpRequest, asked: AskedNode = None) -> HttpResponse:
         """Returns all contacts of a node, without pages. An import uses the list to find drivers by staff number."""
 
-        async def answer() -> Answer:
+        async def respond() -> Response:
             items = [contact_json(contact) async for contact in paced(contacts.by_driver.values())]
             await handler.node.actor.flushed()
             return ok({"items": items})
 
-        return await handler.answer_at(http, asked, answer)
+        return await handler.respond_at(http, asked, respond)
 
     @api.get(path, "getContact", "Get a driver's mail address and settings", DRIVERS, ContactAnswer)
-    async def get_contact(http: HttpRequest, driver_id: _DriverPath, asked: AskedNode = None) -> Response:
+    async def get_contact(http: HttpRequest, driver_id: _DriverPath, asked: AskedNode = None) -> HttpResponse:
         """Returns a driver's contact at a node.
 
         Drivers can only read their own. A driver without a contact has an empty `email`.
         """
         driver_of(http, driver_id)
-        return await handler.answer_at(http, asked, lambda: shown(driver_id))
+        return await handler.respond_at(http, asked, lambda: shown(driver_id))
 
     @api.patch(
         path, "changeContact", "Change a driver's mail address and settings", DRIVERS, ContactAnswer, "driver-blocked"
     )
     async def change_contact(
         http: HttpRequest, driver_id: _DriverPath, body: ContactBody, asked: AskedNode = None
-    ) -> Response:
+    ) -> HttpResponse:
         """Changes a driver's contact at a single node.
 
         Contacts are stored per node, like cards. Drivers can set their own `language` and `muted`.
@@ -84,10 +85,10 @@ def contacts_router(
         if "muted" in members:
             members["muted"] = tuple(sorted(set(members["muted"])))
 
-        async def answer() -> Answer:
+        async def respond() -> Response:
             change(driver_id, **members)
             return await shown(driver_id)
 
-        return await handler.answer_at(http, asked, answer, members)
+        return await handler.respond_at(http, asked, respond, members)
 
     return api.router

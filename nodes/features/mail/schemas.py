@@ -6,7 +6,7 @@ from typing import Annotated
 from pydantic import AfterValidator, Field
 
 from nodes.api.schemas.fields import Body, DriverId, Text
-from nodes.api.schemas.responses import AnswerModel
+from nodes.api.schemas.responses import ResponseModel
 from nodes.domain.mail import ADDRESS_CHARS_MAX, ADDRESS_PATTERN, STAFF_NUMBER_CHARS_MAX, Language, MailKind
 
 
@@ -34,7 +34,7 @@ class ContactBody(Body):
     )
 
 
-class ContactAnswer(AnswerModel):
+class ContactAnswer(ResponseModel):
     """A driver's mail address and mail settings at a node."""
 
     driver_id: DriverId
@@ -46,7 +46,7 @@ class ContactAnswer(AnswerModel):
     has_mail: bool = Field(description="whether this node sends mail")
 
 
-class ContactList(AnswerModel):
+class ContactList(ResponseModel):
     """All contacts of one node."""
 
     items: list[ContactAnswer]

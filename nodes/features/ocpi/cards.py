@@ -51,7 +51,7 @@ class CardPresentation(NamedTuple):
 
 Decision = Pass | CardStatus
 """A party's consent, or why a card is refused."""
-_Answer = tuple[Party, Decision | None]
+_Response = tuple[Party, Decision | None]
 
 
 class PartyCards:
@@ -120,24 +120,24 @@ class PartyCards:
         senders = [party for name, party in self._parties.by_name.items() if self._parties.sends_drivers(name)]
         if place is None or not senders:
             return
-        answers = await self._answers_of(senders, presentation.id_tag, place)
-        await self._note_answers(presentation.id_tag, answers)
-        passes = [answer for _, answer in answers if isinstance(answer, Pass)]
+        responses = await self._responses_of(senders, presentation.id_tag, place)
+        await self._note_responses(presentation.id_tag, responses)
+        passes = [response for _, response in responses if isinstance(response, Pass)]
         if len({consent.owner for consent in passes}) > 1:
             await self._keep(
                 presentation, self._refuse_doubled(presentation.id_tag, [consent.partner for consent in passes])
             )
         else:
-            refusals = (answer for _, answer in answers if answer not in (None, CardStatus.INVALID))
+            refusals = (response for _, response in responses if response not in (None, CardStatus.INVALID))
             await self._keep(presentation, passes[0] if passes else next(refusals, None))
 
-    async def _note_answers(self, id_tag: str, answers: Sequence[_Answer]) -> None:
-        """Add the answers about an unlisted card to its history. If one provider allows the card, the others don't count."""
-        allowing = [party for party, answer in answers if isinstance(answer, Pass)]
+    async def _note_responses(self, id_tag: str, responses: Sequence[_Response]) -> None:
+        """Add the responses about an unlisted card to its history. If one provider allows the card, the others don't count."""
+        allowing = [party for party, response in responses if isinstance(response, Pass)]
         for party in allowing:
             await self._tokens.unlisted.note_consent(party, id_tag)
         if not allowing:
-            refusing = {party.id: party for party, answer in answers if answer is not None}
+            refusing = {party.id: party for party, response in responses if response is not None}
             for party in refusing.values():
                 await self._tokens.unlisted.note_refusal(party, id_tag)
 
@@ -212,18 +212,18 @@ class PartyCards:
 
     async def _decide_pushed(self, party: Party, token: Token, place: Json) -> Decision:
         if token.whitelist in ("NEVER", "ALLOWED_OFFLINE"):
-            answer = await self._ask(party, token.uid, token.type, token.owner, place, token)
-            if answer is not None:
-                await self._tokens.note_answer(party, token, is_allowed=isinstance(answer, Pass))
-                return answer
+            response = await self._ask(party, token.uid, token.type, token.owner, place, token)
+            if response is not None:
+                await self._tokens.note_response(party, token, is_allowed=isinstance(response, Pass))
+                return response
             if token.whitelist == "NEVER":
                 return CardStatus.INVALID
             if await self._tokens.is_refused(party, token.owner, token.type, token.uid):
                 return CardStatus.BLOCKED
         return self._parties.new_pass(party.id, token, "WHITELIST", None) if token.valid else CardStatus.BLOCKED
 
-    async def _answers_of(self, senders: Sequence[Party], id_tag: str, place: Json) -> list[_Answer]:
-        """Ask the parties concurrently, and return the answers that arrive in time."""
+    async def _responses_of(self, senders: Sequence[Party], id_tag: str, place: Json) -> list[_Response]:
+        """Ask the parties concurrently, and return the responses that arrive in time."""
         questions: dict[asyncio.Task[Decision | None], Party] = {}
         for party in senders:
             receivers: Sequence[str | None] = [None] if party.hub else party.providers
@@ -354,21 +354,21 @@ def _is_any_valid(claims: Sequence[tuple[Party, Token]]) -> bool:
     return any(token.valid for _, token in claims)
 
 
-def _completed(answer: object, stored: Token | None) -> object:
-    """Return an answer with the stored token in place of a missing or unreadable one, so that the answer's limits hold."""
-    if stored is None or not stored.is_valid_offline or not isinstance(answer, dict):
-        return answer
+def _completed(response: object, stored: Token | None) -> object:
+    """Return a response with the stored token in place of a missing or unreadable one, so that the response's limits hold."""
+    if stored is None or not stored.is_valid_offline or not isinstance(response, dict):
+        return response
     try:
-        read(Token, answer.get("token"))
+        read(Token, response.get("token"))
     except Refused:
-        return answer | {"token": stored.model_dump()}
-    return answer
+        return response | {"token": stored.model_dump()}
+    return response
 
 
 def _refusal_in(reply: Reply) -> CardStatus | None:
-    """Return the refusal in a party's answer about a card. A refusal counts however incomplete the rest of the answer is."""
-    answer = reply.data[0] if isinstance(reply.data, list) and reply.data else reply.data
-    allowed = answer.get("allowed") if isinstance(answer, dict) else None
+    """Return the refusal in a party's response about a card. A refusal counts however incomplete the rest of the response is."""
+    response = reply.data[0] if isinstance(reply.data, list) and reply.data else reply.data
+    allowed = response.get("allowed") if isinstance(response, dict) else None
     if isinstance(allowed, str) and allowed != "ALLOWED":
         return _REFUSALS.get(allowed, CardStatus.BLOCKED)
     is_not_found = reply.http_status == 404 and reply.status != 0  # without OCPI's status, a proxy may have answered

@@ -1,6 +1,6 @@
 """OCPI's commands to start and stop a session.
 
-The immediate response says whether the node accepted the command. The result, sent later, reports the station's answer.
+The immediate response says whether the node accepted the command. The result, sent later, reports the station's response.
 """
 
 import asyncio
@@ -41,7 +41,7 @@ _STARTS = RateLimit(per_s=5, burst=200)
 _NO_ORIGIN = "response_url isn't at one of the origins that the operator has named"
 
 
-def response(result: str, text: str | None = None) -> Json:
+def command_response(result: str, text: str | None = None) -> Json:
     """Return OCPI's CommandResponse."""
     message = {} if text is None else {"message": [{"language": "en", "text": text}]}
     return {"result": result, "timeout": TIMEOUT_S} | message
@@ -75,60 +75,62 @@ class Commands:
         self._publication = publication
         self._supervisor = supervisor
         self._rates = RateLimiter(clock, PARTNERS_MAX)
-        self._answers: dict[tuple[str, str], asyncio.Future[str]] = {}
-        """Futures for the station's next answer, by command and session."""
-        stations.instructions.on_start_answered.add(lambda *answer: self._on_answer("start", *answer))
-        stations.instructions.stops.on_answered.add(lambda *answer: self._on_answer("stop", *answer))
+        self._responses: dict[tuple[str, str], asyncio.Future[str]] = {}
+        """Futures for the station's next response, by command and session."""
+        stations.instructions.on_start_answered.add(lambda *response: self._on_response("start", *response))
+        stations.instructions.stops.on_answered.add(lambda *response: self._on_response("stop", *response))
 
     async def start(self, party: Party, asked: StartSession) -> Json:
         """Start a session under a new pass. The party has checked the token."""
         point_id = self._point_of(asked)
         if origin_of(asked.response_url) not in party.origins:
-            return response("REJECTED", _NO_ORIGIN)
+            return command_response("REJECTED", _NO_ORIGIN)
         if not (self._parties.sends_drivers(party.id) and self._parties.acts_for(party, asked.token.owner)):
-            return response("REJECTED", f"the drivers of {asked.token.owner} aren't accepted from this platform")
+            return command_response(
+                "REJECTED", f"the drivers of {asked.token.owner} aren't accepted from this platform"
+            )
         if point_id is None:
-            return response("REJECTED", "expected a published location, and evse_uid if it has several EVSEs")
+            return command_response("REJECTED", "expected a published location, and evse_uid if it has several EVSEs")
         if point_id not in self._registry.connectors:
-            return response("NOT_SUPPORTED", "the EVSE can't be started from afar")
+            return command_response("NOT_SUPPORTED", "the EVSE can't be started from afar")
         consent = self._parties.new_pass(party.id, asked.token, "COMMAND", asked.authorization_reference)
         if asked.connector_id:
             if (connector := self._publication.cdr_connector(point_id, asked.connector_id)) is None:
-                return response("REJECTED", "the EVSE has no such connector")
+                return command_response("REJECTED", "the EVSE has no such connector")
             consent = replace(consent, connector=orjson.dumps(connector).decode())
         self._rates.take(party.id, _STARTS)
         journal = self._node_actor.journal
         journal.register(consent)
         # Not through the dispatcher, which lets only a node book under a contract.
-        answer = await self._node_actor.handle(Request(point_id, PlugIn(consent.id)))
-        if answer.status >= 500:
-            raise Refused(answer.json()["title"], Status.SERVER_ERROR, answer.status)
-        if answer.status >= 300:
+        response = await self._node_actor.handle(Request(point_id, PlugIn(consent.id)))
+        if response.status >= 500:
+            raise Refused(response.json()["title"], Status.SERVER_ERROR, response.status)
+        if response.status >= 300:
             journal.register(replace(consent, is_deleted=True))
-            return response("REJECTED", answer.json()["title"])
-        session_id = answer.json()["id"]
+            return command_response("REJECTED", response.json()["title"])
+        session_id = response.json()["id"]
         follow = partial(self._follow_start, party.id, asked, session_id, self._expect("start", session_id))
         self._supervisor.once("ocpi_command", follow)
-        return response("ACCEPTED")
+        return command_response("ACCEPTED")
 
     async def stop(self, party: Party, asked: StopSession, owner: str | None) -> Json:
         """Stop one of a party's sessions. If ``owner`` is given, the session must belong to a driver of that eMSP."""
         if origin_of(asked.response_url) not in party.origins:
-            return response("REJECTED", _NO_ORIGIN)
+            return command_response("REJECTED", _NO_ORIGIN)
         stored = await self._books.read(queries.find_party_session, asked.session_id.upper())
         if stored is None or stored.shown.partner != party.id or owner not in (None, stored.consent.owner):
-            return response("UNKNOWN_SESSION")
+            return command_response("UNKNOWN_SESSION")
         session = stored.session
-        answer = await self._ask(Request(session.point_id, Stop(session.id, None, stored.consent.id)))
-        if answer.status >= 300:
-            return response("REJECTED", answer.json()["title"])
+        response = await self._ask(Request(session.point_id, Stop(session.id, None, stored.consent.id)))
+        if response.status >= 300:
+            return command_response("REJECTED", response.json()["title"])
         answered = self._expect("stop", session.id)
-        stopped = answer.json()
+        stopped = response.json()
         if stopped["station_id"] is None or stopped["stop_reason"] is not None:  # the station has nothing to stop
-            self._on_answer("stop", session.id, ACCEPTING[0])
+            self._on_response("stop", session.id, ACCEPTING[0])
         follow = partial(self._follow_stop, party.id, asked, stored.consent.owner, session.id, answered)
         self._supervisor.once("ocpi_command", follow)
-        return response("ACCEPTED")
+        return command_response("ACCEPTED")
 
     def _point_of(self, asked: StartSession) -> str | None:
         location = self._publication.locations.get(asked.location_id.upper())
@@ -140,16 +142,16 @@ class Commands:
         return evses[0].point_id if len(evses) == 1 else None
 
     def _expect(self, command: str, session_id: str) -> "asyncio.Future[str]":
-        return self._answers.setdefault((command, session_id), asyncio.get_running_loop().create_future())
+        return self._responses.setdefault((command, session_id), asyncio.get_running_loop().create_future())
 
-    def _on_answer(self, command: str, session_id: str, status: str) -> None:
-        answered = self._answers.get((command, session_id))
+    def _on_response(self, command: str, session_id: str, status: str) -> None:
+        answered = self._responses.get((command, session_id))
         if answered is not None and not answered.done():
             answered.set_result(status)
 
     async def _result_of(self, command: str, session_id: str, answered: "asyncio.Future[str]") -> str:
         await asyncio.wait([answered], timeout=_STATION_S)
-        self._answers.pop((command, session_id), None)
+        self._responses.pop((command, session_id), None)
         if not answered.done():
             return "TIMEOUT"
         return "ACCEPTED" if answered.result() in ACCEPTING else "REJECTED"

@@ -15,7 +15,7 @@ from nodes.store.journal import Journal
 _CLOCK_ERROR_MS = 60_000
 """Tolerance for stations' clocks: a charge may seem to begin this long before the authorisation."""
 _NOTED_WITHIN_MS = 1_000
-"""Time after an answer within which the answer enters the card's history."""
+"""Time after a response within which the response enters the card's history."""
 
 
 class LateConsent:
@@ -61,10 +61,12 @@ class LateConsent:
         span_ms = began_ms - CARD_GRACE_MS, began_ms + _CLOCK_ERROR_MS
         for consent in await self._books.read(queries.list_passes_without_session, id_tag, *span_ms):
             is_for_evse = not consent.evse_uids or evse.uid.upper() in consent.evse_uids
-            is_answer_here = consent.auth_method == "AUTH_REQUEST" and consent.station_id == station_id and is_for_evse
-            # The answer that began the charge may seem to come after it. An answer to the late report does come after it.
+            is_response_here = (
+                consent.auth_method == "AUTH_REQUEST" and consent.station_id == station_id and is_for_evse
+            )
+            # The response that began the charge may seem to come after it. A response to the late report does come after it.
             has_begun_charge = began_ms - _NOTED_WITHIN_MS <= consent.created_ms < connected_ms
-            if is_answer_here and (has_begun_charge or not await self._tokens.was_refused(consent, began_ms)):
+            if is_response_here and (has_begun_charge or not await self._tokens.was_refused(consent, began_ms)):
                 return consent.id
         return None
 

@@ -183,7 +183,7 @@ class LocationReferences(_Message):
 
 
 class AuthorizationInfo(_Message):
-    """A party's answer about a card."""
+    """A party's response about a card."""
 
     allowed: _Code
     token: Token

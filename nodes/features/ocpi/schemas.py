@@ -7,7 +7,7 @@ from urllib.parse import urlsplit
 from pydantic import AfterValidator, Field, StrictBool, model_validator
 
 from nodes.api.schemas.fields import Body, PointId, Text, TimeZone
-from nodes.api.schemas.responses import AnswerModel
+from nodes.api.schemas.responses import ResponseModel
 from nodes.domain.ocpi import ANY_CLIENT, origin_of
 from nodes.features.ocpi.messages import ID_PATTERN, SECRET_PATTERN, DateTime, time_ms, time_text
 from nodes.util.process import is_this_machine
@@ -108,7 +108,7 @@ class ConnectionBody(Body):
         return self
 
 
-class ConnectionAnswer(AnswerModel):
+class ConnectionAnswer(ResponseModel):
     """The connection details that the operator passes on to the party. The token is shown only in this response."""
 
     versions_url: str
@@ -320,7 +320,7 @@ class OcpiLocationBody(Body):
     )
 
 
-class OcpiLocationAnswer(AnswerModel):
+class OcpiLocationAnswer(ResponseModel):
     """A published location."""
 
     id: str
@@ -330,7 +330,7 @@ class OcpiLocationAnswer(AnswerModel):
     published: dict[str, Any] = Field(description="the location as an OCPI 2.3.0 Location, with the public tariffs")
 
 
-class LocationPage(AnswerModel):
+class LocationPage(ResponseModel):
     """Locations, oldest first."""
 
     items: list[OcpiLocationAnswer]

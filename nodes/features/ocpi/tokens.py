@@ -131,7 +131,7 @@ class Tokens:
             await self._save(party, key, token, row)
         await self._tell_stations(token, former)
 
-    async def note_answer(self, party: Party, token: Token, *, is_allowed: bool) -> None:
+    async def note_response(self, party: Party, token: Token, *, is_allowed: bool) -> None:
         """Add a provider's real-time answer to the history of a stored token."""
         async with self._locks[party.id]:
             if (row := await self._row(party, _key_of(party.id, token.owner, token.type, token.uid))) is None:

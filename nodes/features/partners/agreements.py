@@ -10,7 +10,7 @@ from nodes.actors.node_actor import NodeActor
 from nodes.domain.partners.agreement import Partner, Terms, missing_consent
 from nodes.errors import NoAgreement, NodeBusy
 from nodes.features.partners.notes import Note, NoteCode
-from nodes.responses.answer import Answer
+from nodes.responses.response import Response
 from nodes.util.hooks import Observers
 from nodes.util.trusted_clock import TrustedClock
 
@@ -27,7 +27,7 @@ class Agreements:
     ) -> None:
         """``on_end`` is called with a partner's id when this node stops sending its drivers to that partner."""
         self.partners = {partner.id: partner for partner in partners}
-        self.problems: dict[str, Answer | None] = {}
+        self.problems: dict[str, Response | None] = {}
         """Why the last exchange failed, by partner. None: the exchange succeeded."""
         self.doubled_cards: dict[str, Note] = {}
         """The operator's note, by partner, about the last card that both this partner and another company claimed."""

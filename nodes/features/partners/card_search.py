@@ -38,14 +38,14 @@ class Blinding:
         blinded = self._times(_point_of(id_tag))
         return FindCard(bucket=bucket_of(id_tag, owner), blinded=blinded)
 
-    def answer(self, question: FindCard, id_tags: Iterable[str]) -> CardsFound:
-        """Return the home's answer, given the home's cards in the question's group."""
+    def respond(self, question: FindCard, id_tags: Iterable[str]) -> CardsFound:
+        """Return the home's response, given the home's cards in the question's group."""
         cards = sorted(self._times(_point_of(id_tag)) for id_tag in id_tags)
         return CardsFound(blinded=self._times(question.blinded), cards=cards)
 
-    def is_found(self, answer: CardsFound) -> bool:
+    def is_found(self, response: CardsFound) -> bool:
         """Whether the home has the card."""
-        return any(self._times(card) == answer.blinded for card in answer.cards)
+        return any(self._times(card) == response.blinded for card in response.cards)
 
     def _times(self, point: str) -> str:
         return self._secret.exchange(X25519PublicKey.from_public_bytes(bytes.fromhex(point))).hex()

@@ -22,8 +22,8 @@ from nodes.features.partners.contracts import Contracts
 from nodes.features.partners.messages import BUCKET_CARDS_MAX, CardsFound, CardVouched, FindCard, VouchCard, send
 from nodes.ports import Clock
 from nodes.requests.request import Ask
-from nodes.responses.answer import Answer
 from nodes.responses.problems import NO_AGREEMENT, is_problem
+from nodes.responses.response import Response
 from nodes.store.journal import Journal
 from nodes.util.own_commands import ask_until_decided
 
@@ -116,7 +116,7 @@ class PartnerCards:
         self._journal.register(partner_card)
 
     async def _ask_all(self, question: VouchCard, last_home: str | None) -> CardVouched | None:
-        """Return the answer of the card's home, or None if the home is down.
+        """Return the response of the card's home, or None if the home is down.
 
         All partners are asked each time, because two may claim the same card.
         """
@@ -141,7 +141,7 @@ class PartnerCards:
 
         # 3. Show the card to its home, which may vouch only with a contract of its own.
         vouched = await send(self._ask, homes[0].id, question, CardVouched, CARD_CHECK_MS)
-        if isinstance(vouched, Answer):
+        if isinstance(vouched, Response):
             return None
         is_theirs = vouched.status is not CardStatus.ACCEPTED or home_of(vouched.contract_id or "") == homes[0].id
         return vouched if is_theirs else _UNKNOWN
@@ -151,7 +151,7 @@ class PartnerCards:
         blinding = Blinding(self._random_bytes)
         question = blinding.question(id_tag, self._node_id)
         found = await send(self._ask, partner.id, question, CardsFound, CARD_CHECK_MS)
-        if isinstance(found, Answer):
+        if isinstance(found, Response):
             return False if is_problem(found, NO_AGREEMENT) else None
         with suppress(ValueError):
             return blinding.is_found(found)
@@ -215,7 +215,7 @@ class HomeCards:
         self._admit(partner)
         group = self._buckets_for(partner).get(question.bucket, ())
         id_tags = (id_tag for id_tag in group if id_tag in self._cards)
-        return Blinding(self._random_bytes).answer(question, islice(id_tags, BUCKET_CARDS_MAX))
+        return Blinding(self._random_bytes).respond(question, islice(id_tags, BUCKET_CARDS_MAX))
 
     async def vouch(self, partner: str, question: VouchCard) -> CardVouched:
         """Return whether a card may charge at a partner's stations."""

@@ -19,8 +19,8 @@ from nodes.features.partners.contracts import caller_under
 from nodes.features.partners.publications import tariff_from
 from nodes.features.partners.service import Partners
 from nodes.requests.principal import Caller
-from nodes.responses.answer import Answer
 from nodes.responses.record_json import record_json
+from nodes.responses.response import Response
 
 _adapter = cache(TypeAdapter)
 
@@ -77,7 +77,7 @@ class PartnerItems:
             charge | self._via for charge in fitting if not (query.is_running and charge["ended_ms"])
         ], gathered.missing
 
-    async def _recent(self, contract: Contract) -> list[Charge] | Answer:
+    async def _recent(self, contract: Contract) -> list[Charge] | Response:
         call = api_get("/v1/charges", totals=False)
         caller = caller_under(contract.id, contract.partner)
         question = Question(caller, _nothing, call, partial(_unbilled, contract.driver_id))

@@ -25,13 +25,13 @@ from nodes.features.partners.messages import PAGE, Entry, Sync, mismatch, send
 from nodes.features.partners.totals import Comparisons
 from nodes.ports import Clock
 from nodes.requests.request import Ask
-from nodes.responses.answer import Answer
-from nodes.responses.problems import error_answer
+from nodes.responses.problems import error_response
+from nodes.responses.response import Response
 from nodes.util.backoff import backoff
 
 _RETRY_S = (0.5, 10.0)
 """The first and the longest pause before a failed exchange is repeated."""
-_ANSWER_MS = 5_000
+_RESPONSE_MS = 5_000
 _IDLE_ROUNDS_MAX = 50
 """Maximum number of rounds per exchange that bring only known bills.
 
@@ -124,10 +124,10 @@ class Exchange:
             async with asyncio.timeout(self._node_actor.config.limits.list_ms / 1000):
                 await self._exchange(node_id, month)
         except TimeoutError:
-            self._agreements.problems[node_id] = error_answer(PeerTimeout(node_id, "the exchange takes long"))
+            self._agreements.problems[node_id] = error_response(PeerTimeout(node_id, "the exchange takes long"))
             self.wake(node_id)
 
-    async def answer(self, sender: str, message: Sync) -> Sync:
+    async def respond(self, sender: str, message: Sync) -> Sync:
         """Process a partner's message, and return this node's reply with the bills that the partner lacks."""
         self._hear(sender, message)
         if message.stamp >= self._asked.get(sender, message.stamp):
@@ -169,26 +169,26 @@ class Exchange:
                 await self._comparisons.compare(node_id, month)
         return problem is None
 
-    async def _rounds(self, node_id: str) -> Answer | None:
+    async def _rounds(self, node_id: str) -> Response | None:
         """Run rounds until nothing is new. Returns the problem that ended them, if any. A pause follows a problem."""
         idle_rounds = 0
         while idle_rounds < _IDLE_ROUNDS_MAX:
             result = await self._round(node_id)
-            if isinstance(result, Answer):
+            if isinstance(result, Response):
                 return result
             if result is _Round.LAST:
                 return None
             if result is _Round.IDLE:
                 idle_rounds += 1
-        return error_answer(PeerTimeout(node_id, "it repeats bills that this node has"))
+        return error_response(PeerTimeout(node_id, "it repeats bills that this node has"))
 
-    async def _round(self, node_id: str) -> _Round | Answer:
+    async def _round(self, node_id: str) -> _Round | Response:
         """Send one message, and process the response. Returns the round's outcome, or the problem."""
         message = self._message(node_id)
         untold = await self._books.read(queries.list_untold, node_id, PAGE)
         message.disputes = {copy.id: copy.dispute for copy in untold}
-        reply = await send(self._ask, node_id, message, Sync, _ANSWER_MS)
-        if isinstance(reply, Answer):
+        reply = await send(self._ask, node_id, message, Sync, _RESPONSE_MS)
+        if isinstance(reply, Response):
             return reply
         # A partner may send only its own bills, for its own points.
         for entry in reply.entries:
@@ -201,7 +201,7 @@ class Exchange:
             try:
                 has_news |= await self._books.take(node_id, entry, reply.tariffs.get(entry.bill.tariff_id or ""))
             except RequestError as error:
-                return error_answer(error)
+                return error_response(error)
         if not reply.entries:  # only an empty page shows that all bills have arrived
             self._agreements.close_received(node_id, reply.sent_month)
         if has_news:

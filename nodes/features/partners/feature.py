@@ -57,14 +57,14 @@ class PartnersFeature(Partners, Feature):
         self._billing = billing
 
         # The agreements
-        dispatcher.route_node_query(AskPartner, self.answer)
+        dispatcher.route_node_query(AskPartner, self.respond)
         core.roaming.register(PartnerRoaming(core.id, self, core.check_history))
         core.events.member_changed.add(self.exchange.on_member_changed)
         core.condition_sources.append(partial(partner_conditions, self, core.foreign_nodes))
 
         # This company's drivers at partners
         dispatcher.redirect(PlanTrip, self._with_coordinator)
-        dispatcher.after_forwarding.append(self.vouching.on_answer)
+        dispatcher.after_forwarding.append(self.vouching.on_response)
         stations.registry.on_changed.add(self.home_cards.on_changed)
         billing.at_partners.sources.append(PartnerItems(core.id, self, core.fan_out, core.config.limits.list_ms // 2))
         history.eraser.on_erasing.add(self.erase)

@@ -16,8 +16,8 @@ from nodes.errors import PeerTimeout
 from nodes.features.partners.bounds import is_within_bounds
 from nodes.requests.actions import AskPartner
 from nodes.requests.request import Ask, Request
-from nodes.responses.answer import Answer
-from nodes.responses.problems import error_answer
+from nodes.responses.problems import error_response
+from nodes.responses.response import Response
 
 PAGE = 20
 """Maximum number of bills, or of disputes, in one message."""
@@ -27,7 +27,7 @@ _COMPANY_NODES_MAX = 1_000
 _MONTHS_MAX = 3
 _CURRENCIES_MAX = 200
 
-Send = Callable[[Request, str], Awaitable[Answer]]
+Send = Callable[[Request, str], Awaitable[Response]]
 """Sends a request to the given node. Raises ``RequestError``."""
 
 _Count = Annotated[int, Field(ge=0, le=2**53)]
@@ -156,16 +156,16 @@ class CardVouched(Message):
 Reply = TypeVar("Reply", bound=Message)
 
 
-async def send(ask: Ask, partner: str, message: Message, reply: type[Reply], timeout_ms: int) -> Reply | Answer:
+async def send(ask: Ask, partner: str, message: Message, reply: type[Reply], timeout_ms: int) -> Reply | Response:
     """Send a message to a partner, and return the response, or the problem if the request fails."""
     action = AskPartner(type(message).__name__, message.model_dump(mode="json"))
-    answer = await ask(Request(partner, action, timeout_ms=timeout_ms))
+    response = await ask(Request(partner, action, timeout_ms=timeout_ms))
     try:
-        return reply.model_validate_json(answer.body) if answer.status == 200 else answer
+        return reply.model_validate_json(response.body) if response.status == 200 else response
     except ValueError:
         return mismatch(partner)
 
 
-def mismatch(partner: str) -> Answer:
+def mismatch(partner: str) -> Response:
     """Return the problem for a partner's unusable response."""
-    return error_answer(PeerTimeout(partner, "its response doesn't match the request"))
+    return error_response(PeerTimeout(partner, "its response doesn't match the request"))

@@ -18,7 +18,7 @@ from nodes.features.partners.messages import PointFacts, Send
 from nodes.requests.actions import CallApi, ReadPoint
 from nodes.requests.request import Request
 
-_ANSWER_MS = 1_000
+_RESPONSE_MS = 1_000
 """Time limit for reading a point or tariff. It is short, because a driver may be waiting for a confirmation."""
 _NOT_PRICES = ("country_code", "party_id", "id", "last_updated")
 """Members that a tariff has in the API, but not when it is sent with a bill."""
@@ -57,7 +57,7 @@ class Publications:
 
     async def point(self, point_id: str) -> PublishedPoint | None:
         """Return a point's published price and power, or None if the owner doesn't show the point."""
-        shown = await self._read(Request(point_id, ReadPoint(), timeout_ms=_ANSWER_MS))
+        shown = await self._read(Request(point_id, ReadPoint(), timeout_ms=_RESPONSE_MS))
         try:
             return PublishedPoint(**PointFacts.model_validate(shown).model_dump())
         except ValueError:
@@ -71,7 +71,7 @@ class Publications:
         if key not in self._digests:
             call = CallApi("GET", f"/v1/tariffs/{quote(tariff_id, safe='')}")
             caller = caller_under(contract.id, contract.partner)
-            shown = await self._read(Request(contract.partner, call, caller=caller, timeout_ms=_ANSWER_MS))
+            shown = await self._read(Request(contract.partner, call, caller=caller, timeout_ms=_RESPONSE_MS))
             if (tariff := tariff_from(shown.get("tariff"))) is None:
                 return None
             if len(self._digests) >= TARIFFS_MAX:
@@ -82,7 +82,7 @@ class Publications:
     async def _read(self, request: Request) -> Json:
         """Send a request to the owner, and return the response's body, or an empty object for a refusal."""
         owner = owner_of(request.point_id)
-        answer = await self._send(request, owner)
-        if answer.status >= 500 or answer.status == _TRY_AGAIN:
+        response = await self._send(request, owner)
+        if response.status >= 500 or response.status == _TRY_AGAIN:
             raise PeerTimeout(owner, "it doesn't show the point or the tariff of a bill")
-        return answer.json() if answer.status == 200 else {}
+        return response.json() if response.status == 200 else {}

@@ -7,7 +7,7 @@ from nodes.features.partners.service import Partners
 from nodes.requests.actions import PlanTrip
 from nodes.requests.principal import Caller
 from nodes.requests.request import Request
-from nodes.responses.answer import Answer
+from nodes.responses.response import Response
 
 
 class PartnerRoaming:
@@ -50,7 +50,7 @@ class PartnerRoaming:
         partner = request.point_id
         return self._agreements.get(partner).sends_drivers and bool(self._vouching.driver_of(request, partner, sender))
 
-    def relay(self, request: Request, owner: str, sender: str | None, /) -> Awaitable[Answer] | None:
+    def relay(self, request: Request, owner: str, sender: str | None, /) -> Awaitable[Response] | None:
         """Send a driver's request to a partner under a contract, and return the awaitable response.
 
         Returns None if this node doesn't vouch for the driver. Raises if the node's data is outdated.

@@ -6,7 +6,7 @@ from typing import Annotated, Any, Literal
 from pydantic import AfterValidator, BaseModel, ConfigDict, Field, StrictBool
 
 from nodes.api.schemas.fields import Body, Currency, NodeId, Text, TimeZone
-from nodes.api.schemas.responses import AnswerModel
+from nodes.api.schemas.responses import ResponseModel
 from nodes.domain.ocpi import PartyState
 from nodes.domain.partners.agreement import MONTH_PATTERN, OFFLINE_CARDS_S_MAX, Terms
 from nodes.domain.tariffs.pricing.tariff_output import PARTY_PATTERN
@@ -47,7 +47,7 @@ class PartnerBody(Body):
     )
 
 
-class NoteAnswer(AnswerModel):
+class NoteAnswer(ResponseModel):
     """A note in a form that programs can recognise and translate."""
 
     code: NoteCode
@@ -57,7 +57,7 @@ class NoteAnswer(AnswerModel):
 _CODED_NOTES = "a machine-readable form of each of `notes`, in the same order"
 
 
-class PartyAnswer(AnswerModel):
+class PartyAnswer(ResponseModel):
     """The connection with an outside party."""
 
     state: PartyState
@@ -78,7 +78,7 @@ class PartyAnswer(AnswerModel):
     problems: dict[str, str] = Field(description="why data hasn't been delivered, by OCPI module")
 
 
-class PartnerAnswer(AnswerModel):
+class PartnerAnswer(ResponseModel):
     """An agreement with a partner, as known to this node."""
 
     node: NodeId
@@ -101,13 +101,13 @@ class PartnerAnswer(AnswerModel):
     coded_notes: list[NoteAnswer] = Field(default=[], description=_CODED_NOTES)
 
 
-class PartnerList(AnswerModel):
+class PartnerList(ResponseModel):
     """A node's partners."""
 
     items: list[PartnerAnswer]
 
 
-class RoamingAnswer(AnswerModel):
+class RoamingAnswer(ResponseModel):
     """The nodes at whose points the caller can book."""
 
     nodes: list[NodeId] | None = Field(
@@ -136,7 +136,7 @@ class StatementParameters(BaseModel):
     node: NodeId | None = Field(default=None, description="the node to ask")
 
 
-class OwedAnswer(AnswerModel):
+class OwedAnswer(ResponseModel):
     """The sum of bills minus credits in a single currency, with taxes."""
 
     currency: Currency
@@ -144,7 +144,7 @@ class OwedAnswer(AnswerModel):
     bills: int = Field(description="number of bills and credits")
 
 
-class StatementAnswer(AnswerModel):
+class StatementAnswer(ResponseModel):
     """The amounts owed for a month. A driver's statement has only `month`, `payable`, the times and the notes."""
 
     partner: NodeId | None = None
@@ -198,7 +198,7 @@ class StatementBill(BillAnswer):
     )
 
 
-class StatementBillPage(AnswerModel):
+class StatementBillPage(ResponseModel):
     """A page of a statement's bills, in the order of issue."""
 
     items: list[StatementBill]

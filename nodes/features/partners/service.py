@@ -25,9 +25,9 @@ from nodes.features.partners.vouching import Vouching
 from nodes.ports import Store
 from nodes.requests.actions import AskPartner
 from nodes.requests.request import Ask
-from nodes.responses.answer import Answer
 from nodes.responses.problems import BAD_REQUEST, NOT_FOUND, problem
-from nodes.store.queries import find_answer
+from nodes.responses.response import Response
+from nodes.store.queries import find_response
 from nodes.util.hooks import ExtensionPoint
 from nodes.util.trusted_clock import TrustedClock
 
@@ -81,7 +81,7 @@ class Partners:
         try:
             self.agreements.check_accepts(home)
         except NoAgreement:
-            if key is None or await self.books.read(find_answer, key) is None:
+            if key is None or await self.books.read(find_response, key) is None:
                 raise
 
     def erase(self, person: Person) -> None:
@@ -89,7 +89,7 @@ class Partners:
         self.authorizations.end_checks_of_driver(person.name)
         self.contracts.erase(person)
 
-    async def answer(self, asked: AskPartner, sender: str | None) -> Answer:
+    async def respond(self, asked: AskPartner, sender: str | None) -> Response:
         """Answer another node's message. Raises ``RequestError`` or ``StoreError``."""
         if sender is None:
             raise Forbidden("only another node sends this")
@@ -99,9 +99,9 @@ class Partners:
             try:
                 match asked.kind:
                     case Sync.__name__:
-                        reply = await self.exchange.answer(sender, Sync.model_validate(asked.message))
+                        reply = await self.exchange.respond(sender, Sync.model_validate(asked.message))
                     case Totals.__name__:
-                        reply = await self.comparisons.answer(sender, Totals.model_validate(asked.message))
+                        reply = await self.comparisons.respond(sender, Totals.model_validate(asked.message))
                     case FindCard.__name__:
                         question = FindCard.model_validate(asked.message)
                         await self.home_cards.prepare(sender)
@@ -112,4 +112,4 @@ class Partners:
                         return problem(NOT_FOUND, "this version has no such message")
             except ValueError as error:
                 return problem(BAD_REQUEST, str(error)[:500])
-        return Answer(200, reply.model_dump_json().encode())
+        return Response(200, reply.model_dump_json().encode())

@@ -13,7 +13,7 @@ from nodes.features.partners.notes import Note, NoteCode
 from nodes.features.partners.queries import Side
 from nodes.requests.request import Ask
 
-_ANSWER_MS = 5_000
+_RESPONSE_MS = 5_000
 
 
 class Comparisons:
@@ -44,11 +44,11 @@ class Comparisons:
         own = await self._totals(partner, sorted(months))
         if own is None:
             return
-        theirs = await send(self._ask, partner, own, Totals, _ANSWER_MS)
+        theirs = await send(self._ask, partner, own, Totals, _RESPONSE_MS)
         if isinstance(theirs, Totals):
             self._note(partner, own, theirs)
 
-    async def answer(self, partner: str, theirs: Totals) -> Totals:
+    async def respond(self, partner: str, theirs: Totals) -> Totals:
         """Compare a partner's totals, and return this node's."""
         has_terms = self._agreements.get(partner).own is not None
         own = await self._totals(partner, list(theirs.months)) if has_terms else None

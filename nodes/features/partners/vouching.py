@@ -20,14 +20,14 @@ from nodes.features.partners.agreements import Agreements
 from nodes.features.partners.authorizations import Authorizations
 from nodes.features.partners.contracts import Contracts, caller_under
 from nodes.features.partners.messages import Send, mismatch
-from nodes.features.trips.answers import is_busy, is_final, is_unknown
+from nodes.features.trips.responses import is_busy, is_final, is_unknown
 from nodes.ports import Clock
 from nodes.requests.actions import BookingKind, CallApi, PlanTrip, ReadBookings, is_trip_action
 from nodes.requests.principal import Caller, Role
 from nodes.requests.request import Request
-from nodes.responses.answer import Answer
 from nodes.responses.problem_types import PROBLEM_TYPES
-from nodes.responses.problems import KEY_REUSED, MISDIRECTED, NO_AGREEMENT, UNKNOWN_NODE, error_answer, is_problem
+from nodes.responses.problems import KEY_REUSED, MISDIRECTED, NO_AGREEMENT, UNKNOWN_NODE, error_response, is_problem
+from nodes.responses.response import Response
 
 _READS = re.compile(
     r"/v1/(points/[^/]+/quote|sessions/[^/]+/(readings|signed-values)|(bills|tariffs)(/[^/]+)?|charges)"
@@ -123,7 +123,7 @@ class Vouching:
             return None
         return caller.principal.sub if caller.principal.role is Role.DRIVER else named
 
-    async def forward(self, request: Request, owner: str, driver_id: str, *, is_relayed: bool) -> Answer:
+    async def forward(self, request: Request, owner: str, driver_id: str, *, is_relayed: bool) -> Response:
         """Send a driver's request to a partner, through the first node of their company that can vouch for them.
 
         The company's nodes are tried in the same order everywhere, so that a repeated request has the same contract
@@ -134,54 +134,54 @@ class Vouching:
             raise NoAgreement(ONLY_NAMED_POINTS)
         is_here = is_relayed or isinstance(request.action, PrepareStop)
         homes = [self._node_id] if is_here else sorted(request.caller.principal.nodes)
-        answers: list[Answer] = []
+        responses: list[Response] = []
         for home in homes:
             is_own = home == self._node_id
             if is_own:
-                answer = await self._own_answer(request, owner, driver_id)
+                response = await self._own_response(request, owner, driver_id)
                 has_no_terms = self._agreements.get(owner).own is None
             else:
-                answer = await _answer_of(self._relay(request, home))
-                has_no_terms = is_problem(answer, MISDIRECTED)
-            if len(homes) == 1 or not (has_no_terms or _may_know_better(request, answer)):
-                return answer
+                response = await _response_of(self._relay(request, home))
+                has_no_terms = is_problem(response, MISDIRECTED)
+            if len(homes) == 1 or not (has_no_terms or _may_know_better(request, response)):
+                return response
             if is_own:
-                answers.insert(0, answer)  # of equally cautious responses, the first is returned
+                responses.insert(0, response)  # of equally cautious responses, the first is returned
             else:
-                answers.append(answer)
-        return _most_cautious(answers)
+                responses.append(response)
+        return _most_cautious(responses)
 
-    async def on_answer(self, request: Request, answer: Answer) -> None:
+    async def on_response(self, request: Request, response: Response) -> None:
         """End the authorization of a partner's reservation that was cancelled."""
         action = request.action
         is_at_partner = owner_of(request.point_id) in self._agreements.partners
-        if isinstance(action, Cancel) and answer.status == 200 and is_at_partner:
-            reservation = answer.json()
+        if isinstance(action, Cancel) and response.status == 200 and is_at_partner:
+            reservation = response.json()
             released_ms = reservation.get("released_ms")
             start_ms = reservation.get("start_ms")
             has_times = type(released_ms) is int and type(start_ms) is int  # a partner may send anything
             is_free = has_times and released_ms <= start_ms
             await self._authorizations.cancel(action.reservation_id, is_free=is_free)
 
-    async def _own_answer(self, request: Request, owner: str, driver_id: str) -> Answer:
+    async def _own_response(self, request: Request, owner: str, driver_id: str) -> Response:
         """Vouch at this node. After the agreement's end, plugging in can still start a reservation."""
-        answer = await _answer_of(self._vouch(request, owner, driver_id))
-        if isinstance(request.action, PlugIn) and is_problem(answer, NO_AGREEMENT):
-            return await _answer_of(self._start_reserved(request, request.action, driver_id, answer))
-        return answer
+        response = await _response_of(self._vouch(request, owner, driver_id))
+        if isinstance(request.action, PlugIn) and is_problem(response, NO_AGREEMENT):
+            return await _response_of(self._start_reserved(request, request.action, driver_id, response))
+        return response
 
-    async def _relay(self, request: Request, home: str) -> Answer:
+    async def _relay(self, request: Request, home: str) -> Response:
         """Ask another node of the company to vouch.
 
         Shortly after the start, a node that this process hasn't met yet may exist, and so counts as down.
         """
-        answer = await self._send(request, home)
+        response = await self._send(request, home)
         has_just_started = self._clock.monotonic_s() < self._started_s + _MEETING_S
-        if has_just_started and is_problem(answer, UNKNOWN_NODE) and answer.json().get("node") == home:
+        if has_just_started and is_problem(response, UNKNOWN_NODE) and response.json().get("node") == home:
             raise PeerUnreachable(home, "its address is not known yet")
-        return answer
+        return response
 
-    async def _vouch(self, request: Request, owner: str, driver_id: str) -> Answer:
+    async def _vouch(self, request: Request, owner: str, driver_id: str) -> Response:
         """Send a request under the driver's contract. Raises ``RequestError``."""
         action = request.action
         if isinstance(action, Booking):
@@ -207,22 +207,24 @@ class Vouching:
         # 3. A booking's authorization is stored first, so that its bill is owed even if the response is lost.
         contract = self._contracts.at(owner, driver_id)
         authorization = await self._authorizations.for_booking(contract, request.point_id, action, request.key)
-        answer = await _answer_of(self._send_under(contract, request))
+        response = await _response_of(self._send_under(contract, request))
 
         # 4. The response says whether the booking was made, was not made, or may have been made.
         await self._wait_for_room()
-        body = answer.json()
+        body = response.json()
         booked = str(body.get("reservation_id") or body.get("id"))
-        if answer.status < 300 and is_reservation_id(booked) and point_of(booked) == request.point_id:
+        if response.status < 300 and is_reservation_id(booked) and point_of(booked) == request.point_id:
             await self._authorizations.confirm(authorization, booked, body)
-        elif (answer.status >= 400 and is_final(answer)) or is_problem(answer, PROBLEM_TYPES["owner-unreachable"]):
+        elif (response.status >= 400 and is_final(response)) or is_problem(
+            response, PROBLEM_TYPES["owner-unreachable"]
+        ):
             # Not if the owner was busy: a proxy may have sent the request twice.
             self._authorizations.withdraw(authorization.id)
-        elif not is_busy(answer):
+        elif not is_busy(response):
             await self._authorizations.keep(authorization)
-        return answer
+        return response
 
-    async def _start_reserved(self, request: Request, wish: PlugIn, driver_id: str, refusal: Answer) -> Answer:
+    async def _start_reserved(self, request: Request, wish: PlugIn, driver_id: str, refusal: Response) -> Response:
         """Start the driver's next reservation at a point, or return ``refusal`` if there is none.
 
         A reservation stays valid after the agreement has ended.
@@ -241,10 +243,10 @@ class Vouching:
             return refusal
         start = StartReservation(first, driver_id, wish.max_energy_wh, wish.departure_ms, wish.wanted_wh)
         # Under the same key, so that the repetition of a start from before the agreement's end has no second effect.
-        answer = await self._vouch(replaced(request, action=start), owner, driver_id)
-        return refusal if is_problem(answer, KEY_REUSED) else answer
+        response = await self._vouch(replaced(request, action=start), owner, driver_id)
+        return refusal if is_problem(response, KEY_REUSED) else response
 
-    async def _send_under(self, contract: Contract, request: Request) -> Answer:
+    async def _send_under(self, contract: Contract, request: Request) -> Response:
         """Send a request with the contract's id in place of the driver's name, and restore the name in the response."""
         action: Any = request.action
         if isinstance(action, CallApi):
@@ -256,11 +258,11 @@ class Vouching:
         key = contract.key(request.key) if request.key and contract.secret else None
         # Only nodes prepare stops.
         caller = None if isinstance(action, PrepareStop) else caller_under(contract.id, contract.partner)
-        answer = await self._send(replaced(request, action=action, key=key, caller=caller), contract.partner)
-        if answer.status == 401:  # the driver's client would ask them to sign in again
+        response = await self._send(replaced(request, action=action, key=key, caller=caller), contract.partner)
+        if response.status == 401:  # the driver's client would ask them to sign in again
             return mismatch(contract.partner)
         name = orjson.dumps(contract.driver_id)[1:-1]
-        return replaced(answer, body=answer.body.replace(contract.id.encode(), name))
+        return replaced(response, body=response.body.replace(contract.id.encode(), name))
 
     def _is_ours(self, caller: Caller) -> bool:
         """Whether this node may vouch for a caller. A partner's driver isn't passed on to a third company."""
@@ -275,35 +277,35 @@ class Vouching:
         return [owner for owner in owners if owner in self._agreements.partners and not caller.principal.is_for(owner)]
 
 
-async def _answer_of(asking: Awaitable[Answer]) -> Answer:
+async def _response_of(asking: Awaitable[Response]) -> Response:
     try:
         return await asking
     except RequestError as error:
-        return error_answer(error)
+        return error_response(error)
 
 
-def _may_know_better(request: Request, answer: Answer) -> bool:
+def _may_know_better(request: Request, response: Response) -> bool:
     """Whether to ask the company's next node, because the booking may be under that node's contract.
 
     A new booking doesn't skip a node that is down or can't find the owner, because that node may have made the booking,
     or may make it when the request is repeated.
     """
-    lacks_owner = is_problem(answer, UNKNOWN_NODE) and answer.json().get("node") == owner_of(request.point_id)
-    if answer.status >= 500 or lacks_owner:
+    lacks_owner = is_problem(response, UNKNOWN_NODE) and response.json().get("node") == owner_of(request.point_id)
+    if response.status >= 500 or lacks_owner:
         return not isinstance(request.action, Booking)
-    return answer.status == 404 or answer.json().get("items") == []
+    return response.status == 404 or response.json().get("items") == []
 
 
-def _most_cautious(answers: Sequence[Answer]) -> Answer:
+def _most_cautious(responses: Sequence[Response]) -> Response:
     """Return the most cautious response about a booking that no node has found. The first wins a tie."""
-    for answer in answers:
-        if is_unknown(answer):
-            return answer  # the request may have taken effect there
-    for answer in answers:
-        is_unasked = is_problem(answer, UNKNOWN_NODE) and answers[0].status == 404
-        if answer.status >= 500 or is_unasked:
-            return answer  # that node may have the booking
-    return answers[0]
+    for response in responses:
+        if is_unknown(response):
+            return response  # the request may have taken effect there
+    for response in responses:
+        is_unasked = is_problem(response, UNKNOWN_NODE) and responses[0].status == 404
+        if response.status >= 500 or is_unasked:
+            return response  # that node may have the booking
+    return responses[0]
 
 
 def _path_and_query(call: CallApi) -> tuple[str, dict[str, str]]:

@@ -12,7 +12,7 @@ from nodes.domain.point import PointSpec
 from nodes.errors import DeadlineExceeded, NodeBusy, PointBusy
 from nodes.ports import Clock
 from nodes.requests.request import Request
-from nodes.responses.answer import Answer
+from nodes.responses.response import Response
 from nodes.util.documents.table_cells import cell_text
 from nodes.util.names import named
 
@@ -65,11 +65,11 @@ class PointsImporter:
             _log.warning("points keep the price per kWh that an earlier version read (%s); %s", named(kept), advice)
         at_once = min(_POINTS_AT_ONCE, self._node_actor.config.limits.requests_max)
         for start in range(0, len(todo), at_once):
-            answers = await asyncio.gather(*map(self._import_one, todo[start : start + at_once]))
-            assert all(answer.status in (200, 201) for answer in answers), "a valid entry cannot be refused"
+            responses = await asyncio.gather(*map(self._import_one, todo[start : start + at_once]))
+            assert all(response.status in (200, 201) for response in responses), "a valid entry cannot be refused"
         return created, changed
 
-    async def _import_one(self, request: Request) -> Answer:
+    async def _import_one(self, request: Request) -> Response:
         """Execute a command; retry it if the node is overloaded."""
         for _ in range(_TRIES - 1):
             try:

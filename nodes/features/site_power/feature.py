@@ -49,8 +49,8 @@ class PowerFeature(PowerControl, Feature):
     def __init__(self, core: Core, sites: SiteRegistry, stations: ControlledStations, *, has_threads: bool) -> None:
         super().__init__(sites, core.actor, core.clock, stations.profiles, has_threads=has_threads)
         stations.share_power(self)
-        core.dispatcher.take_over([Meter], self.answer)
-        core.dispatcher.take_over([ReadSession, FollowPower], core.dispatcher.with_deadline(self.answer))
+        core.dispatcher.take_over([Meter], self.respond)
+        core.dispatcher.take_over([ReadSession, FollowPower], core.dispatcher.with_deadline(self.respond))
         core.events.durable.add(self.on_durable)
 
     def routers(self, handler: "RequestHandler") -> "Iterable[APIRouter]":

@@ -4,8 +4,9 @@ from collections.abc import Callable
 from dataclasses import replace
 from typing import Annotated, Any
 
-from fastapi import APIRouter, Path, Response
+from fastapi import APIRouter, Path
 from fastapi import Request as HttpRequest
+from fastapi import Response as HttpResponse
 
 from nodes.api.operations import OPERATORS, Operations
 from nodes.api.parameters import AskedNode, IfVersion, check_version, invalid, invalid_body
@@ -29,10 +30,10 @@ from nodes.features.site_power.schemas import (
     SitePowerAnswer,
 )
 from nodes.features.site_power.service import PowerControl
-from nodes.responses.answer import Answer
 from nodes.responses.problem_types import PROBLEM_TYPES
 from nodes.responses.problems import NOT_FOUND, problem
 from nodes.responses.record_json import version_of
+from nodes.responses.response import Response
 from nodes.util.documents.problems import suggestion
 from nodes.util.long_work import in_thread
 
@@ -63,18 +64,18 @@ def sites_router(handler: RequestHandler, sites: SiteRegistry, power: PowerContr
     node = handler.node
 
     @api.get("", "listSites", "List the sites of a node", OPERATORS, SiteList, cost="many")
-    async def list_sites(http: HttpRequest, asked: AskedNode = None) -> Response:
+    async def list_sites(http: HttpRequest, asked: AskedNode = None) -> HttpResponse:
         """Returns all sites of the node, including the sites defined in the points file."""
 
-        def answer() -> Answer:
+        def respond() -> Response:
             return ok({"items": [_site_json(node, site) for site in sites.all()]})
 
-        return await _durably(handler, sites, http, asked, answer)
+        return await _durably(handler, sites, http, asked, respond)
 
     @api.get("/{id}", "getSite", "Get a site", OPERATORS, SiteAnswer, "unknown-site")
-    async def get_site(http: HttpRequest, site_id: _SitePath) -> Response:
+    async def get_site(http: HttpRequest, site_id: _SitePath) -> HttpResponse:
         """Returns a site's definition and grid limits. The response can be edited and sent back with `PUT`."""
-        return await _run(handler, sites, http, site_id, lambda site: _site_answer(node, site))
+        return await _run(handler, sites, http, site_id, lambda site: _site_response(node, site))
 
     @api.get(
         "/{id}/power",
@@ -84,7 +85,7 @@ def sites_router(handler: RequestHandler, sites: SiteRegistry, power: PowerContr
         SitePowerAnswer,
         "unknown-site",
     )
-    async def get_site_power(http: HttpRequest, site_id: _SitePath) -> Response:
+    async def get_site_power(http: HttpRequest, site_id: _SitePath) -> HttpResponse:
         """Returns the site's present limits, and the power of each circuit and point.
 
         Counted power is the most that the points may be drawing. Measured power is calculated from the meter readings,
@@ -95,7 +96,9 @@ def sites_router(handler: RequestHandler, sites: SiteRegistry, power: PowerContr
     _add_check(api, handler, sites, power)
 
     @api.put("/{id}", "putSite", "Create or replace a site", OPERATORS, SiteAnswer, "body-too-large", "record-changed")
-    async def put_site(http: HttpRequest, site_id: _SitePath, body: SiteBody, if_version: IfVersion = None) -> Response:
+    async def put_site(
+        http: HttpRequest, site_id: _SitePath, body: SiteBody, if_version: IfVersion = None
+    ) -> HttpResponse:
         """Replaces the site's whole definition. Grid limits stay.
 
         The points must exist, belong to the site's node, and be in no other site. Each entry of `errors` names a member
@@ -112,20 +115,20 @@ def sites_router(handler: RequestHandler, sites: SiteRegistry, power: PowerContr
         )
 
     @api.delete("/{id}", "deleteSite", "Delete a site", OPERATORS, SiteAnswer, "unknown-site")
-    async def delete_site(http: HttpRequest, site_id: _SitePath) -> Response:
+    async def delete_site(http: HttpRequest, site_id: _SitePath) -> HttpResponse:
         """Deletes the site, and returns the last definition.
 
         The site's points are no longer limited. A site defined in the points file is created again at the next start.
         """
 
-        def answer(site: Site) -> Answer:
+        def respond(site: Site) -> Response:
             sites.define((), deleted=[site.id])
-            return _site_answer(node, site)
+            return _site_response(node, site)
 
-        return await _run(handler, sites, http, site_id, answer)
+        return await _run(handler, sites, http, site_id, respond)
 
     @api.post("/{id}/meter", "pushSiteMeter", "Report the building's load", OPERATORS, SiteMeterAnswer, "unknown-site")
-    async def push_site_meter(http: HttpRequest, site_id: _SitePath, body: SiteMeterBody) -> Response:
+    async def push_site_meter(http: HttpRequest, site_id: _SitePath, body: SiteMeterBody) -> HttpResponse:
         """Reports the load of everything but the site's points. Only for a site with `meter`.
 
         For `max_age_s`, the points get the limit minus this load. After this time, and after a restart of the node, the
@@ -134,7 +137,9 @@ def sites_router(handler: RequestHandler, sites: SiteRegistry, power: PowerContr
         return await _run(handler, sites, http, site_id, lambda site: _push(node, sites, site, body), body)
 
     @api.put("/{id}/limits/{name}", "putGridLimit", "Set a grid limit", OPERATORS, SiteAnswer, "unknown-site")
-    async def put_grid_limit(http: HttpRequest, site_id: _SitePath, name: _LimitPath, body: GridLimitBody) -> Response:
+    async def put_grid_limit(
+        http: HttpRequest, site_id: _SitePath, name: _LimitPath, body: GridLimitBody
+    ) -> HttpResponse:
         """Lowers the limit of the grid connection for some time, and replaces a grid limit of the same name.
 
         Where several grid limits are in force, the lowest holds. Grid limits survive a restart.
@@ -157,7 +162,7 @@ def sites_router(handler: RequestHandler, sites: SiteRegistry, power: PowerContr
         "unknown-site",
         "not-found",
     )
-    async def delete_grid_limit(http: HttpRequest, site_id: _SitePath, name: _LimitPath) -> Response:
+    async def delete_grid_limit(http: HttpRequest, site_id: _SitePath, name: _LimitPath) -> HttpResponse:
         """Deletes a grid limit before its end. A grid limit that is over needn't be deleted."""
         return await _run(handler, sites, http, site_id, lambda site: _lift(node, sites, site, name))
 
@@ -166,7 +171,7 @@ def sites_router(handler: RequestHandler, sites: SiteRegistry, power: PowerContr
 
 def _add_check(api: Operations, handler: RequestHandler, sites: SiteRegistry, power: PowerControl) -> None:
 
-    def findings(site: Site) -> Answer:
+    def findings(site: Site) -> Response:
         return ok(power.findings(_limited(site).id))
 
     @api.get(
@@ -177,7 +182,7 @@ def _add_check(api: Operations, handler: RequestHandler, sites: SiteRegistry, po
         SiteCheckAnswer,
         "unknown-site",
     )
-    async def get_site_check(http: HttpRequest, site_id: _SitePath) -> Response:
+    async def get_site_check(http: HttpRequest, site_id: _SitePath) -> HttpResponse:
         """Returns the findings on how each station accepts, reports and obeys limits.
 
         The node gathers the findings in checks and in normal operation, and keeps the findings over restarts.
@@ -192,14 +197,14 @@ def _add_check(api: Operations, handler: RequestHandler, sites: SiteRegistry, po
         SiteCheckAnswer,
         "unknown-site",
     )
-    async def check_site(http: HttpRequest, site_id: _SitePath) -> Response:
+    async def check_site(http: HttpRequest, site_id: _SitePath) -> HttpResponse:
         """Starts a check of how the site's stations obey limits.
 
         The check sets each station's limits again, asks for readings, and cuts the car to the minimum until the meter
         shows the cut. No limit is raised. Repeat `GET` while `is_running` is true, which lasts 10 seconds to 4 minutes.
         """
 
-        def begin(site: Site) -> Answer:
+        def begin(site: Site) -> Response:
             power.controllers[_limited(site).id].check()
             return findings(site)
 
@@ -222,18 +227,18 @@ async def _durably(
     sites: SiteRegistry,
     http: HttpRequest,
     asked: str | None,
-    answer: Callable[[], Answer],
+    respond: Callable[[], Response],
     body: dict[str, Any] | None = None,
-) -> Response:
-    """Answer at the node ``asked``, once everything that the answer says is on disk."""
+) -> HttpResponse:
+    """Answer at the node ``asked``, once everything that the response says is on disk."""
 
-    async def flushed() -> Answer:
+    async def flushed() -> Response:
         with handler.node.actor.count_request():
-            done = answer()
+            done = respond()
             await sites.settled()
         return done
 
-    return await handler.answer_at(http, asked, flushed, body)
+    return await handler.respond_at(http, asked, flushed, body)
 
 
 async def _run(
@@ -241,22 +246,22 @@ async def _run(
     sites: SiteRegistry,
     http: HttpRequest,
     given_id: str,
-    answer: Callable[[Site], Answer],
+    respond: Callable[[Site], Response],
     body: Body | None = None,
-) -> Response:
+) -> HttpResponse:
     """Answer a request about a site at the site's node, or with ``unknown-site`` if the site doesn't exist."""
     node = handler.node
     site_id = _whole_id(node, given_id)
 
-    def if_known() -> Answer:
+    def if_known() -> Response:
         site = sites.get(site_id)
-        return _unknown(sites, site_id) if site is None else answer(site)
+        return _unknown(sites, site_id) if site is None else respond(site)
 
     data = None if body is None else body.model_dump(mode="json")
     return await _durably(handler, sites, http, owner_of(site_id), if_known, data)
 
 
-def _define(node: Core, sites: SiteRegistry, site: Site, seen_version: int | None) -> Answer:
+def _define(node: Core, sites: SiteRegistry, site: Site, seen_version: int | None) -> Response:
     known = sites.get(site.id)
     check_version(seen_version, None if known is None else _site_json(node, known)["version"])
     if findings := [*scheduler_findings(site, node.config.schedulers), *sites.conflicts(site)]:
@@ -271,7 +276,7 @@ def _define(node: Core, sites: SiteRegistry, site: Site, seen_version: int | Non
     return ok(shown | {"warnings": warnings} if warnings else shown)
 
 
-def _push(node: Core, sites: SiteRegistry, site: Site, body: SiteMeterBody) -> Answer:
+def _push(node: Core, sites: SiteRegistry, site: Site, body: SiteMeterBody) -> Response:
     if site.meter is None:
         raise invalid("path", "id", f"{site.id} has no meter; add one with its firm limit to the site", site.id)
     now_ms = node.clock.now_ms()
@@ -292,7 +297,7 @@ def _check_surplus(node: Core, sites: SiteRegistry, site: Site, value: MeterValu
         raise invalid("body", "power_w" if value.currents_a is None else "currents_a", message, -surplus_w)
 
 
-def _limit(node: Core, sites: SiteRegistry, site: Site, limit: GridLimit) -> Answer:
+def _limit(node: Core, sites: SiteRegistry, site: Site, limit: GridLimit) -> Response:
     if limit.end_ms <= max(limit.start_ms, node.clock.now_ms()):
         raise invalid("body", "end", "expected a time after the start, and in the future", limit.end_ms)
     if limit.limit_a is not None and site.limit_a is None:
@@ -303,7 +308,7 @@ def _limit(node: Core, sites: SiteRegistry, site: Site, limit: GridLimit) -> Ans
     return _with_limits(node, sites, site, [*others, limit])
 
 
-def _lift(node: Core, sites: SiteRegistry, site: Site, name: str) -> Answer:
+def _lift(node: Core, sites: SiteRegistry, site: Site, name: str) -> Response:
     names = [grid_limit.name for grid_limit in site.grid_limits]
     if name not in names:
         return problem(NOT_FOUND, f"{site.id} has no grid limit {name}{suggestion(name, names)}")
@@ -312,10 +317,10 @@ def _lift(node: Core, sites: SiteRegistry, site: Site, name: str) -> Answer:
     )
 
 
-def _with_limits(node: Core, sites: SiteRegistry, site: Site, limits: list[GridLimit]) -> Answer:
+def _with_limits(node: Core, sites: SiteRegistry, site: Site, limits: list[GridLimit]) -> Response:
     changed = replace(site, grid_limits=tuple(sorted(limits, key=lambda limit: (limit.start_ms, limit.name))))
     sites.change(changed)
-    return _site_answer(node, changed)
+    return _site_response(node, changed)
 
 
 def _not_over(node: Core, site: Site) -> list[GridLimit]:
@@ -328,10 +333,10 @@ def _site_json(node: Core, site: Site) -> dict[str, Any]:
     return public | {"grid_limits": _not_over(node, site), "version": version_of(public | {"grid_limits": ()})}
 
 
-def _site_answer(node: Core, site: Site) -> Answer:
+def _site_response(node: Core, site: Site) -> Response:
     return ok(_site_json(node, site))
 
 
-def _unknown(sites: SiteRegistry, site_id: str) -> Answer:
+def _unknown(sites: SiteRegistry, site_id: str) -> Response:
     advice = suggestion(site_id, (site.id for site in sites.all())) or "; name another node's as NODE.SITE"
     return problem(PROBLEM_TYPES["unknown-site"], f"there is no site {site_id}{advice}")

@@ -5,7 +5,7 @@ from typing import Annotated, Any, Self
 from pydantic import BeforeValidator, Field, model_validator
 
 from nodes.api.schemas.fields import Body, DateTime, Millis, Version, response_field_without_range, to_ms
-from nodes.api.schemas.responses import AnswerModel
+from nodes.api.schemas.responses import ResponseModel
 from nodes.domain.sites.allotment import Reason
 from nodes.domain.sites.site import CURRENT_A_MAX, SITE_POWER_W_MAX, GridLimit, MeterValue, Phase, Site
 from nodes.features.site_power.definition import IN_WATTS, SiteDefinition
@@ -81,7 +81,7 @@ class SiteMeterBody(Body):
         )
 
 
-class SiteAnswer(ModelOf[AnswerModel, Site, response_field_without_range]):
+class SiteAnswer(ModelOf[ResponseModel, Site, response_field_without_range]):
     """A site, with the definition and the grid limits that aren't over."""
 
     warnings: list[str] | None = Field(
@@ -92,13 +92,13 @@ class SiteAnswer(ModelOf[AnswerModel, Site, response_field_without_range]):
     version: Version = None
 
 
-class SiteList(AnswerModel):
+class SiteList(ResponseModel):
     """The sites of a node, sorted by id."""
 
     items: list[SiteAnswer]
 
 
-class SiteMeterAnswer(AnswerModel):
+class SiteMeterAnswer(ResponseModel):
     """The effect of the latest meter value."""
 
     limit_w: int = Field(description="the power that the site's points may draw together now, in watts")
@@ -107,7 +107,7 @@ class SiteMeterAnswer(AnswerModel):
     )
 
 
-class CircuitPower(AnswerModel):
+class CircuitPower(ResponseModel):
     """A limit of a site, with the power drawn, in watts.
 
     For a phase's amperes, divide the watts by the site's voltage.
@@ -120,7 +120,7 @@ class CircuitPower(AnswerModel):
     measured_w: int
 
 
-class PointPower(AnswerModel):
+class PointPower(ResponseModel):
     """The power state of a site's point."""
 
     point_id: str
@@ -134,14 +134,14 @@ class PointPower(AnswerModel):
     reason: Reason | None = Field(description="why the point's session gets less than the point's maximum power")
 
 
-class SiteProblem(AnswerModel):
+class SiteProblem(ResponseModel):
     """A problem at a site that needs an operator's attention."""
 
     point_id: str | None
     text: str
 
 
-class PointFindings(AnswerModel):
+class PointFindings(ResponseModel):
     """The findings on how a point's station behaves, in English."""
 
     point_id: str
@@ -154,7 +154,7 @@ class PointFindings(AnswerModel):
     advice: list[str] = Field(description="recommended changes to the settings of the station or the site")
 
 
-class SiteCheckAnswer(AnswerModel):
+class SiteCheckAnswer(ResponseModel):
     """The findings on a site's stations."""
 
     site: str
@@ -162,7 +162,7 @@ class SiteCheckAnswer(AnswerModel):
     points: list[PointFindings]
 
 
-class SitePowerAnswer(AnswerModel):
+class SitePowerAnswer(ResponseModel):
     """The present distribution of a site's power."""
 
     site: str

@@ -28,7 +28,7 @@ from nodes.features.site_power.usage import Reading, Usage
 from nodes.ports import Clock, JournalEvent
 from nodes.requests.actions import FollowPower, ReadSession
 from nodes.requests.request import Request
-from nodes.responses.answer import Answer
+from nodes.responses.response import Response
 from nodes.sites.decision import Decider
 from nodes.sites.own_schedulers import load_schedulers
 from nodes.sites.schedulers import fair
@@ -108,7 +108,7 @@ class PowerControl:
         points = findings_of(controller.slots.values(), controller.limits.rows)
         return {"site": site_id, "is_running": is_running, "points": points}
 
-    async def answer(self, request: Request) -> Answer:
+    async def respond(self, request: Request) -> Response:
         """Answer ``FollowPower``, or ``ReadSession`` with the session's limit; or ``Meter``."""
         action = request.action
         point_id = request.point_id
@@ -118,11 +118,11 @@ class PowerControl:
         assert isinstance(action, (FollowPower, ReadSession))
         if isinstance(action, ReadSession) and point_id not in self.by_point:
             return await self._node_actor.handle(request)
-        answer = await self._node_actor.handle(
+        response = await self._node_actor.handle(
             replaced(request, action=ReadSession(action.session_id, action.driver_id))
         )
-        if answer.status != 200:
-            return answer
+        if response.status != 200:
+            return response
         slot = self._slot_in_use(point_id, action.session_id)
         if (
             isinstance(action, FollowPower)
@@ -138,8 +138,8 @@ class PowerControl:
             power = SiteState(controller.limits, controller.meter, controller.left_w(now_ms), now_ms).session(slot)
             await self._node_actor.flushed()  # the grant, before anybody learns of it
         if isinstance(action, FollowPower):
-            return Answer(200, orjson.dumps({"power": power or (_ENDED if point_id in self.by_point else None)}))
-        return answer if power is None else replaced(answer, body=orjson.dumps(answer.json() | {"power": power}))
+            return Response(200, orjson.dumps({"power": power or (_ENDED if point_id in self.by_point else None)}))
+        return response if power is None else replaced(response, body=orjson.dumps(response.json() | {"power": power}))
 
     def _note_standstill(self, point_id: str, meter: Meter) -> None:
         """Pass on an HTTP client's reading that equals the previous reading.

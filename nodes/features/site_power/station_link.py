@@ -151,7 +151,7 @@ class StationLink(Link):
             self._check_w = least_w
             self._site.wake(decides=False)
             for _ in range(_CHECK_SAMPLES):
-                await self.watch.ask(if_it_answers=True)
+                await self.watch.ask(if_it_responds=True)
                 if slot.traits.followed_s is not None or not slot.is_adjustable:
                     break
                 await self._clock.sleep_s(_SAMPLE_S / 2)
@@ -310,12 +310,14 @@ class StationLink(Link):
         due_ms = self._clock.now_ms()
         earlier = slot.usage.shown  # it has a later time if the node's clock was set back
         if slot.session is not None and earlier is None:
-            await self.watch.ask(if_it_answers=True)
+            await self.watch.ask(if_it_responds=True)
         while not slot.allotment.disobeys and self._clock.now_ms() - max(slot.read_ms, due_ms) < BLIND_MS:
             shown = slot.usage.shown
             if shown is None or not slot.usage.shows_more(slot.allowed_w(self._clock.now_ms(), lowered)):
                 return
             if shown != earlier and shown.since_s * 1000 >= due_ms:
                 self._distrust()
-            elif not await self.watch.ask(if_it_answers=True) or slot.usage.shows_more(slot.allowed_w(due_ms, lowered)):
+            elif not await self.watch.ask(if_it_responds=True) or slot.usage.shows_more(
+                slot.allowed_w(due_ms, lowered)
+            ):
                 await self._clock.sleep_s(_SAMPLE_S)

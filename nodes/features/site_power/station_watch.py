@@ -50,15 +50,15 @@ class StationWatch:
             self._is_running = True
             self._site.spawn(self._run, self._slot, restarts=True)
 
-    async def ask(self, *, if_it_answers: bool = False) -> bool:
+    async def ask(self, *, if_it_responds: bool = False) -> bool:
         """Ask the station to report readings now. Returns whether the station has agreed."""
         self.asked_w = None
-        is_useless = self._status in _FREE or (if_it_answers and self._slot.traits.answers_trigger is False)
+        is_useless = self._status in _FREE or (if_it_responds and self._slot.traits.answers_trigger is False)
         if is_useless or not self._slot.is_online:
             return False
-        if answers := await self._site.stations.ask_power(self._slot):
+        if responses := await self._site.stations.ask_power(self._slot):
             await self._clock.sleep_s(1)  # the report follows the response
-        return answers
+        return responses
 
     def on_status(self, status: str) -> None:
         """Note the connector's status, or the charging state of its transaction."""

@@ -270,14 +270,14 @@ class StationActor:
         self._requested = set()
         self.states.on_connected(self.heard_ms)
         self.bays.statuses.clear()
-        answer = partial(self.answer, dialect)
-        answer_invalid = partial(self.answer_invalid, dialect)
+        respond = partial(self.respond, dialect)
+        respond_to_invalid = partial(self.respond_to_invalid, dialect)
         self.connection = self._last_connection = Connection(
             dialect.version,
             link,
-            answer,
+            respond,
             new_id,
-            answer_invalid,
+            respond_to_invalid,
             observer=self,
             after=self._last_connection,
             tap=self.recorder,
@@ -318,17 +318,17 @@ class StationActor:
         if not self.is_deleted and not self.record.lenient:
             self.warnings.warn_of_harmless(f"{name} was accepted, although it deviates from OCPP: {error.description}")
 
-    async def answer(self, dialect: Dialect, action: str, payload: Json) -> Json:
+    async def respond(self, dialect: Dialect, action: str, payload: Json) -> Json:
         """Answer a station's valid call. Raises ``CallFailed`` and ``TryLater``."""
         try:
-            return await self._answer_in_turn(dialect, action, payload)
+            return await self._respond_in_turn(dialect, action, payload)
         except UnreadableTime as error:
-            return await self.answer_invalid(dialect, action, payload, error)
+            return await self.respond_to_invalid(dialect, action, payload, error)
 
-    async def _answer_in_turn(self, dialect: Dialect, action: str, payload: Json) -> Json:
+    async def _respond_in_turn(self, dialect: Dialect, action: str, payload: Json) -> Json:
         async with self.turn:
             try:
-                response = await self._answer_patiently(dialect, action, payload)
+                response = await self._respond_patiently(dialect, action, payload)
             except StoreError as error:
                 raise TryLater(str(error)) from error
             self._host.check_history()
@@ -340,10 +340,10 @@ class StationActor:
             self.be_ready(self.connection)
         return response
 
-    async def _answer_patiently(self, dialect: Dialect, action: str, payload: Json) -> Json:
+    async def _respond_patiently(self, dialect: Dialect, action: str, payload: Json) -> Json:
         """Answer a call, retrying while the node can't process it.
 
-        A station that waits for the answer will repeat the message. But some stations hang up after a report and never
+        A station that waits for the response will repeat the message. But some stations hang up after a report and never
         repeat it, so the node keeps trying for them: indefinitely while reads fail, and for ten minutes to store a
         stop.
         """
@@ -352,7 +352,7 @@ class StationActor:
         while not self.is_deleted:
             try:
                 self._host.check_history()
-                return await self._answer(dialect, action, payload)
+                return await self._respond(dialect, action, payload)
             except StoreUnreadable:
                 if attempt >= _READ_TRIES and self._is_waiting(dialect):
                     raise
@@ -369,7 +369,7 @@ class StationActor:
         """Whether the connection that has this dialect is still open."""
         return self.connection is not None and dialect is self.dialect
 
-    async def answer_invalid(self, dialect: Dialect, action: str, payload: object, error: CallFailed) -> Json:
+    async def respond_to_invalid(self, dialect: Dialect, action: str, payload: object, error: CallFailed) -> Json:
         """Answer a call that violates its schema.
 
         Raises ``error``, unless the call can be repaired and either the violation is harmless or the station is
@@ -381,7 +381,7 @@ class StationActor:
         readable = await in_thread(repair, dialect.version, action, payload, is_long=is_large(payload))
         if readable is not None and (readable.is_harmless or self.record.lenient):
             self._warn_of_harmless(action, error)
-            return await self._answer_in_turn(dialect, action, readable.payload)
+            return await self._respond_in_turn(dialect, action, readable.payload)
         advice = "" if readable is None else f". {MAKE_LENIENT}"
         name = "a call" if error.code is ErrorCode.NOT_IMPLEMENTED else action
         self.recorder.on_invalid(name, payload, error)
@@ -390,7 +390,7 @@ class StationActor:
             self.warnings.alert(_LOST, self.id)
         if readable is not None and action in _WITH_ENERGY:
             with suppress(CallFailed):
-                await self._answer_in_turn(dialect, action, readable.payload)
+                await self._respond_in_turn(dialect, action, readable.payload)
         raise error
 
     def save_contact(self) -> None:
@@ -417,7 +417,7 @@ class StationActor:
         """Upper bound on how far the station's clock is behind the node's. None: the station has sent no report."""
         return None if self._least_lag_ms is None else max(0, self._least_lag_ms + self._clock.leapt_ms)
 
-    async def _answer(self, dialect: Dialect, action: str, payload: Json) -> Json:
+    async def _respond(self, dialect: Dialect, action: str, payload: Json) -> Json:
         now_ms = self.heard_ms = self._clock.now_ms()
         if now_ms - (self.record.last_seen_ms or 0) >= CONTACT_SAVE_MS:
             self.save_contact()
@@ -435,7 +435,7 @@ class StationActor:
             dated = await self._dating.report(message, dialect, action, payload, now_ms)
         if self.record.registration is not Registration.ACCEPTED:
             try:
-                return await self._answer_not_accepted(dialect, action, dated)
+                return await self._respond_unaccepted(dialect, action, dated)
             except CallFailed:
                 self.recorder.on_not_accepted(action, payload)
                 raise
@@ -449,9 +449,9 @@ class StationActor:
             self._lags_ms.append(lag_ms)
             self._least_lag_ms = min(self._lags_ms)
             self._host.on_report(self, await self.transactions.matcher.with_connector(message), payload)
-        return await self._answer_accepted(dialect, dated)
+        return await self._respond_accepted(dialect, dated)
 
-    async def _answer_not_accepted(self, dialect: Dialect, action: str, message: _Report) -> Json:
+    async def _respond_unaccepted(self, dialect: Dialect, action: str, message: _Report) -> Json:
         """Answer a call from a station that is pending or rejected.
 
         Such a station may complete its sessions, and a pending station may send what it was asked for. Other energy
@@ -461,10 +461,10 @@ class StationActor:
         is_requested = registration is Registration.PENDING and action in self._requested
         match message:
             case TransactionReport() if self.id in self._registry.stations:
-                answer = await self.transactions.record(message, may_begin=False)
-                has_session = answer.cost is not None
+                response = await self.transactions.record(message, may_begin=False)
+                has_session = response.cost is not None
                 if has_session or message.phase is not Phase.STARTED:
-                    return {} if action == "MeterValues" else dialect.recorded(message, answer)
+                    return {} if action == "MeterValues" else dialect.recorded(message, response)
             case TransactionReport() if is_requested:
                 return {}
             case TransactionReport():  # strangers store nothing, and can't change the bills of a deleted station
@@ -475,10 +475,10 @@ class StationActor:
                     self.status[message.connector] = message.status  # its points may be another station's
                 return {}
             case Notice() | CertificateRequest() if is_requested:
-                return await self._answer_accepted(dialect, message)
+                return await self._respond_accepted(dialect, message)
         raise CallFailed(ErrorCode.SECURITY_ERROR, f"the station is {registration.lower()}")
 
-    async def _answer_accepted(self, dialect: Dialect, message: _Report) -> Json:
+    async def _respond_accepted(self, dialect: Dialect, message: _Report) -> Json:
         match message:
             case TransactionReport(phase=Phase.UPDATED, transaction_id=None):
                 await self.transactions.read_connector(message)
@@ -487,10 +487,10 @@ class StationActor:
                 self.reported_ms = self._clock.now_ms()
                 if message.phase is not Phase.UPDATED:
                     self.authorized_ms = 0
-                answer = await self.transactions.record(message)
-                await self.states.on_report(message, answer.transaction_id)
+                response = await self.transactions.record(message)
+                await self.states.on_report(message, response.transaction_id)
                 await self.bays.on_report(message)
-                return dialect.recorded(message, answer)
+                return dialect.recorded(message, response)
             case StatusReport():
                 await self._report_status(message)
                 await self.states.on_status(message, is_16=dialect.version is Version.V1_6)

@@ -19,8 +19,8 @@ from nodes.features.stations.ocpp.messages import status_in
 from nodes.features.stations.ocpp.schemas import Version
 from nodes.features.stations.ocpp.secrets import is_secret_name, shown_text
 from nodes.features.stations.operator import StationOperator
-from nodes.responses.answer import Answer
 from nodes.responses.problems import INVALID_REQUEST, STATION_REFUSED, problem
+from nodes.responses.response import Response
 
 _KEYS_MAX = 5_000
 _VALUE_CHARS = 2_500
@@ -49,13 +49,13 @@ class Configuration:
         self._gateway = gateway
         self._operator = operator
 
-    async def read(self, station_id: str) -> Answer:
+    async def read(self, station_id: str) -> Response:
         """Return a station's keys, sorted, without the values of secret ones."""
         actor = self._gateway.actors.get(station_id)
         if actor is not None and actor.dialect.version is not Version.V1_6:
             return await self._read_report(actor)
         response = await self._ask(station_id, "GetConfiguration", {})
-        if isinstance(response, Answer):
+        if isinstance(response, Response):
             return response
         listed = response.get("configurationKey")  # a lenient station's response isn't checked
         found = (
@@ -69,7 +69,7 @@ class Configuration:
         ]
         return _listed(items, is_complete=len(found) <= _KEYS_MAX)
 
-    async def change(self, station_id: str, key: str, value: str) -> Answer:
+    async def change(self, station_id: str, key: str, value: str) -> Response:
         """Set a key, and return whether the station needs a restart for it."""
         actor = self._gateway.actors.get(station_id)
         if actor is None or actor.connection is None or actor.dialect.version is Version.V1_6:
@@ -80,15 +80,15 @@ class Configuration:
         else:
             flaw = "expected Component/Variable, such as OCPPCommCtrlr/HeartbeatInterval"
             return problem(INVALID_REQUEST, f"key: {flaw}", errors=[{"field": "key", "message": flaw}])
-        if isinstance(response, Answer):
+        if isinstance(response, Response):
             return response
         if (status := status_in(response)) in ("Accepted", "RebootRequired"):
-            return Answer(200, orjson.dumps({"key": key, "needs_restart": status == "RebootRequired"}))
+            return Response(200, orjson.dumps({"key": key, "needs_restart": status == "RebootRequired"}))
         status = shown_text(status[:60])
         detail = f"{station_id} didn't change {key}: {_REFUSALS.get(status, 'it gave no reason')} ({status})"
         return problem(STATION_REFUSED, detail, station_status=status)
 
-    async def _read_report(self, actor: StationActor) -> Answer:
+    async def _read_report(self, actor: StationActor) -> Response:
         """Read the configuration of an OCPP 2.0.1 station, which sends its variables in parts after the response."""
         items: list[Json] = []
         request_id = self._gateway.new_number()
@@ -104,7 +104,7 @@ class Configuration:
         actor.report_readers[request_id] = on_part
         try:
             wanted = {"requestId": request_id, "reportBase": "FullInventory"}
-            if isinstance(response := await self._ask(actor.id, "GetBaseReport", wanted), Answer):
+            if isinstance(response := await self._ask(actor.id, "GetBaseReport", wanted), Response):
                 return response
             if (status := status_in(response)) == "EmptyResultSet":
                 ended.set()
@@ -117,15 +117,15 @@ class Configuration:
             del actor.report_readers[request_id]
         return _listed(items[:_KEYS_MAX], is_complete=ended.is_set() and len(items) <= _KEYS_MAX)
 
-    async def _ask(self, station_id: str, action: str, payload: Json) -> Json | Answer:
+    async def _ask(self, station_id: str, action: str, payload: Json) -> Json | Response:
         """Send a call, and return the station's response or a problem.
 
         The call is sent as an operator's command, so that a new password is stored.
         """
-        answer = await self._operator.command(station_id, action, payload)
-        if answer.status != 200:
-            return answer
-        result = answer.json()
+        outcome = await self._operator.command(station_id, action, payload)
+        if outcome.status != 200:
+            return outcome
+        result = outcome.json()
         response: Json = result["response"]
         if result["status"] == "ANSWERED":
             return response
@@ -134,10 +134,10 @@ class Configuration:
         return problem(STATION_REFUSED, f"{station_id} answered {action} with {shown_text(response['code'][:60])}")
 
 
-def _listed(items: list[Json], *, is_complete: bool) -> Answer:
+def _listed(items: list[Json], *, is_complete: bool) -> Response:
     by_key = {item["key"]: item for item in items}  # a station may repeat a part
     ordered = [by_key[key] for key in sorted(by_key, key=str.lower)]
-    return Answer(200, orjson.dumps({"items": ordered, "is_complete": is_complete}))
+    return Response(200, orjson.dumps({"items": ordered, "is_complete": is_complete}))
 
 
 def _item(key: str, name: str, value: object, is_read_only: bool, *, is_secret: bool = False) -> Json:

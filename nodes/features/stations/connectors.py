@@ -23,7 +23,7 @@ from nodes.features.stations.ocpp.messages import (
 from nodes.features.stations.registry import StationRegistry
 from nodes.ports import Clock
 from nodes.requests.request import Ask, Request
-from nodes.responses.answer import Answer
+from nodes.responses.response import Response
 from nodes.util.own_commands import ask_until_decided
 
 _FAULT = "station: "
@@ -196,7 +196,7 @@ class Connectors:
         self,
         point_id: str,
         command: BeginTransaction | ReportTransaction | ReportChargeState | NoteClock | ReportFault | ClearFault,
-    ) -> Answer:
+    ) -> Response:
         """Send a command to a point, retrying while the node is busy.
 
         Raises ``TryLater`` if the command still fails, so that the station repeats its message.
@@ -204,10 +204,10 @@ class Connectors:
         if self._faults and isinstance(command, ReportTransaction):
             command = replace(command, fault=self._waiting_fault(point_id))
         request = Request(point_id, command, _key_of(command))
-        answer = await ask_until_decided(self._ask, self._clock, request, retries_max=_TRIES)
-        if answer.status >= 400:
-            raise TryLater(answer.body.decode())
-        return answer
+        response = await ask_until_decided(self._ask, self._clock, request, retries_max=_TRIES)
+        if response.status >= 400:
+            raise TryLater(response.body.decode())
+        return response
 
 
 def _key_of(command: object) -> str | None:

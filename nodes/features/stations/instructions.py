@@ -39,7 +39,7 @@ class _Told:
     """The instructions that a station has received about a point."""
 
     is_inoperative: bool | None = False
-    """Whether the connector was switched off. None: unknown, because the station refused or its answer was lost."""
+    """Whether the connector was switched off. None: unknown, because the station refused or its response was lost."""
     session_id: str | None = None
     """The session that the station was told to begin."""
     reservation: tuple[str, int, int] | None = None

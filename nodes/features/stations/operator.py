@@ -23,7 +23,6 @@ from nodes.features.stations.recorder import event_json
 from nodes.features.stations.transactions.delivery import is_delivering
 from nodes.features.stations.warnings import MAKE_LENIENT, NEEDS_RESTART
 from nodes.ports import Clock
-from nodes.responses.answer import Answer
 from nodes.responses.problem_types import PROBLEM_TYPES
 from nodes.responses.problems import (
     CARD_IN_USE,
@@ -37,6 +36,7 @@ from nodes.responses.problems import (
     problem,
 )
 from nodes.responses.record_json import record_json, version_of
+from nodes.responses.response import Response
 from nodes.util.long_work import paced
 from nodes.util.names import folded
 
@@ -89,18 +89,18 @@ class StationOperator:
         card = self._registry.cards.get(id_tag)
         return 0 if card is None else version_of(record_json(card))
 
-    def station(self, station_id: str) -> Answer:
+    def station(self, station_id: str) -> Response:
         """Return a station."""
         station = self._registry.find(station_id)
-        return _unknown(station_id) if station is None else Answer(200, orjson.dumps(self._json(station)))
+        return _unknown(station_id) if station is None else Response(200, orjson.dumps(self._json(station)))
 
-    async def with_refused_cards(self, station_id: str) -> Answer:
+    async def with_refused_cards(self, station_id: str) -> Response:
         """Return a station with the most recently refused cards."""
         refused = await self._gateway.history.read(station_id, (EventKind.CARD,), _REFUSED_CARDS)
         if (station := self._registry.find(station_id)) is None:
             return _unknown(station_id)
         more = {"refused_cards": [event_json(event) for event in refused]} if refused else {}
-        return Answer(200, orjson.dumps(self._json(station) | more))
+        return Response(200, orjson.dumps(self._json(station) | more))
 
     async def put(
         self,
@@ -112,7 +112,7 @@ class StationOperator:
         lenient: bool | None = None,
         meter_keys: Sequence[str] | None = None,
         without_credentials: bool | None = None,
-    ) -> Answer:
+    ) -> Response:
         """Change or add a station. At a node with keys, only ``without_credentials`` opens a station to anybody.
 
         An empty ``certificate_name`` means that the station no longer needs a certificate.
@@ -164,7 +164,7 @@ class StationOperator:
         self._gateway.on_ready(station)
         return self.station(station_id)
 
-    async def delete(self, station_id: str, *, is_forced: bool = False) -> Answer:
+    async def delete(self, station_id: str, *, is_forced: bool = False) -> Response:
         """Delete a station, and return its last state. ``is_forced``: delete even if it may have energy to report."""
         if (station := self._registry.find(station_id)) is None:
             return _unknown(station_id)
@@ -181,18 +181,18 @@ class StationOperator:
             doubt = "doesn't respond" if is_silent else self._unreported(actor)
             if doubt is not None and not is_forced:
                 return problem(REPORTS_OUTSTANDING, f"{station_id} {doubt}; let it report, or force the deletion")
-            answer = self.station(station_id)
+            response = self.station(station_id)
             await self._gateway.delete(actor)
-        return answer
+        return response
 
-    async def dismiss(self, station_id: str, number: int) -> Answer:
+    async def dismiss(self, station_id: str, number: int) -> Response:
         """Remove an unassigned report, if it is still there, and return the station."""
         if station_id in self._registry.stations:
             self._gateway.actor(station_id).transactions.unassigned.dismiss(number)
             await self._node_actor.flushed()
         return self.station(station_id)
 
-    async def command(self, station_id: str, action: str, payload: Json) -> Answer:
+    async def command(self, station_id: str, action: str, payload: Json) -> Response:
         """Send a call to a station, and return its response."""
         if (station := self._registry.find(station_id)) is None:
             return _unknown(station_id)
@@ -236,7 +236,7 @@ class StationOperator:
             is_lost = True
         if new_password is not None and (is_lost or status_in(response) in ACCEPTING):
             await self._allow_password(station_id, await self._registry.hash_of(new_password), status_in(response))
-        return Answer(200, orjson.dumps({"id": command_id, "status": status, "response": response}))
+        return Response(200, orjson.dumps({"id": command_id, "status": status, "response": response}))
 
     def cards(
         self, after: str, limit: int, search: str = "", driver_id: str | None = None, id_tags: Sequence[str] = ()
@@ -272,7 +272,9 @@ class StationOperator:
             json["driver_blocked"] = True
         return json
 
-    async def put_card(self, card: Card, announce: Callable[[], None] | None = None, *, if_new: bool = False) -> Answer:
+    async def put_card(
+        self, card: Card, announce: Callable[[], None] | None = None, *, if_new: bool = False
+    ) -> Response:
         """Add or change a card.
 
         With ``if_new``, no existing card is changed, and an identical card counts as a repeated request.
@@ -291,9 +293,9 @@ class StationOperator:
             self._gateway.on_cards_changed(card.driver_id)
         if known is not None and known.driver_id != card.driver_id:
             self._gateway.on_cards_changed(known.driver_id)
-        return Answer(200, orjson.dumps(self._card_json(card)))
+        return Response(200, orjson.dumps(self._card_json(card)))
 
-    async def delete_card(self, id_tag: str, announce: Callable[[], None] | None = None) -> Answer:
+    async def delete_card(self, id_tag: str, announce: Callable[[], None] | None = None) -> Response:
         """Delete a card, and return the deleted card. ``announce`` is called in the transaction that deletes it."""
         card = self._registry.card(id_tag)
         if card is None or card.is_app:
@@ -303,7 +305,7 @@ class StationOperator:
         self._registry.drop_card(card, self._clock.now_ms())
         await self._commit(announce)
         self._gateway.on_cards_changed(card.driver_id)
-        return Answer(200, orjson.dumps(record_json(card)))
+        return Response(200, orjson.dumps(record_json(card)))
 
     async def _commit(self, announce: Callable[[], None] | None) -> None:
         if announce is not None:
@@ -342,7 +344,7 @@ class StationOperator:
     def _update_connection(
         self, actor: StationActor, was: Registration, status: str | None, *, lacks_password: bool
     ) -> None:
-        """Apply a station's changed record to the station's connection. ``status`` is its answer to a new password."""
+        """Apply a station's changed record to the station's connection. ``status`` is its response to a new password."""
         station = actor.record
         if actor.connection is None:
             return
@@ -373,7 +375,7 @@ class StationOperator:
         return {"next_password_hash": new_hash}
 
     async def _allow_password(self, station_id: str, new_hash: str, status: str | None) -> None:
-        """Store a new password that was sent to a station. ``status`` is the station's answer, if there was one."""
+        """Store a new password that was sent to a station. ``status`` is the station's response, if there was one."""
         if (station := self._registry.find(station_id)) is not None:
             await self._registry.save(replace(station, **self._new_password(station, new_hash, status)))
 
@@ -385,7 +387,7 @@ class StationOperator:
         else:
             self._gateway.send_later(actor.id, actor.dialect.restart())
 
-    def _flaw(self, station_id: str, connectors: Mapping[str, str], certificate_name: str | None) -> Answer | None:
+    def _flaw(self, station_id: str, connectors: Mapping[str, str], certificate_name: str | None) -> Response | None:
         """Validate the connectors' points and the certificate name. Returns the problem, or None if both are valid."""
         if certificate_name is None and station_id in self._registry.unknown:
             certificate_name = self._registry.unknown[station_id].certificate_name
@@ -445,9 +447,9 @@ class StationOperator:
         return {"point_id": point_id, "status": status} | fault | site
 
 
-def _unknown(station_id: str) -> Answer:
+def _unknown(station_id: str) -> Response:
     return problem(UNKNOWN_STATION, f"this node knows no station {station_id}")
 
 
-def _invalid(field: str, message: str) -> Answer:
+def _invalid(field: str, message: str) -> Response:
     return problem(INVALID_REQUEST, f"{field}: {message}", errors=[{"field": field, "message": message}])

@@ -385,6 +385,6 @@ def _without_outdated_choice(station: Station) -> Station:
     return replace(station, without_credentials=False) if is_outdated else station
 
 
-def card_answer(card: Card | None) -> CardAnswer:
-    """Return the answer to a station about a card. ``card`` is None if the card is unknown."""
+def card_response(card: Card | None) -> CardAnswer:
+    """Return the response to a station about a card. ``card`` is None if the card is unknown."""
     return CardAnswer(CardStatus.INVALID) if card is None else CardAnswer(card.status, card.expires_ms, card.parent)

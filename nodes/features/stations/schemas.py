@@ -6,7 +6,7 @@ from typing import Annotated, Any, Literal, Self
 from pydantic import AfterValidator, BeforeValidator, Field, StrictBool, field_validator, model_validator
 
 from nodes.api.schemas.fields import Body, DriverId, Millis, NodeId, PointId, Version, response_field
-from nodes.api.schemas.responses import AnswerModel
+from nodes.api.schemas.responses import ResponseModel
 from nodes.domain.stations.history import StationEvent
 from nodes.domain.stations.ocmf import Verdict, key_in_hex
 from nodes.domain.stations.station import ID_TAG_PATTERN, Card, CardStatus, Registration, UnassignedReport
@@ -88,7 +88,7 @@ class StationBody(Body):
         return self
 
 
-class ConnectorAnswer(AnswerModel):
+class ConnectorAnswer(ResponseModel):
     """A connector of a station."""
 
     point_id: PointId | None = Field(
@@ -105,13 +105,13 @@ class ConnectorAnswer(AnswerModel):
     site_id: str | None = Field(default=None, description="the site that the connector's point belongs to, if any")
 
 
-class UnassignedAnswer(ModelOf[AnswerModel, UnassignedReport, response_field]):
+class UnassignedAnswer(ModelOf[ResponseModel, UnassignedReport, response_field]):
     """Readings or a stop that fit no charge, and are not billed."""
 
     energy_wh: int | None = Field(description="`last_wh` minus `first_wh`; null: the register shows no rise")
 
 
-class StationEventAnswer(ModelOf[AnswerModel, StationEvent, response_field]):
+class StationEventAnswer(ModelOf[ResponseModel, StationEvent, response_field]):
     """An entry of a station's history."""
 
     text: str = Field(
@@ -119,7 +119,7 @@ class StationEventAnswer(ModelOf[AnswerModel, StationEvent, response_field]):
     )
 
 
-class StationAnswer(AnswerModel):
+class StationAnswer(ResponseModel):
     """A charging station."""
 
     id: str
@@ -162,7 +162,7 @@ class StationAnswer(AnswerModel):
     )
 
 
-class StationList(AnswerModel):
+class StationList(ResponseModel):
     """The stations of a node, sorted by id."""
 
     items: list[StationAnswer]
@@ -184,7 +184,7 @@ class CommandStatus(StrEnum):
     TIMED_OUT = "TIMED_OUT"
 
 
-class CommandAnswer(AnswerModel):
+class CommandAnswer(ResponseModel):
     """The station's response to a command."""
 
     id: str
@@ -214,7 +214,7 @@ class CardBody(Body):
     )
 
 
-class CardAnswer(ModelOf[AnswerModel, Card, response_field]):
+class CardAnswer(ModelOf[ResponseModel, Card, response_field]):
     """A registered card, with which a driver charges at stations."""
 
     driver_blocked: bool = Field(default=False, description="whether the card is refused because its driver is blocked")
@@ -229,14 +229,14 @@ class ListedCard(CardAnswer):
     )
 
 
-class CardPage(AnswerModel):
+class CardPage(ResponseModel):
     """Cards, sorted by identifier."""
 
     items: list[ListedCard]
     next_cursor: str | None
 
 
-class ReadingAnswer(AnswerModel):
+class ReadingAnswer(ResponseModel):
     """The values measured at a moment. A value is null if the station didn't send it."""
 
     at_ms: Millis
@@ -251,7 +251,7 @@ class ReadingAnswer(AnswerModel):
     soc: int | None = Field(description="state of charge in percent")
 
 
-class StateAnswer(AnswerModel):
+class StateAnswer(ResponseModel):
     """A session's state, as billed. A state lasts until the next state begins."""
 
     at_ms: Millis
@@ -261,14 +261,14 @@ class StateAnswer(AnswerModel):
     )
 
 
-class ArchivedAnswer(AnswerModel):
+class ArchivedAnswer(ResponseModel):
     """The archive file that holds a session's readings."""
 
     file: str = Field(description="the file's name in the archive of the point's node")
     count: int
 
 
-class ReadingsAnswer(AnswerModel):
+class ReadingsAnswer(ResponseModel):
     """The readings of a session, oldest first."""
 
     session_id: str
@@ -282,7 +282,7 @@ class ReadingsAnswer(AnswerModel):
     )
 
 
-class SignedValueAnswer(AnswerModel):
+class SignedValueAnswer(ResponseModel):
     """A value that the meter has signed."""
 
     at_ms: Millis
@@ -300,7 +300,7 @@ class SignedValueAnswer(AnswerModel):
     detail: str | None = Field(description="why the signature isn't verified")
 
 
-class SignedValuesAnswer(AnswerModel):
+class SignedValuesAnswer(ResponseModel):
     """The signed values of a session, oldest first."""
 
     session_id: str

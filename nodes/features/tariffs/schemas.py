@@ -5,7 +5,7 @@ from typing import Annotated, Any
 from pydantic import Field
 
 from nodes.api.schemas.fields import Body, DriverId, Millis, NodeId, PointId, Text
-from nodes.api.schemas.responses import AnswerModel
+from nodes.api.schemas.responses import ResponseModel
 from nodes.domain.fields import ADDRESS_CHARS_MAX, NAME_CHARS_MAX
 from nodes.domain.ids import POINT_ID_PATTERN, SLUG_PATTERN
 from nodes.domain.tariffs.catalog import GROUP_DRIVERS_MAX, TAX_NUMBER_CHARS_MAX
@@ -46,7 +46,7 @@ class GroupBody(Body):
     )
 
 
-class _Described(AnswerModel):
+class _Described(ResponseModel):
     currency: str
     line: str = Field(description="the gross prices in one line of English")
     summary: _Json = Field(
@@ -75,13 +75,13 @@ class TariffAnswer(_Described):
     warnings: list[str] | None = Field(None, description="warnings about the tariff; only in the response to `PUT`")
 
 
-class TariffList(AnswerModel):
+class TariffList(ResponseModel):
     """A list of tariffs sorted by name, or of a tariff's versions, newest first."""
 
     items: list[TariffAnswer]
 
 
-class ExampleCharge(AnswerModel):
+class ExampleCharge(ResponseModel):
     """An example charge at constant power, followed by idle time, with the cost."""
 
     start_ms: Millis
@@ -124,7 +124,7 @@ class QuoteAnswer(ExampleCharge, _Described):
     )
 
 
-class GroupAnswer(AnswerModel):
+class GroupAnswer(ResponseModel):
     """A version of a group of drivers."""
 
     id: str = Field(examples=["server1.staff.v2"])
@@ -136,7 +136,7 @@ class GroupAnswer(AnswerModel):
     created_by: str | None
 
 
-class GroupList(AnswerModel):
+class GroupList(ResponseModel):
     """A node's groups, sorted by name."""
 
     items: list[GroupAnswer]
@@ -154,7 +154,7 @@ class CompanyBody(Body):
     )
 
 
-class CompanyAnswer(AnswerModel):
+class CompanyAnswer(ResponseModel):
     """The company that runs a node."""
 
     node: NodeId

@@ -17,7 +17,7 @@ from nodes.features.timekeeping import queries
 from nodes.ports import Timer
 from nodes.requests.actions import PlanTrip, ReserveWeekly
 from nodes.requests.request import Request
-from nodes.responses.answer import Redating
+from nodes.responses.response import Redating
 from nodes.util.trusted_clock import ADVICE
 
 if TYPE_CHECKING:

@@ -2,14 +2,15 @@
 
 from collections.abc import Awaitable, Callable
 
-from fastapi import APIRouter, Response
+from fastapi import APIRouter
 from fastapi import Request as HttpRequest
+from fastapi import Response as HttpResponse
 
 from nodes.api.operations import OPERATORS, Operations
 from nodes.api.parameters import AskedNode, invalid
 from nodes.api.request_handler import RequestHandler, ok
 from nodes.features.timekeeping.schemas import ClockAnswer, ConfirmClockBody
-from nodes.responses.answer import Answer
+from nodes.responses.response import Response
 from nodes.util.trusted_clock import utc_text
 
 
@@ -19,13 +20,13 @@ def clock_router(handler: RequestHandler, confirm: Callable[[], Awaitable[None]]
     node = handler.node
 
     @api.post("/clock/confirm", "confirmClock", "Confirm that a node's clock is right", OPERATORS, ClockAnswer)
-    async def confirm_clock(body: ConfirmClockBody, http: HttpRequest, asked: AskedNode = None) -> Response:
+    async def confirm_clock(body: ConfirmClockBody, http: HttpRequest, asked: AskedNode = None) -> HttpResponse:
         """The node takes its machine's time as right, and ends the reservations that are over by then, without fees.
 
         Points whose time is in the future come back to the present, with their charges.
         """
 
-        async def answer() -> Answer:
+        async def respond() -> Response:
             if body.now_ms is not None and not node.clock.agrees_with(body.now_ms):
                 shown = utc_text(node.clock.machine.now_ms())
                 yours = utc_text(body.now_ms)
@@ -34,6 +35,6 @@ def clock_router(handler: RequestHandler, confirm: Callable[[], Awaitable[None]]
             await confirm()
             return ok({"node": node.id, "now_ms": node.clock.now_ms(), "points_ahead": []})
 
-        return await handler.answer_at(http, asked, answer, body.model_dump())
+        return await handler.respond_at(http, asked, respond, body.model_dump())
 
     return api.router

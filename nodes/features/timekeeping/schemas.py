@@ -3,7 +3,7 @@
 from pydantic import Field
 
 from nodes.api.schemas.fields import Body, Millis, NodeId, PointId
-from nodes.api.schemas.responses import AnswerModel
+from nodes.api.schemas.responses import ResponseModel
 
 
 class ConfirmClockBody(Body):
@@ -15,7 +15,7 @@ class ConfirmClockBody(Body):
     )
 
 
-class ClockAnswer(AnswerModel):
+class ClockAnswer(ResponseModel):
     """A node's time after the confirmation."""
 
     node: NodeId

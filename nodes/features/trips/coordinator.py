@@ -34,16 +34,16 @@ from nodes.domain.trips.trip import (
     first_overlap,
 )
 from nodes.errors import DeadlineExceeded, Draining, NodeBusy
-from nodes.features.trips.answers import aborted_answer, is_final, refused_answer, slug_of, trip_answer
 from nodes.features.trips.preparation import Candidates, Failure, Locate, Preparation
+from nodes.features.trips.responses import aborted_response, is_final, refused_response, slug_of, trip_response
 from nodes.features.trips.timing import Part, TripTiming
 from nodes.features.trips.trip_store import ActiveTrip, Outcome, TripStore
 from nodes.ports import Clock, Store
 from nodes.requests.actions import CancelTrip, PlanTrip, ReadDecision, ReadTrip
 from nodes.requests.principal import Caller
 from nodes.requests.request import Ask, Request
-from nodes.responses.answer import Answer
 from nodes.responses.problems import STOPS_OVERLAP, TRIP_OVER, TRIP_PENDING, UNKNOWN_TRIP, is_refusal, problem
+from nodes.responses.response import Response
 from nodes.util.backoff import backoff
 from nodes.util.hooks import ExtensionPoint
 from nodes.util.logs import note_trip
@@ -60,7 +60,7 @@ An owner that misses the abort asks the coordinator, and learns that the trip is
 _PARTNER_SHARE = 0.25
 """Maximum share of ``trips_max`` for the decided trips with a stop at the same partner."""
 _RESTARTED = "its coordinator restarted before it was decided"
-_ANSWER_MS = 5_000
+_RESPONSE_MS = 5_000
 """Time limit of one request to an owner. No driver waits for the request, and a retry costs as much as waiting."""
 
 
@@ -72,7 +72,7 @@ class DecisionDelivery:
         self._clock = clock
         self._limits = limits
 
-    async def send(self, request: Request, timing: TripTiming, *, tries: int | None = None) -> Answer | None:
+    async def send(self, request: Request, timing: TripTiming, *, tries: int | None = None) -> Response | None:
         """Return the final response; None if there was none after ``tries`` attempts.
 
         The request must be idempotent: an attempt whose response was lost may have taken effect.
@@ -80,13 +80,13 @@ class DecisionDelivery:
         with timing.asking(request.point_id):
             return await self._send(request, tries)
 
-    async def _send(self, request: Request, tries: int | None) -> Answer | None:
+    async def _send(self, request: Request, tries: int | None) -> Response | None:
         jitter = 1 + crc32(f"{request.point_id} {request.key}".encode()) % 256 / 1024
         tried = 0
         while tries is None or tried < tries:
-            answer = await self._ask(replace(request, timeout_ms=_ANSWER_MS))
-            if is_final(answer) and not is_refusal(answer, ReservationPending):
-                return answer
+            response = await self._ask(replace(request, timeout_ms=_RESPONSE_MS))
+            if is_final(response) and not is_refusal(response, ReservationPending):
+                return response
             await self._clock.sleep_s(backoff(*self._limits.trip_retry_ms, tried) * jitter / 1000)
             tried += 1
         return None
@@ -140,31 +140,31 @@ class Coordinator:
                 active.cancelling = Outcome()
             self._start_task(active)
 
-    async def plan(self, request: Request, timing: TripTiming) -> Answer:
+    async def plan(self, request: Request, timing: TripTiming) -> Response:
         """Reserve all stops of a trip, or none. Raises ``RequestError`` or ``StoreError``.
 
         ``timing`` measures the caller's time. If the caller cancels the wait, the trip is decided all the same.
         """
         assert isinstance(request.action, PlanTrip) and request.key is not None
         deadline_s = self._clock.monotonic_s() + self._limits.wait_ms(request.timeout_ms) / 1000
-        plan: PlanTrip | Answer = request.action
+        plan: PlanTrip | Response = request.action
         with timing.waiting(Part.QUEUE):
             if self._locate is not None and not all(stop.points for stop in request.action.stops):
                 nodes = self._usable_nodes(request.caller, request.action)
                 plan = await self._locate(request.action, nodes)
             await self._wait_for_journal_room(deadline_s, timing)
             known = await self._trip_store.known(request.key, request.fingerprint)
-        if isinstance(known, Answer):
+        if isinstance(known, Response):
             return known
-        active = known or (plan if isinstance(plan, Answer) else self._begin(request, plan, request.key))
-        if isinstance(active, Answer):
+        active = known or (plan if isinstance(plan, Response) else self._begin(request, plan, request.key))
+        if isinstance(active, Response):
             with timing.waiting(Part.WRITE):
                 await self._node_actor.journal.flushed()
             return active
         with timing.waiting_with(active.timing):
             return await self._outcome(active, active.planning, deadline_s)
 
-    async def cancel(self, request: Request, timing: TripTiming) -> Answer:
+    async def cancel(self, request: Request, timing: TripTiming) -> Response:
         """Cancel a trip's stops, each by its own terms. Idempotent. Raises as ``plan``."""
         action = request.action
         assert isinstance(action, CancelTrip)
@@ -186,7 +186,7 @@ class Coordinator:
         if trip.status is TripStatus.CANCELED:
             with timing.waiting_with(active.timing):
                 await self._trip_store.durable(active)
-            return trip_answer(trip)
+            return trip_response(trip)
         if not trip.cancel_asked:
             self._check_draining()
             self._trip_store.check_room()
@@ -199,7 +199,7 @@ class Coordinator:
         with timing.waiting_with(active.timing):
             return await self._outcome(active, active.cancelling, deadline_s)
 
-    async def read(self, query: ReadTrip, timing: TripTiming) -> Answer:
+    async def read(self, query: ReadTrip, timing: TripTiming) -> Response:
         """Return a trip as it is on disk. Raises ``StoreError``."""
         with timing.waiting(Part.QUEUE):
             active = await self._trip_store.find(query.trip_id)
@@ -207,7 +207,7 @@ class Coordinator:
             return problem(UNKNOWN_TRIP, f"there is no trip {query.trip_id}")
         with timing.waiting_with(active.timing):
             await self._trip_store.ensure_journaled(active)
-        return trip_answer(active.trip)
+        return trip_response(active.trip)
 
     async def decide(self, query: ReadDecision) -> tuple[TripStatus, bool]:
         """Return a trip's status, and whether the reservation belongs to the trip. An unknown trip is ``ABORTED``.
@@ -240,7 +240,7 @@ class Coordinator:
                 if outcome is not None:
                     outcome.ready.set()  # callers get 202; the next process has the result
 
-    def _begin(self, request: Request, action: PlanTrip, key: str) -> ActiveTrip | Answer:
+    def _begin(self, request: Request, action: PlanTrip, key: str) -> ActiveTrip | Response:
         """Begin a trip.
 
         There is no ``await`` between the lookup of the key and this call, so that a key begins only one trip.
@@ -250,7 +250,7 @@ class Coordinator:
             return problem(STOPS_OVERLAP, f"stop {at} begins before stop {at - 1} ends", stop=at)
         nodes = self._usable_nodes(request.caller, action)
         wanted = self._candidates(action) if nodes is None else self._candidates(action, nodes=nodes)
-        if isinstance(wanted, Answer):
+        if isinstance(wanted, Response):
             self._trip_store.keep(key, request.fingerprint, wanted)
             return wanted
         if request.caller is not None:
@@ -311,7 +311,7 @@ class Coordinator:
         if active.is_recovered:
             # What was prepared for the previous process is unknown here. Its owners will ask and learn of the abort.
             await self._trip_store.room(active.timing)
-            self._trip_store.record(active, TripAborted(_RESTARTED), aborted_answer)
+            self._trip_store.record(active, TripAborted(_RESTARTED), aborted_response)
             return
         deadline_s = self._clock.monotonic_s() + self._limits.trip_decide_ms / 1000
         preparation = Preparation(active.trip, self._ask, self._clock, deadline_s, active.timing, active.caller)
@@ -323,19 +323,19 @@ class Coordinator:
         # Points that may have prepared a stop, though another point got it: they are released after the commit.
         held = {(at, stop.point_id) for at, stop in enumerate(outcome)}
         active.replaced = [place for place in preparation.may_hold if place not in held]
-        self._trip_store.record(active, TripConfirmed(outcome), lambda trip: trip_answer(trip, 201))
+        self._trip_store.record(active, TripConfirmed(outcome), lambda trip: trip_response(trip, 201))
 
     async def _abort(self, active: ActiveTrip, failure: Failure, places: Sequence[tuple[int, str]]) -> None:
         """Decide to abort a trip. The response is cached only if it is final, or if a caller got 202 and will ask."""
-        answer = refused_answer(failure.answer, active.trip.id, failure.stop)
-        event = TripAborted(slug_of(answer), failure.stop)
-        if is_final(answer):  # a retry would get the same
-            self._trip_store.record(active, event, lambda _: answer)
+        response = refused_response(failure.response, active.trip.id, failure.stop)
+        event = TripAborted(slug_of(response), failure.stop)
+        if is_final(response):  # a retry would get the same
+            self._trip_store.record(active, event, lambda _: response)
         elif active.planning.caller_got_202:  # a caller got 202 and will ask for the result under this key
-            self._trip_store.record(active, event, aborted_answer)
+            self._trip_store.record(active, event, aborted_response)
         else:  # such as an overloaded owner: nothing is cached, so that a retry begins a new trip
             self._trip_store.record(active, event)
-            active.planning.answer = answer
+            active.planning.response = response
         await self._release_stops(active, places, is_replaced=False)
 
     async def _release_stops(self, active: ActiveTrip, places: Sequence[tuple[int, str]], *, is_replaced: bool) -> None:
@@ -350,14 +350,14 @@ class Coordinator:
         requests = [
             Request(stop.point_id, CommitStop(stop.reservation_id, active.trip.id)) for stop in active.trip.stops
         ]
-        answers = await asyncio.gather(*(self._delivery.send(request, active.timing) for request in requests))
-        for stop, answer in zip(active.trip.stops, answers, strict=True):
-            if answer is not None and answer.status != 200:
+        responses = await asyncio.gather(*(self._delivery.send(request, active.timing) for request in requests))
+        for stop, response in zip(active.trip.stops, responses, strict=True):
+            if response is not None and response.status != 200:
                 _log.critical(
                     "trip %s is confirmed, but the owner of %s rejected the commit: %s",
                     active.trip.id,
                     stop.reservation_id,
-                    answer.body.decode(),
+                    response.body.decode(),
                 )
         await self._release_stops(active, active.replaced, is_replaced=True)
         await self._trip_store.room(active.timing)
@@ -373,9 +373,9 @@ class Coordinator:
         await self._trip_store.room(active.timing)
         self._trip_store.record(active, TripCancelEnded(tuple(outcomes)))
         await self._trip_store.durable(active)
-        cancelling.answer = trip_answer(trip)
+        cancelling.response = trip_response(trip)
         if trip.status is not TripStatus.CANCELED:
-            cancelling.answer = problem(TRIP_OVER, f"no stop of {trip.id} can be cancelled any more")
+            cancelling.response = problem(TRIP_OVER, f"no stop of {trip.id} can be cancelled any more")
         cancelling.ready.set()
 
     def _usable_nodes(self, caller: Caller | None, plan: PlanTrip) -> frozenset[str] | None:
@@ -387,17 +387,17 @@ class Coordinator:
         is_partners = owner_of(stop.point_id) in self._roaming.current.nodes_with_contract(active.trip.driver_id)
         driver_id = None if is_partners else active.trip.driver_id
         cancel = Cancel(stop.reservation_id, driver_id, by_operator=bool(active.trip.by_operator))
-        answer = await self._delivery.send(Request(stop.point_id, cancel, key), active.timing)
-        return CancelOutcome.CANCELED if answer is not None and answer.status == 200 else CancelOutcome.KEPT
+        response = await self._delivery.send(Request(stop.point_id, cancel, key), active.timing)
+        return CancelOutcome.CANCELED if response is not None and response.status == 200 else CancelOutcome.KEPT
 
-    async def _outcome(self, active: ActiveTrip, outcome: Outcome, deadline_s: float) -> Answer:
+    async def _outcome(self, active: ActiveTrip, outcome: Outcome, deadline_s: float) -> Response:
         """Return the result of a trip, or a 202 response if the deadline passes first."""
         await self._wait(outcome, deadline_s)
-        if outcome.answer is None:
+        if outcome.response is None:
             outcome.caller_got_202 = True
-        answer = outcome.answer
+        response = outcome.response
         await self._trip_store.ensure_journaled(active)
-        return trip_answer(active.trip, 202) if answer is None else answer
+        return trip_response(active.trip, 202) if response is None else response
 
     async def _wait(self, outcome: Outcome, deadline_s: float) -> None:
         left_s = deadline_s - self._clock.monotonic_s()

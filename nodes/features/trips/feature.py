@@ -18,7 +18,7 @@ from nodes.features.trips.preparation import locate_stops
 from nodes.features.trips.service import Trips
 from nodes.requests.actions import TripAction
 from nodes.requests.request import Request
-from nodes.responses.answer import Answer
+from nodes.responses.response import Response
 
 if TYPE_CHECKING:
     from fastapi import APIRouter
@@ -74,7 +74,7 @@ class TripsFeature(Trips, Feature):
 def route_trips(dispatcher: Dispatcher, trips: Trips, node_actor: NodeActor, membership: Membership) -> None:
     """Register the handlers of trips and of their stops."""
 
-    async def prepare(request: Request) -> Answer:
+    async def prepare(request: Request) -> Response:
         # A prepared stop is only released by its coordinator's decision, for which this node must be able to ask.
         assert isinstance(request.action, PrepareStop)
         coordinator = owner_of(request.action.trip_id)

@@ -23,7 +23,7 @@ from nodes.requests.actions import ReadDecision, ReadStop
 from nodes.requests.request import Ask, Request
 from nodes.util.backoff import backoff
 
-_ANSWER_MS = 2_000
+_RESPONSE_MS = 2_000
 """Time limit of one request: other stops in doubt wait meanwhile."""
 
 
@@ -123,7 +123,7 @@ class InDoubtStops:
         self._due[reservation_id] = (self._clock.monotonic_s() + pause_ms / 1000, tried + 1)
         command = await self._decision(stop)
         if command is not None:
-            await self._ask(Request(stop.point_id, command, timeout_ms=_ANSWER_MS))
+            await self._ask(Request(stop.point_id, command, timeout_ms=_RESPONSE_MS))
 
     def _stop(self, reservation_id: str) -> Reservation | None:
         actor = self._node_actor.actors.get(point_of(reservation_id))
@@ -139,8 +139,8 @@ class InDoubtStops:
         trip_id = stop.trip_id
         at = stop.trip_stop
         assert trip_id is not None and at is not None
-        answer = await self._ask(Request(trip_id, ReadDecision(trip_id, stop.id), timeout_ms=_ANSWER_MS))
-        if answer.status == 200 and (decision := read_reply(answer, Decision)) is not None:
+        response = await self._ask(Request(trip_id, ReadDecision(trip_id, stop.id), timeout_ms=_RESPONSE_MS))
+        if response.status == 200 and (decision := read_reply(response, Decision)) is not None:
             if decision.status is TripStatus.PENDING:
                 return None
             if decision.belongs:
@@ -150,8 +150,8 @@ class InDoubtStops:
         for point_id in stop.trip_points:
             if not is_foreign_trip and self._is_foreign(owner_of(point_id)):
                 continue
-            answer = await self._ask(Request(point_id, ReadStop(point_id, trip_id), timeout_ms=_ANSWER_MS))
-            reply = read_reply(answer, StopStatus) if answer.status == 200 else None
+            response = await self._ask(Request(point_id, ReadStop(point_id, trip_id), timeout_ms=_RESPONSE_MS))
+            reply = read_reply(response, StopStatus) if response.status == 200 else None
             known = Known.NOTHING if reply is None else reply.known
             if known == Known.COMMITTED:
                 return CommitStop(stop.id, trip_id)

@@ -11,29 +11,29 @@ from nodes.domain.ids import owner_of
 from nodes.domain.trips.trip import HeldStop, Trip, WantedStop
 from nodes.errors import DeadlineExceeded, TokenForOtherNodes
 from nodes.features.cells.search import NetworkSearch
-from nodes.features.trips.answers import held_from, is_busy, is_final, is_unknown
 from nodes.features.trips.replies import checked_preparation
+from nodes.features.trips.responses import held_from, is_busy, is_final, is_unknown
 from nodes.features.trips.timing import TripTiming
 from nodes.ports import Clock
 from nodes.requests.actions import PlanTrip, StopWish
 from nodes.requests.principal import Caller
 from nodes.requests.request import Ask, Request
-from nodes.responses.answer import Answer
-from nodes.responses.problems import AREA_MISSING, NO_POINT_FITS, error_answer, problem
+from nodes.responses.problems import AREA_MISSING, NO_POINT_FITS, error_response, problem
+from nodes.responses.response import Response
 from nodes.util.tasks import end
 
-Candidates = Callable[..., "Sequence[WantedStop] | Answer"]
+Candidates = Callable[..., "Sequence[WantedStop] | Response"]
 """Function that returns the candidate points of each stop in a ``PlanTrip``, or a problem if a stop has none.
 
 Its argument ``nodes`` limits the candidates to the points of those nodes.
 """
-Locate = Callable[[PlanTrip, frozenset[str] | None], Awaitable[PlanTrip | Answer]]
+Locate = Callable[[PlanTrip, frozenset[str] | None], Awaitable[PlanTrip | Response]]
 """Function that finds other nodes' points for the stops given as a position: see ``locate_stops``."""
 
 
 def candidates(
     point_index: PointIndex, plan: PlanTrip, limit: int, nodes: frozenset[str] | None = None
-) -> Sequence[WantedStop] | Answer:
+) -> Sequence[WantedStop] | Response:
     """Return the points to try for each stop, best first: in the given order, or the nearest that seem available.
 
     Returns a problem if a stop has no candidate. Only a point's owner knows whether the point is available. ``nodes``
@@ -55,16 +55,16 @@ def candidates(
 
 async def locate_stops(
     search: NetworkSearch, limit: int, plan: PlanTrip, nodes: frozenset[str] | None
-) -> PlanTrip | Answer:
+) -> PlanTrip | Response:
     """Return a plan with the nearest points for the stops that name a place, if other nodes may hold such points.
 
     If no point is found while an area is missing from the search, returns a temporary problem, because that is no
     reason to refuse the trip for good.
     """
 
-    async def locate(stop: StopWish) -> StopWish | Answer:
+    async def locate(stop: StopWish) -> StopWish | Response:
         found = None if stop.points else await search.find(_filters(stop, nodes), "", limit)
-        if found is None or isinstance(found, Answer):
+        if found is None or isinstance(found, Response):
             return found or stop
         if not found.items and any(missing_node["area"] for missing_node in found.missing):
             return problem(AREA_MISSING, found.missing[0]["detail"], retry_after_s=5)
@@ -80,7 +80,7 @@ async def locate_stops(
         return plan
     stops = await asyncio.gather(*map(locate, plan.stops))
     located = replace(plan, stops=tuple(stop for stop in stops if isinstance(stop, StopWish)))
-    return next((stop for stop in stops if isinstance(stop, Answer)), located)
+    return next((stop for stop in stops if isinstance(stop, Response)), located)
 
 
 def _nearby(point_index: PointIndex, stop: StopWish, limit: int, nodes: frozenset[str] | None) -> Sequence[str]:
@@ -105,7 +105,7 @@ _BUSY_S = 3.0
 """How long to retry at an overloaded owner if the stop has no other point. After that the driver may retry."""
 _LOST_TRIES = 2
 """Maximum number of attempts at a point whose responses are lost, if the stop has another point."""
-_ANSWER_MS = 2_000
+_RESPONSE_MS = 2_000
 """Time limit of one prepare request, which is retried under the same idempotency key."""
 
 
@@ -114,7 +114,7 @@ class Failure:
     """Why a trip was refused: the stop and its owner's response."""
 
     stop: int
-    answer: Answer
+    response: Response
 
 
 class Preparation:
@@ -163,24 +163,24 @@ class Preparation:
         If all points refuse, the response is the refusal that names the earliest free window, or else the first
         refusal.
         """
-        refusals: list[Answer] = []
+        refusals: list[Response] = []
         left = list(enumerate(wanted.points))
         while left:
             busy = []
             for index, point_id in left:
                 is_last = (index, point_id) == left[-1]
                 with self._timing.asking(point_id):
-                    answer = await self._point(at, index, point_id, is_last=is_last)
-                if answer.status == 201:
-                    return held_from(answer)
-                if is_busy(answer) and not is_last:
+                    response = await self._point(at, index, point_id, is_last=is_last)
+                if response.status == 201:
+                    return held_from(response)
+                if is_busy(response) and not is_last:
                     busy.append((index, point_id))
                 else:
-                    refusals.append(answer)
+                    refusals.append(response)
             left = busy
         return Failure(at, min(refusals, key=_next_free_ms))
 
-    async def _point(self, at: int, index: int, point_id: str, *, is_last: bool) -> Answer:
+    async def _point(self, at: int, index: int, point_id: str, *, is_last: bool) -> Response:
         """Send the prepare to one point until its result is known, or the deadline has passed."""
         request = self._request(at, index, point_id)
         assert isinstance(request.action, PrepareStop)
@@ -191,21 +191,21 @@ class Preparation:
             left_ms = round((self._deadline_s - self._clock.monotonic_s()) * 1000)
             if left_ms <= 0:
                 break
-            timeout_ms = min(left_ms, _ANSWER_MS)
-            answer = await self._ask(replace(request, timeout_ms=timeout_ms))
-            answer = checked_preparation(answer, point_id, request.action)
-            if is_final(answer):
-                if answer.status != 201:
+            timeout_ms = min(left_ms, _RESPONSE_MS)
+            response = await self._ask(replace(request, timeout_ms=timeout_ms))
+            response = checked_preparation(response, point_id, request.action)
+            if is_final(response):
+                if response.status != 201:
                     del self.may_hold[at, point_id]
-                return answer
-            is_open = is_open or is_unknown(answer)
+                return response
+            is_open = is_open or is_unknown(response)
             if is_open and not is_last and tried >= _LOST_TRIES:
-                return answer  # a window that it may have prepared is released after the decision
-            if not is_open and (self._clock.monotonic_s() >= busy_until_s or not is_last or not is_busy(answer)):
+                return response  # a window that it may have prepared is released after the decision
+            if not is_open and (self._clock.monotonic_s() >= busy_until_s or not is_last or not is_busy(response)):
                 del self.may_hold[at, point_id]
-                return answer
+                return response
             await self._clock.sleep_s(_PAUSE_S * min(tried, 10))
-        return error_answer(DeadlineExceeded(f"{point_id} did not answer in time", started=False))
+        return error_response(DeadlineExceeded(f"{point_id} did not answer in time", started=False))
 
     def _request(self, at: int, index: int, point_id: str) -> Request:
         trip = self._trip
@@ -233,7 +233,7 @@ async def _first_failure(tasks: Sequence[asyncio.Task[HeldStop | Failure]]) -> F
     return None
 
 
-def _next_free_ms(refusal: Answer) -> tuple[bool, int]:
+def _next_free_ms(refusal: Response) -> tuple[bool, int]:
     """Sort key that puts refusals with a next free window first, the earliest window at the front."""
     free_ms = refusal.json().get("next_free_start_ms")
     return free_ms is None, free_ms or 0

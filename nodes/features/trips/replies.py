@@ -15,8 +15,8 @@ from nodes.domain.ids import is_reservation_id, owner_of, point_of
 from nodes.domain.reservation_rules import START_TOLERANCE_MS
 from nodes.domain.trips.trip import Known, TripStatus
 from nodes.errors import PeerTimeout
-from nodes.responses.answer import Answer
-from nodes.responses.problems import error_answer
+from nodes.responses.problems import error_response
+from nodes.responses.response import Response
 
 _REPLY_BYTES_MAX = 65_536
 """Maximum size of a reply about a stop. It is limited because a refusal is stored under the trip's key."""
@@ -62,23 +62,25 @@ class _Refusal(_Reply):
 Reply = TypeVar("Reply", bound=_Reply)
 
 
-def read_reply(answer: Answer, reply: type[Reply]) -> Reply | None:
+def read_reply(response: Response, reply: type[Reply]) -> Reply | None:
     """Parse a response's body as the model ``reply``. Returns None if the body is invalid or too large."""
     try:
-        return reply.model_validate_json(answer.body) if len(answer.body) <= _REPLY_BYTES_MAX else None
+        return reply.model_validate_json(response.body) if len(response.body) <= _REPLY_BYTES_MAX else None
     except ValueError:
         return None
 
 
-def checked_preparation(answer: Answer, point_id: str, asked: PrepareStop) -> Answer:
+def checked_preparation(response: Response, point_id: str, asked: PrepareStop) -> Response:
     """Return the response to a prepare if it is the requested stop or a valid problem, and otherwise a timeout."""
-    if answer.status >= 400:
-        is_sound = read_reply(answer, _Refusal) is not None
+    if response.status >= 400:
+        is_sound = read_reply(response, _Refusal) is not None
     else:
-        stop = read_reply(answer, _Prepared) if answer.status == 201 else None
+        stop = read_reply(response, _Prepared) if response.status == 201 else None
         is_sound = stop is not None and _is_as_asked(stop, point_id, asked)
     return (
-        answer if is_sound else error_answer(PeerTimeout(owner_of(point_id), "its response doesn't match the request"))
+        response
+        if is_sound
+        else error_response(PeerTimeout(owner_of(point_id), "its response doesn't match the request"))
     )
 
 

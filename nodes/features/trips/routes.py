@@ -2,8 +2,9 @@
 
 from typing import Annotated
 
-from fastapi import APIRouter, Depends, Response
+from fastapi import APIRouter, Depends
 from fastapi import Request as HttpRequest
+from fastapi import Response as HttpResponse
 
 from nodes.actors.admission import Source
 from nodes.api.costs import trip_cost_ms
@@ -58,7 +59,7 @@ def trips_router(handler: RequestHandler) -> APIRouter:
         "idempotency-key-missing",
         docs=command_docs(needs_key=True),
     )
-    async def plan_trip(body: TripBody, http: HttpRequest, _by: AuthorQuery = None) -> Response:
+    async def plan_trip(body: TripBody, http: HttpRequest, _by: AuthorQuery = None) -> HttpResponse:
         """Reserves all stops atomically. Stops are sorted by time, and may be on any nodes.
 
         If a stop cannot be reserved, no stop is reserved. The response is then the failed stop's problem, with the
@@ -76,7 +77,7 @@ def trips_router(handler: RequestHandler) -> APIRouter:
     @api.get("", "listTrips", "List a driver's trips", DRIVERS, listed(TripPage), docs=query_docs(), cost="limit")
     async def list_trips(
         http: HttpRequest, page: Annotated[RequestedPage, Depends(page_of_driver(limits, TRIP_ID_PATTERN))]
-    ) -> Response:
+    ) -> HttpResponse:
         """Returns a driver's trips from all nodes, newest first.
 
         Drivers get their own trips; other callers name a driver. Nodes that did not respond are listed in `missing`.
@@ -88,7 +89,7 @@ def trips_router(handler: RequestHandler) -> APIRouter:
         trip_id: TripPath,
         http: HttpRequest,
         driver_id: WhoseQuery = None,
-    ) -> Response:
+    ) -> HttpResponse:
         """Returns the trip with the stops as they were at the trip's decision.
 
         For a stop's present state, get the stop's reservation. Drivers can only get their own trips; other trips are
@@ -114,7 +115,7 @@ def trips_router(handler: RequestHandler) -> APIRouter:
         http: HttpRequest,
         driver_id: WhoseQuery = None,
         _by: AuthorQuery = None,
-    ) -> Response:
+    ) -> HttpResponse:
         """Cancels every stop whose terms still allow cancelling, and keeps the other stops.
 
         Repeating the request changes nothing. An operator who names no driver cancels free of charge, with the reason
@@ -130,7 +131,7 @@ def trips_router(handler: RequestHandler) -> APIRouter:
         DecisionAnswer,
         docs=query_docs(),
     )
-    async def get_decision(trip_id: TripPath, reservation_id: ReservationId, http: HttpRequest) -> Response:
+    async def get_decision(trip_id: TripPath, reservation_id: ReservationId, http: HttpRequest) -> HttpResponse:
         """Returns the coordinator's decision about a trip, for the owner of a prepared stop.
 
         An unknown trip counts as aborted.
@@ -158,7 +159,7 @@ def stops_router(handler: RequestHandler) -> APIRouter:
         "idempotency-key-missing",
         docs=command_docs(needs_key=True),
     )
-    async def prepare_stop(body: PrepareBody, http: HttpRequest) -> Response:
+    async def prepare_stop(body: PrepareBody, http: HttpRequest) -> HttpResponse:
         """Creates a `PENDING` reservation, which blocks the window until the trip is decided, however long the
         decision takes.
         """
@@ -176,7 +177,7 @@ def stops_router(handler: RequestHandler) -> APIRouter:
         "reservation-over",
         docs=command_docs(),
     )
-    async def commit_stop(reservation_id: ReservationPath, body: CommitBody, http: HttpRequest) -> Response:
+    async def commit_stop(reservation_id: ReservationPath, body: CommitBody, http: HttpRequest) -> HttpResponse:
         """Confirms the stop's `PENDING` reservation. Sent when the trip has been confirmed."""
         check_node(http, owner_of(body.trip_id))
         return await handler.send(http, point_of(reservation_id), CommitStop(reservation_id, body.trip_id))
@@ -191,7 +192,7 @@ def stops_router(handler: RequestHandler) -> APIRouter:
         "unknown-reservation",
         docs=command_docs(),
     )
-    async def abort_stop(body: AbortBody, http: HttpRequest) -> Response:
+    async def abort_stop(body: AbortBody, http: HttpRequest) -> HttpResponse:
         """Releases the stop's `PENDING` reservation.
 
         The response `unknown-reservation` means that nothing is prepared, so there is nothing to release.
@@ -201,7 +202,7 @@ def stops_router(handler: RequestHandler) -> APIRouter:
         return await handler.send(http, body.point_id, action)
 
     @api.get("", "getStop", "Get what the owner of a point knows about a trip", NODES, KnownAnswer, docs=query_docs())
-    async def get_stop(point_id: PointId, trip_id: TripId, http: HttpRequest) -> Response:
+    async def get_stop(point_id: PointId, trip_id: TripId, http: HttpRequest) -> HttpResponse:
         """Returns the owner's knowledge of a trip's outcome.
 
         Owners of the other stops ask while the coordinator is unreachable.

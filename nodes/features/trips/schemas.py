@@ -18,7 +18,7 @@ from nodes.api.schemas.fields import (
     response_field,
 )
 from nodes.api.schemas.requests import time_ms
-from nodes.api.schemas.responses import AnswerModel, HeldPageAnswer
+from nodes.api.schemas.responses import HeldPageAnswer, ResponseModel
 from nodes.domain.commands import PrepareStop
 from nodes.domain.fields import Member
 from nodes.domain.reservation import Reservation
@@ -135,14 +135,14 @@ def _stop_field(member: Member) -> tuple[Any, Any] | None:
     return response_field(member) if member.name in STOP_MEMBERS else None
 
 
-class StopAnswer(ModelOf[AnswerModel, Reservation, _stop_field]):
+class StopAnswer(ModelOf[ResponseModel, Reservation, _stop_field]):
     """A stop of a trip: the stop's reservation at the time of the trip's decision."""
 
     trip_id: TripId
     witness: PointVersion
 
 
-class _OfTrip(AnswerModel):
+class _OfTrip(ResponseModel):
     id: TripId
     status: TripStatus
     driver_id: str
@@ -163,14 +163,14 @@ class TripPage(HeldPageAnswer):
     items: list[TripAnswer]
 
 
-class DecisionAnswer(AnswerModel):
+class DecisionAnswer(ResponseModel):
     """The decision about a trip."""
 
     status: TripStatus
     belongs: bool = Field(description="whether the reservation is one of the trip's stops")
 
 
-class KnownAnswer(AnswerModel):
+class KnownAnswer(ResponseModel):
     """The knowledge that a stop's owner has of the trip's outcome."""
 
     known: Known

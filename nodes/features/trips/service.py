@@ -17,8 +17,8 @@ from nodes.features.trips.timing import TripTiming
 from nodes.ports import Store
 from nodes.requests.actions import CancelTrip, PlanTrip, ReadDecision, ReadTrip, TripAction
 from nodes.requests.request import Ask, Request
-from nodes.responses.answer import Answer
 from nodes.responses.problems import TRIP_OVER, is_problem
+from nodes.responses.response import Response
 from nodes.util.hooks import ExtensionPoint
 from nodes.util.trusted_clock import TrustedClock
 
@@ -54,7 +54,7 @@ class Trips:
         self.coordinator.start(self._node_actor.recovered(queries.load))
         self.in_doubt.start()
 
-    async def handle(self, request: Request) -> Answer:
+    async def handle(self, request: Request) -> Response:
         """Execute a request. Raises ``RequestError`` or ``StoreError``."""
         action = request.action
         assert isinstance(action, TripAction)
@@ -64,30 +64,30 @@ class Trips:
                     return await self._handle(request, action)
                 case ReadDecision():
                     status, belongs = await self.coordinator.decide(action)
-                    return Answer(200, orjson.dumps({"status": status, "belongs": belongs}))
+                    return Response(200, orjson.dumps({"status": status, "belongs": belongs}))
                 case _:
-                    return Answer(200, orjson.dumps({"known": await self.in_doubt.known(action)}))
+                    return Response(200, orjson.dumps({"known": await self.in_doubt.known(action)}))
 
-    async def _handle(self, request: Request, action: PlanTrip | CancelTrip | ReadTrip) -> Answer:
+    async def _handle(self, request: Request, action: PlanTrip | CancelTrip | ReadTrip) -> Response:
         """Execute a driver's request, and add ``Server-Timing`` if the request asks for it."""
         timing = TripTiming(self._clock, self._node_actor.config.node_id)
         if isinstance(action, ReadTrip):
-            answer = await self.coordinator.read(action, timing)
+            response = await self.coordinator.read(action, timing)
         elif isinstance(action, PlanTrip):
-            answer = await self.coordinator.plan(request, timing)
+            response = await self.coordinator.plan(request, timing)
         else:
-            answer = await self._cancel(request, timing)
-        return replace(answer, timing=timing.timing()) if request.is_timed else answer
+            response = await self._cancel(request, timing)
+        return replace(response, timing=timing.timing()) if request.is_timed else response
 
-    async def _cancel(self, request: Request, timing: TripTiming) -> Answer:
+    async def _cancel(self, request: Request, timing: TripTiming) -> Response:
         """Cancel a trip. Only the refusal is kept under the key, because a cancelled trip stays cancelled."""
-        stored = await self._node_actor.stored_answer(request)
+        stored = await self._node_actor.stored_response(request)
         if stored is not None and is_problem(stored, TRIP_OVER):
             return stored
-        answer = await self.coordinator.cancel(request, timing)
-        if is_problem(answer, TRIP_OVER) and await self._node_actor.stored_answer(request) is None:
-            return await self._node_actor.store_answer(request, answer)
-        return answer
+        response = await self.coordinator.cancel(request, timing)
+        if is_problem(response, TRIP_OVER) and await self._node_actor.stored_response(request) is None:
+            return await self._node_actor.store_response(request, response)
+        return response
 
     async def stop(self) -> None:
         """Accept no more trips and wait for those in flight."""

@@ -6,7 +6,7 @@ from enum import IntEnum
 
 from nodes.domain.ids import owner_of
 from nodes.ports import Clock
-from nodes.responses.answer import Timing
+from nodes.responses.response import Timing
 
 
 class Part(IntEnum):

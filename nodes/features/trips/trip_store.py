@@ -4,8 +4,8 @@ import asyncio
 from collections.abc import Callable
 from dataclasses import dataclass, field
 
-from nodes.actors.answers import key_reused_answer, repeated_answer
 from nodes.actors.node_actor import NodeActor
+from nodes.actors.responses import key_reused_response, repeated_response
 from nodes.domain.ids import is_trip_id, trip_id
 from nodes.domain.trips.trip import Trip, TripBegun, TripEvent, TripStatus, advance, begin
 from nodes.errors import NodeBusy
@@ -13,8 +13,8 @@ from nodes.features.trips import queries
 from nodes.features.trips.timing import Part, TripTiming
 from nodes.ports import Store
 from nodes.requests.principal import Caller
-from nodes.responses.answer import Answer, CachedResponse
-from nodes.store.queries import find_answer
+from nodes.responses.response import CachedResponse, Response
+from nodes.store.queries import find_response
 from nodes.util.trusted_clock import TrustedClock
 
 
@@ -22,7 +22,7 @@ from nodes.util.trusted_clock import TrustedClock
 class Outcome:
     """The future result of planning or cancelling a trip."""
 
-    answer: Answer | None = None
+    response: Response | None = None
     """Set when the trip is decided."""
     ready: asyncio.Event = field(default_factory=asyncio.Event)
     """Set when the result is on disk and unneeded prepared stops have been released."""
@@ -113,7 +113,7 @@ class TripStore:
             raise NodeBusy(f"{len(self.active_trips)} trips are in flight")
         self.active_trips[active.trip.id] = active
 
-    async def known(self, key: str, fingerprint: str) -> ActiveTrip | Answer | None:
+    async def known(self, key: str, fingerprint: str) -> ActiveTrip | Response | None:
         """Return the trip in flight or the cached response under a key; None if the key is new.
 
         There must be no ``await`` between a None and ``begin``, so that a key begins only one trip.
@@ -123,16 +123,16 @@ class TripStore:
         evicted: int | None = None
         for _ in range(_READS_MAX):
             if (active := self._by_key.get(key)) is not None:
-                return active if active.trip.fingerprint == fingerprint else key_reused_answer()
+                return active if active.trip.fingerprint == fingerprint else key_reused_response()
             if (entry := cache.find(key, now_ms)) is not None:
                 await self._node_actor.journal.flushed(entry.segment)
-                return repeated_answer(entry.cached, fingerprint)
+                return repeated_response(entry.cached, fingerprint)
             if not (cache.may_be_stored(key, now_ms) if evicted is None else cache.may_be_evicted(key, evicted)):
                 return None
             evicted = cache.evicted
-            stored = await self._store.read(find_answer, key)
+            stored = await self._store.read(find_response, key)
             if stored is not None and cache.is_valid(stored, now_ms):
-                return repeated_answer(stored, fingerprint)
+                return repeated_response(stored, fingerprint)
         raise NodeBusy("the response under this key changes faster than it can be read")
 
     async def find(self, identifier: str) -> ActiveTrip | None:
@@ -153,8 +153,8 @@ class TripStore:
         finally:
             del self._looked_up[identifier]
 
-    def record(self, active: ActiveTrip, event: TripEvent, answer: Callable[[Trip], Answer] | None = None) -> None:
-        """Journal an event of a trip. With ``answer``, also cache the response for the trip's idempotency key."""
+    def record(self, active: ActiveTrip, event: TripEvent, respond: Callable[[Trip], Response] | None = None) -> None:
+        """Journal an event of a trip. With ``response``, also cache the response for the trip's idempotency key."""
         journal = self._node_actor.journal
         trip = active.trip
         if journal.failure is not None:
@@ -165,17 +165,17 @@ class TripStore:
         events, seq = ([event], trip.seq) if begun is None else ([begun, event], 0)
         advance(trip, event, self._node_actor.epoch, now_ms)
         active.segment = journal.append(trip.id, seq, now_ms, events, trip.key, [trip])
-        if answer is not None:
-            active.planning.answer = answer(trip)
-            self.keep(trip.key, trip.fingerprint, active.planning.answer)
+        if respond is not None:
+            active.planning.response = respond(trip)
+            self.keep(trip.key, trip.fingerprint, active.planning.response)
 
-    def keep(self, key: str, fingerprint: str, answer: Answer) -> None:
+    def keep(self, key: str, fingerprint: str, response: Response) -> None:
         """Cache a response in the same transaction as the event that was just recorded. Raises ``StoreError``."""
         journal = self._node_actor.journal
         if journal.failure is not None:
             raise journal.failure
         now_ms = self._clock.counted_ms()
-        cached = CachedResponse(key, fingerprint, answer, now_ms)
+        cached = CachedResponse(key, fingerprint, response, now_ms)
         self._node_actor.idempotency_cache.remember(cached, journal.keep(cached), now_ms)
 
     async def room(self, timing: TripTiming) -> None:

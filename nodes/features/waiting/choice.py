@@ -25,20 +25,20 @@ from nodes.features.waiting.entries import Entries
 from nodes.ports import Clock
 from nodes.requests.actions import ReadPoint
 from nodes.requests.request import Request
-from nodes.responses.answer import Answer
 from nodes.responses.problem_types import PROBLEM_TYPES
-from nodes.responses.problems import PRECONDITION_INVALID, problem, refusal_answer
+from nodes.responses.problems import PRECONDITION_INVALID, problem, refusal_response
 from nodes.responses.record_json import json_bytes
+from nodes.responses.response import Response
 
 DEFAULT_WAIT_MS = 4 * 3_600_000
 """Default waiting time of an entry that asks for a duration: half a working day."""
 Refusals = list[tuple[Point, Refusal]]
 
 
-def unknown_place(site_id: str | None, point_id: str | None) -> Answer:
+def unknown_place(site_id: str | None, point_id: str | None) -> Response:
     """Return the problem that a site or a point doesn't exist."""
     if point_id is not None:
-        return refusal_answer(UnknownPoint(point_id), None)
+        return refusal_response(UnknownPoint(point_id), None)
     return problem(PROBLEM_TYPES["unknown-site"], f"there is no site {site_id}")
 
 
@@ -65,8 +65,8 @@ class Chooser:
         Without this list, all requests of a rush would try each point in turn.
         """
 
-    async def answer(self, request: Request) -> Answer:
-        """Answer a request, when the answer is durable. Raises ``RequestError`` or ``StoreError``."""
+    async def respond(self, request: Request) -> Response:
+        """Answer a request, when the response is durable. Raises ``RequestError`` or ``StoreError``."""
         wish = request.action
         assert isinstance(wish, ReserveAny)
         if request.if_match is not None:
@@ -74,17 +74,17 @@ class Chooser:
         node_actor = self._node_actor
         deadline_s = self._clock.monotonic_s() + node_actor.config.limits.wait_ms(request.timeout_ms) / 1000
         with node_actor.count_request():
-            while (answer := await node_actor.stored_answer(request)) is None:
+            while (response := await node_actor.stored_response(request)) is None:
                 left_ms = int(1000 * (deadline_s - self._clock.monotonic_s()))
                 if left_ms < 1:
                     raise DeadlineExceeded("other requests took each point that was chosen", started=False)
                 self._check_driver(wish.driver_id)  # again, so that no entry is made after a block has cancelled them
-                if (answer := await self._try_once(replaced(request, timeout_ms=left_ms), wish)) is not None:
+                if (response := await self._try_once(replaced(request, timeout_ms=left_ms), wish)) is not None:
                     break
-            return answer
+            return response
 
-    async def _try_once(self, request: Request, wish: ReserveAny) -> Answer | None:
-        """Make one attempt, and return the answer; None: choose again.
+    async def _try_once(self, request: Request, wish: ReserveAny) -> Response | None:
+        """Make one attempt, and return the response; None: choose again.
 
         There is no ``await`` between finding that nothing is free and storing that answer.
         """
@@ -100,20 +100,20 @@ class Chooser:
             await self._node_actor.handle(Request(due[-1].point.id, ReadPoint(), timeout_ms=request.timeout_ms))
             return None
 
-        # 2. If nothing is free, that is the answer.
+        # 2. If nothing is free, that is the response.
         window = asked_window(wish.start_ms, wish.end_ms, wish.duration_s, now_ms)
         chosen = self._choose(points, wish, window, now_ms)
         if not isinstance(chosen, Point):
-            return await self._node_actor.store_answer(request, self._refuse_or_wait(wish, chosen, window, now_ms))
+            return await self._node_actor.store_response(request, self._refuse_or_wait(wish, chosen, window, now_ms))
 
         # 3. Otherwise the point decides. Another request may have been quicker.
         attempt = chosen.id, window
         self._attempts.append(attempt)
         try:
-            answer = await self._node_actor.handle(replaced(request, point_id=chosen.id, part_of=request.fingerprint))
+            response = await self._node_actor.handle(replaced(request, point_id=chosen.id, part_of=request.fingerprint))
         finally:
             self._attempts.remove(attempt)
-        return answer if answer.status < 400 else None
+        return response if response.status < 400 else None
 
     def _points_of(self, wish: ReserveAny) -> list[Point] | None:
         """Return the points of the site or the one point, in the order of preference; None if there is no such place."""
@@ -152,13 +152,13 @@ class Chooser:
                 return point
         return fitting[0] if fitting else refusals
 
-    def _refuse_or_wait(self, wish: ReserveAny, refusals: Refusals, window: Window, now_ms: int) -> Answer:
-        """Return the answer to a request that no point fits. A request that may wait gets a waiting entry."""
+    def _refuse_or_wait(self, wish: ReserveAny, refusals: Refusals, window: Window, now_ms: int) -> Response:
+        """Return the response to a request that no point fits. A request that may wait gets a waiting entry."""
         reasons = [refusal for _, refusal in refusals]
         booked = [reason for reason in reasons if isinstance(reason, AlreadyBooked)]
         taken = [reason for reason in reasons if isinstance(reason, TAKEN)]
         if booked or not taken:
-            return refusal_answer([*booked, *reasons, NoPointFits()][0], None)
+            return refusal_response([*booked, *reasons, NoPointFits()][0], None)
         until_ms = _wait_until_ms(wish, window, now_ms)
         if until_ms <= now_ms:
             return _not_free(wish, taken[0])
@@ -170,13 +170,13 @@ class Chooser:
         for point, refusal in refusals:
             if not isinstance(refusal, TAKEN):  # it may fit later without a change of the point, which needs a timer
                 self._node_actor.actors[point.id].reprice()
-        return Answer(202, json_bytes(self._entries.shown(entry)), location=f"/v1/waiting/{entry.id}")
+        return Response(202, json_bytes(self._entries.shown(entry)), location=f"/v1/waiting/{entry.id}")
 
 
-def _not_free(wish: ReserveAny, refusal: Refusal) -> Answer:
+def _not_free(wish: ReserveAny, refusal: Refusal) -> Response:
     """Return the refusal for a driver who doesn't want to wait, or whose time to wait has passed."""
     if wish.point_id is not None:
-        return refusal_answer(refusal, None)
+        return refusal_response(refusal, None)
     detail = f"no point of {wish.site_id} is free for all of that time"
     if wish.wait:
         detail += ", and wait_until_ms has passed; its default is the window's middle"

@@ -21,10 +21,10 @@ from nodes.features.waiting import queries
 from nodes.ports import Store
 from nodes.requests.actions import LeaveLine, ReadEntry
 from nodes.requests.request import Request
-from nodes.responses.answer import Answer
 from nodes.responses.problem_types import PROBLEM_TYPES
 from nodes.responses.problems import problem
 from nodes.responses.record_json import json_bytes, record_json
+from nodes.responses.response import Response
 from nodes.util.trusted_clock import TrustedClock
 
 _CANCELLED_PER_TURN = 250
@@ -133,8 +133,8 @@ class Entries:
         position = self._position(entry) if entry.status is EntryStatus.WAITING else None
         return record_json(entry) | {"position": position}
 
-    async def answer(self, request: Request) -> Answer:
-        """Answer ``ReadEntry`` or ``LeaveLine``, when what the answer says is durable."""
+    async def respond(self, request: Request) -> Response:
+        """Answer ``ReadEntry`` or ``LeaveLine``, when what the response says is durable."""
         action = request.action
         assert isinstance(action, (ReadEntry, LeaveLine))
         with self._node_actor.count_request():
@@ -149,9 +149,9 @@ class Entries:
                 return problem(PROBLEM_TYPES["entry-booked"], detail, reservation_id=entry.reservation_id)
             if isinstance(action, LeaveLine) and entry.status is EntryStatus.WAITING:
                 entry = self._end(entry, EntryStatus.CANCELED, "operator" if action.by_operator else "driver")
-            answer = Answer(200, json_bytes(self.shown(entry)))
+            response = Response(200, json_bytes(self.shown(entry)))
             await self._node_actor.flushed()
-            return answer
+            return response
 
     def on_booked(self, point: Point, reservation: Reservation) -> None:
         """End the entry that a reservation was booked for, and the driver's other entries for that place and time."""

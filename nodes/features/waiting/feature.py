@@ -37,11 +37,11 @@ class WaitingFeature(Entries, Feature):
         self._blocks = blocks
         chooser = Chooser(actor, core.clock, sites, self, blocks.check_driver)
         with_deadline = core.dispatcher.with_deadline
-        core.dispatcher.route([ReserveAny], with_deadline(chooser.answer))
-        core.dispatcher.route([ReserveWeekly], Weekly(actor, sites, chooser).answer)
-        core.dispatcher.route([ReadEntry, LeaveLine], with_deadline(self.answer))
+        core.dispatcher.route([ReserveAny], with_deadline(chooser.respond))
+        core.dispatcher.route([ReserveWeekly], Weekly(actor, sites, chooser).respond)
+        core.dispatcher.route([ReadEntry, LeaveLine], with_deadline(self.respond))
         moves = Moves(actor, core.clock)
-        core.dispatcher.route([MoveReservation], with_deadline(moves.answer))
+        core.dispatcher.route([MoveReservation], with_deadline(moves.respond))
         core.condition_sources.append(partial(displaced_drivers, actor))
         actor.booked.add(moves.on_booked)
         actor.booked.add(self.on_booked)

@@ -9,7 +9,7 @@ from nodes.domain.refusals import Refusal
 from nodes.domain.reservation import Reservation
 from nodes.ports import Clock
 from nodes.requests.request import Request
-from nodes.responses.answer import Answer
+from nodes.responses.response import Response
 
 
 class Moves:
@@ -36,16 +36,16 @@ class Moves:
             actor.duties.successors += (reservation,)
             actor.reprice()
 
-    async def answer(self, request: Request) -> Answer:
-        """Answer a request, when the answer is durable. Raises ``RequestError`` or ``StoreError``."""
+    async def respond(self, request: Request) -> Response:
+        """Answer a request, when the response is durable. Raises ``RequestError`` or ``StoreError``."""
         for point in self._other_points(request):
             assert isinstance(request.action, MoveReservation)
             if not isinstance(decide(point, request.action, point_time_ms(point, self._clock.now_ms())), Refusal):
-                answer = await self._node_actor.handle(
+                response = await self._node_actor.handle(
                     replaced(request, point_id=point.id, part_of=request.fingerprint)
                 )
-                if answer.status < 400:
-                    return answer
+                if response.status < 400:
+                    return response
         return await self._node_actor.handle(request)
 
     def _other_points(self, request: Request) -> list[Point]:

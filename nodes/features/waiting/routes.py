@@ -5,8 +5,9 @@ from heapq import merge
 from operator import itemgetter
 from typing import Annotated
 
-from fastapi import APIRouter, Path, Query, Response
+from fastapi import APIRouter, Path, Query
 from fastapi import Request as HttpRequest
+from fastapi import Response as HttpResponse
 
 from nodes.actors.admission import Source
 from nodes.api.documentation import command_docs, listed, query_docs
@@ -29,8 +30,8 @@ from nodes.features.waiting.choice import unknown_place
 from nodes.features.waiting.entries import Entries
 from nodes.features.waiting.schemas import EntryList, SiteReservations, WeeklyAnswer, WeeklyBody
 from nodes.requests.actions import LeaveLine, ReadEntry
-from nodes.responses.answer import Answer
 from nodes.responses.record_json import reservation_json
+from nodes.responses.response import Response
 
 _SPAN_MS_MAX = 7 * 86_400_000
 _RESERVATIONS_MAX = 5_000
@@ -84,7 +85,7 @@ def waiting_router(handler: RequestHandler, entries: Entries) -> APIRouter:
             NodeId | None,
             Query(alias="node", description="only this node's entries; default: the entries of all nodes"),
         ] = None,
-    ) -> Response:
+    ) -> HttpResponse:
         """Returns the entries that wait for any time between `from_ms` and `until_ms`, oldest first.
 
         A site's list includes the entries for the site's single points.
@@ -104,7 +105,7 @@ def waiting_router(handler: RequestHandler, entries: Entries) -> APIRouter:
             await node.actor.flushed()
             return page
 
-        async def answer() -> Answer:
+        async def respond() -> Response:
             ask = api_get(
                 "/v1/waiting", driver_id=driver, site_id=site_id, from_ms=from_ms, until_ms=until_ms, limit=limit
             )
@@ -112,12 +113,12 @@ def waiting_router(handler: RequestHandler, entries: Entries) -> APIRouter:
             pages = gathered.parts.values()
             items = list(merge(*(page["items"] for page in pages), key=itemgetter("created_ms")))
             has_more = len(items) > limit or any(page["has_more"] for page in pages)
-            return gathered.answer({"items": items[:limit], "has_more": has_more})
+            return gathered.respond({"items": items[:limit], "has_more": has_more})
 
-        return await handler.answer_of_nodes(http, node_ids, answer)
+        return await handler.response_of_nodes(http, node_ids, respond)
 
     @api.get("/{id}", "getEntry", "Get a waiting entry", DRIVERS, EntryAnswer, "unknown-entry", docs=query_docs())
-    async def get_entry(entry_id: _EntryPath, http: HttpRequest, driver_id: WhoseQuery = None) -> Response:
+    async def get_entry(entry_id: _EntryPath, http: HttpRequest, driver_id: WhoseQuery = None) -> HttpResponse:
         """Returns an entry, even after the entry has ended.
 
         Drivers can only get their own entries; other entries are not found.
@@ -137,7 +138,7 @@ def waiting_router(handler: RequestHandler, entries: Entries) -> APIRouter:
     )
     async def leave_line(
         entry_id: _EntryPath, http: HttpRequest, driver_id: WhoseQuery = None, _by: ByQuery = None
-    ) -> Response:
+    ) -> HttpResponse:
         """Withdraws a waiting entry. Repeating the request changes nothing.
 
         If the entry has been booked, cancel the reservation instead.
@@ -187,7 +188,7 @@ def reservations_router(handler: RequestHandler, sites: SiteRegistry) -> APIRout
     )
     async def reserve_weekly(
         body: WeeklyBody, http: HttpRequest, prefer: PreferQuery = None, _by: AuthorQuery = None
-    ) -> Response:
+    ) -> HttpResponse:
         """Makes a reservation for each matching day, and returns each day's result.
 
         Each day is answered like a single request, so a conflict on a day doesn't affect other days. After a 5xx or
@@ -207,7 +208,7 @@ def reservations_router(handler: RequestHandler, sites: SiteRegistry) -> APIRout
     )
     async def list_site_reservations(
         site_id: _SitePath, http: HttpRequest, from_ms: _Millis, until_ms: _Until
-    ) -> Response:
+    ) -> HttpResponse:
         """Returns the reservations that hold or have held any time between `from_ms` and `until_ms`.
 
         The span may be at most 7 days.
@@ -215,7 +216,7 @@ def reservations_router(handler: RequestHandler, sites: SiteRegistry) -> APIRout
         if not 0 < until_ms - from_ms <= _SPAN_MS_MAX:
             raise invalid("query", "until_ms", "expected a time within 7 days after from_ms", until_ms)
 
-        async def answer() -> Answer:
+        async def respond() -> Response:
             if (site := sites.get(site_id)) is None:
                 return unknown_place(site_id, None)
             point_ids = [wired.point_id for wired in site.points]
@@ -225,6 +226,6 @@ def reservations_router(handler: RequestHandler, sites: SiteRegistry) -> APIRout
             items = [reservation_json(held, node.actor.point(held.point_id)) for held in found[:_RESERVATIONS_MAX]]
             return ok({"items": items, "has_more": len(found) > _RESERVATIONS_MAX})
 
-        return await handler.answer_at(http, owner_of(site_id), answer)
+        return await handler.respond_at(http, owner_of(site_id), respond)
 
     return api.router

@@ -7,7 +7,7 @@ from pydantic import Field, model_validator
 
 from nodes.api.schemas.fields import WHO_DRIVES, DriverId, EnergyWh
 from nodes.api.schemas.requests import PlaceBody
-from nodes.api.schemas.responses import AnswerModel, EntryAnswer, MissingAnswer, ReservationAnswer
+from nodes.api.schemas.responses import EntryAnswer, MissingAnswer, ReservationAnswer, ResponseModel
 from nodes.domain.sites.site import Weekday
 from nodes.features.waiting.weekly import DAYS_MAX
 from nodes.requests.actions import ReserveWeekly
@@ -53,7 +53,7 @@ class WeeklyBody(PlaceBody):
         return ReserveWeekly(**given, preferred_point_id=preferred_point_id)
 
 
-class DayAnswer(AnswerModel):
+class DayAnswer(ResponseModel):
     """The response for a single day of a weekly reservation."""
 
     day: date
@@ -63,13 +63,13 @@ class DayAnswer(AnswerModel):
     )
 
 
-class WeeklyAnswer(AnswerModel):
+class WeeklyAnswer(ResponseModel):
     """The result of each day of a weekly reservation, in order."""
 
     items: list[DayAnswer]
 
 
-class EntryList(AnswerModel):
+class EntryList(ResponseModel):
     """A list of waiting entries, oldest first."""
 
     items: list[EntryAnswer]
@@ -78,7 +78,7 @@ class EntryList(AnswerModel):
     missing: list[MissingAnswer]
 
 
-class SiteReservations(AnswerModel):
+class SiteReservations(ResponseModel):
     """The reservations of a site's points, sorted by point and time."""
 
     items: list[ReservationAnswer]

@@ -14,9 +14,9 @@ from nodes.features.site_power.registry import SiteRegistry
 from nodes.features.waiting.choice import Chooser, unknown_place
 from nodes.requests.actions import ReserveWeekly
 from nodes.requests.request import Request
-from nodes.responses.answer import Answer
 from nodes.responses.problems import INVALID_REQUEST, KEY_REUSED, is_problem, problem
 from nodes.responses.record_json import json_bytes
+from nodes.responses.response import Response
 
 DAYS_MAX = 100
 """Maximum number of days from the first to the last, both included: a little more than a quarter of a year."""
@@ -31,8 +31,8 @@ class Weekly:
         self._sites = sites
         self._chooser = chooser
 
-    async def answer(self, request: Request) -> Answer:
-        """Reserve each day, and return the days' answers.
+    async def respond(self, request: Request) -> Response:
+        """Reserve each day, and return the days' responses.
 
         An exception ends the request, and repeating the request continues the series.
         """
@@ -48,13 +48,13 @@ class Weekly:
         for number, (day, window) in enumerate(windows(weekly, ZoneInfo(zones.pop()))):
             # No client's key has a newline. The caller's name stays at the end, where an erasure looks for it.
             key = None if request.key is None else f"day {number}\n{request.key}"
-            answer = await self._reserve(replaced(request, key=key, part_of=fingerprint), weekly, window)
-            if is_problem(answer, KEY_REUSED):
-                return answer
-            items.append({"day": day, "status": answer.status, "body": answer.json()})
-        return Answer(200, json_bytes({"items": items}))
+            response = await self._reserve(replaced(request, key=key, part_of=fingerprint), weekly, window)
+            if is_problem(response, KEY_REUSED):
+                return response
+            items.append({"day": day, "status": response.status, "body": response.json()})
+        return Response(200, json_bytes({"items": items}))
 
-    async def _reserve(self, request: Request, weekly: ReserveWeekly, window: Window) -> Answer:
+    async def _reserve(self, request: Request, weekly: ReserveWeekly, window: Window) -> Response:
         if weekly.site_id is None and not weekly.wait:
             reserve = Reserve(weekly.driver_id, *window, wanted_wh=weekly.wanted_wh, by_operator=weekly.by_operator)
             return await self._node_actor.handle(replaced(request, action=reserve))
@@ -69,7 +69,7 @@ class Weekly:
             by_operator=weekly.by_operator,
             preferred_point_id=weekly.preferred_point_id,
         )
-        return await self._chooser.answer(replaced(request, action=wish))
+        return await self._chooser.respond(replaced(request, action=wish))
 
     def _time_zones(self, weekly: ReserveWeekly) -> set[str] | None:
         """Return the time zones of the place to reserve; None if there is no such place.

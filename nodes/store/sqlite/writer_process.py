@@ -84,7 +84,7 @@ class WriterProcess:
         self.execute("commit" if error is None else "rollback")
 
     def watch(self, on_lost: Callable[[], None]) -> None:
-        """Call back if the process ends before ``end`` is called. The running loop now reads the process's answers."""
+        """Call back if the process ends before ``end`` is called. The running loop now reads the process's responses."""
         assert self._socket is not None
         self._on_lost = on_lost
         if self._loop is None:
@@ -125,12 +125,12 @@ class WriterProcess:
                 _log.error("the writer process has reported: %s", errors.decode(errors="replace").rstrip())
 
     def close(self) -> None:
-        """Read the last answers of the ended process, and close the socket."""
+        """Read the last responses of the ended process, and close the socket."""
         while self._socket is not None:
             self._read()
 
     def _read(self) -> None:
-        """Read the writer process's answers, and complete the corresponding commits."""
+        """Read the writer process's responses, and complete the corresponding commits."""
         assert self._socket is not None
         try:
             received = self._socket.recv(65_536)

@@ -1,6 +1,6 @@
 """P2, continued: no node reports anything that isn't on its disk yet, whether or not a crash follows.
 
-A virtual run records what was durable at the moment when the owner sent each answer. Reported as ``not-on-disk``.
+A virtual run records what was durable at the moment when the owner sent each response. Reported as ``not-on-disk``.
 
 The point's version or the trip's status in a response must be on disk, and so must a response that is stored under an
 idempotency key. The same holds between nodes: for forwarded requests, for the votes on a trip's stops, and for a
@@ -22,7 +22,7 @@ _SEQ_OF_STATUS = {"PENDING": 1, "CONFIRMED": 2, "ABORTED": 2}
 
 
 def check_on_disk(audit_input: AuditInput, findings: Findings) -> None:
-    """Check the answers that clients got, and the messages that reached no client."""
+    """Check the responses that clients got, and the messages that reached no client."""
     trip_seqs = _trip_seqs(audit_input)
     for operation in audit_input.history.operations:
         if operation.on_disk is not None and (text := _objection(trip_seqs, operation.on_disk, findings)):

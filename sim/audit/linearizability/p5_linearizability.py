@@ -89,7 +89,7 @@ def _effects(
 
 
 @dataclass(frozen=True, slots=True)
-class Answer:
+class Response:
     """A response with a version, and the lines between which its state was read."""
 
     operation: Operation
@@ -99,37 +99,37 @@ class Answer:
     """The line after which all requests were certainly sent after the response (``Operation.latest_index``)."""
 
 
-def check_real_time(audit_input: AuditInput, log: PointLog, answers: Sequence[Answer], findings: Findings) -> None:
+def check_real_time(audit_input: AuditInput, log: PointLog, responses: Sequence[Response], findings: Findings) -> None:
     """Check one point's responses, sorted by version."""
-    earliest: Answer | None = None
+    earliest: Response | None = None
     events = list(log.events)
-    for version, same in groupby(reversed(answers), key=lambda answer: answer.version):
+    for version, same in groupby(reversed(responses), key=lambda response: response.version):
         while events and events[-1].version > version:
             _check_cause(audit_input, log, events.pop(), earliest, findings)
         together = list(same)
-        for answer in together:
-            _check_answer(log, answer, earliest, findings)
-        first = min(together, key=lambda answer: answer.end_index)
+        for response in together:
+            _check_response(log, response, earliest, findings)
+        first = min(together, key=lambda response: response.end_index)
         earliest = first if earliest is None or first.end_index < earliest.end_index else earliest
     while events:
         _check_cause(audit_input, log, events.pop(), earliest, findings)
 
 
-def _check_answer(log: PointLog, answer: Answer, earliest: Answer | None, findings: Findings) -> None:
+def _check_response(log: PointLog, response: Response, earliest: Response | None, findings: Findings) -> None:
     """Check that a request didn't return an older state than a response that came before the request was sent."""
-    request = answer.request
+    request = response.request
     if earliest is None or request.first_index <= earliest.end_index:
         return
     message = (
-        f"the request in history {request.first_index} got version {version_text(answer.version)}, although a response "
+        f"the request in history {request.first_index} got version {version_text(response.version)}, although a response "
         f"before it, in history {earliest.operation.end_index}, already had the later version {version_text(earliest.version)}"
     )
-    operations = [earliest.operation, request.attempts[0], answer.operation]
+    operations = [earliest.operation, request.attempts[0], response.operation]
     findings.violated("real-time", log.point_id, message, operations=operations)
 
 
 def _check_cause(
-    audit_input: AuditInput, log: PointLog, event: Event, earliest: Answer | None, findings: Findings
+    audit_input: AuditInput, log: PointLog, event: Event, earliest: Response | None, findings: Findings
 ) -> None:
     """Check that no response shows an event before its request was sent. Events without a request are exempt."""
     callers = [] if earliest is None else audit_input.callers_of(event)
@@ -187,17 +187,17 @@ _GRANTS = ("reserve", "move", "start")
 
 def check_linearizability(audit_input: AuditInput, findings: Findings) -> None:
     """Check promise P5."""
-    answers = _answers(audit_input, findings)
+    responses = _responses(audit_input, findings)
     unchecked = 0
-    for point_id, found in answers.items():
+    for point_id, found in responses.items():
         log = audit_input.logs.get(point_id)
         if log is None:
-            for answer in found:
-                _violated_order(findings, "no-such-state", answer.operation, f"the journal has no point {point_id}")
+            for response in found:
+                _violated_order(findings, "no-such-state", response.operation, f"the journal has no point {point_id}")
             continue
-        existing = [answer for answer in found if _exists(audit_input, log, answer, findings)]
+        existing = [response for response in found if _exists(audit_input, log, response, findings)]
         replay = _Replay(audit_input, log, findings)
-        for seq, together in groupby(existing, key=lambda answer: answer.version[1]):
+        for seq, together in groupby(existing, key=lambda response: response.version[1]):
             replay.hold(seq, list(together))
         unchecked += replay.unchecked
         check_real_time(audit_input, log, existing, findings)
@@ -209,9 +209,9 @@ def check_linearizability(audit_input: AuditInput, findings: Findings) -> None:
     check_black_box(audit_input, findings)
 
 
-def _answers(audit_input: AuditInput, findings: Findings) -> dict[str, list[Answer]]:
+def _responses(audit_input: AuditInput, findings: Findings) -> dict[str, list[Response]]:
     """Return all responses with a version, by point and sorted by version."""
-    found: dict[str, list[Answer]] = defaultdict(list)
+    found: dict[str, list[Response]] = defaultdict(list)
     for request in audit_input.requests:
         for operation in request.attempts:
             version = operation.version
@@ -219,22 +219,22 @@ def _answers(audit_input: AuditInput, findings: Findings) -> dict[str, list[Answ
             if operation.outcome == "info" or operation.point is None or operation.response.get("stale"):
                 continue
             if version is not None and end_index is not None:
-                found[operation.point].append(Answer(operation, request, version, end_index))
+                found[operation.point].append(Response(operation, request, version, end_index))
             elif operation.is_ok and (operation.f in RESPONSE_MEMBERS or "status" in operation.response):
                 _violated_order(findings, "no-witness", operation, "the response about a point has no version")
-    for answers in found.values():
-        answers.sort(key=lambda answer: (answer.version, answer.operation.index))
+    for responses in found.values():
+        responses.sort(key=lambda response: (response.version, response.operation.index))
     return found
 
 
-def _exists(audit_input: AuditInput, log: PointLog, answer: Answer, findings: Findings) -> bool:
+def _exists(audit_input: AuditInput, log: PointLog, response: Response, findings: Findings) -> bool:
     """Whether the state that the response names ever existed on disk."""
     findings.checked += 1
-    why = audit_input.objection_to_version(log.point_id, answer.version)
+    why = audit_input.objection_to_version(log.point_id, response.version)
     if why is not None:
-        text = f"the response has version {version_text(answer.version)}, which never existed: {why}"
-        events = [event for event in log.events if event.seq == answer.version[1]]
-        findings.violated("no-such-state", log.point_id, text, operations=[answer.operation], events=events)
+        text = f"the response has version {version_text(response.version)}, which never existed: {why}"
+        events = [event for event in log.events if event.seq == response.version[1]]
+        findings.violated("no-such-state", log.point_id, text, operations=[response.operation], events=events)
     return why is None
 
 
@@ -249,32 +249,32 @@ class _Replay:
         self._state = PointState(log.point_id)
         self._applied = 0
 
-    def hold(self, seq: int, answers: list[Answer]) -> None:
+    def hold(self, seq: int, responses: list[Response]) -> None:
         """Check the responses that name the state after ``seq`` events. ``seq`` increases from call to call."""
         self._advance(seq - 1)
-        for answer in answers:
-            if answer.operation.f in _GRANTS and self._made(answer):
-                self._check_grant(answer)
+        for response in responses:
+            if response.operation.f in _GRANTS and self._made(response):
+                self._check_grant(response)
         self._advance(seq)
-        for answer in answers:
-            self._hold_after(answer)
+        for response in responses:
+            self._hold_after(response)
 
-    def _check_grant(self, answer: Answer) -> None:
-        if objection := objection_to_grant(self._state, answer.operation):
-            event = self._log.by_version[answer.version]
-            is_overdue = not objection_to_grant(self._state, answer.operation, event.at_ms)
+    def _check_grant(self, response: Response) -> None:
+        if objection := objection_to_grant(self._state, response.operation):
+            event = self._log.by_version[response.version]
+            is_overdue = not objection_to_grant(self._state, response.operation, event.at_ms)
             if not self._findings.excuses(
                 "gave-way", event, when=is_overdue and self._audit_input.clocks.may_hold(event)
             ):
-                self._explain(answer, "grant-unexplained", objection)
+                self._explain(response, "grant-unexplained", objection)
 
-    def _check_read(self, answer: Answer) -> None:
-        read = answer.operation
+    def _check_read(self, response: Response) -> None:
+        read = response.operation
         if objection_to_read(self._state, read):
-            held_at_ms = self._audit_input.clocks.held_at_ms(read, self._log.by_version.get(answer.version))
+            held_at_ms = self._audit_input.clocks.held_at_ms(read, self._log.by_version.get(response.version))
             objection = objection_to_read(self._state, read, held_at_ms)
             if not self._findings.excuses("held", read, when=objection is None):
-                self._explain(answer, "read-unexplained", objection)
+                self._explain(response, "read-unexplained", objection)
 
     def _advance(self, seq: int) -> None:
         events = self._log.events
@@ -282,47 +282,47 @@ class _Replay:
             self._state.apply(events[self._applied])
             self._applied += 1
 
-    def _made(self, answer: Answer) -> bool:
+    def _made(self, response: Response) -> bool:
         """Whether the response's version names the event that the response describes."""
-        event = self._log.by_version.get(answer.version)
-        return event is not None and answer.operation.is_ok and is_made_by(event, answer.operation)
+        event = self._log.by_version.get(response.version)
+        return event is not None and response.operation.is_ok and is_made_by(event, response.operation)
 
-    def _hold_after(self, answer: Answer) -> None:
-        operation = answer.operation
+    def _hold_after(self, response: Response) -> None:
+        operation = response.operation
         state = self._state
         if operation.outcome == "fail":
             if operation.error in EXPLAINED:
-                self._explain(answer, "refusal-unexplained", objection_to_refusal(state, operation))
+                self._explain(response, "refusal-unexplained", objection_to_refusal(state, operation))
             elif is_decision(operation):
-                self._hold_against_the_clock(answer)
+                self._hold_against_the_clock(response)
         elif operation.f == "read":
-            self._check_read(answer)
+            self._check_read(response)
         elif operation.f == "operate" and operation.is_ok:
-            self._explain(answer, "change-unexplained", objection_to_change(state, operation))
-        elif operation.is_ok and operation.f in RESPONSE_MEMBERS and not self._made(answer):
-            text = objection_to_repeat(self._audit_input, self._log, state, operation, answer.request)
-            self._explain(answer, "witness-of-another", text)
+            self._explain(response, "change-unexplained", objection_to_change(state, operation))
+        elif operation.is_ok and operation.f in RESPONSE_MEMBERS and not self._made(response):
+            text = objection_to_repeat(self._audit_input, self._log, state, operation, response.request)
+            self._explain(response, "witness-of-another", text)
         if operation.is_ok and operation.f in RESPONSE_MEMBERS:
-            self._explain(answer, "change-unexplained", objection_to_record(state, operation))
+            self._explain(response, "change-unexplained", objection_to_record(state, operation))
 
-    def _hold_against_the_clock(self, answer: Answer) -> None:
-        operation = answer.operation
-        decided = decided_between(self._audit_input.metadata, answer.request, operation)
+    def _hold_against_the_clock(self, response: Response) -> None:
+        operation = response.operation
+        decided = decided_between(self._audit_input.metadata, response.request, operation)
         if operation.error not in TIMED or decided is None:
             self.unchecked += 1
             return
-        self._explain(answer, "refusal-untimely", objection_by_the_clock(self._state, operation, decided))
+        self._explain(response, "refusal-untimely", objection_by_the_clock(self._state, operation, decided))
 
-    def _explain(self, answer: Answer, check: str, objection: str | None) -> None:
+    def _explain(self, response: Response, check: str, objection: str | None) -> None:
         """Add a violation if the state contradicts the response."""
         if objection is None:
             return
-        operation = answer.operation
+        operation = response.operation
         about = self._log.about.get(str(operation.response.get("id", operation.subject)), [])
         shown = [event for event in about if operation.is_ok and is_made_by(event, operation)]
-        shown = shown or [event for event in about if event.seq <= answer.version[1]][-1:]
-        events = {event.ver: event for event in [*shown, self._log.by_version.get(answer.version)] if event}
-        message = f"version {version_text(answer.version)} does not explain the response: {objection}"
+        shown = shown or [event for event in about if event.seq <= response.version[1]][-1:]
+        events = {event.ver: event for event in [*shown, self._log.by_version.get(response.version)] if event}
+        message = f"version {version_text(response.version)} does not explain the response: {objection}"
         self._findings.violated(check, self._log.point_id, message, operations=[operation], events=events.values())
 
 

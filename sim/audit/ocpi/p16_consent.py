@@ -99,9 +99,9 @@ def _known_refusals_s(metadata: RunMetadata, connection: Connection, uid: str) -
             yield line["at_s"], next(ends_s, inf)
 
 
-def _had_time_to_store(metadata: RunMetadata, connection: Connection, answer: Json) -> bool:
-    """Whether the node went on working for a minute after an answer."""
-    until_s = answer["at_s"] + _DECISION_S
+def _had_time_to_store(metadata: RunMetadata, connection: Connection, response: Json) -> bool:
+    """Whether the node went on working for a minute after a response."""
+    until_s = response["at_s"] + _DECISION_S
     later = next((line for line in connection.lines if line["at_s"] > until_s), {})
-    is_same_process = answer.get("epoch") is not None and answer["epoch"] == later.get("epoch")
-    return is_same_process and metadata.is_undisturbed(connection.node, answer["at_s"] * 1e9, until_s * 1e9)
+    is_same_process = response.get("epoch") is not None and response["epoch"] == later.get("epoch")
+    return is_same_process and metadata.is_undisturbed(connection.node, response["at_s"] * 1e9, until_s * 1e9)

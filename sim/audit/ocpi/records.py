@@ -9,7 +9,7 @@ The types, with their further members:
 - ``listed``: the node has confirmed the valid token ``uid``.
 - ``revoked``: the party has made ``uid`` invalid. The node may learn that later, or never.
 - ``unblocked``: the party has made ``uid`` valid again.
-- ``refusal``: the node was told that ``uid`` is blocked, in answer to its question, at ``node_ms`` by its clock.
+- ``refusal``: the node was told that ``uid`` is blocked, in response to its question, at ``node_ms`` by its clock.
 - ``blocked``: the node has confirmed that ``uid`` is invalid, at ``node_ms`` by its clock.
 - ``received``: a call with ``module``, ``ids`` and ``body``, ``to`` a provider. Its ``outcome`` is ``taken``, ``refused``, ``failed``,
   or for a single CDR ``failed_for_ever``. The ``body`` of a location is its state after the call. Unless it ``is_answered``, the node hasn't learnt that.

@@ -95,7 +95,7 @@ class Companies:
 def without_searches(database: Database) -> Database:
     """Return a database without the stored responses to which ``Companies.is_search`` applies."""
     return replace(
-        database, answers=[row for row in database.answers if row.status != _NOT_FOUND or "@" not in row.key]
+        database, responses=[row for row in database.responses if row.status != _NOT_FOUND or "@" not in row.key]
     )
 
 

@@ -16,7 +16,6 @@ from sim.audit.reading.outline import Outline
 from sim.audit.reading.rows import (
     DRIVER_LIMITS,
     SCHEMA_VERSIONS,
-    AnswerRow,
     EntryRow,
     Event,
     JournalRow,
@@ -24,6 +23,7 @@ from sim.audit.reading.rows import (
     PassRow,
     PointRow,
     ReservationRow,
+    ResponseRow,
     SessionRow,
     SiteRow,
     TripRow,
@@ -184,7 +184,7 @@ T = TypeVar(
     EntryRow,
     SiteRow,
     JournalRow,
-    AnswerRow,
+    ResponseRow,
     TariffRow,
     GroupRow,
     BillRow,
@@ -215,7 +215,7 @@ class Database:
     sessions: dict[str, SessionRow]
     journal: list[Event]
     """The node's events, in order of ``ver``."""
-    answers: list[AnswerRow]
+    responses: list[ResponseRow]
     trips: dict[str, TripRow] = field(default_factory=dict)
     """Trips that this node coordinates."""
     books: Books = field(default_factory=lambda: Books({}, [], None, {}))
@@ -232,7 +232,7 @@ class Database:
 
     def __post_init__(self) -> None:
         if self.outline == Outline():
-            for row in chain(self.journal, self.answers, self.books.bills or ()):
+            for row in chain(self.journal, self.responses, self.books.bills or ()):
                 self.outline.add(row)
 
     def owns(self, point_id: str) -> bool:
@@ -315,7 +315,7 @@ def _read(path: Path, connection: sqlite3.Connection, keep: Keep) -> Database:
         {row.id: row for row in large("reservation", ReservationRow)},
         {row.id: row for row in large("session", SessionRow)},
         keep(node.id, _journal(path, connection, tables)),
-        large("idempotency_key", AnswerRow),
+        large("idempotency_key", ResponseRow),
         {row.id: row for row in _table(path, connection, "trip", TripRow)} if node.schema_version > 1 else {},
         books,
         archive,

@@ -57,7 +57,7 @@ def substituted(whole: Any, pattern: re.Pattern[str], originals: Mapping[str, st
 
     if not isinstance(whole, Database):
         return named(whole)
-    tables = ("reservations", "sessions", "trips", "entries", "journal", "answers", "books")
+    tables = ("reservations", "sessions", "trips", "entries", "journal", "responses", "books")
     return replace(whole, **{name: named(getattr(whole, name)) for name in tables})
 
 

@@ -5,7 +5,7 @@ from dataclasses import dataclass, field
 from functools import partial
 
 from sim.audit.billing.bill_rows import BillRow
-from sim.audit.reading.rows import AnswerRow, Event
+from sim.audit.reading.rows import Event, ResponseRow
 
 _numbers = partial(array, "q")
 
@@ -23,7 +23,7 @@ class Outline:
     """The times of the events since the epoch last changed, in order."""
     changes_ms: "array[int]" = field(default_factory=_numbers)
     """The times of all events about the node's points."""
-    answers_ms: "array[int]" = field(default_factory=_numbers)
+    responses_ms: "array[int]" = field(default_factory=_numbers)
     """The times of the cached responses."""
     bill_numbers: "array[int]" = field(default_factory=_numbers)
     """The numbers of all bills and credits, rising."""
@@ -34,8 +34,8 @@ class Outline:
         """Take the next row of a table. Rows of other tables are ignored."""
         if isinstance(row, Event):
             self._add_event(row)
-        elif isinstance(row, AnswerRow):
-            self.answers_ms.append(row.created_ms)
+        elif isinstance(row, ResponseRow):
+            self.responses_ms.append(row.created_ms)
         elif isinstance(row, BillRow):
             self.bill_numbers.append(row.number)
             if row.credits is not None:

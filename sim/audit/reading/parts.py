@@ -19,7 +19,7 @@ from sim.audit.reading.audit_input import AuditInput, input_of, read_audit_input
 from sim.audit.reading.databases import Database, read_databases
 from sim.audit.reading.history import OnLine, Operation, history_of, read_operations
 from sim.audit.reading.outline import Outline
-from sim.audit.reading.rows import DRIVER_LIMITS, AnswerRow, Event, PointRow, ReservationRow, SessionRow
+from sim.audit.reading.rows import DRIVER_LIMITS, Event, PointRow, ReservationRow, ResponseRow, SessionRow
 from sim.audit.reading.run_metadata import begin_of
 from sim.audit.reading.shelves import Shelves
 from sim.audit.site_power.sites import read_sites
@@ -87,7 +87,7 @@ class _SortedRun:
                 reservations={row.id: row for row in tables[node_id, ReservationRow]},
                 sessions={row.id: row for row in tables[node_id, SessionRow]},
                 journal=tables[node_id, Event],
-                answers=tables[node_id, AnswerRow],
+                responses=tables[node_id, ResponseRow],
                 books=database.books._replace(bills=None if database.books.bills is None else tables[node_id, BillRow]),
                 outline=self._outlines[node_id],
             )
@@ -112,7 +112,7 @@ class _SortedRun:
         outline = self._outlines[node_id]
         for row in rows:
             outline.add(row)
-            if isinstance(row, AnswerRow):
+            if isinstance(row, ResponseRow):
                 part = self._part_of_request(row.key, default=row.created_ms % self._parts)
             else:
                 part = self._part_of(row.id if isinstance(row, PointRow) else row.point_id)

@@ -202,7 +202,7 @@ class EntryRow(NamedTuple):
     """When the relocated reservation was made."""
 
 
-class AnswerRow(NamedTuple):
+class ResponseRow(NamedTuple):
     """A cached response."""
 
     key: str
@@ -264,7 +264,7 @@ class Event(NamedTuple):
         return self.data.get("stop_reason") is not None
 
 
-Row = PointRow | ReservationRow | SessionRow | TripRow | EntryRow | AnswerRow
+Row = PointRow | ReservationRow | SessionRow | TripRow | EntryRow | ResponseRow
 """Rows that a violation can show."""
 
 BLOCKING = frozenset({"PENDING", "RESERVED", "ACTIVE"})

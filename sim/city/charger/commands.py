@@ -14,7 +14,7 @@ from sim.city.charger.station import Station
 from sim.records.history import Json
 from sim.scenario.stations.quirks import Quirk
 
-_AFTER_ANSWER_S = 1.0
+_AFTER_RESPONSE_S = 1.0
 """Time for the response to leave, before a restart or a new connection."""
 _REPORTING_MAX_S = 10.0
 """How long a soft reset waits until the ended transactions are reported."""
@@ -29,7 +29,7 @@ class Commands:
     def __init__(self, station: Station) -> None:
         self._station = station
         self._log_status = "Idle"
-        self.answers: dict[str, Callable[[Json], Json]] = {
+        self.responses: dict[str, Callable[[Json], Json]] = {
             "ClearCache": self._clear_cache,
             "GetLog": self._get_log,
             "CancelReservation": lambda payload: accepted_if(self.cancel_reservation(payload["reservationId"])),
@@ -37,11 +37,11 @@ class Commands:
         }
         """Handlers by action. The initial handlers are common to all versions, and each version adds more."""
 
-    def answer(self, action: str, payload: Json) -> Json:
+    def respond(self, action: str, payload: Json) -> Json:
         """Answer a call. Raises ``CallFailed``."""
-        if action not in self.answers:
+        if action not in self.responses:
             raise CallFailed(ErrorCode.NOT_SUPPORTED, f"the simulated charger has no {action}")
-        return self.answers[action](payload)
+        return self.responses[action](payload)
 
     def trigger(self, message: str) -> Json:
         """Answer a ``TriggerMessage`` for a message that is the same in all versions."""
@@ -92,7 +92,7 @@ class Commands:
 
     async def _reset(self, *, is_hard: bool) -> None:
         station = self._station
-        await station.clock.sleep_s(_AFTER_ANSWER_S)
+        await station.clock.sleep_s(_AFTER_RESPONSE_S)
         if not is_hard:
             for connector in station.connectors.values():
                 if connector.transaction is not None:
@@ -328,7 +328,7 @@ class Commands:
         if station.password:
             station.previous_password = previous_password
             station.tell("the central system has set a new password")
-            station.timers.after_s("reconnect", _AFTER_ANSWER_S, station.uplink.disconnect)
+            station.timers.after_s("reconnect", _AFTER_RESPONSE_S, station.uplink.disconnect)
 
     def update_firmware(self, location: str, from_ms: int, status: Callable[[str], Call]) -> None:
         """Simulate a firmware update: send the status messages, and restart."""

@@ -113,5 +113,5 @@ class Dialect(ABC):
         """Notify the central system, if the OCPP version requires it, that a reservation has expired."""
 
     @abstractmethod
-    async def answer(self, action: str, payload: Json) -> Json:
+    async def respond(self, action: str, payload: Json) -> Json:
         """Answer a call of the central system. Raises ``CallFailed``."""

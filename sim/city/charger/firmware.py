@@ -178,13 +178,13 @@ class Firmware:
         is_stop = message.action == "StopTransaction" or message.payload.get("eventType") == "Ended"
         return is_stop and Quirk.HANGS_UP in self._quirks
 
-    async def answer(self, action: str, payload: Json) -> Json:
+    async def respond(self, action: str, payload: Json) -> Json:
         """Answer a call of the central system. Raises ``CallFailed``."""
         if action == "ReserveNow" and Quirk.REJECTS_RESERVATION in self._quirks:
             return {"status": "Rejected"}
         if action in _REMOTE_STOPS and (response := await self._resist_stop(payload["transactionId"])) is not None:
             return response
-        response = await self._dialect.answer(action, payload)
+        response = await self._dialect.respond(action, payload)
         if action == "SetChargingProfile" and Quirk.PROFILE_TIMES_OUT in self._quirks:
             self._profiles += 1
             if self._profiles % _PROFILE_LATE_EVERY == 0:

@@ -8,7 +8,7 @@ from typing import Any
 import orjson
 
 from nodes.domain.json_object import Json
-from nodes.features.stations.ocpp.connection import Answer, Connection, Disconnected, Link
+from nodes.features.stations.ocpp.connection import Connection, Disconnected, Link, Respond
 from nodes.features.stations.ocpp.schemas import CallFailed, Version, is_known
 from nodes.util.supervisor import Supervisor
 from sim.city.charger.dialect import Dialect
@@ -33,7 +33,7 @@ class MessageLog:
         self.is_over = False
         """Whether the run has stopped waiting. From then on, an interrupted call counts as an error."""
         self.tidying_from_s = inf
-        """When the drivers were told to leave because the run ends. Later calls are no load, unless they never get an answer."""
+        """When the drivers were told to leave because the run ends. Later calls are no load, unless they never get a response."""
         self._write = write
 
     def add(self, kind: str, station: str, outcome: str, **more: object) -> None:
@@ -60,18 +60,18 @@ class MeasuredConnection(Connection):
         dialect: Dialect,
         version: Version,
         link: Link,
-        answer: Answer,
+        respond: Respond,
         new_id: Callable[[], str],
         *,
         supervisor: Supervisor,
     ) -> None:
         super().__init__(
-            version, link, self._answer_command, new_id, self._refuse_command, observer=self, supervisor=supervisor
+            version, link, self._respond_to_command, new_id, self._refuse_command, observer=self, supervisor=supervisor
         )
         self._log = log
         self._station_id = station_id
         self._dialect = dialect
-        self._station_answer = answer
+        self._respond_as_station = respond
         self._sent_s: dict[asyncio.Task[Any] | None, float] = {}
         """Send time of each open call, by calling task. Calls that are still queued have no entry."""
         self._end_outcome = ""
@@ -146,9 +146,9 @@ class MeasuredConnection(Connection):
             self._log.connected -= 1
             self._log.add("connection", self._station_id, outcome)
 
-    async def _answer_command(self, action: str, payload: Json) -> Json:
+    async def _respond_to_command(self, action: str, payload: Json) -> Json:
         try:
-            response = await self._station_answer(action, payload)
+            response = await self._respond_as_station(action, payload)
         except CallFailed as error:
             return await self._refuse_command(action, payload, error)
         except (ValueError, OverflowError) as error:

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from enum import StrEnum
 from functools import partial
 
-from nodes.features.stations.ocpp.connection import Answer, Connection, Disconnected, Link
+from nodes.features.stations.ocpp.connection import Connection, Disconnected, Link, Respond
 from nodes.features.stations.ocpp.schemas import CallFailed, ErrorCode, Version
 from nodes.ports import Clock
 from nodes.util.supervisor import Supervisor
@@ -28,10 +28,10 @@ _SLOW_QUEUE_S = 0.3
 
 
 class Registration(StrEnum):
-    """The central system's answer to ``BootNotification``."""
+    """The central system's response to ``BootNotification``."""
 
     NONE = "None"
-    """No answer has arrived since the station's start."""
+    """No response has arrived since the station's start."""
     ACCEPTED = "Accepted"
     PENDING = "Pending"
     REJECTED = "Rejected"
@@ -71,7 +71,7 @@ class Uplink:
         self.firmware = firmware or Firmware(clock, memory, timers, dialect)
         self.supervisor = Supervisor()
         """The root of the tasks of the station's connections."""
-        self.new_connection: Callable[[Version, Link, Answer, Callable[[], str]], Connection] = partial(
+        self.new_connection: Callable[[Version, Link, Respond, Callable[[], str]], Connection] = partial(
             Connection, supervisor=self.supervisor
         )
         """Factory for connections. A run replaces the factory to measure the calls."""
@@ -121,7 +121,7 @@ class Uplink:
         """Begin to talk over a new connection."""
         self.disconnect()
         self._link = FirmwareLink(link)
-        connection = self.new_connection(self._dialect.version, self._link, self._answer, self._new_id)
+        connection = self.new_connection(self._dialect.version, self._link, self._respond, self._new_id)
         connection.ended.add_done_callback(lambda _: self._on_ended(connection))
         self._connection = connection
         self._task = asyncio.create_task(self._run(connection))
@@ -193,10 +193,10 @@ class Uplink:
         if connection is self._connection:
             self.disconnect()
 
-    async def _answer(self, action: str, payload: Json) -> Json:
+    async def _respond(self, action: str, payload: Json) -> Json:
         if self.registration is Registration.REJECTED:
             raise CallFailed(ErrorCode.SECURITY_ERROR, "the central system has rejected this station")
-        response = await self.firmware.answer(action, payload)
+        response = await self.firmware.respond(action, payload)
         self._tell(f"command {action}: {response.get('status', 'answered')}")
         return response
 

@@ -1,4 +1,4 @@
-"""OCPP 1.6J: the messages of a station, and its answers to the central system."""
+"""OCPP 1.6J: the messages of a station, and its responses to the central system."""
 
 from collections.abc import Iterable
 
@@ -31,7 +31,7 @@ class Dialect16(Dialect):
         super().__init__(station)
         self.commands = Commands(station)
         self._firmware = self._diagnostics = "Idle"
-        self.commands.answers |= {
+        self.commands.responses |= {
             "Reset": self._reset,
             "UnlockConnector": self._unlock,
             "ChangeAvailability": self._change_availability,
@@ -150,9 +150,9 @@ class Dialect16(Dialect):
             if found is not None and found.status != ACCEPTED:
                 self.station.charging.deauthorize(transaction, found.status)
 
-    async def answer(self, action: str, payload: Json) -> Json:
+    async def respond(self, action: str, payload: Json) -> Json:
         """Answer a call of the central system with the action's OCPP 1.6 handler. Raises ``CallFailed``."""
-        return self.commands.answer(action, payload)
+        return self.commands.respond(action, payload)
 
     def _signed(self, transaction: Transaction, reading: Reading) -> list[Json]:
         """Return a reading's signed sample, if any, as JSON text, which the Open Charge Alliance recommends."""

@@ -11,7 +11,7 @@ from sim.city.charger.memory import Authorization, Reading, StoredMessage, Trans
 from sim.city.charger.signing import signed_value
 from sim.city.charger.station import Station
 from sim.city.charger.times import to_ms
-from sim.city.charger.v201_commands import Answers
+from sim.city.charger.v201_commands import Responses
 from sim.records.history import Json
 
 _STATUSES = {
@@ -48,7 +48,7 @@ class Dialect201(Dialect):
 
     def __init__(self, station: Station) -> None:
         super().__init__(station)
-        self.answers = Answers(station, self.card, self.read_authorization)
+        self.responses = Responses(station, self.card, self.read_authorization)
         self._types: dict[str, str] = {}
         """Types of the tokens that the central system has named. All other tokens are RFID cards."""
 
@@ -148,7 +148,7 @@ class Dialect201(Dialect):
         If the response refuses the card, the transaction is deauthorized.
         """
         if message.transaction is not None and response is not None and "totalCost" in response:
-            self.answers.show_cost(message.transaction.charge, response["totalCost"])
+            self.responses.show_cost(message.transaction.charge, response["totalCost"])
         found = self.authorization(response or {})
         if message.transaction is None or found is None:
             return
@@ -163,9 +163,9 @@ class Dialect201(Dialect):
         payload = {"reservationId": reservation_id, "reservationUpdateStatus": "Expired"}
         self.station.uplink.notify("ReservationStatusUpdate", payload)
 
-    async def answer(self, action: str, payload: Json) -> Json:
+    async def respond(self, action: str, payload: Json) -> Json:
         """Answer a call of the central system with the action's OCPP 2.0.1 handler. Raises ``CallFailed``."""
-        return self.answers.answer(action, payload)
+        return self.responses.respond(action, payload)
 
     def _event(self, kind: str, transaction: Transaction, time_ms: int, trigger: str) -> Json:
         """Return the members common to all transaction events."""

@@ -1,4 +1,4 @@
-"""OCPP 2.0.1: a station's answers to the central system."""
+"""OCPP 2.0.1: a station's responses to the central system."""
 
 from collections.abc import Callable, Iterable
 
@@ -23,7 +23,7 @@ _MOST_PROFILES = "MaxChargingProfilesInstalled"
 _MUTABILITY = {Access.READ: "ReadOnly", Access.READ_WRITE: "ReadWrite", Access.WRITE: "WriteOnly"}
 
 
-class Answers:
+class Responses:
     """Answers the calls of a central system."""
 
     def __init__(
@@ -37,7 +37,7 @@ class Answers:
         self._to_card = to_card
         self._to_authorization = to_authorization
         self._firmware = "Idle"
-        self.commands.answers |= {
+        self.commands.responses |= {
             "Reset": self._reset,
             "UnlockConnector": self._unlock,
             "ChangeAvailability": self._change_availability,
@@ -60,9 +60,9 @@ class Answers:
             "CostUpdated": self._cost_updated,
         }
 
-    def answer(self, action: str, payload: Json) -> Json:
+    def respond(self, action: str, payload: Json) -> Json:
         """Answer a call. Raises ``CallFailed``."""
-        return self.commands.answer(action, payload)
+        return self.commands.respond(action, payload)
 
     def show_cost(self, charge: Charge, cost: float) -> None:
         """Show a charge's running or final cost (I02, I03)."""

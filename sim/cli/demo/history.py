@@ -27,7 +27,7 @@ from nodes.features.stations.operator import StationOperator
 from nodes.node import Node
 from nodes.ports import Batch, Loader, Query, Recovered, T, Ts
 from nodes.requests.request import Request
-from nodes.responses.answer import Answer
+from nodes.responses.response import Response
 from nodes.store.database import SqliteDatabase
 from nodes.store.sqlite.file import FLEETING
 from nodes.util.supervisor import Supervisor
@@ -171,9 +171,9 @@ async def _live_week(
 async def _charge_by_app(node: Node, charge: _Charge) -> None:
     async def ask(at_ms: int, command: Command) -> Json:
         await _until(node, at_ms)
-        answer = await node.handle(Request(charge.point_id, command))
-        assert answer.status < 300, answer.body
-        body: Json = answer.json()
+        response = await node.handle(Request(charge.point_id, command))
+        assert response.status < 300, response.body
+        body: Json = response.json()
         return body
 
     if charge.is_reserved:
@@ -311,7 +311,7 @@ class _Store:
 class _NoPeers:
     """The ``Peers`` port of a node without peers."""
 
-    async def ask(self, node_id: str, url: str, request: Request, timeout_ms: int) -> Answer:
+    async def ask(self, node_id: str, url: str, request: Request, timeout_ms: int) -> Response:
         del url, request, timeout_ms
         raise PeerUnreachable(node_id, "each node makes its history alone")
 

@@ -160,8 +160,8 @@ def last_output(file: IO[bytes]) -> str:
 # The worker's side
 
 
-def serve(answer: Callable[..., object], patience_s: Callable[[], float | None] = lambda: None) -> NoReturn:
-    """Call ``answer`` with the items of each request, and send back the result or the error.
+def serve(respond: Callable[..., object], patience_s: Callable[[], float | None] = lambda: None) -> NoReturn:
+    """Call ``respond`` with the items of each request, and send back the result or the error.
 
     Exits when the parent has ended, or is silent for the time that ``patience_s`` returns.
     """
@@ -171,7 +171,7 @@ def serve(answer: Callable[..., object], patience_s: Callable[[], float | None] 
             channel.socket.settimeout(patience_s())
             request = channel.receive()
             try:
-                result = answer(*request)
+                result = respond(*request)
             except Exception as error:  # noqa: BLE001 - the parent raises it
                 result = error
             channel.send(result)

@@ -151,9 +151,9 @@ class Crowds:
             return
         start_ms = self._client.start_ms + slots.start * window_ms(point)
         asked = yield from self._ask(_Arrival(crowd, entry, due_s, point, start_ms, window_ms(point)))
-        yield environment.all_of(answer for _, answer in asked)
-        are_free = all(answer.value.kind != "info" for _, answer in asked)
-        winners = [(call, answer) for call, answer in asked if answer.value.kind == "ok"]
+        yield environment.all_of(response for _, response in asked)
+        are_free = all(response.value.kind != "info" for _, response in asked)
+        winners = [(call, response) for call, response in asked if response.value.kind == "ok"]
         for first in range(0, len(winners), _CANCELS_AT_ONCE):
             cancels = [environment.process(self._cancel(*won)) for won in winners[first : first + _CANCELS_AT_ONCE]]
             yield environment.all_of(cancels)
@@ -161,14 +161,16 @@ class Crowds:
         self._free_time.give_back(point, slots, are_free=are_free)
 
     def _play_random(self, arrival: _Arrival, holds_s: list[float]) -> _Process:
-        def cancel_soon(call: Call, answer: Event, hold_s: float) -> _Process:
-            outcome: RequestOutcome = yield answer
+        def cancel_soon(call: Call, response: Event, hold_s: float) -> _Process:
+            outcome: RequestOutcome = yield response
             if outcome.kind == "ok":
                 yield self._environment.timeout(hold_s)
-                yield from self._cancel(call, answer)
+                yield from self._cancel(call, response)
 
         asked = yield from self._ask(arrival)
-        drivers = (cancel_soon(call, answer, hold_s) for (call, answer), hold_s in zip(asked, holds_s, strict=False))
+        drivers = (
+            cancel_soon(call, response, hold_s) for (call, response), hold_s in zip(asked, holds_s, strict=False)
+        )
         yield self._environment.all_of(map(self._environment.process, drivers))
 
     def _ask(self, arrival: _Arrival) -> Generator[Event, Any, list[tuple[Call, Any]]]:
@@ -189,11 +191,11 @@ class Crowds:
         node_ids = client.city.node_ids
         return Call(self._identities.new(), "reserve", node_ids[(first_turn + driver) % len(node_ids)], request, value)
 
-    def _cancel(self, call: Call, answer: Any) -> Generator[Event, Any, bool]:
+    def _cancel(self, call: Call, response: Any) -> Generator[Event, Any, bool]:
         """Cancel a winner's reservation, with the vehicles' retries. Return whether the time is free again."""
         client = self._client
         driver_id = call.value["driver_id"]
-        identifier = answer.value.body["id"]
+        identifier = response.value.body["id"]
         request = Request(call.request.point_id, Cancel(identifier, driver_id), f"{client.run_id}-{driver_id}-cancel")
         for _ in range(1 + client.scenario.client.retries_max):
             outcome: RequestOutcome = yield client.send_as_event(

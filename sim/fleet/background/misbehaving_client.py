@@ -18,7 +18,7 @@ from nodes.domain.commands import Cancel, Reserve, Stop
 from nodes.domain.ids import owner_of
 from nodes.requests.actions import is_command
 from nodes.requests.request import Request
-from nodes.responses.answer import PointVersion
+from nodes.responses.response import PointVersion
 from sim.fleet.background.background_client import BackgroundClient
 from sim.fleet.background.random_steps import STEPS, Step, Visit, next_page, variations
 from sim.fleet.client.fleet_client import FleetClient

@@ -162,7 +162,7 @@ _POINTS_PROCESS = -2_000_000
 
 
 class Watcher:
-    """Reads points and views, so that the audit can check the answers in the history. Changes nothing."""
+    """Reads points and views, so that the audit can check the responses in the history. Changes nothing."""
 
     def __init__(self, client: FleetClient) -> None:
         self._client = client

@@ -24,7 +24,7 @@ from nodes.requests.actions import (
     ReadTrip,
     StopWish,
 )
-from nodes.responses.answer import PointVersion
+from nodes.responses.response import PointVersion
 from sim.fleet.client.target import ALL_NODES
 from sim.records.history import Json
 

@@ -8,7 +8,7 @@ from typing import Any
 from simpy.events import Event
 
 from nodes.requests.request import Request
-from nodes.responses.answer import Answer
+from nodes.responses.response import Response
 from sim.engine.pacing import Pacer
 from sim.fleet.client.fleet_client import FleetClient
 from sim.fleet.client.request_client import Identity, ObservedVersion
@@ -45,7 +45,7 @@ class PooledClient(FleetClient):
         """
         return self._event_of(self.send(caller, f, node_id, request, value, seen=seen))
 
-    def record_sent(self, call: Call, sent_ns: int, answering: Coroutine[Any, Any, Answer]) -> Event:
+    def record_sent(self, call: Call, sent_ns: int, answering: Coroutine[Any, Any, Response]) -> Event:
         """Record a call that is due now, and that left at ``sent_ns``; the event gets the ``RequestOutcome``."""
         caller, f, node_id, request, value = call
         due_ns = self.bridge.due_ns(self.environment.now)
@@ -61,7 +61,7 @@ class PooledClient(FleetClient):
         caller: Identity,
         f: str,
         node_id: str,
-        answering: Coroutine[Any, Any, Answer],
+        answering: Coroutine[Any, Any, Response],
         intended_ns: int | None,
         invoke: Json,
         request: Request | None = None,

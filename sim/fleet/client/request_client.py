@@ -12,13 +12,13 @@ from nodes.domain.commands import ReserveAny
 from nodes.domain.frozen import replaced
 from nodes.requests.actions import CancelTrip, LeaveLine, PlanTrip, ReadBookings, ReadEntry, ReadTrip
 from nodes.requests.request import Request
-from nodes.responses.answer import Answer
+from nodes.responses.response import Response
 from sim.city.city import City
 from sim.city.generated_points import Place
 from sim.engine.pacing import Lateness
 from sim.engine.randomness import Randomness
-from sim.fleet.client.request_outcome import RequestOutcome, read_answer, recorded_answer, trip_of
-from sim.fleet.client.target import ALL_NODES, NoAnswerError, NotSentError, PointSearch, Target
+from sim.fleet.client.request_outcome import RequestOutcome, read_response, recorded_response, trip_of
+from sim.fleet.client.target import ALL_NODES, NoResponseError, NotSentError, PointSearch, Target
 from sim.fleet.client.waits import Waits
 from sim.records.history import HistoryWriter, Json
 from sim.scenario.schema import Scenario
@@ -141,7 +141,7 @@ class RequestClient:
     """
 
     has_nodes: ClassVar[bool] = True
-    """False in a run without nodes, whose answers have no versions."""
+    """False in a run without nodes, whose responses have no versions."""
 
     scenario: Scenario
     environment: Environment
@@ -168,8 +168,8 @@ class RequestClient:
     """Events that ``next_change`` returned and that have not triggered yet."""
     driver_suffix: str = field(default="", kw_only=True)
     """Suffix of every driver id, for nodes that have other clients and earlier runs. Empty: the run owns the nodes."""
-    on_disk: Callable[[Request, Answer], object] | None = field(default=None, kw_only=True)
-    """Returns what was durable when the owner sent an answer, for the history. Only in virtual time."""
+    on_disk: Callable[[Request, Response], object] | None = field(default=None, kw_only=True)
+    """Returns what was durable when the owner sent a response, for the history. Only in virtual time."""
     on_decided: Callable[[str, Request, Json], None] | None = field(default=None, kw_only=True)
     """Called with ``f``, the request and ``value`` when a request with an idempotency key has got a decision."""
 
@@ -318,13 +318,13 @@ class RequestClient:
         caller: Identity,
         f: str,
         node_id: str,
-        answering: Coroutine[Any, Any, Answer],
+        answering: Coroutine[Any, Any, Response],
         intended_ns: int | None,
         invoke: Json,
         request: Request | None = None,
         sent_ns: int | None = None,
     ) -> RequestOutcome:
-        """Record the request, await its answer, and record the outcome.
+        """Record the request, await its response, and record the outcome.
 
         ``intended_ns`` is when the request was due; None: now. Latencies count from then, to avoid coordinated omission.
         ``sent_ns`` is given for a request that has already left.
@@ -348,13 +348,13 @@ class RequestClient:
             line["tidying"] = True
         self.history.append(line)
         try:
-            answer = await answering
-            outcome = read_answer(answer)
+            response = await answering
+            outcome = read_response(response)
         except NotSentError:
-            answer = None
+            response = None
             outcome = RequestOutcome("fail", error="unreachable", retry_after_s=1.0)
-        except NoAnswerError as error:
-            answer = None
+        except NoResponseError as error:
+            response = None
             outcome = RequestOutcome("info", error=error.reason, retry_after_s=0.2)
         if request is not None and request.key is not None:
             self._track_unknown(caller, f, request, invoke["value"], outcome)
@@ -364,8 +364,8 @@ class RequestClient:
         if outcome.error:
             self.counts[f"error.{outcome.error}"] += 1
         line = {"index": 0, "time_ns": self.bridge.elapsed_ns(), "process": process, "type": outcome.kind, "f": f}
-        _add_completion(line, invoke, outcome, answer)
-        if self.on_disk and request and answer and (on_disk := self.on_disk(request, answer)):
+        _add_completion(line, invoke, outcome, response)
+        if self.on_disk and request and response and (on_disk := self.on_disk(request, response)):
             line["on_disk"] = on_disk
         line["vehicle"] = caller.vehicle
         line["class"] = caller.class_name
@@ -410,27 +410,27 @@ def _invoke_members(request: Request, value: Json, seen: ObservedVersion | None)
     return members
 
 
-def _add_completion(line: Json, invoke: Json, outcome: RequestOutcome, answer: Answer | None) -> None:
+def _add_completion(line: Json, invoke: Json, outcome: RequestOutcome, response: Response | None) -> None:
     """Add the known details of a request's outcome to the completion record ``line``."""
     f = line["f"]
-    if (value := recorded_answer(f, outcome.kind, outcome.body, invoke["value"])) is not None:
+    if (value := recorded_response(f, outcome.kind, outcome.body, invoke["value"])) is not None:
         line["value"] = value
     if outcome.error:
         line["error"] = outcome.error
-    if answer is not None:
-        line["status"] = answer.status
-        if answer.version is not None:
-            line["witness"] = answer.version
+    if response is not None:
+        line["status"] = response.status
+        if response.version is not None:
+            line["witness"] = response.version
     if "point" in invoke:
         line["point"] = invoke["point"]
     if (trip := invoke.get("trip") or trip_of(f, outcome.body)) is not None:
         line["trip"] = trip
     if "key" in invoke:
         line["key"] = invoke["key"]
-    if answer is not None and answer.retry_after_s is not None and answer.status in _BUSY_STATUSES:
-        line["retry_after_s"] = answer.retry_after_s
-    if answer is not None and answer.timing is not None:
-        line["way_us"] = [round(s * 1e6) if s else 0 for s in answer.timing]
+    if response is not None and response.retry_after_s is not None and response.status in _BUSY_STATUSES:
+        line["retry_after_s"] = response.retry_after_s
+    if response is not None and response.timing is not None:
+        line["way_us"] = [round(s * 1e6) if s else 0 for s in response.timing]
 
 
 def _changed_point(request: Request) -> str | None:

@@ -1,11 +1,11 @@
-"""Interprets a node's answer for the client (``RequestOutcome``) and for the history (``recorded_answer``)."""
+"""Interprets a node's response for the client (``RequestOutcome``) and for the history (``recorded_response``)."""
 
 from typing import Any
 
 import orjson
 
 from nodes.domain.frozen import statically_frozen
-from nodes.responses.answer import Answer, PointVersion
+from nodes.responses.response import PointVersion, Response
 from sim.records.history import Json
 
 _UNKNOWN_OUTCOMES = frozenset({"owner-timeout", "deadline-exceeded", "store-failed", "internal-error"})
@@ -27,11 +27,11 @@ class RequestOutcome:
     kind: str
     status: int = 0
     body: Any = None
-    """The answer's body as JSON data."""
+    """The response's body as JSON data."""
     error: str = ""
     retry_after_s: float = 0.0
     version: PointVersion | None = None
-    """The point's version, from the answer's ETag."""
+    """The point's version, from the response's ETag."""
 
     @property
     def may_be_retried(self) -> bool:
@@ -49,24 +49,24 @@ class RequestOutcome:
         return self.kind == "info" or self.error in ("unreachable", "draining")
 
 
-def read_answer(answer: Answer) -> RequestOutcome:
-    """Return the outcome that an answer means for the client."""
+def read_response(response: Response) -> RequestOutcome:
+    """Return the outcome that a response means for the client."""
     try:
-        body = answer.json() if answer.body else None
+        body = response.json() if response.body else None
     except orjson.JSONDecodeError:
         body = None
-    retry_after_s = float(answer.retry_after_s or 0)
-    if answer.status == _ACCEPTED_STATUS and isinstance(body, dict):
+    retry_after_s = float(response.retry_after_s or 0)
+    if response.status == _ACCEPTED_STATUS and isinstance(body, dict):
         if "wait_until_ms" in body:
-            return RequestOutcome("fail", answer.status, body, IN_LINE)
-        return RequestOutcome("info", answer.status, body, "not-decided", retry_after_s)
-    if answer.status < 400 and isinstance(body, dict):
-        return RequestOutcome("ok", answer.status, body, version=answer.version)
-    if answer.status < 400:
-        return RequestOutcome("info", answer.status, None, "unreadable", retry_after_s)
+            return RequestOutcome("fail", response.status, body, IN_LINE)
+        return RequestOutcome("info", response.status, body, "not-decided", retry_after_s)
+    if response.status < 400 and isinstance(body, dict):
+        return RequestOutcome("ok", response.status, body, version=response.version)
+    if response.status < 400:
+        return RequestOutcome("info", response.status, None, "unreadable", retry_after_s)
     slug = str(body.get("type", "")).removeprefix(_PROBLEM_PREFIX) if isinstance(body, dict) else "no-problem"
-    unknown = slug in _UNKNOWN_OUTCOMES or (slug == "no-problem" and answer.status >= 500)
-    return RequestOutcome("info" if unknown else "fail", answer.status, body, slug, retry_after_s, answer.version)
+    unknown = slug in _UNKNOWN_OUTCOMES or (slug == "no-problem" and response.status >= 500)
+    return RequestOutcome("info" if unknown else "fail", response.status, body, slug, retry_after_s, response.version)
 
 
 _RECORDED_MEMBERS: dict[str, tuple[str, ...]] = {
@@ -78,20 +78,20 @@ _RECORDED_MEMBERS: dict[str, tuple[str, ...]] = {
     "stop": ("id", "energy_wh", "cost_minor", "status", "ended_ms"),
     "operate": ("id", "status", "price_per_kwh_minor", "maintenance", "fault"),
 }
-"""Members of an answer's body that the history keeps, by kind of request."""
+"""Members of a response's body that the history keeps, by kind of request."""
 _RECORDED_READS: dict[str, tuple[str, ...]] = {
     "reservation": ("id", "status", "driver_id", "start_ms", "end_ms"),
     "calendar": ("busy",),
 }
-"""Members of a read's answer that the history keeps, by kind of record. Points are handled in ``recorded_answer``."""
+"""Members of a read's response that the history keeps, by kind of record. Points are handled in ``recorded_response``."""
 _TRIP_MEMBERS = ("id", "status", "driver_id", "stops", "reason", "failed_stop")
 """Members of a trip that the history keeps. Stops are recorded exactly as the node returned them."""
 _TRIP_PROBLEM_MEMBERS = ("stop", "reason", "next_free_start_ms")
 """Members of a trip's refusal that the history keeps: the failed stop, the reason, and the point's next free time."""
 
 
-def recorded_answer(f: str, kind: str, body: Any, asked: Json) -> Json | None:
-    """Return the part of an answer's body that the history keeps. ``asked`` is the request's recorded value."""
+def recorded_response(f: str, kind: str, body: Any, asked: Json) -> Json | None:
+    """Return the part of a response's body that the history keeps. ``asked`` is the request's recorded value."""
     if not isinstance(body, dict):
         return None
     kept = _RECORDED_MEMBERS.get(f)
@@ -126,7 +126,7 @@ def is_of_trip(f: str, asked: Json) -> bool:
 
 
 def trip_of(f: str, body: Any) -> str | None:
-    """Return the id of the trip that a plan's answer refers to, also if it was refused or is still undecided."""
+    """Return the id of the trip that a plan's response refers to, also if it was refused or is still undecided."""
     if f != "trip" or not isinstance(body, dict):
         return None
     found = body.get("trip_id") if "type" in body else body.get("id")

@@ -1,4 +1,4 @@
-"""What became of the crowds: how many were played, who won, and how long the sending and the answers took."""
+"""What became of the crowds: how many were played, who won, and how long the sending and the responses took."""
 
 from collections import Counter
 from collections.abc import Collection, Iterator
@@ -36,7 +36,7 @@ class CrowdFigures:
     turned_away: int
     """Number of drivers whom a node turned away as too many."""
     unanswered: int
-    """Number of drivers who got no answer from the point's owner for another reason, such as a timeout."""
+    """Number of drivers who got no response from the point's owner for another reason, such as a timeout."""
     p50_ms: float | None
     p99_ms: float | None
     """99th percentile of the decided requests' latency, from the time at which each request was due."""

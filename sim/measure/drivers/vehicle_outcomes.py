@@ -34,9 +34,9 @@ run ended; got no clear response; was refused by the points' terms; found no pri
 LOOKED = "looked"
 """The outcome of a driver who only searched."""
 GOT_ONE = (SERVED, "canceled", NO_SHOW)
-NO_ANSWER_KEY = "client"
+NO_RESPONSE_KEY = "client"
 """Key in ``limited_by`` of a driver who gave up after a last request that no node decided."""
-NO_ANSWER_ERRORS = frozenset({"unreachable", "draining", "owner-unreachable"})
+NO_RESPONSE_ERRORS = frozenset({"unreachable", "draining", "owner-unreachable"})
 """Errors of a request that found the necessary node down or cut off."""
 _RULES = frozenset(
     {
@@ -50,7 +50,7 @@ _RULES = frozenset(
         "drain_s",
         "connectors",
         "look_radius_m",
-        NO_ANSWER_KEY,
+        NO_RESPONSE_KEY,
         "accepted_price_per_kwh",
     }
 )
@@ -249,7 +249,7 @@ class VehicleOutcomes:
         """Add one vehicle; ``ended_ms`` is the scenario's time at its end."""
         keys = value.get("limited_by", ())
         for key in keys:
-            if key != NO_ANSWER_KEY or wanted_charge(value):  # counts the same drivers as ``unanswered``
+            if key != NO_RESPONSE_KEY or wanted_charge(value):  # counts the same drivers as ``unanswered``
                 self.limited_by[key][class_name] += 1
         if not wanted_charge(value):
             self.looks_ms.append((value["decided_ms"], ended_ms or value["decided_ms"]))
@@ -261,14 +261,14 @@ class VehicleOutcomes:
         sums.satisfied += satisfied
         if value["fate"] == "refused_at_start":
             self.start_refusals[value.get("error") or ""] += 1
-        if NO_ANSWER_KEY in keys:
+        if NO_RESPONSE_KEY in keys:
             self.unanswered += 1
         for point, started_ms, full_ms in value.get("full", ()):
             self.full_ms[point, started_ms] = full_ms
         if "decided_ms" in value:
             self._satisfied.append(satisfied)
             self._too_expensive.append(value["fate"] == TOO_EXPENSIVE)
-            is_due_to_nodes = value["fate"] == "lost" or value.get("error") in NO_ANSWER_ERRORS
+            is_due_to_nodes = value["fate"] == "lost" or value.get("error") in NO_RESPONSE_ERRORS
             is_due_to_rule = not _RULES.isdisjoint(keys)
             self._barred.append(value["fate"] not in GOT_ONE and (is_due_to_nodes or is_due_to_rule))
             self._decided_ms.append(value["decided_ms"])

@@ -211,7 +211,7 @@ class Fault:
 
     @property
     def is_observed(self) -> bool:
-        """Whether the run only saw the fault, between the last answer before it (``broken``) and the first after it."""
+        """Whether the run only saw the fault, between the last response before it (``broken``) and the first after it."""
         return self.kind == OBSERVED
 
     @property

@@ -62,7 +62,7 @@ class Measured:
     """The audit's count of double bookings, or None if the audit hasn't checked P1."""
     usual_kind: str | None = None
     """The kind of request of a figure that names none. None: all kinds."""
-    counts_answers: bool = False
+    counts_responses: bool = False
     """Whether a count covers the requests that were answered in its window, instead of the requests that were due."""
     is_live: bool = False
     """Whether the run is still going on."""
@@ -138,7 +138,7 @@ class Measured:
         from_s, until_s = self._span_s(figure)
         if until_s <= from_s:
             return None
-        if figure.function != RATE and not self.counts_answers:
+        if figure.function != RATE and not self.counts_responses:
             value = float(self.due_count(figure))
         elif figure.function != RATE:
             value = float(self.request_times(figure).count(from_s, until_s))
@@ -242,8 +242,8 @@ class Measured:
         arrivals_s = self._arrivals_end_s()
         if figure.function == RATE and (from_s < arrivals_s or figure.window_s is None):
             return from_s, min(until_s, arrivals_s)
-        if until_s > arrivals_s and (figure.function == RATE or self.counts_answers):
-            last_s = self._last_answer_s(arrivals_s if from_s < arrivals_s else 0.0)
+        if until_s > arrivals_s and (figure.function == RATE or self.counts_responses):
+            last_s = self._last_response_s(arrivals_s if from_s < arrivals_s else 0.0)
             return from_s, min(until_s, max(arrivals_s, last_s))
         return from_s, until_s
 
@@ -253,8 +253,8 @@ class Measured:
         load_s = self.load_s / recording.begin.scale
         return min(load_s, recording.duration_s) if recording.is_cut_short or load_s == inf else load_s
 
-    def _last_answer_s(self, due_from_s: float) -> float:
-        """Return the time just after the last answer to a request that was due from ``due_from_s`` on."""
+    def _last_response_s(self, due_from_s: float) -> float:
+        """Return the time just after the last response to a request that was due from ``due_from_s`` on."""
         operations = self.recording.operations
         times_ns = zip(operations.intended_ns, operations.done_ns, strict=True)
         last_ns = max((done_ns for due_ns, done_ns in times_ns if due_ns / 1e9 >= due_from_s), default=0)

@@ -125,7 +125,7 @@ def judge_limit(
     comparison = limit.comparison
     figures = comparison.figures
     if all(figure.window_s and figure.name in _DECISIONS for figure in figures):
-        measured = replace(measured, counts_answers=True)
+        measured = replace(measured, counts_responses=True)
     if measured.is_live and any(figure.name not in _SENT for figure in figures):
         measured = replace(measured, skips_in_flight=True)
     judged = _after_early_end(_compare(limit, measured), comparison, measured)

@@ -70,8 +70,8 @@ class LiveMeasured(Measured):
 
     def _rate_of_load(self, times: RequestTimes, from_s: float, until_s: float) -> float:
         is_load_over = until_s < self.recording.duration_s
-        return times.rate(from_s, self._last_answer_s(0) if is_load_over else nextafter(until_s, inf))
+        return times.rate(from_s, self._last_response_s(0) if is_load_over else nextafter(until_s, inf))
 
-    def _last_answer_s(self, due_from_s: float) -> float:  # noqa: ARG002 - the newest answer is the last of any span
+    def _last_response_s(self, due_from_s: float) -> float:  # noqa: ARG002 - the newest answer is the last of any span
         operations = self.recording.operations
         return nextafter(operations.done_ns[operations.completed[-1]] / 1e9, inf) if operations.completed else 0.0

@@ -18,7 +18,7 @@ from sim.report.watch.recorder import FrameRecorder
 
 
 class AcknowledgedUses:
-    """Follows reservations and charges by the answers that drivers got."""
+    """Follows reservations and charges by the responses that drivers got."""
 
     def __init__(self, occupancy: Occupancy, no_show_ms: dict[str, int]) -> None:
         """``no_show_ms`` says for each point how long a reservation waits for its driver."""
@@ -29,8 +29,8 @@ class AcknowledgedUses:
 
     def take(self, line: Json, civil_ms: int) -> None:
         """Process an ``ok`` line of the history."""
-        answer = line.get("value") or {}
-        for record in answer.get("stops") or [answer]:
+        response = line.get("value") or {}
+        for record in response.get("stops") or [response]:
             if "id" not in record:
                 continue
             point_id = record["id"].rpartition(".")[0]

@@ -27,7 +27,7 @@ _END_S = 20.0
 class LiveView:
     """A ``Spectator`` whose page is served by ``sim.report.watch.server``, on loopback and below a secret path.
 
-    Both processes exchange lines of JSON. The server gets the secret, the network, the progress, the answers to
+    Both processes exchange lines of JSON. The server gets the secret, the network, the progress, the responses to
     orders and at last the verdict on standard input. The server writes orders to standard output, and ends when its
     input ends.
     """
@@ -87,7 +87,7 @@ class LiveView:
         """Return the orders since the last call."""
         return [self._orders.get() for _ in range(self._orders.qsize())]
 
-    def answer(self, order: Order, refusal: str | None) -> None:
+    def respond(self, order: Order, refusal: str | None) -> None:
         """Pass on that an order has begun, or why the run has refused the order."""
         self._send(order=order.number, refusal=refusal)
 

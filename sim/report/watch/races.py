@@ -32,7 +32,7 @@ def race_result(race: Sequence[Claim], operations: Operations) -> str:
 
 
 def _has_release_between(first: Claim, second: Claim, operations: Operations) -> bool:
-    """Whether a request that may have freed the point was sent between the answers to two winners."""
+    """Whether a request that may have freed the point was sent between the responses to two winners."""
     releases = {operations.functions.get(kind) for kind in _RELEASES}
     for row in range(first.row, len(operations)):
         if operations.sent_ns[row] > operations.done_ns[second.row]:

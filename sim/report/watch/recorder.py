@@ -31,7 +31,7 @@ _CLAIMS_MAX = 1_000
 """Number of answered requests after which the races of a point are listed although the point is never idle."""
 _DAY_MS = 86_400_000
 _PERCENTILES = (0.5, 0.95, 0.99)
-_NO_ANSWER = ("unreachable", "timeout", "disconnected")
+_NO_RESPONSE = ("unreachable", "timeout", "disconnected")
 
 
 class FrameRecorder:
@@ -86,7 +86,7 @@ class FrameRecorder:
                 node.state = state_of(name, lasting, end_s)
         totals = replace(
             self._totals,
-            errors=self._totals.errors + len(self._in_progress),  # a request without any answer is unknown
+            errors=self._totals.errors + len(self._in_progress),  # a request without any response is unknown
             races=count_races(self._recording.claims, self._operations).count,  # ``_CLAIMS_MAX`` may split a race
         )
         words = [fault.words for fault in lasting[:_FAULTS_MAX]]
@@ -161,7 +161,7 @@ class FrameRecorder:
     def _mark_silent(self, nodes: list[NodeFrame], ended: list[int]) -> None:
         """Mark the nodes that were asked, and have answered nothing, although the run hasn't broken them."""
         operations = self._operations
-        no_answer = {operations.errors.get(error) for error in _NO_ANSWER}
+        no_answer = {operations.errors.get(error) for error in _NO_RESPONSE}
         asked = {operations.node[row] for row in ended}
         silent = asked - {operations.node[row] for row in ended if operations.error[row] not in no_answer}
         for name, node in zip(self._layout.rows, nodes, strict=True):

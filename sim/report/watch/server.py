@@ -66,7 +66,7 @@ class WatchedRun:
         self._orders: list[Json] = []
         """All orders, each with its ``state``: ``accepted``, then ``begun``, or ``refused`` with a ``refusal``.
 
-        An answered order has ``at_s``, the history's time of the answer.
+        An answered order has ``at_s``, the history's time of the response.
         """
         self._is_ending = False
 
@@ -84,7 +84,7 @@ class WatchedRun:
         return order._replace(number=len(self._orders) - 1)
 
     def take(self, message: Json) -> None:
-        """Take a message of the run: the verdict, the answer to an order, or the progress."""
+        """Take a message of the run: the verdict, the response to an order, or the progress."""
         if "verdict" in message:
             self.verdict = message["verdict"]
             self._reported_totals = message["totals"]

@@ -21,7 +21,7 @@ clocks              correct in half of the seeds, else wrong by tens of millisec
 limits              each limit in ``TINY`` is tiny in a quarter of the seeds, so that full queues, batches of one record
                     and expired idempotency keys are common
 buggify             each fault point in the nodes' code is active in a quarter of the seeds, as in FoundationDB
-crashes at commits  at up to 2 % of the commits (some 20 in a run of a thousand), and at up to 10 % of the answers that a
+crashes at commits  at up to 2 % of the commits (some 20 in a run of a thousand), and at up to 10 % of the responses that a
                     node sends during a commit
 repeated requests   up to 30 % of the requests are delivered twice
 crowds              in half of the seeds, up to 15 an hour: 3, 6 or 10 drivers want the same point at once

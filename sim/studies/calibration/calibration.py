@@ -24,7 +24,7 @@ from prometheus_client.parser import text_string_to_metric_families
 
 from nodes.cluster.gossip.topics import is_watched, subscriptions
 from sim.city.city import City
-from sim.fleet.client.target import NoAnswerError, NotSentError
+from sim.fleet.client.target import NoResponseError, NotSentError
 from sim.scenario.cpu import PROFILE_VERSION, CpuProfile, LoopCosts, WriterCosts
 from sim.scenario.distribution import Distribution
 from sim.studies.calibration.fit import Observation, fit_costs, misfit, scaled_to
@@ -78,7 +78,7 @@ def calibrate(
         fsync_ms = _measure_fsync(Path(name))
         try:
             alike, mixes, totals = asyncio.run(_observe(Path(name), seconds, on_progress, checks))
-        except (NotSentError, NoAnswerError, TimeoutError, aiohttp.ClientError, aiomqtt.MqttError) as error:
+        except (NotSentError, NoResponseError, TimeoutError, aiohttp.ClientError, aiomqtt.MqttError) as error:
             raise CalibrationError(f"a node or the broker has stopped answering ({error}); try again") from error
     loop_s = fit_costs(_times(alike, "loop_s"), list(LoopCosts.model_fields))
     writer_s = fit_costs(_times(alike, "writer_s"), list(WriterCosts.model_fields))

@@ -21,7 +21,7 @@ from nodes.domain.commands import Cancel, Meter, PlugIn, Reserve, Stop
 from nodes.domain.ids import owner_of
 from nodes.requests.actions import Action, PlanTrip, ReadPoint, StopWish
 from nodes.requests.request import Request
-from nodes.responses.answer import Answer
+from nodes.responses.response import Response
 from sim.city.city import City, build_city
 from sim.engine.randomness import Randomness
 from sim.errors import LaboratoryError
@@ -164,7 +164,7 @@ class Loads:
     async def _read(self, node_id: str, client: int) -> None:
         await self.ask(node_id, "read", self.points[MAIN][client], ReadPoint(), 200)
 
-    async def _reserve(self, node_id: str, point_id: str) -> Answer:
+    async def _reserve(self, node_id: str, point_id: str) -> Response:
         action = Reserve(f"driver-{next(self._serial)}", *self._next_window(point_id))
         return await self.ask(node_id, "reserve", point_id, action, 201)
 
@@ -233,25 +233,25 @@ class Loads:
         self.work[PEER]["ocpp"] += 1
         return orjson.loads(message.data)[2]
 
-    async def ask(self, node_id: str, kind: str, point_id: str, action: Action, status: int) -> Answer:
+    async def ask(self, node_id: str, kind: str, point_id: str, action: Action, status: int) -> Response:
         """Send a request, and count it as work of ``kind``. Raises ``CalibrationError`` unless it gets ``status``."""
         key = None if kind == "read" else f"key-{next(self._serial)}"
-        answer = await self._target.ask(node_id, Request(point_id, action, key, is_timed=True), _TIMEOUT_MS)
-        self._count(node_id, kind, answer, status)
+        response = await self._target.ask(node_id, Request(point_id, action, key, is_timed=True), _TIMEOUT_MS)
+        self._count(node_id, kind, response, status)
         if (owner := owner_of(point_id)) != node_id:
-            self._count(owner, kind, answer, status)
+            self._count(owner, kind, response, status)
             self.work[node_id]["forward"] += 1
-        return answer
+        return response
 
-    def _count(self, node_id: str, kind: str, answer: Answer, status: int) -> None:
-        if answer.status != status:
-            raise CalibrationError(f"the node {node_id} has answered {answer.status}: {answer.body.decode()}")
+    def _count(self, node_id: str, kind: str, response: Response, status: int) -> None:
+        if response.status != status:
+            raise CalibrationError(f"the node {node_id} has answered {response.status}: {response.body.decode()}")
         self.work[node_id][kind] += 1
-        self.work[node_id]["response_kb"] += len(answer.body) / 1_000
+        self.work[node_id]["response_kb"] += len(response.body) / 1_000
 
 
-def _id_of(answer: Answer) -> str:
-    return str(answer.json()["id"])
+def _id_of(response: Response) -> str:
+    return str(response.json()["id"])
 
 
 def _now() -> str:

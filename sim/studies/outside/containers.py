@@ -43,7 +43,7 @@ class ContainerServer:
         """Do nothing: ``docker kill`` returns when the container has ended."""
 
     async def restart(self) -> None:
-        """Start the container, and wait for the server's first answer. Raises ``TargetError``."""
+        """Start the container, and wait for the server's first response. Raises ``TargetError``."""
         await self.leave_running()
         until_s = time.monotonic() + START_S
         while not await self._answers():

@@ -117,7 +117,7 @@ def _for_routes(bench: Bench, races: Sequence[Race]) -> str:
     if refused is None or adapter.create is not None or adapter.is_route is not None:
         return ""
     return (
-        f"A trip over two points that seemed free got {refused.last.answer}. If the server takes only some pairs, write "
+        f"A trip over two points that seemed free got {refused.last.outcome_text}. If the server takes only some pairs, write "
         "is_route(first, second) in the adapter. "
     )
 

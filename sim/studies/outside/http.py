@@ -100,7 +100,7 @@ class Exchange(Response):
         return self.method, self.target, self.path, self.body, *headers
 
     @property
-    def answer(self) -> str:
+    def outcome_text(self) -> str:
         """The status and the start of the body, on one line and without control characters."""
         excerpt = "".join(char if char.isprintable() else " " for char in self.text[:_EXCERPT_CHARS])
         status = self.status if self.status and self.method != OWN_PROTOCOL else ""
@@ -114,7 +114,7 @@ class Exchange(Response):
         self.text = secrets.hide(self.text, is_response=True)
 
     def __str__(self) -> str:
-        return f"{self.request}: {self.answer}"
+        return f"{self.request}: {self.outcome_text}"
 
 
 class Broker(Protocol):

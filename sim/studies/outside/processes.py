@@ -38,7 +38,7 @@ class Process:
         self._shell: subprocess.Popen[bytes] | None = None
 
     async def start(self) -> None:
-        """Start the server, and wait for the first answer. Raises ``TargetError``."""
+        """Start the server, and wait for the first response. Raises ``TargetError``."""
         if await self._answers():
             raise TargetError(f"race.servers: {self.url} answers already; stop that server, because the run starts it")
         self._log.parent.mkdir(parents=True, exist_ok=True)

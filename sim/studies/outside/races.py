@@ -159,7 +159,9 @@ class Racer:
         last_try = await self._servers.confirm_refusal(call)
         await self._servers.release([last_try])
         if last_try.is_refused:
-            self._bench.warnings.append(f"a point was refused to a crowd, and to one driver alone: {call.last.answer}")
+            self._bench.warnings.append(
+                f"a point was refused to a crowd, and to one driver alone: {call.last.outcome_text}"
+            )
         return call.is_accepted and refused.last.status != HTTPStatus.UNAUTHORIZED
 
     async def are_listed(self, race: Race) -> bool:

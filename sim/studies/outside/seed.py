@@ -143,7 +143,7 @@ def _says_error(response: Response) -> bool:
         body = response.json()
     except ValueError:
         body = response.text
-    if isinstance(body, list) and body:  # FastAPI's answer to Flask's ``return {…}, 409``
+    if isinstance(body, list) and body:  # FastAPI's response to Flask's ``return {…}, 409``
         body = body[0]
     if not isinstance(body, dict):
         body = {"ok": body, "message": body}

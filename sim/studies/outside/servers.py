@@ -455,7 +455,7 @@ class Servers:
             is_silent = isinstance(failure, TimeoutError) or not call.last.status
             call.is_unanswered = is_silent and not call.last.is_own_fault
         elif http.is_refusal(call.last):
-            # ``response.json()["id"]`` fails on a refusal, which is an answer all the same.
+            # ``response.json()["id"]`` fails on a refusal, which is a response all the same.
             call.outcome = Outcome.ACCEPTED if _has_made_list(call) else Outcome.REFUSED
         elif call.last.is_redirect and not http.accepts_redirects:
             # A redirect may lead to a page for signing in, so it proves no grant. A later redirect may follow a grant.

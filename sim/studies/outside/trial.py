@@ -334,7 +334,7 @@ class _Trial:
             if point.has_unique_id:
                 bench.warnings.append(_SEPARATE_BOOKS.format(*sorted((owner, asked))))
         else:
-            bench.untested.append(f"{races}: it answered {call.last.answer}")
+            bench.untested.append(f"{races}: it answered {call.last.outcome_text}")
         if is_listed and (is_same or point.has_unique_id):
             bench.lists.add((owner, asked))
         elif self._adapter.has_lists and point.creation is not None:

@@ -64,7 +64,7 @@ class TripRacer:
         call = tries[-1]
         if not call.is_accepted:
             routes = "" if len(tries) == 1 else f" to the last of {len(tries)} pairs of points"
-            self._bench.untested.append(f"{what}: it answered {call.last.answer}{routes}")
+            self._bench.untested.append(f"{what}: it answered {call.last.outcome_text}{routes}")
             return
         others = [point for point in call.points if point.owner != asked]
         is_known = not others or (other, asked) in self._bench.reserves

@@ -34,7 +34,7 @@ if TYPE_CHECKING:
     from nodes.ports import Clock, Peers
     from nodes.requests.claims import Claim
     from nodes.requests.request import Request
-    from nodes.responses.answer import Answer, JournalPosition, PointVersion
+    from nodes.responses.response import JournalPosition, PointVersion, Response
     from nodes.store.database import Database
     from nodes.util.supervisor import Supervisor
 
@@ -58,12 +58,12 @@ end.
 
 @planted_bug("nodes.core.dispatcher:Dispatcher._forward", "P6", budget_seeds=20, scenario=("crash",))
 async def dead_owner_taken_over(
-    original: Callable[..., Coroutine[Any, Any, Answer]],
+    original: Callable[..., Coroutine[Any, Any, Response]],
     dispatcher: Dispatcher,
     request: Request,
     owner: str,
     forwarded_by: str | None,
-) -> Answer:
+) -> Response:
     """While a point's owner is believed to be dead, another node serves the point from the local view.
 
     Reported as ``foreign-row`` and ``foreign-event``.
@@ -335,12 +335,12 @@ def dead_owner_not_stale(original: Callable[..., bool], view: View, node_id: str
 
 
 class _PeersWithoutEpoch:
-    """A ``Peers`` port that strips the responding process's epoch from every answer."""
+    """A ``Peers`` port that strips the responding process's epoch from every response."""
 
     def __init__(self, peers: Peers) -> None:
         self._peers = peers
 
-    async def ask(self, node_id: str, url: str, request: Request, timeout_ms: int) -> Answer:
+    async def ask(self, node_id: str, url: str, request: Request, timeout_ms: int) -> Response:
         return replace(await self._peers.ask(node_id, url, request, timeout_ms), epoch=None)
 
     async def close(self) -> None:
@@ -372,7 +372,7 @@ def superseded_answer_believed(
     also={change.address: change.replacement for change in superseded_answer_believed.changes},
     settings=_MOVES_DURING_REQUESTS,
 )
-def past_answers(original: Callable[..., None], membership: Membership, node_id: str, request: Request) -> None:
+def past_responses(original: Callable[..., None], membership: Membership, node_id: str, request: Request) -> None:
     """Requests and answers between nodes aren't fenced by epoch.
 
     After a move, the old process accepts requests meant for the new process, and the acknowledged changes are lost.

@@ -17,7 +17,7 @@ if TYPE_CHECKING:
     from nodes.domain.reservation import Reservation
     from nodes.domain.session import Session
     from nodes.ports import Batch, Buggify, JournalEvent, Snapshot, Store
-    from nodes.responses.answer import Answer
+    from nodes.responses.response import Response
     from nodes.store.database import Database
     from nodes.store.journal import Journal, Reply
 
@@ -49,13 +49,13 @@ response durable.
 
 @planted_bug("nodes.store.journal:Journal.reply_when_durable", "P2", budget_seeds=20, scenario=("crash",))
 def reply_before_fsync(
-    original: Callable[..., None], journal: Journal, segment: int, reply: Reply, answer: Answer
+    original: Callable[..., None], journal: Journal, segment: int, reply: Reply, response: Response
 ) -> None:
     """A reply does not wait until the request's event is on disk, and a crash in between loses the event.
 
     Reported as ``reservation-lost``.
     """
-    original(journal, 0, reply, answer)
+    original(journal, 0, reply, response)
 
 
 @planted_bug(
@@ -166,14 +166,14 @@ def batch_in_two_transactions(original: Callable[..., None], database: Database,
     After a crash between the transactions, the retry is refused although the first attempt took effect. Reported as
     ``refused-and-done``.
     """
-    original(database, replace(batch, answers=[]))
-    original(database, type(batch)(answers=batch.answers))
+    original(database, replace(batch, responses=[]))
+    original(database, type(batch)(responses=batch.responses))
 
 
 @planted_bug("nodes.store.database:Database.append", "P4", budget_seeds=20)
 def batch_keeps_one_key(original: Callable[..., None], database: Database, batch: Batch) -> None:
     """The store writes only the last idempotency key of each batch. Reported as ``answer-lost``."""
-    original(database, replace(batch, answers=batch.answers[-1:]))
+    original(database, replace(batch, responses=batch.responses[-1:]))
 
 
 def _never_stored(original: Callable[..., bool], cache: IdempotencyCache, key: str, now_ms: int) -> bool:
@@ -252,13 +252,13 @@ def evicted_while_it_waited(original: Callable[..., bool], cache: IdempotencyCac
     settings=CRASHES_AT_SLOW_COMMITS,
 )
 def refusal_from_memory(
-    original: Callable[..., None], journal: Journal, segment: int, reply: Reply, answer: Answer
+    original: Callable[..., None], journal: Journal, segment: int, reply: Reply, response: Response
 ) -> None:
     """A refusal does not wait for the disk, although the refusal may depend on events that are not durable yet.
 
     After a crash the refusal names a state that never existed. Reported as ``no-such-state``.
     """
-    original(journal, segment if answer.status < 400 else 0, reply, answer)
+    original(journal, segment if response.status < 400 else 0, reply, response)
 
 
 @planted_bug(

@@ -15,13 +15,13 @@ if TYPE_CHECKING:
     from nodes.domain.refusals import TooLateToMove
     from nodes.domain.reservation import Reservation
     from nodes.domain.tariffs.rules import Offer
-    from nodes.responses.answer import Answer
+    from nodes.responses.response import Response
 
 
 @planted_bug("nodes.actors.point_actor:PointActor._act", "P4", budget_seeds=20)
 def refused_move_gives_up(
-    original: Callable[..., Answer], actor: PointActor, envelope: Envelope, now_ms: int
-) -> Answer:
+    original: Callable[..., Response], actor: PointActor, envelope: Envelope, now_ms: int
+) -> Response:
     """A move cancels first and reserves afterwards, so the old window is lost if the new window is taken.
 
     Reported as ``move-gave-up``.
@@ -31,13 +31,13 @@ def refused_move_gives_up(
     from nodes.domain.refusals import Refusal, WindowTaken
     from nodes.responses.problems import is_refusal
 
-    answer = original(actor, envelope, now_ms)
+    response = original(actor, envelope, now_ms)
     action = envelope.request.action
-    if isinstance(action, MoveReservation) and is_refusal(answer, WindowTaken):
+    if isinstance(action, MoveReservation) and is_refusal(response, WindowTaken):
         released = decide(actor.point, Cancel(action.reservation_id), now_ms)
         if not isinstance(released, Refusal):
             actor._change(released, now_ms, None)
-    return answer
+    return response
 
 
 @planted_bug("nodes.domain.move_rules:move", "P4", budget_seeds=20)

@@ -122,7 +122,7 @@ async def consent_judged_on_arrival(
 
 @planted_bug("nodes.features.ocpi.cards:_refusal_in", "P16", budget_seeds=40, scenario=_PARTY, stations=_MANY_CARDS)
 def incomplete_refusal_is_silence(original: Callable[..., object], reply: Reply) -> object:
-    """A refusal without the token counts as no answer, so the stored token decides. Reported as ``no-consent``."""
+    """A refusal without the token counts as no response, so the stored token decides. Reported as ``no-consent``."""
     return None if isinstance(reply.data, dict) and "token" not in reply.data else original(reply)
 
 
@@ -172,14 +172,14 @@ async def providers_share_a_cap(
 
 
 @planted_bug(
-    "nodes.features.ocpi.tokens:Tokens.note_answer",
+    "nodes.features.ocpi.tokens:Tokens.note_response",
     "P16",
     budget_seeds=60,
     scenario=_PARTY,
     stations=_BUSY_CARDS,
     party_faults={"down": 30},
 )
-async def refusal_forgotten(_original: Callable[..., Awaitable[None]], *_arguments: object, **_answer: bool) -> None:
+async def refusal_forgotten(_original: Callable[..., Awaitable[None]], *_arguments: object, **_response: bool) -> None:
     """A real-time refusal isn't kept, so the card's next offline charge is billed. Reported as ``billed-against-refusal``."""
 
 

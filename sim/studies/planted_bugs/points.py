@@ -22,7 +22,7 @@ if TYPE_CHECKING:
     from nodes.domain.session import Session
     from nodes.errors import RecargaError
     from nodes.requests.actions import Query
-    from nodes.responses.answer import Answer, PointVersion
+    from nodes.responses.response import PointVersion, Response
     from nodes.util.supervisor import Supervisor
     from nodes.util.trusted_clock import TrustedClock
 
@@ -162,7 +162,7 @@ def point_stays_in_future(original: Callable[..., None], actor: Any, by_ms: int,
 class _OldCopy(NamedTuple):
     """The outdated response that ``read_from_old_copy`` gives to reads of a point."""
 
-    answer: Answer
+    response: Response
     point: Point
     """The point is kept alive here, so that no other point gets its ``id()``."""
 
@@ -176,34 +176,37 @@ def _apply_and_copy(
     original: Callable[..., tuple[Any, ...]], point: Point, event: Event, at_ms: int, key: str | None = None
 ) -> tuple[Any, ...]:
     """Apply an event as usual, and at every eighth change store the response that a read of the point would get now."""
-    from nodes.responses.answer import Answer
     from nodes.responses.record_json import encode
+    from nodes.responses.response import Response
 
     changed = original(point, event, at_ms, key)
     if point.seq % _CHANGES_PER_COPY == 1:
-        answer = Answer(200, encode(point, at_ms), (point.epoch, point.seq))
-        _old_copies[id(point)] = _OldCopy(answer, point)
+        response = Response(200, encode(point, at_ms), (point.epoch, point.seq))
+        _old_copies[id(point)] = _OldCopy(response, point)
     return changed
 
 
 # This bug replaces two functions: ``_apply_and_copy`` makes the copies, and ``read_from_old_copy`` answers from them.
 @planted_bug(
-    "nodes.actors.answers:query_answer", "P5", budget_seeds=20, also={"nodes.domain.apply:apply_event": _apply_and_copy}
+    "nodes.actors.responses:query_response",
+    "P5",
+    budget_seeds=20,
+    also={"nodes.domain.apply:apply_event": _apply_and_copy},
 )
 def read_from_old_copy(
-    original: Callable[..., Answer],
+    original: Callable[..., Response],
     query: Query,
     point: Point,
     subject: Reservation | Session | None,
     version: PointVersion,
     now_ms: int,
-) -> Answer:
+) -> Response:
     """Reads of a point return a copy that is renewed only every eight changes. Reported as ``real-time``."""
     from nodes.requests.actions import ReadPoint
 
     old_copy = _old_copies.get(id(point))
     if isinstance(query, ReadPoint) and old_copy is not None:
-        return old_copy.answer
+        return old_copy.response
     return original(query, point, subject, version, now_ms)
 
 
@@ -303,8 +306,8 @@ def mailbox_unbounded(
     original(mailbox, handle, backpressure, call_soon, capacity=2**62, burst=burst, supervisor=supervisor)
 
 
-@planted_bug("nodes.responses.problems:error_answer", "P10", budget_seeds=20)
-def retry_after_missing(original: Callable[..., Answer], error: RecargaError) -> Answer:
+@planted_bug("nodes.responses.problems:error_response", "P10", budget_seeds=20)
+def retry_after_missing(original: Callable[..., Response], error: RecargaError) -> Response:
     """Requests that are rejected because a point, a node or an owner is overloaded or unreachable get no
     ``Retry-After``. Reported as ``retry-after``.
     """

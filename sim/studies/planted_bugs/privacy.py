@@ -17,7 +17,7 @@ if TYPE_CHECKING:
     from nodes.ports import JournalEvent
     from nodes.requests.actions import Query
     from nodes.requests.request import Request
-    from nodes.responses.answer import Answer, PointVersion
+    from nodes.responses.response import PointVersion, Response
 
 _PUBLIC_EVENT = "nodes.cluster.event_stream:own_event_item"
 
@@ -67,15 +67,15 @@ def driver_in_public_feed(
         changes.reservations[event.reservation_id]["driver_id"] = event.driver_id
 
 
-@planted_bug("nodes.actors.answers:query_answer", "P12", budget_seeds=5)
+@planted_bug("nodes.actors.responses:query_response", "P12", budget_seeds=5)
 def anybody_reads_a_booking(
-    original: Callable[..., Answer],
+    original: Callable[..., Response],
     query: Query,
     point: Point,
     subject: Reservation | Session | None,
     version: PointVersion,
     now_ms: int,
-) -> Answer:
+) -> Response:
     """Anybody can read a reservation or session by id alone. Reported as ``name-shown``."""
     anybodys: Any = query
     return original(query if subject is None else replace(anybodys, driver_id=None), point, subject, version, now_ms)

@@ -24,7 +24,7 @@ if TYPE_CHECKING:
     from nodes.features.stations.ocpp.schemas import CallFailed
     from nodes.features.stations.transactions.matching import Match, Matcher
     from nodes.features.stations.warnings import StationWarnings
-    from nodes.responses.answer import Answer
+    from nodes.responses.response import Response
     from nodes.store.journal import Journal, Reply
 
 _LATE_MS = 60_000
@@ -78,13 +78,13 @@ def offline_session_billed_to_another(
     settings={"virtual": {"crash_at_commit_share": 0.05, "fsync_ms": {"uniform": [5, 50]}}},
 )
 def station_answered_before_fsync(
-    original: Callable[..., None], journal: Journal, segment: int, reply: Reply, answer: Answer
+    original: Callable[..., None], journal: Journal, segment: int, reply: Reply, response: Response
 ) -> None:
     """Stations get responses before their reports are on disk, and a crash in between loses the reports.
 
     Reported as ``billed-less`` and ``not-billed``.
     """
-    original(journal, 0, reply, answer)
+    original(journal, 0, reply, response)
 
 
 def _idle_time_counts(original: Callable[..., Session], session: Session, at_ms: int, register_wh: int) -> Session:

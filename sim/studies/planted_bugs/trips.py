@@ -18,7 +18,7 @@ if TYPE_CHECKING:
     from nodes.features.trips.trip_store import ActiveTrip, TripStore
     from nodes.requests.actions import ReadDecision
     from nodes.requests.request import Request
-    from nodes.responses.answer import Answer
+    from nodes.responses.response import Response
 
 
 @planted_bug("nodes.domain.decide:decide", "P3", budget_seeds=100, needs_trips=True)
@@ -85,11 +85,11 @@ def stops_share_a_key(original: Callable[..., Request], self: Any, at: int, inde
     needs_trips=True,
 )
 async def key_under_way_not_joined(
-    original: Callable[..., Coroutine[Any, Any, ActiveTrip | Answer | None]],
+    original: Callable[..., Coroutine[Any, Any, ActiveTrip | Response | None]],
     trip_store: TripStore,
     key: str,
     fingerprint: str,
-) -> ActiveTrip | Answer | None:
+) -> ActiveTrip | Response | None:
     """A repeated idempotency key whose trip is still being decided begins another trip. Reported as ``two-effects``,
     ``two-answers`` and ``refused-and-reserved``.
     """

@@ -17,7 +17,7 @@ if TYPE_CHECKING:
     from nodes.domain.waiting.line import Line
     from nodes.features.waiting.entries import Entries
     from nodes.requests.request import Request
-    from nodes.responses.answer import Answer
+    from nodes.responses.response import Response
     from nodes.store.journal import Journal
 
 _LINE = ("line",)
@@ -25,15 +25,15 @@ _LINE = ("line",)
 
 def _after_commit(journal: Journal, act: Callable[[], object]) -> None:
     """Call ``act`` when the journal's present contents are on disk."""
-    from nodes.responses.answer import Answer
+    from nodes.responses.response import Response
 
-    def on_done(committed: asyncio.Future[Answer]) -> None:
+    def on_done(committed: asyncio.Future[Response]) -> None:
         if committed.exception() is None:
             act()
 
     committed = asyncio.get_running_loop().create_future()
     committed.add_done_callback(on_done)
-    journal.reply_when_durable(journal.head, committed, Answer(204, b""))
+    journal.reply_when_durable(journal.head, committed, Response(204, b""))
 
 
 @planted_bug(
@@ -83,9 +83,11 @@ def entry_written_later(original: Callable[..., int], journal: Journal, record: 
 
 
 @planted_bug("nodes.actors.node_actor:NodeActor.handle", "P4", budget_seeds=10, scenario=_LINE)
-async def key_per_point(original: Callable[..., Awaitable[Answer]], node_actor: NodeActor, request: Request) -> Answer:
+async def key_per_point(
+    original: Callable[..., Awaitable[Response]], node_actor: NodeActor, request: Request
+) -> Response:
     """A request for any point uses a separate idempotency key for each point tried, so a repetition doesn't find the
-    first answer.
+    first response.
 
     Reported as ``not-one-effect`` and ``two-answers``.
     """

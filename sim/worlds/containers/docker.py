@@ -19,7 +19,7 @@ from sim.errors import LaboratoryError
 
 PROJECT_LABEL = "com.docker.compose.project"
 LOCAL_HOSTS = ("localhost", "127.0.0.1", "::1")
-_ANSWER_S = 300.0
+_RESPONSE_S = 300.0
 """Longest time that a command of Docker may take, except for a build."""
 _POLL_S = 0.5
 _SHOWN_CHARS = 1_000
@@ -92,10 +92,10 @@ async def output_of(command: Sequence[str], folder: Path | None = None) -> str:
     """Run a command in a folder, and return its standard output. Raises ``DockerError``."""
     process = await _start(command, folder, PIPE, PIPE)
     try:
-        async with asyncio.timeout(_ANSWER_S):
+        async with asyncio.timeout(_RESPONSE_S):
             output, errors = await process.communicate()
     except TimeoutError:
-        raise DockerError(f"{_words(command)} did not end within {_ANSWER_S:.0f} s") from None
+        raise DockerError(f"{_words(command)} did not end within {_RESPONSE_S:.0f} s") from None
     finally:
         await _end(process)
     if process.returncode:

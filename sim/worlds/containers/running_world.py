@@ -38,10 +38,10 @@ class RunningProjectWorld(RemoteWorld):
                     continue
                 filled.append(node_id)
                 for entry in entries:
-                    async with session.post(f"{url}/v1/points", json={"currency": "BRL"} | entry) as answer:
-                        if not answer.ok:
+                    async with session.post(f"{url}/v1/points", json={"currency": "BRL"} | entry) as response:
+                        if not response.ok:
                             raise RemoteError(
-                                f"{node_id} has no points, and refuses the scenario's: {await answer.text()}"
+                                f"{node_id} has no points, and refuses the scenario's: {await response.text()}"
                             )
         return filled
 

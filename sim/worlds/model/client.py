@@ -10,10 +10,10 @@ from simpy.events import Event
 from nodes.domain.session import ChargeState
 from nodes.requests.actions import CancelTrip, PlanTrip
 from nodes.requests.request import Request
-from nodes.responses.answer import Answer
+from nodes.responses.response import Response
 from sim.fleet.client.fleet_client import FleetClient
 from sim.fleet.client.request_client import Answered, Identity, ObservedVersion
-from sim.fleet.client.request_outcome import RequestOutcome, recorded_answer, trip_of
+from sim.fleet.client.request_outcome import RequestOutcome, recorded_response, trip_of
 from sim.fleet.client.target import NotSentError, PointSearch
 from sim.records.history import Json
 from sim.scenario.schema import Scenario
@@ -51,7 +51,7 @@ def _has_plain_visits(scenario: Scenario) -> bool:
 class NoNodes:
     """Placeholder for the port to the nodes in a world without nodes. ``ModelClient`` never sends anything."""
 
-    async def _refuse(self, *_: Any, **__: Any) -> Answer:
+    async def _refuse(self, *_: Any, **__: Any) -> Response:
         raise NotSentError
 
     ask = search_points = read_view = _refuse
@@ -100,7 +100,7 @@ class ModelClient(FleetClient):
         else:
             about = request.point_id
             outcome = self.points.ask(request, now_ms)
-        self._record(caller, f, node_id, about, value, outcome, recorded_answer(f, outcome.kind, outcome.body, value))
+        self._record(caller, f, node_id, about, value, outcome, recorded_response(f, outcome.kind, outcome.body, value))
         return Answered(outcome)
 
     def search_points(self, caller: Identity, node_id: str, search: PointSearch) -> Event:
@@ -144,11 +144,11 @@ class ModelClient(FleetClient):
         point_id: str | None,
         value: Json,
         outcome: RequestOutcome,
-        answer: Json | None,
+        response: Json | None,
     ) -> None:
         """Record a request and its outcome, both with the same time.
 
-        ``answer`` is the part of the response's body that the history keeps.
+        ``response`` is the part of the response's body that the history keeps.
         """
         time_ns = self.bridge.elapsed_ns()
         self.counts[f"{f}.{outcome.kind}"] += 1
@@ -171,7 +171,7 @@ class ModelClient(FleetClient):
         if self.is_tidying(caller, time_ns):
             invoke["tidying"] = True
         completion["type"] = outcome.kind
-        completion["value"] = answer
+        completion["value"] = response
         completion["status"] = outcome.status
         if outcome.error:
             self.counts[f"error.{outcome.error}"] += 1

@@ -6,7 +6,7 @@ from typing import cast
 
 import orjson
 
-from nodes.actors.answers import subject_id
+from nodes.actors.responses import subject_id
 from nodes.domain.apply import Subject, apply
 from nodes.domain.billing.bill import Bill
 from nodes.domain.commands import Cancel, ChangePoint, ClearFault, Command, MoveReservation, ReportFault, Stop, Tick

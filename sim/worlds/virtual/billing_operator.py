@@ -18,7 +18,7 @@ from nodes.cluster.peers.http_encoding import HttpRequest
 from nodes.domain.history.erasure import UNKNOWN_DRIVER
 from nodes.domain.ids import owner_of
 from nodes.node import Node
-from nodes.responses.answer import Answer
+from nodes.responses.response import Response
 from sim.city.city import City
 from sim.engine.randomness import Randomness
 from sim.records.history import Json
@@ -28,7 +28,7 @@ from sim.worlds.virtual.node_adapter import ApiAdapter
 from sim.worlds.virtual.received import ReceivedLog
 from sim.worlds.virtual.world import VirtualWorld
 
-_ANSWER_S = 10.0
+_RESPONSE_S = 10.0
 _ATTEMPTS = 3
 _BILLS_READ = 30
 _DIMENSIONS = ("FLAT", "ENERGY", "TIME", "PARKING_TIME")
@@ -53,7 +53,7 @@ class _Api(ApiAdapter):
         handler = RequestHandler(node, None)
         self._app.router.routes.extend(api_routes(node, handler))
 
-    async def call(self, method: str, path: str, body: Json | None) -> Answer:
+    async def call(self, method: str, path: str, body: Json | None) -> Response:
         content = b"" if body is None else orjson.dumps(body)
         return await self._send(HttpRequest(method, path, {"Content-Type": "application/json"}, content))
 
@@ -166,7 +166,7 @@ class BillingOperator(VirtualFeature):
             paths = [f"{paths[0]}&node={node_id}"]
         for path in paths:
             if body := await self._ask(node_id, "GET", path):
-                self._received.on_response(node_id, driver_id, orjson.dumps(body))
+                self._received.on_body(node_id, driver_id, orjson.dumps(body))
                 for bill in body.get("items", ()):
                     self._show(bill)
 
@@ -215,11 +215,11 @@ class BillingOperator(VirtualFeature):
                 if node_id not in self._apis or self._apis[node_id].node is not host.node:
                     self._apis[node_id] = _Api(host.node)
                 task = host.spawn(self._apis[node_id].call(method, path, body))
-                await asyncio.wait([task], timeout=_ANSWER_S)
-                answer = task.result() if task.done() and not task.cancelled() else None
-                if answer is not None and answer.status < 429:
-                    return answer.json() if answer.status < 300 else None
-            await asyncio.sleep(_ANSWER_S)
+                await asyncio.wait([task], timeout=_RESPONSE_S)
+                response = task.result() if task.done() and not task.cancelled() else None
+                if response is not None and response.status < 429:
+                    return response.json() if response.status < 300 else None
+            await asyncio.sleep(_RESPONSE_S)
         return None
 
     def _write(self, kind: str, **members: object) -> None:

@@ -59,18 +59,18 @@ class WritableDatabase(Protocol):
 class ClosedDatabase:
     """A copy of a database, opened without starting a new epoch."""
 
-    def __init__(self, path: Path, node_id: str, answer_retention_ms: int) -> None:
+    def __init__(self, path: Path, node_id: str, response_retention_ms: int) -> None:
         self.path = path
         self._connection = sqlite3.connect(path, isolation_level=None)
         for setting in FLEETING:
             self._connection.execute(setting)
         self._writer = SqliteBatchWriter(self._connection)
         self._node_id = node_id
-        self._answer_retention_ms = answer_retention_ms
+        self._response_retention_ms = response_retention_ms
 
     def append(self, batch: Batch) -> None:
         """Write a batch's rows into the copy, with the production code's SQLite writer."""
-        self._writer.write(rows_of(batch, self._node_id, answer_retention_ms=self._answer_retention_ms))
+        self._writer.write(rows_of(batch, self._node_id, response_retention_ms=self._response_retention_ms))
 
     def close(self) -> None:
         """Close the SQLite connection to the copy."""
@@ -319,7 +319,7 @@ class VirtualDisk:
     def _add_durable(self, batch: Batch) -> None:
         self.contents.add(batch)
         self._durable.events += batch.events
-        self._durable.answers += batch.answers
+        self._durable.responses += batch.responses
         self._durable.registered |= batch.registered
         self._durable.readings += batch.readings
         self._durable.signed_values += batch.signed_values

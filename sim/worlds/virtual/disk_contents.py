@@ -1,6 +1,6 @@
-"""Knows what is durable on each simulated disk, and records that for every answer at the moment when its owner sends it.
+"""Knows what is durable on each simulated disk, and records that for every response at the moment when its owner sends it.
 
-The audit compares the answers with these records (``sim.audit.durability.p2_on_disk``).
+The audit compares the responses with these records (``sim.audit.durability.p2_on_disk``).
 """
 
 import sqlite3
@@ -15,7 +15,7 @@ from nodes.domain.ids import owner_of
 from nodes.ports import Batch
 from nodes.requests.actions import CancelTrip, PlanTrip, ReadDecision, ReadTrip
 from nodes.requests.request import Request
-from nodes.responses.answer import Answer
+from nodes.responses.response import Response
 from nodes.store.sqlite import file as sqlite_file
 
 OnDisk = tuple[str, int | str, int, bool | None]
@@ -61,7 +61,7 @@ class DiskContents:
         if self._syncs_at_commit:
             for event in batch.events:
                 self.seqs[event.point_id] = event.point_seq
-            for cached in batch.answers:
+            for cached in batch.responses:
                 self.keys.add(_as_sent(cached.key))
 
 
@@ -70,19 +70,19 @@ def _as_sent(stored_key: str) -> str:
     return stored_key.partition("\n")[0]
 
 
-class SentAnswers:
-    """Keeps the record of each answer that an owner has sent, until a client takes the record for the history."""
+class SentResponses:
+    """Keeps the record of each response that an owner has sent, until a client takes the record for the history."""
 
     def __init__(self, contents_of: Callable[[str], DiskContents]) -> None:
         """``contents_of`` returns the contents of a machine's disk."""
         self.changes: set[str] = set()
-        """Keys of the acknowledged changes. The first answer under each key could have been sent too early."""
+        """Keys of the acknowledged changes. The first response under each key could have been sent too early."""
         self._contents_of = contents_of
         self._records: dict[tuple[str | None, int, int], OnDisk] = {}
 
-    def on_answer(self, machine: str, request: Request, answer: Answer) -> None:
-        """Record an answer that a machine is sending, if the answer reports the state of the node's own point or trip."""
-        report = _report(request, answer)
+    def on_response(self, machine: str, request: Request, response: Response) -> None:
+        """Record a response that a machine is sending, if the response reports the state of the node's own point or trip."""
+        report = _report(request, response)
         if report is None:
             return
         subject, reported, is_stored = report
@@ -92,11 +92,11 @@ class SentAnswers:
         is_key_durable = None
         if is_stored and request.key is not None:
             is_key_durable = _as_sent(request.key) in contents.keys
-            if answer.status < 300:
+            if response.status < 300:
                 self.changes.add(request.key)
         record = subject, reported, contents.seqs.get(subject, 0), is_key_durable
         # Of several equal answers, the first was sent with the least on disk.
-        self._records.setdefault(_identity(request, answer), record)
+        self._records.setdefault(_identity(request, response), record)
 
     def on_request(self, machine: str, request: Request) -> None:
         """Record a coordinator's request to confirm a stop, which reports the trip's decision."""
@@ -104,32 +104,32 @@ class SentAnswers:
             record = action.trip_id, "CONFIRMED", self._contents_of(machine).seqs.get(action.trip_id, 0), None
             self._records.setdefault((action.trip_id, 0, 0), record)
 
-    def take(self, request: Request, answer: Answer) -> OnDisk | None:
-        """Return and forget the record of an answer that has reached a client."""
-        return self._records.pop(_identity(request, answer), None)
+    def take(self, request: Request, response: Response) -> OnDisk | None:
+        """Return and forget the record of a response that has reached a client."""
+        return self._records.pop(_identity(request, response), None)
 
     def remaining(self) -> list[OnDisk]:
-        """Return the records of the messages that reached no client: those between nodes, and lost answers."""
+        """Return the records of the messages that reached no client: those between nodes, and lost responses."""
         return list(self._records.values())
 
 
-def _identity(request: Request, answer: Answer) -> tuple[str | None, int, int]:
-    """Return what an answer keeps on its way through a forwarding node."""
-    return request.key, answer.status, hash(answer.body)
+def _identity(request: Request, response: Response) -> tuple[str | None, int, int]:
+    """Return what a response keeps on its way through a forwarding node."""
+    return request.key, response.status, hash(response.body)
 
 
-def _report(request: Request, answer: Answer) -> tuple[str, int | str, bool] | None:
-    """Return the point or trip of an answer, its reported ``seq`` or status, and whether nodes store such an answer."""
+def _report(request: Request, response: Response) -> tuple[str, int | str, bool] | None:
+    """Return the point or trip of a response, its reported ``seq`` or status, and whether nodes store such a response."""
     action = request.action
-    is_success = answer.status < 300
+    is_success = response.status < 300
     if is_success and isinstance(action, ReadDecision):
-        status = answer.json()["status"]
+        status = response.json()["status"]
         is_presumed = status in ("PENDING", "ABORTED")  # after a crash, a trip without a durable decision is aborted
         return None if is_presumed else (action.trip_id, status, False)
     if is_success and isinstance(action, PlanTrip | CancelTrip | ReadTrip):
-        trip = answer.json()
-        return trip["id"], trip["status"], answer.status == 201
-    seq = 0 if answer.version is None else answer.version[1]
+        trip = response.json()
+        return trip["id"], trip["status"], response.status == 201
+    seq = 0 if response.version is None else response.version[1]
     if isinstance(action, ReserveAny | MoveReservation):  # the node chooses the point, and a waiting entry has none
-        return (answer.json().get("point_id") or request.point_id, seq, True) if is_success else None
+        return (response.json().get("point_id") or request.point_id, seq, True) if is_success else None
     return (request.point_id, seq, True) if seq else None

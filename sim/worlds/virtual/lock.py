@@ -5,7 +5,7 @@ from collections.abc import Callable
 
 from nodes.errors import StoreFailed
 from nodes.requests.request import Request
-from nodes.responses.answer import Answer
+from nodes.responses.response import Response
 from sim.fleet.client.target import PointSearch
 from sim.worlds.virtual.disk import VirtualDisk
 from sim.worlds.virtual.node_adapter import NodeAdapter
@@ -33,7 +33,7 @@ class VirtualLock:
     async def renew(self) -> None:
         """Renew the lock, which takes as long as a disk read. Raises ``StoreFailed`` if the lock is no longer held.
 
-        The answer reflects the state at the time of the call, however late the process reads it.
+        The response reflects the state at the time of the call, however late the process reads it.
         """
         is_held = self.is_held
         takes_s = self._disk.read_s()
@@ -54,24 +54,24 @@ class SupersededAdapter:
         self._adapter = adapter
         self._on_act = on_act
 
-    async def ask(self, request: Request, timeout_ms: int, forwarded_by: str | None) -> Answer:
-        """Pass a request to the superseded process, and report an answer with a status below 429 as served."""
-        answer = await self._adapter.ask(request, timeout_ms, forwarded_by)
-        return self._watch(f"{type(request.action).__name__} of {request.point_id}", answer)
+    async def ask(self, request: Request, timeout_ms: int, forwarded_by: str | None) -> Response:
+        """Pass a request to the superseded process, and report a response with a status below 429 as served."""
+        response = await self._adapter.ask(request, timeout_ms, forwarded_by)
+        return self._watch(f"{type(request.action).__name__} of {request.point_id}", response)
 
-    async def search_points(self, search: PointSearch) -> Answer:
-        """Pass a search to the superseded process, and report an answer with a status below 429 as served."""
+    async def search_points(self, search: PointSearch) -> Response:
+        """Pass a search to the superseded process, and report a response with a status below 429 as served."""
         return self._watch("a search", await self._adapter.search_points(search))
 
-    async def read_view(self, point_id: str) -> Answer:
+    async def read_view(self, point_id: str) -> Response:
         """Return the superseded process's view of a point. Not reported, because a view carries no guarantee."""
         return await self._adapter.read_view(point_id)
 
-    async def nodes(self) -> Answer:
-        """Return the superseded process's membership list, without reporting the answer."""
+    async def nodes(self) -> Response:
+        """Return the superseded process's membership list, without reporting the response."""
         return await self._adapter.nodes()
 
-    def _watch(self, what: str, answer: Answer) -> Answer:
-        if answer.status < 429:
-            self._on_act(f"answered {what} with {answer.status}")
-        return answer
+    def _watch(self, what: str, response: Response) -> Response:
+        if response.status < 429:
+            self._on_act(f"answered {what} with {response.status}")
+        return response

@@ -9,8 +9,8 @@ from nodes.cluster.peers.in_flight_limit import InFlightLimit
 from nodes.errors import PeerTimeout, PeerUnreachable
 from nodes.requests.actions import Ping
 from nodes.requests.request import Request
-from nodes.responses.answer import Answer
-from sim.fleet.client.target import NoAnswerError, NotSentError, PointSearch
+from nodes.responses.response import Response
+from sim.fleet.client.target import NoResponseError, NotSentError, PointSearch
 from sim.scenario.quantities import VEHICLES
 from sim.worlds.virtual.connections import BrokenError, Connections, Listener, RefusedError
 from sim.worlds.virtual.network import Chance
@@ -28,11 +28,11 @@ class Peer(Listener, Protocol):
 
 async def _serve(
     connections: Connections, peer: Peer, request: Request, timeout_ms: int, forwarded_by: str | None
-) -> Answer:
-    """Execute a request at a node, and report the answer that the node is about to send."""
-    answer = await peer.adapter.ask(request, deadline_ms(timeout_ms), forwarded_by)
-    connections.on_served(peer.machine, request, answer)
-    return answer
+) -> Response:
+    """Execute a request at a node, and report the response that the node is about to send."""
+    response = await peer.adapter.ask(request, deadline_ms(timeout_ms), forwarded_by)
+    connections.on_served(peer.machine, request, response)
+    return response
 
 
 class VirtualPeers:
@@ -54,7 +54,7 @@ class VirtualPeers:
         """
         self.on_request: Callable[[str, Request], None] = lambda _node_id, _request: None
         """Called with the receiver's id and the request, for every request sent."""
-        self.on_answer: Callable[[str, Request, Answer], None] | None = None
+        self.on_response: Callable[[str, Request, Response], None] | None = None
         """Called with this node's id, a request, and the response that has arrived."""
         self._node_id = node_id
         self._machine = machine or node_id
@@ -64,8 +64,8 @@ class VirtualPeers:
         self._in_flight = InFlightLimit(requests_max)
         self._serial = 0
 
-    async def ask(self, node_id: str, url: str, request: Request, timeout_ms: int) -> Answer:
-        """Send a request over the simulated network to the node at ``url``, and return the answer, whatever the status.
+    async def ask(self, node_id: str, url: str, request: Request, timeout_ms: int) -> Response:
+        """Send a request over the simulated network to the node at ``url``, and return the response, whatever the status.
 
         Raises ``PeerUnreachable`` if the peer certainly did not act, and ``PeerTimeout`` if the peer may have acted.
         """
@@ -83,7 +83,7 @@ class VirtualPeers:
             if cpu is not None:
                 cpu.forward()
             try:
-                answer = await self._connections.call(
+                response = await self._connections.call(
                     self._machine,
                     peer,
                     label,
@@ -98,10 +98,10 @@ class VirtualPeers:
             if cpu is not None:
                 await cpu.turn()
             if self._proxy is not None:
-                answer = self._proxy.reply(node_id, self._node_id, request, answer)
-            if self.on_answer is not None:
-                self.on_answer(self._node_id, request, answer)
-            return answer
+                response = self._proxy.reply(node_id, self._node_id, request, response)
+            if self.on_response is not None:
+                self.on_response(self._node_id, request, response)
+            return response
 
     async def close(self) -> None:
         """Do nothing: the simulated connections don't belong to this port."""
@@ -114,7 +114,7 @@ class VirtualTarget:
         self, hosts: Mapping[str, Peer], connections: Connections, chance: Chance, *, repeat_share: float
     ) -> None:
         self.repeat_share = repeat_share
-        self.on_answer: Callable[[str, Request | None, Answer], None] = lambda _node_id, _request, _answer: None
+        self.on_response: Callable[[str, Request | None, Response], None] = lambda _node_id, _request, _response: None
         """Called with the node, the request and the response of every answered call.
 
         The request is None for searches and reads of views.
@@ -124,12 +124,12 @@ class VirtualTarget:
         self._chance = chance
         self._serial = 0
 
-    async def ask(self, node_id: str, request: Request, timeout_ms: int) -> Answer:
-        """Send a request to a node over the simulated network. Raises ``NotSentError`` or ``NoAnswerError``."""
+    async def ask(self, node_id: str, request: Request, timeout_ms: int) -> Response:
+        """Send a request to a node over the simulated network. Raises ``NotSentError`` or ``NoResponseError``."""
         host = self._hosts[node_id]
         label = request.key or self._label(request.point_id)
 
-        def serve() -> Coroutine[Any, Any, Answer]:
+        def serve() -> Coroutine[Any, Any, Response]:
             return _serve(self._connections, host, request, timeout_ms, None)
 
         if request.key is not None and self.repeat_share and self._chance.of(label).random() < self.repeat_share:
@@ -137,14 +137,14 @@ class VirtualTarget:
             self._connections.send_copy(VEHICLES, host, f"{label} copy", serve, request.action)
         return await self._send(node_id, label, serve, timeout_ms, request.action, request)
 
-    async def search_points(self, node_id: str, search: PointSearch, timeout_ms: int) -> Answer:
-        """Send a point search to a node over the simulated network. Raises ``NotSentError`` or ``NoAnswerError``."""
+    async def search_points(self, node_id: str, search: PointSearch, timeout_ms: int) -> Response:
+        """Send a point search to a node over the simulated network. Raises ``NotSentError`` or ``NoResponseError``."""
         host = self._hosts[node_id]
         label = self._label("look")
         return await self._send(node_id, label, lambda: host.adapter.search_points(search), timeout_ms, search)
 
-    async def read_view(self, node_id: str, point_id: str, timeout_ms: int) -> Answer:
-        """Read a node's view of a point over the simulated network. Raises ``NotSentError`` or ``NoAnswerError``."""
+    async def read_view(self, node_id: str, point_id: str, timeout_ms: int) -> Response:
+        """Read a node's view of a point over the simulated network. Raises ``NotSentError`` or ``NoResponseError``."""
         host = self._hosts[node_id]
         return await self._send(node_id, self._label(point_id), lambda: host.adapter.read_view(point_id), timeout_ms)
 
@@ -152,20 +152,20 @@ class VirtualTarget:
         self,
         node_id: str,
         label: str,
-        serve: Callable[[], Coroutine[Any, Any, Answer]],
+        serve: Callable[[], Coroutine[Any, Any, Response]],
         timeout_ms: int,
         action: object = None,
         request: Request | None = None,
-    ) -> Answer:
+    ) -> Response:
         try:
             host = self._hosts[node_id]
-            answer = await self._connections.call(VEHICLES, host, label, serve, timeout_ms / 1000, action)
+            response = await self._connections.call(VEHICLES, host, label, serve, timeout_ms / 1000, action)
         except RefusedError as error:
             raise NotSentError(str(error)) from error
         except BrokenError as error:
-            raise NoAnswerError(error.reason) from error
-        self.on_answer(node_id, request, answer)
-        return answer
+            raise NoResponseError(error.reason) from error
+        self.on_response(node_id, request, response)
+        return response
 
     def _label(self, what: str) -> str:
         self._serial += 1

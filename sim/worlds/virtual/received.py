@@ -14,7 +14,7 @@ from pathlib import Path
 
 import orjson
 
-from nodes.actors.answers import POINT_COMMANDS
+from nodes.actors.responses import POINT_COMMANDS
 from nodes.cluster.event_reader import read_events
 from nodes.cluster.event_stream import StreamItem
 from nodes.cluster.peers.http_encoding import http_request
@@ -28,7 +28,7 @@ from nodes.ports import JournalEvent, Message
 from nodes.requests.actions import BookingKind, Ping, ReadBookings, ReadPoint, ReadReservation, ReadSession, ReadTrip
 from nodes.requests.principal import Caller, Principal, Role
 from nodes.requests.request import Request
-from nodes.responses.answer import Answer
+from nodes.responses.response import Response
 from sim.fleet.client.request_client import LONG_TIMEOUT_MS
 from sim.worlds.virtual.node_adapter import NodeAdapter
 
@@ -62,16 +62,16 @@ class ReceivedLog:
         """How often each text, without its numerals, was recorded, by channel."""
         self._sent: Counter[type] = Counter()
 
-    def on_answer(self, node_id: str, request: Request | None, answer: Answer) -> None:
+    def on_response(self, node_id: str, request: Request | None, response: Response) -> None:
         """Record a response, except to the operator. ``request`` is None for a search or a read of a view."""
         action = None if request is None else request.action
         driver_id = getattr(action, "driver_id", "")
         if driver_id is None or isinstance(action, POINT_COMMANDS):  # only operators name no driver
             return
-        is_booking = driver_id and (answer.status < 400 or b'"trip_id"' in answer.body)
-        self._add(b"response", node_id, driver_id, answer.body, if_rare=not is_booking)
+        is_booking = driver_id and (response.status < 400 or b'"trip_id"' in response.body)
+        self._add(b"response", node_id, driver_id, response.body, if_rare=not is_booking)
 
-    def on_response(self, node_id: str, driver_id: str, body: bytes) -> None:
+    def on_body(self, node_id: str, driver_id: str, body: bytes) -> None:
         """Record the response to a driver's HTTP request that has no ``Request`` object."""
         self._add(b"response", node_id, driver_id, body)
 
@@ -91,10 +91,10 @@ class ReceivedLog:
             http = http_request(request, LONG_TIMEOUT_MS)
             self._add(b"peer", node_id, "", f"{http.method} {http.path} {http.headers} ".encode() + http.body)
 
-    def on_peer_answer(self, node_id: str, request: Request, answer: Answer) -> None:
+    def on_peer_response(self, node_id: str, request: Request, response: Response) -> None:
         """Record the response that a node gets from another."""
         if not isinstance(request.action, Ping):
-            self._add(b"reply", node_id, "", answer.body)
+            self._add(b"reply", node_id, "", response.body)
 
     def watch(self, node: Node) -> None:
         """Record a node's event stream from now on."""
@@ -129,17 +129,17 @@ class ReceivedLog:
                 requests[type(request.action)].append(request)
                 last_driver = getattr(item.source.event, "driver_id", None)
         for request in (request for newest in requests.values() for request in newest):
-            answer = await adapter.ask(request, LONG_TIMEOUT_MS, None)
+            response = await adapter.ask(request, LONG_TIMEOUT_MS, None)
             # A refusal repeats the id that was asked for, which tells the stranger nothing.
-            is_echo = isinstance(request.action, ReadTrip) and answer.status >= 400
-            text = answer.body.replace(request.point_id.encode(), b"ID") if is_echo else answer.body
+            is_echo = isinstance(request.action, ReadTrip) and response.status >= 400
+            text = response.body.replace(request.point_id.encode(), b"ID") if is_echo else response.body
             self._add(b"response", node.id, _STRANGER, text)
         for kind in BookingKind:  # not by the adapter: FastAPI reads the parameters of lists in a thread
-            answer = await node.dispatcher.ask(Request(node.id, ReadBookings(kind, _TRIED_MAX, _STRANGER)))
-            self._add(b"response", node.id, _STRANGER, answer.body)
+            response = await node.dispatcher.ask(Request(node.id, ReadBookings(kind, _TRIED_MAX, _STRANGER)))
+            self._add(b"response", node.id, _STRANGER, response.body)
         charges = ChargeQuery(BillQuery(is_by_end=True, driver_id=_STRANGER, limit=_TRIED_MAX), 0, has_totals=False)
-        answer = await node.catch_errors(node.billing.charges.page(charges, [node.id], None))
-        self._add(b"response", node.id, _STRANGER, answer.body)
+        response = await node.catch_errors(node.billing.charges.page(charges, [node.id], None))
+        self._add(b"response", node.id, _STRANGER, response.body)
         for table in EXPORTED if last_driver else ():  # the beginning of what a driver's export has of each
             rows, _ = await node.store.read_long(export_driver, last_driver or "", table, None, _TRIED_MAX)
             self._add(b"response", node.id, last_driver or "", orjson.dumps(rows))

@@ -24,7 +24,7 @@ from sim.worlds.virtual.broker import VirtualBroker
 from sim.worlds.virtual.checks.convergence import NotReadyError
 from sim.worlds.virtual.checks.view_setbacks import OnSetback
 from sim.worlds.virtual.connections import Connections
-from sim.worlds.virtual.disk_contents import SentAnswers
+from sim.worlds.virtual.disk_contents import SentResponses
 from sim.worlds.virtual.fault_injector import FaultInjector, InjectedFaults
 from sim.worlds.virtual.feature import VirtualFeature
 from sim.worlds.virtual.forger import Forger
@@ -44,7 +44,7 @@ _CALM_WARM_UP_S = 45.0
 """The last part of the warm-up, in which no node is killed. A node that is killed at each start would never get ready."""
 _POLL_S = 0.1
 _CRASH_AT_ANSWER_FACTOR = 5
-"""Factor on the probability of a crash right after an answer that is sent during a commit.
+"""Factor on the probability of a crash right after a response that is sent during a commit.
 
 Such a crash reveals answers that report changes before the changes are durable.
 """
@@ -100,17 +100,17 @@ class VirtualWorld:
             proxy=self.proxy if companies else None,
             has_standbys=scenario.has_standbys,
         )
-        self.connections.on_answer = self._on_answer
+        self.connections.on_response = self._on_response
         self._commit_rng = randomness.stream("crash_at_commit")
-        self._answer_rng = randomness.stream("crash_at_answer")
+        self._response_rng = randomness.stream("crash_at_answer")
         self._crash_share = virtual.crash_at_commit_share
         add_meters(city, scenario)
         self.outside_writes = self.shared.outside_writes
         self.machines = Machines(scenario, city, folder, self.shared, self._on_commit)
         self.hosts = self.machines.hosts
-        self.sent_answers = SentAnswers(lambda machine: self.machines.all[machine].disk.contents)
-        self.connections.on_served = self.sent_answers.on_answer
-        self.connections.on_peer_request = self.sent_answers.on_request
+        self.sent_responses = SentResponses(lambda machine: self.machines.all[machine].disk.contents)
+        self.connections.on_served = self.sent_responses.on_response
+        self.connections.on_peer_request = self.sent_responses.on_request
         self.target = VirtualTarget(
             self.hosts, self.connections, Chance(scenario.seed, "repeats"), repeat_share=virtual.repeat_share
         )
@@ -133,12 +133,12 @@ class VirtualWorld:
 
         Call before ``start``.
         """
-        self.target.on_answer = log.on_answer
+        self.target.on_response = log.on_response
         self.broker.on_message = log.on_message
         self.shared.on_boot.add(log.watch)
         self.shared.on_peer_request = log.on_peer_request
         if self.shared.companies:
-            self.shared.on_peer_answer = log.on_peer_answer
+            self.shared.on_peer_response = log.on_peer_response
 
     async def start(self) -> None:
         """Start all nodes."""
@@ -273,7 +273,7 @@ class VirtualWorld:
         disks: Counter[str] = sum((host.disk.counts for host in self.machines.all.values()), Counter())
         counted = self.counts + self.network.counts + disks + Counter(messages=self.network.messages)
         starts = sum(host.starts for host in self.machines.all.values())
-        counted.update(acknowledged_change=len(self.sent_answers.changes))
+        counted.update(acknowledged_change=len(self.sent_responses.changes))
         for feature in features:
             counted.update(feature.figures())
         return {**dict(sorted(counted.items())), "starts": starts, "buggified": self.injected_faults.counts.total()}
@@ -295,11 +295,11 @@ class VirtualWorld:
             delay_s = self._commit_rng.uniform(0, 1.2) * takes_s
             self.loop.call_later(delay_s, self._crash, host, context=self.network.context)
 
-    def _on_answer(self, machine: str) -> None:
-        """Kill a node, with some probability, that has just sent an answer during a commit."""
+    def _on_response(self, machine: str) -> None:
+        """Kill a node, with some probability, that has just sent a response during a commit."""
         host = self.machines.all[machine]
         share = self._crash_share * _CRASH_AT_ANSWER_FACTOR
-        if self._may_crash and not host.is_retired and host.disk.is_writing and self._answer_rng.random() < share:
+        if self._may_crash and not host.is_retired and host.disk.is_writing and self._response_rng.random() < share:
             self.counts["crash_at_answer"] += 1
             self.loop.call_soon(self._crash, host, context=self.network.context)
 

@@ -7,14 +7,14 @@ from hypothesis import strategies as st
 from nodes.actors import idempotency_cache
 from nodes.actors.idempotency_cache import IdempotencyCache
 from nodes.config import Limits
-from nodes.responses.answer import Answer, CachedResponse, Redating
+from nodes.responses.response import CachedResponse, Redating, Response
 
 DAY_MS = 86_400_000
 NOW = 1_000_000_000_000
 
 
 def cached(key: str, at_ms: int = NOW) -> CachedResponse:
-    return CachedResponse(key, f"fingerprint of {key}", Answer(200, key.encode()), at_ms)
+    return CachedResponse(key, f"fingerprint of {key}", Response(200, key.encode()), at_ms)
 
 
 class Bench:
@@ -34,7 +34,7 @@ def test_an_answer_stands_for_its_retention_and_not_a_millisecond_longer() -> No
     bench.remember("k")
     found = bench.book.find("k", NOW + DAY_MS - 1)
     assert found is not None
-    assert found.cached.answer.body == b"k"
+    assert found.cached.response.body == b"k"
     assert bench.book.find("k", NOW + DAY_MS) is None
     assert not bench.book.is_valid(cached("k"), NOW + DAY_MS)
     assert not bench.book.may_be_stored("k", NOW + DAY_MS), "the newest answer is the expired one: no need to read"

@@ -9,8 +9,8 @@ from weakref import WeakSet
 import orjson
 import pytest
 
-from nodes.actors.answers import refused_answer
 from nodes.actors.node_actor import NodeActor
+from nodes.actors.responses import refused_response
 from nodes.config import Limits, NodeConfig
 from nodes.domain.commands import (
     Cancel,
@@ -31,7 +31,7 @@ from nodes.errors import DeadlineExceeded, Draining, NodeBusy, PointBusy, StoreF
 from nodes.ports import JournalEvent
 from nodes.requests.actions import Query, ReadPoint, ReadReservation, ReadSession
 from nodes.requests.request import Request
-from nodes.responses.answer import Answer, CachedResponse, Timing
+from nodes.responses.response import CachedResponse, Response, Timing
 from nodes.util.supervisor import Supervisor
 from nodes.util.trusted_clock import TrustedClock
 from tests.nodes.gated_store import Disk, GatedStore
@@ -52,11 +52,11 @@ class Bench:
     durable: list[JournalEvent] = field(default_factory=list)
     failures: list[Exception] = field(default_factory=list)
 
-    def ask(self, action: Command | Query, key: str | None = None, **more: object) -> "asyncio.Task[Answer]":
+    def ask(self, action: Command | Query, key: str | None = None, **more: object) -> "asyncio.Task[Response]":
         request = replace(Request(POINT, action, key), **more)  # type: ignore[arg-type]
         return asyncio.create_task(self.actor.handle(request))
 
-    def reserve(self, minute: int, key: str | None = None, driver: str = "ana") -> "asyncio.Task[Answer]":
+    def reserve(self, minute: int, key: str | None = None, driver: str = "ana") -> "asyncio.Task[Response]":
         start_ms = self.clock.now_ms() + minute * MINUTE
         return self.ask(Reserve(driver, start_ms, start_ms + 30 * MINUTE), key)
 
@@ -82,13 +82,13 @@ def start(clock: ManualClock, disk: Disk | None = None, limits: Limits | None = 
 @pytest.fixture
 async def bench() -> AsyncIterator[Bench]:
     made = start(ManualClock())
-    answer = await made.ask(CreatePoint(SPEC))
-    assert answer.status == 201
+    response = await made.ask(CreatePoint(SPEC))
+    assert response.status == 201
     yield made
 
 
-async def body(answer: Awaitable[Answer]) -> dict[str, object]:
-    data: dict[str, object] = orjson.loads((await answer).body)
+async def body(response: Awaitable[Response]) -> dict[str, object]:
+    data: dict[str, object] = orjson.loads((await response).body)
     return data
 
 
@@ -178,7 +178,7 @@ async def test_keys_beyond_the_known_ones_are_looked_up_each_time() -> None:
     await bench.ask(CreatePoint(SPEC))
     first = [await bench.reserve(60 * (n + 1), key=f"k{n}") for n in range(12)]
     again = [await bench.reserve(60 * (n + 1), key=f"k{n}") for n in range(12)]
-    assert [answer.body for answer in again] == [answer.body for answer in first]
+    assert [response.body for response in again] == [response.body for response in first]
 
 
 async def test_an_answer_evicted_between_lookup_and_turn_is_looked_up_again() -> None:
@@ -248,7 +248,7 @@ async def test_a_disk_that_is_behind_fills_bounded_queues_and_then_refuses() -> 
     assert all(isinstance(task.exception(), NodeBusy | PointBusy) for task in refused)
     bench.store.release()
     done = await asyncio.gather(*tasks, return_exceptions=True)
-    accepted = [answer for answer in done if isinstance(answer, Answer)]
+    accepted = [response for response in done if isinstance(response, Response)]
     assert len(accepted) == len(tasks) - len(refused)
     assert len(bench.actor.actors[POINT].point.reservations) == len(accepted)
 
@@ -257,15 +257,15 @@ async def test_a_wait_that_expired_and_is_then_given_up_leaves_no_error_behind()
     """A slow look into the store outlives the deadline, then the caller goes: nobody is left to read the reply's error."""
     unread: list[object] = []
     asyncio.get_running_loop().set_exception_handler(lambda _, context: unread.append(context["message"]))
-    slow = start(ManualClock(), Disk(answers={"used": CachedResponse("used", "", Answer(201, b""), 0)}))
+    slow = start(ManualClock(), Disk(responses={"used": CachedResponse("used", "", Response(201, b""), 0)}))
     await slow.ask(CreatePoint(SPEC))
     looking = asyncio.Event()
 
-    async def find_answer(_key: str) -> CachedResponse | None:
+    async def find_response(_key: str) -> CachedResponse | None:
         await looking.wait()
         return None
 
-    slow.store.answer_find_answer = find_answer  # type: ignore[method-assign]
+    slow.store.answer_find_response = find_response  # type: ignore[method-assign]
     asked = slow.reserve(60, "used")
     await run_ready_tasks()
     await slow.clock.advance(6)
@@ -281,11 +281,11 @@ async def test_a_wait_that_expired_and_is_then_given_up_leaves_no_error_behind()
 async def test_a_request_is_answered_at_its_deadline_although_the_store_still_reads() -> None:
     slow = start(
         ManualClock(),
-        Disk(answers={"used": CachedResponse("used", "", Answer(201, b""), 0)}),
+        Disk(responses={"used": CachedResponse("used", "", Response(201, b""), 0)}),
         limits=Limits(request_timeout_ms=1),
     )
     await slow.ask(CreatePoint(SPEC))
-    slow.store.answer_find_answer = lambda _key: asyncio.Event().wait()  # type: ignore[method-assign]
+    slow.store.answer_find_response = lambda _key: asyncio.Event().wait()  # type: ignore[method-assign]
     with pytest.raises(DeadlineExceeded, match="unknown") as late:
         async with asyncio.timeout(30):
             await slow.reserve(60, "used")
@@ -483,8 +483,8 @@ async def test_a_timed_answer_says_how_long_its_fact_took_to_disk(bench: Bench) 
     await run_ready_tasks()
     await bench.clock.advance(0.25)
     bench.store.release()
-    answer = await asked
-    assert answer.timing == Timing(queue_s=0.0, decide_s=0.0, write_s=0.25)
+    response = await asked
+    assert response.timing == Timing(queue_s=0.0, decide_s=0.0, write_s=0.25)
     assert (await bench.reserve(120)).timing is None
 
 
@@ -544,7 +544,7 @@ async def test_expired_replies_do_not_pile_up_while_the_disk_stalls(bench):
     held = WeakSet()
     for _ in range(10_000):
         reply = asyncio.Future()
-        journal.reply_when_durable(journal.head, reply, Answer(200, b""))
+        journal.reply_when_durable(journal.head, reply, Response(200, b""))
         reply.cancel()
         held.add(reply)
     assert len(held) < 5_000
@@ -554,19 +554,19 @@ async def test_expired_replies_do_not_pile_up_while_the_disk_stalls(bench):
 
 async def test_an_answer_outside_the_mailboxes_and_its_repeat_wait_for_the_disk(bench):
     request = Request(POINT, ReadPoint(), "k")
-    answer = Answer(201, b"{}")
-    assert await bench.actor.stored_answer(request) is None
+    response = Response(201, b"{}")
+    assert await bench.actor.stored_response(request) is None
     bench.store.hold = True
-    steps = (bench.actor.store_answer(request, answer), bench.actor.stored_answer(request), bench.actor.drain())
+    steps = (bench.actor.store_response(request, response), bench.actor.stored_response(request), bench.actor.drain())
     tasks = [asyncio.create_task(step) for step in steps]
     await run_ready_tasks()
     assert not any(task.done() for task in tasks)
     bench.store.release()
     first, repeat, _ = await asyncio.gather(*tasks)
     restarted = start(bench.clock, bench.store.disk).actor
-    assert first.body == repeat.body == (await restarted.stored_answer(request)).body
+    assert first.body == repeat.body == (await restarted.stored_response(request)).body
     bench.clock.civil_ms += 1000 * Limits().answer_retention_s + MINUTE
-    assert await restarted.stored_answer(request) is None
+    assert await restarted.stored_response(request) is None
 
 
 async def test_a_store_that_fails_during_a_requests_read_fails_the_request(bench):
@@ -584,7 +584,7 @@ async def test_only_the_wanted_end_of_a_reservation_counts_as_success(bench):
     def succeeds(command, status):
         ended = replace(held, status=status, trip_id="mine")
         refusal = UnknownReservation(identifier)
-        return refused_answer(command=command, refusal=refusal, ended=ended, version=(1, 1), now_ms=0).status == 200
+        return refused_response(command=command, refusal=refusal, ended=ended, version=(1, 1), now_ms=0).status == 200
 
     assert succeeds(CommitStop(identifier, "mine"), ReservationStatus.CANCELED)
     assert not succeeds(CommitStop(identifier, "mine"), ReservationStatus.REJECTED)

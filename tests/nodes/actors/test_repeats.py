@@ -14,7 +14,7 @@ from nodes.domain.point import Location, PointSpec
 from nodes.errors import DeadlineExceeded, StoreFailed
 from nodes.requests.actions import Query, ReadPoint
 from nodes.requests.request import Request
-from nodes.responses.answer import Answer
+from nodes.responses.response import Response
 from nodes.util.supervisor import Supervisor
 from nodes.util.trusted_clock import TrustedClock
 from tests.nodes.gated_store import Disk, GatedStore
@@ -34,10 +34,10 @@ class Bench:
 
     def ask(
         self, action: Command | Query, key: str | None = None, point: str = "server1.a", **more: int
-    ) -> "asyncio.Task[Answer]":
+    ) -> "asyncio.Task[Response]":
         return asyncio.create_task(self.actor.handle(Request(point, action, key, **more)))  # type: ignore[arg-type]
 
-    def reserve(self, minute: int, key: str, **more: int) -> "asyncio.Task[Answer]":
+    def reserve(self, minute: int, key: str, **more: int) -> "asyncio.Task[Response]":
         start_ms = 1_000_000_000_000 + minute * MINUTE
         return self.ask(Reserve("ana", start_ms, start_ms + 30 * MINUTE), key, **more)
 
@@ -80,8 +80,8 @@ async def started(**limits: int) -> Bench:
     return bench
 
 
-def slugs(answers: Sequence[Answer]) -> list[str]:
-    return [orjson.loads(answer.body).get("type", "done").rpartition(":")[2] for answer in answers]
+def slugs(responses: Sequence[Response]) -> list[str]:
+    return [orjson.loads(response.body).get("type", "done").rpartition(":")[2] for response in responses]
 
 
 async def test_another_body_under_a_key_that_is_being_written_waits_and_is_refused() -> None:
@@ -170,7 +170,7 @@ async def test_a_burst_of_new_keys_is_served_when_memory_for_answers_is_full(key
     for number in range(20):
         await bench.reserve(60 * number, f"before-{number}")
     burst = [bench.reserve(6_000 + 60 * number, f"burst-{number}") for number in range(60)]
-    assert {answer.status for answer in await asyncio.gather(*burst)} == {201}
+    assert {response.status for response in await asyncio.gather(*burst)} == {201}
 
 
 async def test_a_burst_of_repeats_whose_answers_left_memory_has_one_effect_each() -> None:
@@ -178,9 +178,9 @@ async def test_a_burst_of_repeats_whose_answers_left_memory_has_one_effect_each(
     bench = await started(answers_recent=2, segment_records=6)
     old = [await bench.reserve(60 * number, f"k{number}") for number in range(8)]
     burst = [bench.reserve(60 * number, f"k{number}") for number in [*range(20), *range(20)]]
-    answers = await asyncio.gather(*burst)
-    assert answers[:8] == old
-    assert answers[:20] == answers[20:]
+    responses = await asyncio.gather(*burst)
+    assert responses[:8] == old
+    assert responses[:20] == responses[20:]
     assert bench.reservations == 20
 
 

@@ -13,7 +13,7 @@ from nodes.errors import PointBusy
 from nodes.ports import JournalEvent
 from nodes.requests.actions import ReadPoint
 from nodes.requests.request import Request
-from nodes.responses.answer import Answer
+from nodes.responses.response import Response
 from nodes.util.supervisor import Supervisor
 from nodes.util.trusted_clock import TrustedClock
 from tests.nodes.gated_store import GatedStore
@@ -49,10 +49,10 @@ class Bench:
         assert (await self.ask(CreatePoint(PointSpec("A", Location(), 22_000, None, 100)))).status == 201
         return self
 
-    def ask(self, action: Command | ReadPoint, key: str | None = None) -> "asyncio.Task[Answer]":
+    def ask(self, action: Command | ReadPoint, key: str | None = None) -> "asyncio.Task[Response]":
         return asyncio.create_task(self.actor.handle(Request(POINT, action, key)))
 
-    def reserve(self, minute: int, driver: str, key: str | None = None) -> "asyncio.Task[Answer]":
+    def reserve(self, minute: int, driver: str, key: str | None = None) -> "asyncio.Task[Response]":
         start_ms = self.clock.now_ms() + minute * MINUTE
         return self.ask(Reserve(driver, start_ms, start_ms + 30 * MINUTE), key)
 
@@ -67,7 +67,7 @@ async def test_of_many_who_want_one_window_one_gets_it(strategy: Strategy) -> No
     bench = await Bench(strategy).start()
     asked = [bench.reserve(60, f"driver-{number}") for number in range(8)]
     outcomes = await asyncio.gather(*asked, return_exceptions=True)
-    granted = [each for each in outcomes if isinstance(each, Answer) and each.status == 201]
+    granted = [each for each in outcomes if isinstance(each, Response) and each.status == 201]
     assert (len(granted), bench.reserved) == (1, 1)
 
 

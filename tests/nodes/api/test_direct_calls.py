@@ -67,15 +67,15 @@ class Pair:
         if data is not None and "Content-Type" not in sent:
             sent |= JSON
         before = Counted.answered
-        answers = []
+        responses = []
         for url in self._urls:
             async with self._session.request(
                 method, url + path, data=data, headers=sent, skip_auto_headers=["Content-Type"]
             ) as reply:
                 head = [(name, value) for name, value in reply.raw_headers if name.lower() != b"date"]
-                answers.append((reply.status, head, await reply.read()))
-        assert answers[0] == answers[1]
-        return answers[0][0], Counted.answered > before
+                responses.append((reply.status, head, await reply.read()))
+        assert responses[0] == responses[1]
+        return responses[0][0], Counted.answered > before
 
 
 @asynccontextmanager

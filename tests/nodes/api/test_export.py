@@ -26,10 +26,10 @@ async def exported(client: Client, table: str = "all") -> tuple[dict[str, Any], 
 
 
 async def text_of(client: Client, table: str) -> str:
-    async with client.session.get(f"{client.url}/v1/export/{table}") as answer:
-        assert answer.status == 200
-        assert answer.headers["Content-Type"] == "application/x-ndjson"
-        return await answer.text()
+    async with client.session.get(f"{client.url}/v1/export/{table}") as response:
+        assert response.status == 200
+        assert response.headers["Content-Type"] == "application/x-ndjson"
+        return await response.text()
 
 
 @pytest.mark.slow
@@ -54,7 +54,7 @@ async def test_all_tables_are_exported_with_their_rows(tmp_path: Path, database:
         "node": 1,
         "reservation": 1,
     }
-    (reservation,), (point,), (answer,) = (
+    (reservation,), (point,), (response,) = (
         by_table[name] for name in ("reservation", "charging_point", "idempotency_key")
     )
     assert (reservation["id"], reservation["idempotency_key"], reservation["extended"]) == (
@@ -63,7 +63,7 @@ async def test_all_tables_are_exported_with_their_rows(tmp_path: Path, database:
         False,
     )
     assert (point["id"], point["lat"]) == ("server1.centro-01", None)
-    assert orjson.loads(answer["body"]) == made.body
+    assert orjson.loads(response["body"]) == made.body
     assert [event["ver"] for event in by_table["journal"]] == [1, 2]
 
 

@@ -142,9 +142,9 @@ async def test_the_same_reservation_pipelined_twice_takes_effect_once(tmp_path: 
         await node.create()
         request = HEAD + b"Content-Length: %d\r\n\r\n" % len(BODY) + BODY
         said = await say(node, request * 3 + b"GET /healthz HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n")
-        answers = [part.partition(b"\r\n\r\n") for part in said.split(b"HTTP/1.1 ")[1:4]]
-        assert [head[:3] for head, _, _ in answers] == [b"201"] * 3
-        assert len({body for _, _, body in answers}) == 1
+        responses = [part.partition(b"\r\n\r\n") for part in said.split(b"HTTP/1.1 ")[1:4]]
+        assert [head[:3] for head, _, _ in responses] == [b"201"] * 3
+        assert len({body for _, _, body in responses}) == 1
         assert node.node.actor.journal.ver == 2
 
 

@@ -182,8 +182,8 @@ async def test_only_nodes_get_the_epoch_in_responses(network: RunningNodes) -> N
     await one.create()
     for path in ("/v1/points/server1.centro-01?fresh=true", "/v1/points/server1.none?fresh=true"):
         assert "Recarga-Epoch" not in (await one.get(path)).headers
-        answer = await one.get(path, headers={"Recarga-Forwarded-By": "server2"})
-        assert answer.headers["Recarga-Epoch"] == str(one.node.actor.epoch)
+        response = await one.get(path, headers={"Recarga-Forwarded-By": "server2"})
+        assert response.headers["Recarga-Epoch"] == str(one.node.actor.epoch)
 
 
 async def test_a_request_from_a_past_epoch_is_refused(network: RunningNodes) -> None:

@@ -58,11 +58,11 @@ async def test_a_preview_shows_the_amount_and_issues_nothing(client):
     assert (await client.get("/v1/bills?current=true&driver_id=Márcia")).body["items"][0]["id"] == bill["id"]
 
 
-async def typed(client, monkeypatch, answer, *arguments):
+async def typed(client, monkeypatch, response, *arguments):
     for module in (bills, driver_accounts):
         monkeypatch.setattr(module, "is_asked", lambda yes: not yes)
     command = [*arguments, "--node", client.node.url, "--language", "en"]
-    return await asyncio.to_thread(CliRunner().invoke, app, command, answer)
+    return await asyncio.to_thread(CliRunner().invoke, app, command, response)
 
 
 async def test_the_terminal_asks_before_it_corrects_a_bill(client, monkeypatch):

@@ -81,11 +81,11 @@ async def test_a_token_handed_on_is_judged_by_who_owns_the_point(net: NodesWithK
         (net.ring.token("reader", "ana"), 403),
         (net.ring.token("driver", "ana"), 201),
     ):
-        answer = await node.send(
+        response = await node.send(
             "POST", "/v1/reservations", body,
             Recarga_Forwarded_By="server2", Recarga_On_Behalf_Of=behalf, Idempotency_Key="handed-on",
         )  # fmt: skip
-        assert answer.status == status, answer.body
+        assert response.status == status, response.body
 
 
 @pytest.mark.parametrize("role", ["driver", "operator", "reader", None])
@@ -165,8 +165,8 @@ async def test_a_node_without_our_keys_is_a_stranger(
             PrepareStop("server3.trip.t1-1", 0, "eve", 1, 2),
             CommitStop("server1.a.r1-2", "server3.trip.t1-1"),
         ):
-            answer = await stranger.catch_errors(stranger.handle(Request("server1.a", action, "k")))
-            assert answer.status == 503
+            response = await stranger.catch_errors(stranger.handle(Request("server1.a", action, "k")))
+            assert response.status == 503
         assert "server3" not in net.nodes["server1"].view.nodes
 
 

@@ -112,10 +112,10 @@ def test_an_invalid_gossip_message_takes_little_memory() -> None:
 async def test_a_response_of_a_peer_that_would_fill_the_memory(content: tuple[bytes, int], why: str) -> None:
     packed = gzip.compress(content[0] * content[1], 1)
 
-    async def answer(_: web.BaseRequest) -> web.Response:
+    async def respond(_: web.BaseRequest) -> web.Response:
         return web.Response(body=packed, content_type="application/json", headers={"Content-Encoding": "gzip"})
 
-    runner = web.ServerRunner(web.Server(answer))
+    runner = web.ServerRunner(web.Server(respond))
     port = free_port()
     peers = HttpPeers("a", requests_max=1)
     await runner.setup()

@@ -239,9 +239,11 @@ async def test_the_same_driver_gets_the_same_answer_from_any_node(net: NodesWith
     there = net.caller("driver", "ana", at="server2")
     start_ms = net.nodes["server1"].clock.now_ms() + 5_000 * 60_000
     body = {"point_id": "server1.a", "start_ms": start_ms, "end_ms": start_ms + 1_800_000}
-    answers = [await who.send("POST", "/v1/reservations", body, Idempotency_Key="same") for who in (there, here, there)]
-    assert [answer.status for answer in answers] == [201] * 3
-    assert answers[0].body == answers[1].body == answers[2].body
+    responses = [
+        await who.send("POST", "/v1/reservations", body, Idempotency_Key="same") for who in (there, here, there)
+    ]
+    assert [response.status for response in responses] == [201] * 3
+    assert responses[0].body == responses[1].body == responses[2].body
 
 
 async def test_a_driver_is_who_their_token_says(net: NodesWithKeys) -> None:

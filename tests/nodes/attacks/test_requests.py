@@ -159,7 +159,7 @@ async def test_a_token_is_nowhere_to_be_read(tmp_path: Path, caplog: pytest.LogC
         async with network(tmp_path, "server1", "server2") as net:
             ana = net.caller("driver", "ana")
             secret = ana.headers["Authorization"].removeprefix("Bearer ")
-            answers = [
+            responses = [
                 await ana.reserve("server2.a"),
                 await ana.trip("server1.a", "server2.a"),
                 await ana.send("POST", "/v1/session"),
@@ -172,8 +172,8 @@ async def test_a_token_is_nowhere_to_be_read(tmp_path: Path, caplog: pytest.LogC
                 await ana.get("/v1/nodes"),
             ]
     signature = secret.rpartition(".")[2]
-    for answer in answers:
-        assert signature not in str(answer.body)
+    for response in responses:
+        assert signature not in str(response.body)
     assert signature not in caplog.text
     for file in await asyncio.to_thread(lambda: list(tmp_path.glob("*.db*"))):
         assert signature.encode() not in file.read_bytes(), file.name

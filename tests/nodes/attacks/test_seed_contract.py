@@ -13,8 +13,8 @@ POINT = "/?nome=Praia&localizacao=Recife&potencia_maxima=22&tipo_conector=CCS2&p
 
 async def reserve(who: Caller, name: str, server: str = "server2", **headers: str) -> tuple[int, str]:
     wish = {"server_id": server, "nome_posto": "Centro 1", "nome_cliente": name}
-    answer = await who.send("POST", "/reservar", wish, **headers)
-    return answer.status, answer.body.get("message") or answer.problem
+    response = await who.send("POST", "/reservar", wish, **headers)
+    return response.status, response.body.get("message") or response.problem
 
 
 @pytest.fixture(params=list(LegacyApi))

@@ -93,8 +93,8 @@ def wait_for_points(node: NodeProcess, count: int) -> None:
 
 
 def get(node: NodeProcess, path: str) -> Any:
-    with urllib.request.urlopen(node.url + path, timeout=30) as answer:
-        return json.load(answer)
+    with urllib.request.urlopen(node.url + path, timeout=30) as response:
+        return json.load(response)
 
 
 def open_yard(nodes: tuple[NodeProcess, NodeProcess]) -> None:

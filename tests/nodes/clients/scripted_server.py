@@ -13,16 +13,16 @@ Handler = Callable[[web.Request], Awaitable[web.StreamResponse]]
 class Server:
     """Handles each request with the next of ``answers``, and all further ones with the last; stores the requests."""
 
-    def __init__(self, *answers: Handler) -> None:
-        self._answers = list(answers)
+    def __init__(self, *responses: Handler) -> None:
+        self._responses = list(responses)
         self.requests: list[web.Request] = []
         self.url = ""
 
     async def handle(self, request: web.Request) -> web.StreamResponse:
         await request.read()
         self.requests.append(request)
-        answer = self._answers[0] if len(self._answers) == 1 else self._answers.pop(0)
-        return await answer(request)
+        respond = self._responses[0] if len(self._responses) == 1 else self._responses.pop(0)
+        return await respond(request)
 
     @property
     def keys(self) -> set[str | None]:
@@ -30,8 +30,8 @@ class Server:
 
 
 @asynccontextmanager
-async def server(*answers: Handler) -> AsyncIterator[Server]:
-    created = Server(*answers)
+async def server(*responses: Handler) -> AsyncIterator[Server]:
+    created = Server(*responses)
     app = web.Application()
     app.router.add_route("*", "/{path:.*}", created.handle)
     runner = web.AppRunner(app, shutdown_timeout=0.1)
@@ -46,9 +46,9 @@ async def server(*answers: Handler) -> AsyncIterator[Server]:
 
 
 def problem(status: int, slug: str, *, outcome: str = "none", retry_after: str | None = None) -> Handler:
-    async def answer(_: web.Request) -> web.Response:
+    async def respond(_: web.Request) -> web.Response:
         body = {"type": f"urn:recarga:problem:{slug}", "detail": slug, "outcome": outcome}
         headers = {} if retry_after is None else {"Retry-After": retry_after}
         return web.json_response(body, status=status, headers=headers, content_type="application/problem+json")
 
-    return answer
+    return respond

@@ -20,7 +20,7 @@ from nodes.node import Node
 from nodes.ports import BusListener, Message
 from nodes.requests.actions import ReadPoint
 from nodes.requests.request import Request
-from nodes.responses.answer import Answer
+from nodes.responses.response import Response
 from nodes.util.supervisor import Supervisor
 from nodes.util.trusted_clock import TrustedClock
 from sim.engine.loop import VirtualLoop
@@ -51,10 +51,10 @@ async def test_a_lease_counts_from_when_its_renewal_was_sent(late_s: float, is_v
     clock = ManualClock()
     lost = list[StoreError]()
     lease, lock = await started(clock, lost)
-    lock.answers.clear()
+    lock.responses.clear()
     await clock.advance(LIMITS.lease_renewal_s + late_s)
     assert not lease.is_valid
-    lock.answers.set()
+    lock.responses.set()
     await run_ready_tasks()
     assert lease.is_valid is is_valid
     await clock.advance(LIMITS.lease_renewal_s)
@@ -87,11 +87,11 @@ async def test_a_renewal_is_not_awaited_for_ever() -> None:
     clock = ManualClock()
     lost = list[StoreError]()
     lease, lock = await started(clock, lost)
-    lock.answers.clear()
+    lock.responses.clear()
     await clock.advance(LIMITS.lease_patience_s)
     assert not lost
     await clock.advance(LIMITS.lease_renewal_s)
-    lock.answers.set()
+    lock.responses.set()
     await clock.advance(LIMITS.lease_s)
     assert not lease.is_valid
     assert ["synchronous standby" in str(error) for error in lost] == [True]
@@ -117,7 +117,7 @@ class Outside:
     async def stop(self) -> None:
         pass
 
-    async def ask(self, node_id: str, url: str, request: Request, timeout_ms: int) -> Answer:
+    async def ask(self, node_id: str, url: str, request: Request, timeout_ms: int) -> Response:
         self.sent.append(node_id)
         raise PeerUnreachable(node_id, "it is down")
 
@@ -162,7 +162,7 @@ def test_a_node_answers_and_sends_only_with_its_lease(tmp_path: Path, has_standb
         assert (await node.handle(keyed)).status == 200
         station = node.stations.connect("CP1", Version.V1_6, outside)
 
-        lock.answers.clear()
+        lock.responses.clear()
         await asyncio.sleep(LIMITS.lease_s + 0.1)
         outside.sent.clear()
         for request in (keyed, Request("server1.p1", ReadPoint()), Request("server2.p1", ReadPoint())):
@@ -172,7 +172,7 @@ def test_a_node_answers_and_sends_only_with_its_lease(tmp_path: Path, has_standb
         await asyncio.sleep(30)
         assert (outside.sent, set(outside.closed)) == ([], {1013})
 
-        lock.answers.set()
+        lock.responses.set()
         await asyncio.sleep(25)
         assert (await node.handle(keyed)).status == 200
         assert "server2" in outside.sent

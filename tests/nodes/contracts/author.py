@@ -7,7 +7,7 @@ from nodes.domain.events import Event, PointCreated
 from nodes.domain.point import Connector, Location, Point, PointSpec, Terms
 from nodes.domain.refusals import Refusal
 from nodes.ports import Batch, JournalEvent, Recovered, Store
-from nodes.responses.answer import Answer, CachedResponse
+from nodes.responses.response import CachedResponse, Response
 from nodes.store.row_conversion import snapshot
 
 NOW = 1_800_000_000_000
@@ -62,7 +62,7 @@ class Author:
 
 def numbered_batch(number: int, after_ver: int) -> Batch:
     """Return a batch that makes three points and keeps one answer, all of which bear the number."""
-    batch = Batch(answers=[CachedResponse(f"k{number}", "f", Answer(201, b"{}"), NOW)])
+    batch = Batch(responses=[CachedResponse(f"k{number}", "f", Response(201, b"{}"), NOW)])
     for offset in range(1, 4):
         batch.events.append(created(after_ver + offset, f"server1.p{number}-{offset}"))
     return batch

@@ -17,7 +17,7 @@ from nodes.cluster.peers.http_peers import HttpPeers
 from nodes.config import Limits
 from nodes.ports import Clock, Peers
 from nodes.requests.request import Request
-from nodes.responses.answer import Answer
+from nodes.responses.response import Response
 from nodes.util.clocks import LiveClock
 from sim.scenario.distribution import Distribution
 from sim.scenario.faults import Partition
@@ -43,7 +43,7 @@ class Owner(ABC):
     def acted(self) -> int: ...
 
     @abstractmethod
-    def answer(self, answer: Answer) -> None:
+    def respond(self, response: Response) -> None:
         """Give this answer from now on."""
 
     @abstractmethod
@@ -93,11 +93,11 @@ class HttpOwner(Owner):
     def acted(self) -> int:
         return len(self._strange.seen)
 
-    def answer(self, answer: Answer) -> None:
-        headers = [] if answer.retry_after_s is None else [f"Retry-After: {answer.retry_after_s}"]
-        headers += [] if answer.version is None else [f'ETag: "{answer.version[0]}-{answer.version[1]}"']
-        headers += [] if answer.location is None else [f"Location: {answer.location}"]
-        self._strange.behave = answers(f"{answer.status} Whatever", answer.body, *headers)
+    def respond(self, response: Response) -> None:
+        headers = [] if response.retry_after_s is None else [f"Retry-After: {response.retry_after_s}"]
+        headers += [] if response.version is None else [f'ETag: "{response.version[0]}-{response.version[1]}"']
+        headers += [] if response.location is None else [f"Location: {response.location}"]
+        self._strange.behave = answers(f"{response.status} Whatever", response.body, *headers)
 
     def hang(self) -> None:
         self._strange.behave = hang
@@ -159,12 +159,12 @@ class VirtualOwner(Owner):
     id: str
     network: Network
     connections: Connections
-    gives: Answer | None = None
+    gives: Response | None = None
     is_listening: bool = True
     starts: int = 1
     requests: list[tuple[Request, int, str | None]] = field(default_factory=list)
     _dies: bool = False
-    _tasks: list["asyncio.Task[Answer]"] = field(default_factory=list)
+    _tasks: list["asyncio.Task[Response]"] = field(default_factory=list)
 
     def __post_init__(self) -> None:
         self.url = f"http://{self.id}.test:9000"
@@ -178,11 +178,11 @@ class VirtualOwner(Owner):
     def adapter(self) -> Any:
         return self
 
-    def spawn(self, coroutine: Coroutine[Any, Any, Answer]) -> "asyncio.Task[Answer]":
+    def spawn(self, coroutine: Coroutine[Any, Any, Response]) -> "asyncio.Task[Response]":
         self._tasks.append(self.network.loop.create_task(coroutine))
         return self._tasks[-1]
 
-    async def ask(self, request: Request, timeout_ms: int, forwarded_by: str | None) -> Answer:
+    async def ask(self, request: Request, timeout_ms: int, forwarded_by: str | None) -> Response:
         self.requests.append((request, timeout_ms, forwarded_by))
         if self._dies:
             self._dies = False
@@ -194,8 +194,8 @@ class VirtualOwner(Owner):
         assert self.gives is not None
         return self.gives
 
-    def answer(self, answer: Answer) -> None:
-        self.gives = answer
+    def respond(self, response: Response) -> None:
+        self.gives = response
 
     def hang(self) -> None:
         self.gives = None

@@ -9,14 +9,14 @@ from nodes.config import Limits
 from nodes.domain.commands import Reserve
 from nodes.errors import NodeBusy, PeerTimeout, PeerUnreachable
 from nodes.requests.request import Request
-from nodes.responses.answer import Answer
+from nodes.responses.response import Response
 from tests.nodes.cluster.peers.strange_owner import PROBLEM
 from tests.nodes.contracts.peer_worlds import REQUESTS_MAX, HttpWorld, Owner, PeersWorld, VirtualPeersWorld
 from tests.nodes.contracts.playing import played
 from tests.support.waiting import until
 
 RESERVE = Request("server2.a", Reserve("ana", 1, 2), key="k")
-CREATED = Answer(201, b'{"id":1}', (1, 2))
+CREATED = Response(201, b'{"id":1}', (1, 2))
 LIMITS = Limits(breaker_failures=3, breaker_patience_ms=100, breaker_pause_ms=100, breaker_pause_ms_max=400)
 FAILURES = LIMITS.breaker_failures
 
@@ -30,7 +30,7 @@ def state(peers: CircuitBreakerPeers, node_id: str = "server2") -> BreakerState:
     return next(its for peer, its, _, _ in peers.states() if peer == node_id)
 
 
-async def ask(peers: CircuitBreakerPeers, url: str, timeout_ms: int = 5_000) -> Answer:
+async def ask(peers: CircuitBreakerPeers, url: str, timeout_ms: int = 5_000) -> Response:
     return await peers.ask("server2", url, RESERVE, timeout_ms)
 
 
@@ -76,7 +76,7 @@ async def test_a_refusal_is_an_answer(world: PeersWorld, status: int) -> None:
     """An owner who is busy, full or stopping says so itself, and its word is better than ours."""
     peers = world.guard(LIMITS)
     owner = await world.new_owner()
-    owner.answer(Answer(status, PROBLEM))
+    owner.respond(Response(status, PROBLEM))
     for _ in range(3 * FAILURES):
         assert (await ask(peers, owner.url)).status == status
     assert state(peers) is BreakerState.CLOSED
@@ -114,7 +114,7 @@ async def test_impatience_says_nothing_of_the_peer(world: PeersWorld) -> None:
     await until(lambda: state(peers) is BreakerState.HALF_OPEN)
     with pytest.raises(PeerTimeout):
         await ask(peers, owner.url, 60)
-    owner.answer(CREATED)
+    owner.respond(CREATED)
     assert await ask(peers, owner.url) == CREATED
 
 
@@ -134,7 +134,7 @@ async def test_one_request_tries_it_and_an_answer_lets_all_go(world: PeersWorld)
     assert owner.acted == seen + 1, "one at a time"
     trial.cancel()
     await asyncio.wait([trial])
-    owner.answer(CREATED)
+    owner.respond(CREATED)
     assert await ask(peers, owner.url) == CREATED, "a trial whose caller left makes room for another"
     assert await asyncio.gather(*(ask(peers, owner.url) for _ in range(REQUESTS_MAX))) == [CREATED] * REQUESTS_MAX
     assert state(peers) is BreakerState.CLOSED
@@ -147,7 +147,7 @@ async def test_a_trial_that_is_refused_is_answered(world: PeersWorld) -> None:
     owner = await world.new_owner()
     await fail(peers, owner)
     await until(lambda: state(peers) is BreakerState.HALF_OPEN)
-    owner.answer(Answer(409, PROBLEM))
+    owner.respond(Response(409, PROBLEM))
     assert (await ask(peers, owner.url)).status == 409
     assert state(peers) is BreakerState.CLOSED
 
@@ -172,7 +172,7 @@ async def test_each_peer_has_its_own(world: PeersWorld) -> None:
     peers = world.guard(LIMITS)
     owner = await world.new_owner()
     good = await world.new_owner()
-    good.answer(CREATED)
+    good.respond(CREATED)
     await fail(peers, owner)
     assert await peers.ask("server3", good.url, RESERVE, 5_000) == CREATED
     assert (state(peers), state(peers, "server3")) == (BreakerState.OPEN, BreakerState.CLOSED)
@@ -184,7 +184,7 @@ async def test_at_another_address_it_is_asked_at_once(world: PeersWorld) -> None
     peers = world.guard(LIMITS)
     owner = await world.new_owner()
     moved = await world.new_owner()
-    moved.answer(CREATED)
+    moved.respond(CREATED)
     await fail(peers, owner)
     assert await ask(peers, moved.url) == CREATED
 

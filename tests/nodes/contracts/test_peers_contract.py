@@ -10,14 +10,14 @@ from nodes.domain.commands import Reserve
 from nodes.errors import NodeBusy, PeerTimeout, PeerUnreachable
 from nodes.requests.actions import ReadPoint
 from nodes.requests.request import Request
-from nodes.responses.answer import Answer
+from nodes.responses.response import Response
 from tests.nodes.cluster.peers.strange_owner import PROBLEM
 from tests.nodes.contracts.peer_worlds import REQUESTS_MAX, HttpWorld, PeersWorld, VirtualPeersWorld
 from tests.nodes.contracts.playing import played
 from tests.support.waiting import until
 
 RESERVE = Request("server2.a", Reserve("ana", 1, 2), key="k")
-CREATED = Answer(201, b'{"id":1}', (1, 2), "/v1/x")
+CREATED = Response(201, b'{"id":1}', (1, 2), "/v1/x")
 
 
 class Guarded(PeersWorld):
@@ -52,10 +52,10 @@ def world(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> Pe
 async def test_an_answer_is_passed_on_whatever_its_status(world: PeersWorld, status: int) -> None:
     """The owner's no is an answer, and no error of the way."""
     owner = await world.new_owner()
-    given = Answer(
+    given = Response(
         status, b'{"type":"urn:recarga:problem:x","a":1}', (3, 4), "/v1/x", 7 if status in (429, 503) else None
     )
-    owner.answer(given)
+    owner.respond(given)
     assert await world.peers.ask("server2", owner.url, RESERVE, 5_000) == given
     assert owner.acted == 1
 
@@ -65,7 +65,7 @@ async def test_one_answer_after_another_comes_from_the_same_peer(world: PeersWor
     """Connections are kept; an answer belongs to its own request."""
     owner = await world.new_owner()
     for number in range(5):
-        owner.answer(Answer(200, b'{"n":%d}' % number))
+        owner.respond(Response(200, b'{"n":%d}' % number))
         assert (await world.peers.ask("server2", owner.url, RESERVE, 5_000)).body == b'{"n":%d}' % number
     assert owner.acted == 5
 
@@ -93,7 +93,7 @@ async def test_an_address_that_is_none_means_that_nothing_was_done(world: PeersW
 async def test_an_address_may_end_in_a_slash(world: PeersWorld) -> None:
     """Operators write them both ways."""
     owner = await world.new_owner()
-    owner.answer(CREATED)
+    owner.respond(CREATED)
     assert await world.peers.ask("server2", owner.url + "/", RESERVE, 5_000) == CREATED
 
 
@@ -137,13 +137,13 @@ async def test_who_took_the_request_and_does_not_answer_may_have_acted(world: Pe
 async def test_who_died_of_the_request_may_have_acted(world: PeersWorld) -> None:
     """It may have written its journal before it died. What follows finds it alive, and the next answer is its own."""
     owner = await world.new_owner()
-    owner.answer(CREATED)
+    owner.respond(CREATED)
     await world.peers.ask("server2", owner.url, RESERVE, 5_000)
     owner.die_at_a_request()
     with pytest.raises(PeerTimeout):
         await world.peers.ask("server2", owner.url, RESERVE, 60_000)
     assert owner.acted == 2
-    owner.answer(Answer(409, PROBLEM))
+    owner.respond(Response(409, PROBLEM))
     assert (await world.peers.ask("server2", owner.url, RESERVE, 5_000)).status == 409
 
 
@@ -154,7 +154,7 @@ async def test_a_late_answer_is_nobody_elses(world: PeersWorld) -> None:
     owner.hang()
     with pytest.raises(PeerTimeout):
         await world.peers.ask("server2", owner.url, RESERVE, 200)
-    owner.answer(CREATED)
+    owner.respond(CREATED)
     read = Request("server2.a", ReadPoint())
     assert await world.peers.ask("server2", owner.url, read, 5_000) == CREATED
 
@@ -165,7 +165,7 @@ async def test_only_so_many_requests_are_under_way_to_one_peer(world: PeersWorld
     owner = await world.new_owner()
     good = await world.new_owner()
     owner.hang()
-    good.answer(CREATED)
+    good.respond(CREATED)
     waiting = [
         asyncio.ensure_future(world.peers.ask("server2", owner.url, RESERVE, 60_000)) for _ in range(REQUESTS_MAX)
     ]
@@ -197,6 +197,6 @@ async def test_who_gives_up_makes_room(world: PeersWorld) -> None:
             await world.peers.ask("server2", owner.url, RESERVE, 100)
         with pytest.raises(PeerUnreachable):
             await world.peers.ask("server2", nobody, RESERVE, 5_000)
-    owner.answer(CREATED)
+    owner.respond(CREATED)
     answered = [world.peers.ask("server2", owner.url, RESERVE, 5_000) for _ in range(REQUESTS_MAX)]
     assert await asyncio.gather(*answered) == [CREATED] * REQUESTS_MAX

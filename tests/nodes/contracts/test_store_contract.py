@@ -31,8 +31,8 @@ from nodes.features.site_power.queries import load as load_sites
 from nodes.features.stations.queries import load as load_stations
 from nodes.node import LOADERS
 from nodes.ports import Batch
-from nodes.responses.answer import Answer, CachedResponse, Redating
-from nodes.store.queries import find_answer, find_reservation, find_session, in_force, journal_after, price_at
+from nodes.responses.response import CachedResponse, Redating, Response
+from nodes.store.queries import find_reservation, find_response, find_session, in_force, journal_after, price_at
 from tests.nodes.contracts.author import NOW, SPEC, Author, numbered_batch
 from tests.nodes.contracts.playing import played
 from tests.nodes.contracts.store_worlds import StoreWorld, VirtualStoreWorld, store_world
@@ -282,11 +282,11 @@ async def test_an_answer_is_kept_with_its_batch(world: StoreWorld) -> None:
     store = world.new()
     author = Author(store, store.open(NOW, LOADERS))
     events, _ = author.act(CreatePoint(SPEC), NOW)
-    kept = CachedResponse("k", "Create ü", Answer(201, '{"ü":1}'.encode(), (1, 1), "/v1/points/server1.a"), NOW)
+    kept = CachedResponse("k", "Create ü", Response(201, '{"ü":1}'.encode(), (1, 1), "/v1/points/server1.a"), NOW)
     await store.append(Batch(events, [kept]))
-    assert await store.read(find_answer, "k") == kept
-    assert await store.read(find_answer, "K") is None
-    await store.append(Batch([], [CachedResponse("refused", "r", Answer(409, b"{}", (1, 1)), NOW)]))
+    assert await store.read(find_response, "k") == kept
+    assert await store.read(find_response, "K") is None
+    await store.append(Batch([], [CachedResponse("refused", "r", Response(409, b"{}", (1, 1)), NOW)]))
     await store.close()
     again = world.new()
     assert sorted(again.open(NOW, LOADERS).keys) == ["k", "refused"]
@@ -299,10 +299,10 @@ async def test_a_key_used_again_after_it_expired_replaces_the_old_answer(world: 
     store = world.new()
     store.open(NOW, LOADERS)
     for at_ms, status in ((NOW, 201), (NOW + 90_000_000, 409)):
-        await store.append(Batch([], [CachedResponse("k", "f", Answer(status, b"x"), at_ms)]))
-    found = await store.read(find_answer, "k")
+        await store.append(Batch([], [CachedResponse("k", "f", Response(status, b"x"), at_ms)]))
+    found = await store.read(find_response, "k")
     assert found is not None
-    assert found.answer.status == 409
+    assert found.response.status == 409
     await store.close()
 
 
@@ -313,13 +313,13 @@ async def test_responses_are_redated_before_the_expired_ones_are_removed(world: 
     store = world.new()
     store.open(NOW, LOADERS)
     dates_ms = {"before": NOW - 1, "during": NOW, "after": NOW + month_ms}
-    batch = Batch([], [CachedResponse(key, "f", Answer(201, b"{}"), at_ms) for key, at_ms in dates_ms.items()])
+    batch = Batch([], [CachedResponse(key, "f", Response(201, b"{}"), at_ms) for key, at_ms in dates_ms.items()])
     batch.register(Redating(NOW, NOW + 5, month_ms))
     await store.append(batch)
     await store.close()
     store = world.new()
     store.open(NOW + month_ms, LOADERS)
-    found = [await store.read(find_answer, key) for key in dates_ms]
+    found = [await store.read(find_response, key) for key in dates_ms]
     assert [cached and cached.created_ms for cached in found] == [None, NOW + month_ms, NOW + month_ms]
     await store.close()
 
@@ -347,7 +347,7 @@ async def test_an_append_whose_caller_gave_up_is_whole_or_not_there(world: Store
     author = Author(store, store.open(NOW, LOADERS))
     await author.write(CreatePoint(SPEC), NOW)
     events, _ = author.act(Reserve("ana", NOW, NOW + HOUR), NOW)
-    waiting = asyncio.create_task(store.append(Batch(events, [CachedResponse("k", "f", Answer(201, b""), NOW)])))
+    waiting = asyncio.create_task(store.append(Batch(events, [CachedResponse("k", "f", Response(201, b""), NOW)])))
     await asyncio.sleep(0)
     waiting.cancel()
     await asyncio.wait([waiting])
@@ -367,16 +367,16 @@ async def test_what_was_just_appended_is_found(world: StoreWorld) -> None:
     await author.write(CreatePoint(SPEC), NOW)
     for hour in range(10):
         events, reserved = author.act(Reserve("ana", NOW + hour * HOUR, NOW + (hour + 1) * HOUR), NOW)
-        kept = CachedResponse(f"k{hour}", "f", Answer(201, b"{}"), NOW)
+        kept = CachedResponse(f"k{hour}", "f", Response(201, b"{}"), NOW)
         await store.append(Batch(events, [kept]))
         assert isinstance(reserved, Reservation)
-        found, answer, told = await asyncio.gather(
+        found, response, told = await asyncio.gather(
             store.read(find_reservation, reserved.id),
-            store.read(find_answer, kept.key),
+            store.read(find_response, kept.key),
             store.read(journal_after, author.ver - 1, 10),
         )
         assert found == reserved
-        assert answer == kept
+        assert response == kept
         assert [stamped.ver for stamped in told] == [author.ver]
     await store.close()
 
@@ -457,7 +457,7 @@ async def test_a_closed_store_takes_nothing_and_tells_nothing(world: StoreWorld)
     with pytest.raises(StoreError):
         await store.append(numbered_batch(1, 0))
     for reading in (
-        store.read(find_answer, "k1"),
+        store.read(find_response, "k1"),
         store.read(find_reservation, "r"),
         store.read(find_session, "s"),
         store.read(journal_after, 0, 1),

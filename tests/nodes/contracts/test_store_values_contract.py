@@ -10,8 +10,8 @@ from nodes.domain.point import Location
 from nodes.domain.reservation import Reservation
 from nodes.node import LOADERS
 from nodes.ports import Batch
-from nodes.responses.answer import Answer, CachedResponse
-from nodes.store.queries import find_answer, find_reservation, journal_after
+from nodes.responses.response import CachedResponse, Response
+from nodes.store.queries import find_reservation, find_response, journal_after
 from tests.nodes.contracts.author import NOW, SPEC, Author, created
 from tests.nodes.contracts.playing import played
 from tests.nodes.contracts.store_worlds import StoreWorld, store_world
@@ -37,11 +37,11 @@ async def test_whatever_it_is_given_comes_back_to_the_last_bit(world: StoreWorld
     await author.write(ReportFault(strange), NOW)
     assert isinstance(ana, Reservation)
     kept = CachedResponse(
-        f"k{strange}", strange, Answer(201, strange.encode(), (2**40, 2**62), strange), 253_402_300_799_999
+        f"k{strange}", strange, Response(201, strange.encode(), (2**40, 2**62), strange), 253_402_300_799_999
     )
     await store.append(Batch([], [kept]))
     assert await store.read(find_reservation, ana.id) == ana
-    assert await store.read(find_answer, kept.key) == kept
+    assert await store.read(find_response, kept.key) == kept
     told = [stamped.event for stamped in await store.read(journal_after, 0, 9)]
     await store.close()
     again = world.new()
@@ -76,7 +76,7 @@ async def test_a_key_twice_in_one_batch_leaves_its_last_answer(world: StoreWorld
     """A key that expired may be used again while its first answer still waits for the disk."""
     store = world.new()
     store.open(NOW, LOADERS)
-    answers = [CachedResponse("k", "f", Answer(status, b"x"), NOW) for status in (201, 409)]
-    await store.append(Batch([], answers))
-    assert await store.read(find_answer, "k") == answers[1]
+    responses = [CachedResponse("k", "f", Response(status, b"x"), NOW) for status in (201, 409)]
+    await store.append(Batch([], responses))
+    assert await store.read(find_response, "k") == responses[1]
     await store.close()

@@ -9,15 +9,15 @@ from tests.nodes.domain.naive_state import Booking, NaiveState, Refused
 from tests.nodes.domain.recorded_point import RecordedPoint
 
 
-def outcome_of(answer: list[Event] | Refusal) -> Refused | None:
+def outcome_of(response: list[Event] | Refusal) -> Refused | None:
     """Return an answer in the model's words: None where it was accepted, else the refusal's name and fields.
 
     With several fields out of range, which one is named is nobody's business.
     """
-    if isinstance(answer, PointInvalid):
-        assert answer.error
+    if isinstance(response, PointInvalid):
+        assert response.error
         return Refused("PointInvalid", {})
-    return Refused(type(answer).__name__, asdict(answer)) if isinstance(answer, Refusal) else None
+    return Refused(type(response).__name__, asdict(response)) if isinstance(response, Refusal) else None
 
 
 def check_same(recorded: RecordedPoint, model: NaiveState) -> None:

@@ -59,9 +59,9 @@ def test_one_shared_millisecond_is_refused(window: tuple[float, float]) -> None:
     """Two vehicles cannot be plugged in for one millisecond either (P1)."""
     point = new_point(spec(min_window_s=1))
     reserved(point, at(20), at(30), at(0))
-    answer = refused(point, Reserve("bia", at(window[0]), at(window[1])), at(0))
-    assert isinstance(answer, WindowTaken)
-    assert (answer.taken_start_ms, answer.taken_end_ms) == (at(20), at(30))
+    response = refused(point, Reserve("bia", at(window[0]), at(window[1])), at(0))
+    assert isinstance(response, WindowTaken)
+    assert (response.taken_start_ms, response.taken_end_ms) == (at(20), at(30))
 
 
 def test_a_refused_driver_is_told_the_next_free_window_of_that_length() -> None:
@@ -69,8 +69,8 @@ def test_a_refused_driver_is_told_the_next_free_window_of_that_length() -> None:
     point = new_point()
     reserved(point, at(20), at(30), at(0))
     reserved(point, at(35), at(50), at(0))
-    answer = refused(point, Reserve("bia", at(25), at(32)), at(0))
-    assert answer == WindowTaken(at(20), at(30), at(50), at(57), no_show_ms=at(30))
+    response = refused(point, Reserve("bia", at(25), at(32)), at(0))
+    assert response == WindowTaken(at(20), at(30), at(50), at(57), no_show_ms=at(30))
 
 
 def test_the_earliest_window_in_the_way_is_named() -> None:
@@ -78,8 +78,8 @@ def test_the_earliest_window_in_the_way_is_named() -> None:
     point = new_point()
     reserved(point, at(30), at(40), at(0))
     reserved(point, at(10), at(20), at(0))
-    answer = refused(point, Reserve("bia", at(0), at(60)), at(0))
-    assert answer == WindowTaken(at(10), at(20), at(40), at(100), no_show_ms=at(20))
+    response = refused(point, Reserve("bia", at(0), at(60)), at(0))
+    assert response == WindowTaken(at(10), at(20), at(40), at(100), no_show_ms=at(20))
 
 
 def test_no_window_is_offered_that_would_itself_be_refused() -> None:
@@ -97,8 +97,8 @@ def test_no_window_is_offered_that_would_itself_be_refused() -> None:
 @pytest.mark.parametrize("length_ms", [0, -1, -MINUTE_MS])
 def test_a_window_must_end_after_it_starts(length_ms: int) -> None:
     """An empty or inverted window overlaps nothing, so only this rule keeps it out of the calendar."""
-    answer = refused(new_point(), Reserve("ana", at(10), at(10) + length_ms), at(0))
-    assert answer == WindowInvalid(at(10), at(10) + length_ms)
+    response = refused(new_point(), Reserve("ana", at(10), at(10) + length_ms), at(0))
+    assert response == WindowInvalid(at(10), at(10) + length_ms)
 
 
 def test_a_start_a_minute_ago_is_taken_as_now() -> None:
@@ -116,8 +116,8 @@ def test_a_start_more_than_a_minute_ago_is_refused() -> None:
 
 def test_a_window_that_lies_in_the_past_is_refused_within_the_tolerance_too() -> None:
     """Clamped to now, such a window would end before it starts."""
-    answer = refused(new_point(), Reserve("ana", at(0) - 50 * SECOND_MS, at(0) - 20 * SECOND_MS), at(0))
-    assert isinstance(answer, WindowInPast | WindowTooShort)
+    response = refused(new_point(), Reserve("ana", at(0) - 50 * SECOND_MS, at(0) - 20 * SECOND_MS), at(0))
+    assert isinstance(response, WindowInPast | WindowTooShort)
 
 
 @pytest.mark.parametrize(("length_s", "taken"), [(299.999, False), (300, True), (1_800, True), (1_800.001, False)])
@@ -125,13 +125,13 @@ def test_the_shortest_and_the_longest_window_are_still_taken(length_s: float, ta
     """With the horizon these bound how many reservations a point can hold (P10)."""
     point = new_point(spec(min_window_s=300, max_window_s=1_800))
     length_ms = round(length_s * SECOND_MS)
-    answer = point.handle(Reserve("ana", at(10), at(10) + length_ms), at(0))
+    response = point.handle(Reserve("ana", at(10), at(10) + length_ms), at(0))
     if taken:
-        assert isinstance(answer, list)
+        assert isinstance(response, list)
     elif length_s < 300:
-        assert answer == WindowTooShort(length_ms, 300)
+        assert response == WindowTooShort(length_ms, 300)
     else:
-        assert answer == WindowTooLong(length_ms, 1_800)
+        assert response == WindowTooLong(length_ms, 1_800)
 
 
 def test_a_window_may_start_at_the_horizon_and_not_after_it() -> None:

@@ -141,11 +141,11 @@ def test_a_session_that_is_over_or_another_drivers_is_unknown(ask: type[Meter] |
     """Nobody can bill energy to a stranger's session, nor to one that has its bill."""
     point = new_point()
     first = plugged_in(point, at(0), at(10))
-    answers: list[Refusal] = [refused(point, ask(first.id, 0, driver_id="bia"), at(1))]
+    responses: list[Refusal] = [refused(point, ask(first.id, 0, driver_id="bia"), at(1))]
     accepted(point, Stop(first.id, driver_id="ana"), at(5))
     plugged_in(point, at(5), at(30))
-    answers.append(refused(point, ask(first.id, 0), at(6)))
-    assert answers == [UnknownSession(first.id)] * 2
+    responses.append(refused(point, ask(first.id, 0), at(6)))
+    assert responses == [UnknownSession(first.id)] * 2
     assert refused(point, ask(f"{POINT_ID}.s9-9", 0), at(6)) == UnknownSession(f"{POINT_ID}.s9-9")
 
 

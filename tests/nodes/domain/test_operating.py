@@ -67,9 +67,9 @@ def test_single_fields_come_on_top_of_a_whole_description() -> None:
 def test_a_change_out_of_range_is_refused_whole(command: ChangePoint, error: str) -> None:
     """Half of a change applied would be neither what was nor what was asked."""
     point = new_point()
-    answer = refused(point, command, at(0))
-    assert isinstance(answer, PointInvalid)
-    assert answer.error.startswith(error)
+    response = refused(point, command, at(0))
+    assert isinstance(response, PointInvalid)
+    assert response.error.startswith(error)
     assert (point.point.spec, point.point.maintenance, point.point.seq) == (spec(), False, 1)
 
 

@@ -139,8 +139,8 @@ def test_the_lengthened_time_is_taken_from_the_calendar() -> None:
     """Else it could be sold while the vehicle is still plugged in."""
     point = new_point(spec(late_stop_s=600))
     plugged_in(point, at(0), at(30))
-    answer = refused(point, Reserve("bia", at(35), at(50)), at(30))
-    assert answer == WindowTaken(at(0), at(40), at(40), at(55))
+    response = refused(point, Reserve("bia", at(35), at(50)), at(30))
+    assert response == WindowTaken(at(0), at(40), at(40), at(55))
 
 
 @pytest.mark.parametrize("gap_minutes", [0.5, 10])

@@ -24,11 +24,11 @@ class Lock:
         self.has_standby = False
         self.is_released = False
         self.error: StoreError | None = None
-        self.answers = asyncio.Event()
-        self.answers.set()
+        self.responses = asyncio.Event()
+        self.responses.set()
 
     async def renew(self) -> None:
-        await self.answers.wait()
+        await self.responses.wait()
         if self.error is not None:
             raise self.error
 

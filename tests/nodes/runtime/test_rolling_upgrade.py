@@ -91,9 +91,9 @@ class Network:
             return response.status, json.loads(response.read() or "null")
 
     def must(self, node, method, path, body=None):
-        status, answer = self.ask(node, method, path, body)
-        assert status < 300, answer
-        return answer
+        status, response = self.ask(node, method, path, body)
+        assert status < 300, response
+        return response
 
     def reserve(self, node, owner, token):
         start_ms = time.time_ns() // 1_000_000 + next(self.hours) * HOUR_MS

@@ -29,6 +29,7 @@ from nodes.store.postgres.election import Election
 from nodes.store.postgres.url import parameters
 from nodes.store.sql_store import SqlStore
 from nodes.util.documents import DocumentError
+from nodes.util.hooks import Hook
 from nodes.util.supervisor import Supervisor
 from sim.worlds.postgres import replicated
 from sim.worlds.process import free_port
@@ -130,11 +131,11 @@ async def test_processes_take_over_after_a_kill_a_freeze_and_a_stop(
         second.ask("GET", "/v1/points/server1.a"),
         second.ask("GET", "/readyz"),
     ]
-    answers = asyncio.gather(*late, return_exceptions=True)
+    responses = asyncio.gather(*late, return_exceptions=True)
     await station.send_json([2, "2", "Authorize", {"idTag": "ANA1"}])
     assert (await third.ask("GET", "/readyz"))[0] == 200  # meanwhile those have been sent
     second.process.send_signal(signal.SIGCONT)
-    assert all(isinstance(each, aiohttp.ClientError) or each[0] == 503 for each in await answers)  # type: ignore[index]
+    assert all(isinstance(each, aiohttp.ClientError) or each[0] == 503 for each in await responses)  # type: ignore[index]
     assert (await station.receive()).type is not aiohttp.WSMsgType.TEXT
     await station.close()
     assert (await second.ended())[0] == 1
@@ -271,6 +272,10 @@ class WonLock(Lock):
     is_new = follows_serving = False
     lease: Lease
 
+    def __init__(self):
+        super().__init__()
+        self.is_serving = Hook(lambda: False)
+
 
 @pytest.fixture
 def lock(tmp_path, monkeypatch):
@@ -384,11 +389,11 @@ async def test_a_renewal_that_is_confirmed_after_the_lease_was_given_up_does_not
     slow = Lock()
     lost = []
     lease = Lease(slow, clock, PATIENT, Supervisor())
-    slow.answers.clear()
+    slow.responses.clear()
     starting = asyncio.create_task(lease.start(lost.append))
     await run_ready_tasks()
     await clock.advance(PATIENT.lease_patience_s)
-    slow.answers.set()
+    slow.responses.set()
     await starting
     assert (len(lost), lease.is_valid) == (1, False)
     await lease.release()

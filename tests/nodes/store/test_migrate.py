@@ -17,7 +17,7 @@ from nodes.features.trips.queries import find_stops, find_trip
 from nodes.features.trips.queries import load as load_trips
 from nodes.node import LOADERS
 from nodes.ports import Batch
-from nodes.store.queries import find_answer, find_session, journal_after
+from nodes.store.queries import find_response, find_session, journal_after
 from nodes.store.schema_version import SCHEMA_VERSION
 from nodes.store.sql_store import SqlStore
 from nodes.store.sqlite import file as sqlite_file
@@ -75,7 +75,7 @@ async def test_nothing_of_an_older_database_is_lost(old: Path) -> None:
     before = rows(old)
     store = store_in(old)
     recovered = store.open(LATER, LOADERS)
-    found = await store.read(find_answer, "k1")
+    found = await store.read(find_response, "k1")
     told = await store.read(journal_after, 0, 100)
     ended = await store.read(find_session, "server1.a.s1-6")
     await store.close()
@@ -89,7 +89,7 @@ async def test_nothing_of_an_older_database_is_lost(old: Path) -> None:
     assert [entry.reservation_id for entry in first.calendar] == ["server1.a.r1-8", "server1.a.r1-2", "server1.a.r1-11"]
     assert first.session is not None and (first.session.id, first.session.energy_wh) == ("server1.a.s1-9", 1_000)
     assert (second.spec.name, second.maintenance, first.in_doubt) == ("Cais", True, {})
-    assert found is not None and found.answer.version == (1, 2)
+    assert found is not None and found.response.version == (1, 2)
     assert ended is not None and ended.cost_minor == 567
     assert [stamped.ver for stamped in told] == list(range(1, 14))
 

@@ -19,9 +19,9 @@ from nodes.errors import (
 from nodes.features.stations.queries import load as load_stations
 from nodes.node import LOADERS
 from nodes.ports import Batch
-from nodes.responses.answer import Answer, CachedResponse
+from nodes.responses.response import CachedResponse, Response
 from nodes.store.postgres.schema import PostgresSchema
-from nodes.store.queries import find_answer, journal_after
+from nodes.store.queries import find_response, journal_after
 from nodes.util.supervisor import Supervisor
 from tests.nodes.contracts.author import NOW, numbered_batch
 from tests.nodes.store.older_databases import write_older
@@ -114,7 +114,7 @@ async def test_an_older_life_gets_nothing_in_though_the_lock_failed(url: URL, mo
     assert isinstance(medium, PostgresSchema)
     monkeypatch.setattr(medium, "_key", 1)
     assert second.open(NOW, LOADERS).epoch == 2
-    for batch in (numbered_batch(2, 3), Batch([], [CachedResponse("only", "f", Answer(201, b""), NOW)])):
+    for batch in (numbered_batch(2, 3), Batch([], [CachedResponse("only", "f", Response(201, b""), NOW)])):
         with pytest.raises(StoreHeld, match="at a higher epoch"):
             await first.append(batch)
     first.watch(lost.append, Supervisor())
@@ -123,7 +123,7 @@ async def test_an_older_life_gets_nothing_in_though_the_lock_failed(url: URL, mo
     assert "at epoch 2" in str(lost[0])
     await first.close()
     assert len(await second.read(journal_after, 0, 99)) == 3
-    assert await second.read(find_answer, "only") is None
+    assert await second.read(find_response, "only") is None
     await second.close()
 
 
@@ -133,9 +133,9 @@ async def test_a_read_finds_the_server_again_after_its_session_ended(postgres_se
     store = store_at(url)
     store.open(NOW, LOADERS)
     await store.append(numbered_batch(1, 0))
-    assert await store.read(find_answer, "k1") is not None
+    assert await store.read(find_response, "k1") is not None
     _end_sessions(postgres_server, url, "and query not like '%write_batch%'")
-    assert await store.read(find_answer, "k1") is not None
+    assert await store.read(find_response, "k1") is not None
     await store.append(numbered_batch(2, 3))
     await store.close()
 
@@ -393,11 +393,11 @@ async def test_what_cannot_be_reached_is_said_without_the_password(
 async def test_a_text_that_postgresql_cannot_hold_is_kept_all_the_same(url: URL) -> None:
     """The API takes none; if one got here nevertheless, it must not be what stops the node."""
     strange = "\x00a\x1a0\x1a1\\u0000"
-    kept = CachedResponse(f"k{strange}", strange, Answer(201, strange.encode(), None, strange), NOW)
+    kept = CachedResponse(f"k{strange}", strange, Response(201, strange.encode(), None, strange), NOW)
     store = store_at(url)
     store.open(NOW, LOADERS)
     await store.append(Batch([], [kept]))
-    assert await store.read(find_answer, kept.key) == kept
+    assert await store.read(find_response, kept.key) == kept
     await store.close()
     again = store_at(url)
     assert again.open(NOW, LOADERS).keys == [kept.key]

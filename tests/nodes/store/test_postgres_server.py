@@ -18,8 +18,8 @@ from nodes.errors import (
     StoreFull,
 )
 from nodes.node import LOADERS
-from nodes.responses.answer import Answer, CachedResponse
-from nodes.store.queries import find_answer, journal_after
+from nodes.responses.response import CachedResponse, Response
+from nodes.store.queries import find_response, journal_after
 from nodes.store.sql_store import SqlStore
 from nodes.util.supervisor import Supervisor
 from tests.nodes.contracts.author import NOW, numbered_batch
@@ -67,7 +67,7 @@ async def test_a_server_that_dies_stops_the_store_and_has_all_that_was_acknowled
         acknowledged = await _append_until_killed(own_server, store, recovered.ver, 10 * (crash + 1))
         await until(lambda lost=lost: lost)
         with pytest.raises(StoreError):
-            await store.read(find_answer, "k1")
+            await store.read(find_response, "k1")
         with pytest.raises(StoreError):
             await store.append(numbered_batch(1, 0))
         await store.close()
@@ -157,8 +157,8 @@ async def test_a_full_disk_fails_the_append_and_keeps_what_was_durable(own_serve
     with pytest.raises(StoreFull, match="disk is full"):
         for number in range(1, 2_000):
             batch = numbered_batch(number, 3 * written)
-            batch.answers += [
-                CachedResponse(f"b{number}-{n}", "f", Answer(201, os.urandom(4_000).hex().encode()), NOW)
+            batch.responses += [
+                CachedResponse(f"b{number}-{n}", "f", Response(201, os.urandom(4_000).hex().encode()), NOW)
                 for n in range(20)
             ]
             await store.append(batch)

@@ -27,8 +27,8 @@ from nodes.errors import (
 )
 from nodes.node import LOADERS
 from nodes.ports import Batch
-from nodes.responses.answer import Answer, CachedResponse
-from nodes.store.queries import find_answer, find_reservation
+from nodes.responses.response import CachedResponse, Response
+from nodes.store.queries import find_reservation, find_response
 from nodes.store.sql_store import SqlStore
 from nodes.store.sqlite.file import SqliteFile
 from nodes.util.supervisor import Supervisor
@@ -205,8 +205,8 @@ async def test_a_full_disk_fails_the_append_and_keeps_what_was_durable(small_dis
     written = 0
     with pytest.raises(StoreFull, match="disk is full"):
         for number in range(10_000):
-            answer = CachedResponse(f"k{number}", "f", Answer(201, b"x" * 2_000), NOW)
-            await store.append(Batch([created(number + 1, f"server1.p{number}")], [answer]))
+            response = CachedResponse(f"k{number}", "f", Response(201, b"x" * 2_000), NOW)
+            await store.append(Batch([created(number + 1, f"server1.p{number}")], [response]))
             written = number + 1
     await store.close()
     assert written > 10
@@ -247,8 +247,8 @@ async def test_expired_answers_are_pruned_while_new_ones_come(tmp_path: Path) ->
     store.open(NOW, LOADERS)
     day_ms = 86_400_000
     for day in range(5):
-        answers = [CachedResponse(f"{day}-{n}", "f", Answer(201, b""), NOW + day * day_ms + n) for n in range(50)]
-        await store.append(Batch([], answers))
+        responses = [CachedResponse(f"{day}-{n}", "f", Response(201, b""), NOW + day * day_ms + n) for n in range(50)]
+        await store.append(Batch([], responses))
         await asyncio.sleep(0)
     await store.close()
     with sqlite3.connect(tmp_path / "server1.db") as connection:
@@ -261,8 +261,8 @@ async def test_keys_are_recovered_only_while_they_stand(tmp_path: Path) -> None:
     """What has expired need not be known."""
     store = store_in(tmp_path)
     store.open(NOW, LOADERS)
-    await store.append(Batch([], [CachedResponse("old", "f", Answer(201, b""), NOW)]))
-    await store.append(Batch([], [CachedResponse("new", "f", Answer(201, b""), NOW + 50_000_000)]))
+    await store.append(Batch([], [CachedResponse("old", "f", Response(201, b""), NOW)]))
+    await store.append(Batch([], [CachedResponse("new", "f", Response(201, b""), NOW + 50_000_000)]))
     await store.close()
     again = store_in(tmp_path)
     assert again.open(NOW + 100_000_000, LOADERS).keys == ["new"]
@@ -332,8 +332,8 @@ async def test_batches_with_different_kinds_of_change_are_written(tmp_path: Path
     await store.append(Batch())
     found = await store.read(find_reservation, "server1.a.r1-1")
     assert found is not None and found.status is ReservationStatus.CANCELED
-    assert await store.read(find_answer, "key") == ANSWERED
+    assert await store.read(find_response, "key") == ANSWERED
     await store.close()
 
 
-ANSWERED = CachedResponse("key", "f", Answer(201, b"{}"), NOW)
+ANSWERED = CachedResponse("key", "f", Response(201, b"{}"), NOW)

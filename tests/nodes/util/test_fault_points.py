@@ -20,7 +20,7 @@ from nodes.node import Node
 from nodes.ports import Buggify, JournalEvent, never
 from nodes.requests.actions import ReadPoint
 from nodes.requests.request import Request
-from nodes.responses.answer import Answer
+from nodes.responses.response import Response
 from nodes.util.fault_points import FAULT_POINTS
 from nodes.util.supervisor import Supervisor
 from nodes.util.trusted_clock import TrustedClock
@@ -71,10 +71,10 @@ class Bench:
             supervisor=Supervisor(),
         )
 
-    async def create(self) -> Answer:
+    async def create(self) -> Response:
         return await self.actor.handle(Request(POINT, CreatePoint(SPEC)))
 
-    def reserve(self, minute: int, key: str | None = None) -> Awaitable[Answer]:
+    def reserve(self, minute: int, key: str | None = None) -> Awaitable[Response]:
         start_ms = 1_000_000_000_000 + minute * MINUTE
         return self.actor.handle(Request(POINT, Reserve("ana", start_ms, start_ms + 30 * MINUTE), key))
 
@@ -136,11 +136,11 @@ async def test_slow_ways_come_to_the_same_answers(place: str) -> None:
     for odd in (None, Odd(place, times=25)):  # for ever would be a gate that never opens
         bench = Bench(odd)
         await bench.create()
-        answers = await asyncio.gather(*(bench.reserve(60 * number, f"key-{number}") for number in range(1, 6)))
+        responses = await asyncio.gather(*(bench.reserve(60 * number, f"key-{number}") for number in range(1, 6)))
         again = await asyncio.gather(*(bench.reserve(60 * number, f"key-{number}") for number in range(1, 6)))
-        assert again == answers
+        assert again == responses
         read = await bench.actor.handle(Request(POINT, ReadPoint()))
-        told.append([(answer.status, answer.body, answer.version) for answer in (*answers, read)])
+        told.append([(response.status, response.body, response.version) for response in (*responses, read)])
         assert odd is None or odd.asked
     assert told[0] == told[1]
 

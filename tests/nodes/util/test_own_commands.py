@@ -6,7 +6,7 @@ from types import SimpleNamespace
 import pytest
 
 from nodes.errors import Draining, NodeBusy, PointBusy
-from nodes.responses.answer import Answer
+from nodes.responses.response import Response
 from nodes.util.own_commands import ask_until_decided
 
 
@@ -27,7 +27,7 @@ async def test_a_command_is_repeated_while_that_can_help(refusal, options, statu
         asked.append(request)
         if len(asked) <= 20:
             raise refusal("not now")
-        return Answer(200, b"{}")
+        return Response(200, b"{}")
 
-    answer = await ask_until_decided(ask, SimpleNamespace(sleep_s=lambda _: asyncio.sleep(0)), "command", **options)
-    assert (answer.status, len(asked)) == (status, attempts)
+    response = await ask_until_decided(ask, SimpleNamespace(sleep_s=lambda _: asyncio.sleep(0)), "command", **options)
+    assert (response.status, len(asked)) == (status, attempts)

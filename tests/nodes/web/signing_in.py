@@ -25,13 +25,13 @@ def follow(user: BrowserUser, link: str, **options: Any) -> Any:
     return page
 
 
-def invite(page: Any, name: str, answer: str | None = None) -> str:
+def invite(page: Any, name: str, response: str | None = None) -> str:
     """Return the link of a new invitation. ``answer``: to the question about a similar name."""
     page.get_by_role("button", name="Invite a driver").click()
     page.locator("#invited-name").fill(name)
     page.get_by_role("button", name="Create the link").click()
-    if answer is not None:
-        page.get_by_role("button", name=answer).click()
+    if response is not None:
+        page.get_by_role("button", name=response).click()
     page.wait_for_selector("dialog .qr-code")
     link = str(page.get_by_label("The invitation's link").input_value())
     page.get_by_role("button", name="Done").click()

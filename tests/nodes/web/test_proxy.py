@@ -8,7 +8,7 @@ import pytest
 from aiohttp import web
 
 from nodes.cluster.peers.http_encoding import BEHALF_HEADER
-from nodes.web.proxy import Call, NoNodeAnswers, Upstream, request_headers, response_headers
+from nodes.web.proxy import Call, NoNodeResponds, Upstream, request_headers, response_headers
 from sim.worlds.process import free_port
 
 Handler = Callable[[web.Request], Awaitable[web.StreamResponse]]
@@ -75,14 +75,14 @@ async def test_reads_and_requests_with_a_key_are_repeated_at_another_node() -> N
 async def test_a_request_without_a_key_is_not_repeated() -> None:
     """It may have taken effect."""
     async with served(aborts) as a, served(responds("b")) as b, upstream(a, b) as one:
-        with pytest.raises(NoNodeAnswers) as raised:
+        with pytest.raises(NoNodeResponds) as raised:
             await one.send(Call("DELETE", "/v1/reservations/x", [], b""))
         assert raised.value.may_be_done
 
 
 async def test_without_a_connection_the_request_had_no_effect() -> None:
     async with upstream(unused_url(), unused_url()) as one:
-        with pytest.raises(NoNodeAnswers) as raised:
+        with pytest.raises(NoNodeResponds) as raised:
             await one.send(Call("POST", "/v1/points", [], b"{}"))
         assert not raised.value.may_be_done
 
@@ -126,7 +126,7 @@ async def test_a_public_proxy_uses_only_nodes_that_require_authentication() -> N
             async with upstream(c, d, url, only_guarded=True) as one:
                 assert str((await one.send(CALL)).url).startswith(url)
         async with upstream(c, d, only_guarded=True) as one:
-            with pytest.raises(NoNodeAnswers):
+            with pytest.raises(NoNodeResponds):
                 await one.send(CALL)
 
 
@@ -137,7 +137,7 @@ async def test_a_failed_check_of_a_node_does_not_count_as_a_sent_request() -> No
         async with upstream(a, b, only_guarded=True) as one:
             assert str((await one.send(change)).url).startswith(b)
         async with upstream(a, only_guarded=True) as one:
-            with pytest.raises(NoNodeAnswers) as raised:
+            with pytest.raises(NoNodeResponds) as raised:
                 await one.send(change)
             assert not raised.value.may_be_done
 

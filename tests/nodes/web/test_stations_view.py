@@ -142,10 +142,10 @@ def test_a_station_gets_a_certificate_name_and_is_deleted_after_two_questions(
     page.get_by_label("Name in its certificate").fill("SN-7")
     page.locator("dialog .primary").click()
     station.get_by_text("certificate SN-7").wait_for()
-    for answer in ("Cancel", "Delete anyway"):
+    for response in ("Cancel", "Delete anyway"):
         assert ask(url).status == 200
         press_and_confirm(station.get_by_role("button", name="Delete"))
-        page.locator("dialog", has_text="is not billed").get_by_role("button", name=answer).click()
+        page.locator("dialog", has_text="is not billed").get_by_role("button", name=response).click()
     station.wait_for(state="detached")
     assert ask(url).status == 404
 

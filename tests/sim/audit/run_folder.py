@@ -24,7 +24,7 @@ NODE = "node"
 POINT = "charging_point"
 RESERVATION = "reservation"
 SESSION = "session"
-ANSWER = "idempotency_key"
+RESPONSE = "idempotency_key"
 TRIP = "trip"
 
 
@@ -203,9 +203,9 @@ class RunFolder:
         plain = {"time_ns": end["time_ns"], "process": process, "f": f, "point": point, "node": node}
         key = {"key": completion.pop("key")} if "key" in completion else {}
         invoke = plain | key | {"type": "invoke", "value": asked}
-        answer = plain | key | {"type": kind} | completion
-        self.lines += [invoke, answer, end]
-        return invoke, answer
+        response = plain | key | {"type": kind} | completion
+        self.lines += [invoke, response, end]
+        return invoke, response
 
     def acknowledge(self, row: Row, key: str | None = None) -> tuple[Row, Row]:
         """Append the successful request for a reservation to the history."""
@@ -235,12 +235,18 @@ class RunFolder:
         true_times_ms = self.lines[-1]["value"].setdefault("true_times_ms", {})
         true_times_ms[f"{node_id} {event['epoch']} {event['ver']}"] = true_ms
 
-    def keep_answer(self, row: Row, key: str, status: int = 201) -> Row:
+    def keep_response(self, row: Row, key: str, status: int = 201) -> Row:
         """Store the response for a reservation under a key."""
-        answer = {"key": key, "fingerprint": "f", "status": status, "body": dict(row), "created_ms": row["created_ms"]}
-        answer |= {"epoch": row["epoch"], "seq": row["seq"]}
-        self.nodes[row["point_id"].partition(".")[0]][ANSWER].append(answer)
-        return answer
+        response = {
+            "key": key,
+            "fingerprint": "f",
+            "status": status,
+            "body": dict(row),
+            "created_ms": row["created_ms"],
+        }
+        response |= {"epoch": row["epoch"], "seq": row["seq"]}
+        self.nodes[row["point_id"].partition(".")[0]][RESPONSE].append(response)
+        return response
 
 
 def write_database(path: Path, rows: dict[str, list[Row]]) -> None:

@@ -7,7 +7,7 @@ from copy import deepcopy
 from dataclasses import dataclass, field
 from typing import Any
 
-from tests.sim.audit.run_folder import ANSWER, JOURNAL, NODE, POINT, RESERVATION, SESSION, Row
+from tests.sim.audit.run_folder import JOURNAL, NODE, POINT, RESERVATION, RESPONSE, SESSION, Row
 
 TERMS = {
     "cancel_until_s": 0,
@@ -26,7 +26,7 @@ class Reply:
 
     status: int
     body: Row
-    witness: list[int] | None = None
+    version: list[int] | None = None
 
     @property
     def error(self) -> str | None:
@@ -52,7 +52,7 @@ class SimulatedNode:
     replies: dict[str, Reply] = field(default_factory=dict)
 
     def __post_init__(self) -> None:
-        self.tables = {name: [] for name in (NODE, POINT, RESERVATION, SESSION, JOURNAL, ANSWER)}
+        self.tables = {name: [] for name in (NODE, POINT, RESERVATION, SESSION, JOURNAL, RESPONSE)}
         self.tables[NODE].append({"id": self.id, "schema_version": 2, "created_ms": 0, "started_ms": 0})
         self._keep()
 
@@ -89,7 +89,7 @@ class SimulatedNode:
     def _keep_reply(self, key: str, reply: Reply, now_ms: int) -> None:
         assert reply.version is not None
         row = {"key": key, "fingerprint": "f", "status": reply.status, "body": reply.body, "created_ms": now_ms}
-        self.tables[ANSWER].append(row | {"epoch": reply.version[0], "seq": reply.version[1]})
+        self.tables[RESPONSE].append(row | {"epoch": reply.version[0], "seq": reply.version[1]})
 
     def write(self, point: "SimulatedPoint", kind: str, data: Row, now_ms: int) -> tuple[int, int]:
         self.ver += 1

@@ -30,7 +30,7 @@ class Crowd:
     def cancel(self, vehicle: Vehicle, name: str) -> Pending:
         return self.laboratory.invoke(vehicle, "cancel", P, {"id": name}, vehicle.new_key())
 
-    def answer(self, *pending: Pending) -> None:
+    def respond(self, *pending: Pending) -> None:
         for each in pending:
             self.laboratory.execute(each)
         for each in pending:
@@ -41,7 +41,7 @@ class Crowd:
         refused.
         """
         pending = self.ask(car, start, end)
-        self.answer(pending)
+        self.respond(pending)
         assert pending.reply is not None
         return str(pending.reply.body.get("id", ""))
 
@@ -58,10 +58,10 @@ def crowded() -> RunFolder:
     """
     crowd = Crowd()
     pending = [crowd.ask(car, 60 + car, 80 + car) for car in range(6)]
-    crowd.answer(*reversed(pending))
+    crowd.respond(*reversed(pending))
     reply = pending[5].reply
     assert reply is not None
-    crowd.answer(crowd.cancel(crowd.cars[5], reply.body["id"]))
+    crowd.respond(crowd.cancel(crowd.cars[5], reply.body["id"]))
     assert crowd.one(6, 62, 70)
     assert not crowd.one(7, 65, 75)
     return crowd.laboratory.finish()
@@ -178,7 +178,7 @@ def test_many_requests_are_searched_from_the_first_on(tmp_path: Path):
     """The search is limited to a part of them, and still finds a contradiction at the beginning."""
     crowd = Crowd(cars=200)
     pending = [crowd.ask(car, 60, 80) for car in range(200)]
-    crowd.answer(*pending)
+    crowd.respond(*pending)
     run = crowd.laboratory.finish()
     assert "black box: 1 group" in note_of(run, tmp_path / "good")
     granted_twice(run)

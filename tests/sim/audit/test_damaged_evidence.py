@@ -12,7 +12,7 @@ from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
 from sim.audit import AuditError
-from tests.sim.audit.run_folder import ANSWER, JOURNAL, Row
+from tests.sim.audit.run_folder import JOURNAL, RESPONSE, Row
 from tests.sim.audit.scripted_run import scripted_run
 
 anything: st.SearchStrategy[Any] = st.one_of(
@@ -78,4 +78,4 @@ def test_any_value_in_a_database_is_survived(value: Any, choice: int):
 def test_the_tables_have_rows_with_json():
     """Otherwise the test above would prove nothing."""
     assert scripted_run().run.rows(JOURNAL)
-    assert scripted_run().run.rows(ANSWER)
+    assert scripted_run().run.rows(RESPONSE)

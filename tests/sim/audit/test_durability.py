@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from tests.sim.audit.mutation import expect
-from tests.sim.audit.run_folder import ANSWER, JOURNAL, NODE, POINT, RESERVATION, SESSION
+from tests.sim.audit.run_folder import JOURNAL, NODE, POINT, RESERVATION, RESPONSE, SESSION
 from tests.sim.audit.scripted_run import A, C, Script, at, scripted_run
 
 Mutation = Callable[[Script], None]
@@ -23,7 +23,7 @@ def lose_reservation_without_trace(script: Script) -> None:
     node = script.run.nodes["server2"]
     script.run.drop_event(node[JOURNAL][-1])
     node[RESERVATION].clear()
-    node[ANSWER].clear()
+    node[RESPONSE].clear()
     node[POINT][0] |= {"seq": 1, "updated_ms": node[JOURNAL][-1]["at_ms"]}
 
 

@@ -189,9 +189,9 @@ def unlisted(cut_off: list[str], waited_ms: int = 300, listed_after_s: int = 1) 
     run.add_line("nemesis", "partition", value={"state": "broken", "groups": [["server1"], cut_off]})
     row = run.add_reservation(C, at(0), at(10), at(20))
     row["driver_id"] = DRIVER
-    _, answer = run.acknowledge(row)
-    answer["time_ns"] += waited_ms * 10**6
-    run.lines[-1]["time_ns"] = answer["time_ns"] + listed_after_s * 10**9
+    _, response = run.acknowledge(row)
+    response["time_ns"] += waited_ms * 10**6
+    run.lines[-1]["time_ns"] = response["time_ns"] + listed_after_s * 10**9
     asked = {"what": "reservations", "driver_id": DRIVER}
     run.add_operation("read", C, asked, "ok", asked_node="server1", value={"ids": [], "missing": [], "is_whole": True})
     return run

@@ -240,11 +240,11 @@ def test_a_response_marked_as_stale_is_ignored(tmp_path: Path):
 def test_concurrent_requests_may_be_served_in_any_order(tmp_path: Path):
     """A request sent before the response to another one may be executed before it or after it."""
     script = scripted_run().copy()
-    invoke, answer = script.run.add_operation("read", B, {}, "ok", status=200, witness=[2, 2], value={})
+    invoke, response = script.run.add_operation("read", B, {}, "ok", status=200, witness=[2, 2], value={})
     script.run.lines.remove(invoke)
     running = script.run.completions("start", id=script.ids["running"])[0]
     script.run.lines.insert(script.run.lines.index(running), invoke | {"time_ns": running["time_ns"]})
-    assert answer["witness"] < running["witness"]
+    assert response["witness"] < running["witness"]
     result = script.run.audit_in(tmp_path)
     assert [each.check for each in result.promises["P5"].violations] == []
 

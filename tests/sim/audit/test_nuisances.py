@@ -8,7 +8,7 @@ import pytest
 from sim.audit import Verdict
 from tests.sim.audit.laboratory import Laboratory
 from tests.sim.audit.mutation import expect
-from tests.sim.audit.run_folder import ANSWER, Row, RunFolder
+from tests.sim.audit.run_folder import RESPONSE, Row, RunFolder
 from tests.sim.audit.scripted_run import C, Script, at, scripted_run
 
 REFUSED = {"status": 422, "error": "idempotency-key-reused"}
@@ -46,8 +46,8 @@ def test_another_request_that_gets_the_first_response_is_found(script: Script, t
     """Its client would believe that it has another window."""
     told = told_of(script, "elsewhere")
     asked = other_window(script, "elsewhere")
-    answer = {name: told[name] for name in ("value", "witness", "status", "key")}
-    script.run.add_operation("reserve", C, asked, "ok", **answer)
+    response = {name: told[name] for name in ("value", "witness", "status", "key")}
+    script.run.add_operation("reserve", C, asked, "ok", **response)
     expect(script.run, tmp_path, "P4", "reused-key-accepted")
 
 
@@ -112,7 +112,7 @@ def test_a_drivers_own_cancellation_explains_the_event(script: Script, tmp_path:
     script.run.add_operation("cancel", C, {"id": script.ids["elsewhere"]}, "info", error="timeout", key="k-own")
     witness = release(script, "elsewhere", C)
     kept = {"key": "k-own", "fingerprint": "f", "status": 200, "created_ms": at(106), "epoch": witness[0]}
-    script.run.nodes["server2"][ANSWER].append(kept | {"body": {"status": "CANCELED"}, "seq": witness[1]})
+    script.run.nodes["server2"][RESPONSE].append(kept | {"body": {"status": "CANCELED"}, "seq": witness[1]})
     assert "trespass-allowed" not in verdicts(script.run, tmp_path)
 
 
@@ -121,7 +121,7 @@ def demand(script: Script, before: int, kind: str = "ok") -> None:
     point's.
     """
     row = script.run.add_reservation(C, at(106), at(200), at(220), key="k-if")
-    script.run.keep_answer(row, "k-if")
+    script.run.keep_response(row, "k-if")
     asked: Row = {name: row[name] for name in ("driver_id", "start_ms", "end_ms")}
     told = asked | {name: row[name] for name in ("id", "status", "price_per_kwh_minor")}
     asked |= {"if_match": [row["epoch"], row["seq"] - 1 - before]}

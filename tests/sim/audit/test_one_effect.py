@@ -8,14 +8,14 @@ import pytest
 
 from sim.audit import Verdict
 from tests.sim.audit.mutation import expect
-from tests.sim.audit.run_folder import ANSWER, Row
+from tests.sim.audit.run_folder import RESPONSE, Row
 from tests.sim.audit.scripted_run import A, B, C, Script, at, scripted_run
 
 Mutation = Callable[[Script], None]
 
 
-def answer_of(script: Script, key: str) -> Row:
-    (row,) = (row for row in script.run.rows(ANSWER) if row["key"] == key)
+def response_of(script: Script, key: str) -> Row:
+    (row,) = (row for row in script.run.rows(RESPONSE) if row["key"] == key)
     return row
 
 
@@ -55,7 +55,7 @@ def refused_and_there(script: Script) -> None:
         line for line in script.run.completions("reserve", "fail") if line["error"] == "point-unavailable"
     ]
     script.run.add_reservation(A, at(106), at(200), at(220), key=refused["key"])
-    script.run.nodes["server1"][ANSWER].remove(answer_of(script, refused["key"]))
+    script.run.nodes["server1"][RESPONSE].remove(response_of(script, refused["key"]))
 
 
 def busy_and_there(script: Script) -> None:
@@ -66,30 +66,30 @@ def busy_and_there(script: Script) -> None:
 
 
 def kept_as_refused(script: Script) -> None:
-    answer_of(script, "k4-lost").update(status=409)
+    response_of(script, "k4-lost").update(status=409)
 
 
 def kept_status_differs(script: Script) -> None:
     (told,) = script.run.completions("start", id=script.ids["running"])
-    answer_of(script, told["key"]).update(status=200)
+    response_of(script, told["key"]).update(status=200)
 
 
 def kept_witness_differs(script: Script) -> None:
-    answer_of(script, "k4-lost")["seq"] += 1
+    response_of(script, "k4-lost")["seq"] += 1
 
 
 def kept_body_differs(script: Script) -> None:
-    answer_of(script, "k4-lost")["body"]["end_ms"] += 1
+    response_of(script, "k4-lost")["body"]["end_ms"] += 1
 
 
 def kept_body_is_damaged(script: Script) -> None:
-    row = answer_of(script, "k4-lost")
+    row = response_of(script, "k4-lost")
     row["body"] = orjson.dumps(row["body"])[:-1]
 
 
 def kept_refusal_differs(script: Script) -> None:
     (told,) = (line for line in script.run.completions("meter", "fail") if line["error"] == "meter-went-back")
-    answer_of(script, told["key"])["body"]["type"] = "urn:recarga:problem:session-over"
+    response_of(script, told["key"])["body"]["type"] = "urn:recarga:problem:session-over"
 
 
 def two_sessions_under_one_reservation(script: Script) -> None:
@@ -130,31 +130,31 @@ def refusal_not_kept(script: Script) -> None:
     (told,) = (line for line in script.run.completions("meter", "fail") if line["error"] == "meter-went-back")
     script.run.lines[0]["value"] = {"civil_start_ms": at(0)}
     for node in script.run.nodes.values():
-        node[ANSWER] = [row for row in node[ANSWER] if row["key"] != told["key"]]
+        node[RESPONSE] = [row for row in node[RESPONSE] if row["key"] != told["key"]]
 
 
 def kept_without_its_event(script: Script) -> None:
     """The stored response names an event that does not exist."""
-    answer = script.run.keep_answer(script.held("elsewhere"), "k-early")
-    answer["seq"] += 50
+    response = script.run.keep_response(script.held("elsewhere"), "k-early")
+    response["seq"] += 50
     script.run.add_operation("reserve", C, ASKED, "info", error="timeout", key="k-early")
 
 
 def made_for_somebody_else(script: Script) -> None:
     row = script.run.add_reservation(C, at(106), at(200), at(220), key="k-mine")
-    script.run.keep_answer(row, "k-mine")
+    script.run.keep_response(row, "k-mine")
     script.run.add_operation("reserve", C, ASKED, "info", error="timeout", key="k-mine")
 
 
 def made_on_another_point(script: Script) -> None:
     row = script.run.add_reservation(C, at(106), at(200), at(220), key="k-there")
-    script.run.keep_answer(row, "k-there")
+    script.run.keep_response(row, "k-there")
     script.run.add_operation("reserve", A, ASKED | {"driver_id": "v99"}, "info", error="timeout", key="k-there")
 
 
 def made_too_long(script: Script) -> None:
     row = script.run.add_reservation(C, at(106), at(200), at(220) + 1, key="k-long")
-    script.run.keep_answer(row, "k-long")
+    script.run.keep_response(row, "k-long")
     script.run.add_operation("reserve", C, ASKED | {"driver_id": "v99"}, "info", error="timeout", key="k-long")
 
 
@@ -210,7 +210,7 @@ def test_a_success_after_overload_responses_passes(tmp_path: Path):
     for status, error in ((429, "point-busy"), (503, "node-busy"), (404, "unknown-node"), (421, "misdirected")):
         run.add_operation("reserve", B, asked, "fail", error=error, status=status, key="k-patient")
     run.acknowledge(row, key="k-patient")
-    run.keep_answer(row, "k-patient")
+    run.keep_response(row, "k-patient")
     assert run.audit_in(tmp_path).verdict is Verdict.PASS
 
 
@@ -218,7 +218,7 @@ def test_a_lost_response_passes_with_or_without_an_effect(tmp_path: Path):
     """If there is an effect, it is what was requested, and its response is stored."""
     run = scripted_run().copy().run
     row = run.add_reservation(C, at(106), at(200), at(220), key="k-unheard")
-    run.keep_answer(row, "k-unheard")
+    run.keep_response(row, "k-unheard")
     run.add_operation("reserve", C, ASKED | {"driver_id": "v99"}, "info", error="timeout", key="k-unheard")
     run.add_operation("reserve", C, ASKED, "info", error="timeout", key="k-never-came")
     assert run.audit_in(tmp_path).verdict is Verdict.PASS
@@ -228,5 +228,5 @@ def test_an_answer_that_may_have_expired_is_not_missed(tmp_path: Path):
     """Stored responses expire, the oldest first, and no older one is left here."""
     script = scripted_run().copy()
     answer_kept_apart(script)
-    script.run.nodes["server2"][ANSWER].clear()
+    script.run.nodes["server2"][RESPONSE].clear()
     assert script.run.audit_in(tmp_path).promises["P4"].verdict is Verdict.PASS

@@ -10,7 +10,7 @@ import pytest
 
 from sim.audit import Verdict
 from tests.sim.audit.mutation import expect
-from tests.sim.audit.run_folder import ANSWER, JOURNAL, POINT, RESERVATION, SESSION, Row
+from tests.sim.audit.run_folder import JOURNAL, POINT, RESERVATION, RESPONSE, SESSION, Row
 from tests.sim.audit.scripted_run import A, B, C, Script, scripted_run
 
 Mutation = Callable[[Script], None]
@@ -44,8 +44,8 @@ def event_of_a_foreign_point(script: Script) -> None:
 
 def kept_by_another(script: Script) -> None:
     (told,) = script.run.completions("reserve", id=script.ids["elsewhere"])
-    (row,) = (row for row in script.run.nodes["server2"][ANSWER] if row["key"] == told["key"])
-    script.run.nodes["server1"][ANSWER].append(row)
+    (row,) = (row for row in script.run.nodes["server2"][RESPONSE] if row["key"] == told["key"])
+    script.run.nodes["server1"][RESPONSE].append(row)
 
 
 def decided_by_another(script: Script) -> None:

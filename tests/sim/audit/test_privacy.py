@@ -10,7 +10,7 @@ import pytest
 from nodes.domain.commands import ReportFault, Reserve, Stop
 from nodes.ports import Message
 from nodes.requests.request import Request
-from nodes.responses.answer import Answer
+from nodes.responses.response import Response
 from sim.audit import Verdict, audit
 from sim.audit.p12_privacy import check_privacy
 from sim.audit.reading.audit_input import AuditInput, read_audit_input
@@ -136,10 +136,12 @@ def test_a_late_leak_is_recorded_although_alike_texts_are_not(tmp_path: Path) ->
     log = ReceivedLog(tmp_path / "received", lambda: 1.0)
     for number in range(100):
         log.on_message(Message("pontos/a", b'{"n":%d}' % number))
-        log.on_answer("server1", Request("server1.a", Reserve("driver-1", 0, 1)), Answer(201, b'"driver-%d"' % number))
+        log.on_response(
+            "server1", Request("server1.a", Reserve("driver-1", 0, 1)), Response(201, b'"driver-%d"' % number)
+        )
     log.on_message(Message("pontos/a", b'{"n":7,\n"by":"driver-7"}'))
     for operators in (ReportFault("cut"), Stop("server1.a.s1-1")):
-        log.on_answer("server1", Request("server1.a", operators), Answer(200, b'"driver-7"'))
+        log.on_response("server1", Request("server1.a", operators), Response(200, b'"driver-7"'))
     log.close()
     lines = lines_of(tmp_path / "received")
     assert [line[4] for line in lines if line[1] == "mqtt"][9:] == ['{"n":9}', '{"n":7, "by":"driver-7"}']

@@ -55,8 +55,8 @@ def test_an_outcome_that_stays_unknown(tmp_path: Path) -> None:
 
 def test_a_decision_after_retries_passes(tmp_path: Path) -> None:
     """A slow network loses some responses."""
-    answers = [("info", "timeout", "k50")] * 4 + [("fail", "window-taken", "k50")]
-    assert checks(healed(*answers), tmp_path) == set()
+    responses = [("info", "timeout", "k50")] * 4 + [("fail", "window-taken", "k50")]
+    assert checks(healed(*responses), tmp_path) == set()
 
 
 def test_a_few_requests_without_a_decision_pass(tmp_path: Path) -> None:

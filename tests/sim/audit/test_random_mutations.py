@@ -82,7 +82,7 @@ def any_witness(run: RunFolder, rng: Random) -> None:
     line["witness"][1] += rng.choice((-1, 1))
 
 
-def any_answer(run: RunFolder, rng: Random) -> None:
+def any_response(run: RunFolder, rng: Random) -> None:
     """Change one value in one acknowledgement."""
     line = rng.choice(any_acknowledged_change(run))
     members = [name for name, value in line["value"].items() if isinstance(value, int) and name != "released_ms"]
@@ -99,7 +99,7 @@ def any_answer(run: RunFolder, rng: Random) -> None:
         (any_event, "P2"),
         (any_two_events, ""),
         (any_witness, "P5"),
-        (any_answer, "P2"),
+        (any_response, "P2"),
     ],
 )
 @settings(max_examples=10)

@@ -8,7 +8,7 @@ from simpy import Environment
 from simpy.events import Event
 
 from nodes.domain.commands import PlugIn
-from nodes.responses.answer import Answer
+from nodes.responses.response import Response
 from sim.city.point_queue import PointQueue, QueuePosition
 from sim.fleet.client.target import PointSearch
 from tests.sim.fleet.scripted_city import Reply, ScriptedCity, problem
@@ -105,7 +105,7 @@ def queueing_city(refused: int = 0, free_from_s: float = float("inf")) -> Script
     city = ScriptedCity(lambda _, request: next(said) if isinstance(request.action, PlugIn) else None)
     shown = city.target.search_points
 
-    async def search_points(node_id: str, search: PointSearch, timeout_ms: int) -> Answer:
+    async def search_points(node_id: str, search: PointSearch, timeout_ms: int) -> Response:
         is_seen = search.free_from_ms is None or city.environment.now >= free_from_s
         city.target.free = [A] if is_seen else []
         return await shown(node_id, search, timeout_ms)

@@ -52,12 +52,12 @@ async def test_a_process_continues_at_the_time_at_which_its_coroutine_ended() ->
     """A vehicle that waited 50 ms for an answer continues 5 simulated seconds later."""
     async with pacing() as pacer:
 
-        async def answer() -> str:
+        async def respond() -> str:
             await asyncio.sleep(0.05)
             return "reserved"
 
         def process() -> Steps:
-            result = yield pacer.event_of(answer())
+            result = yield pacer.event_of(respond())
             return result, pacer.environment.now
 
         result, now_s = await run(pacer, process())
@@ -78,7 +78,7 @@ async def test_coroutines_of_several_processes_run_side_by_side() -> None:
         under_way = 0
         most = 0
 
-        async def answer() -> None:
+        async def respond() -> None:
             nonlocal under_way, most
             under_way += 1
             most = max(most, under_way)
@@ -86,7 +86,7 @@ async def test_coroutines_of_several_processes_run_side_by_side() -> None:
             under_way -= 1
 
         def process() -> Steps:
-            yield pacer.event_of(answer())
+            yield pacer.event_of(respond())
 
         processes = [pacer.environment.process(process()) for _ in range(50)]
         await pacer.run(pacer.environment.all_of(processes))

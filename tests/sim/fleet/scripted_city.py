@@ -15,7 +15,7 @@ from simpy.events import Event
 from nodes.domain.commands import Cancel, Meter, PlugIn, Reserve, ReserveNow, StartReservation, Stop
 from nodes.requests.actions import CancelTrip, PlanTrip, ReadTrip
 from nodes.requests.request import Request
-from nodes.responses.answer import Answer
+from nodes.responses.response import Response
 from sim.engine.randomness import Randomness
 from sim.fleet.client.fleet_client import FleetClient
 from sim.fleet.client.target import PointSearch
@@ -33,24 +33,24 @@ WILLING = {
 }  # fmt: skip
 """A driver who does nothing unusual."""
 
-Reply = Answer | Exception
+Reply = Response | Exception
 Script = Callable[[str, Request], Reply | None]
 
 
-def problem(slug: str, status: int = 409, retry_after_s: int | None = None, **members: Any) -> Answer:
+def problem(slug: str, status: int = 409, retry_after_s: int | None = None, **members: Any) -> Response:
     """Return a node's refusal."""
     body = orjson.dumps({"type": f"urn:recarga:problem:{slug}", **members})
-    return Answer(status, body, retry_after_s=retry_after_s)
+    return Response(status, body, retry_after_s=retry_after_s)
 
 
-def accepted(request: Request) -> Answer:
+def accepted(request: Request) -> Response:
     """Return a node's response to a request that succeeds."""
     action = request.action
     point = request.point_id
     if isinstance(action, PlanTrip):
         return trip(f"{point}.trip.t1-1", action)
     if isinstance(action, (CancelTrip, ReadTrip)):
-        return Answer(200, orjson.dumps({"id": action.trip_id, "status": "CANCELED", "stops": []}))
+        return Response(200, orjson.dumps({"id": action.trip_id, "status": "CANCELED", "stops": []}))
     body: dict[str, Any] = {"id": f"{point}.x", "point_id": point}
     match action:
         case Reserve():
@@ -65,17 +65,17 @@ def accepted(request: Request) -> Answer:
             body |= {"status": "ACTIVE", "started_ms": 1, "reservation_id": f"{point}.r"}
         case Meter() | Stop():
             body |= {"status": "ACTIVE", "energy_wh": action.energy_wh, "cost_minor": 5, "ended_ms": 1}
-    return Answer(200, orjson.dumps(body), version=(1, 2))
+    return Response(200, orjson.dumps(body), version=(1, 2))
 
 
-def trip(trip_id: str, plan: PlanTrip, status: int = 201, word: str = "CONFIRMED") -> Answer:
+def trip(trip_id: str, plan: PlanTrip, status: int = 201, word: str = "CONFIRMED") -> Response:
     """Return a coordinator's response about a trip, with the stops if it is confirmed."""
     stops = []
     for at, stop in enumerate(plan.stops if word == "CONFIRMED" else ()):
         point_id = (*stop.points, "server2.p2")[0]
         window = {"start_ms": stop.start_ms, "end_ms": stop.end_ms, "price_per_kwh_minor": 1}
         stops.append({"id": f"{point_id}.r1-{at}", "point_id": point_id, "status": "RESERVED", **window})
-    return Answer(status, orjson.dumps({"id": trip_id, "status": word, "driver_id": plan.driver_id, "stops": stops}))
+    return Response(status, orjson.dumps({"id": trip_id, "status": word, "driver_id": plan.driver_id, "stops": stops}))
 
 
 class ScriptedTarget:
@@ -90,16 +90,16 @@ class ScriptedTarget:
         """The points that a search returns."""
         self._script = script
 
-    async def ask(self, node_id: str, request: Request, timeout_ms: int) -> Answer:
+    async def ask(self, node_id: str, request: Request, timeout_ms: int) -> Response:
         self.asked.append((node_id, request))
         reply = self._script(node_id, request) or accepted(request)
         if isinstance(reply, Exception):
             raise reply
         return reply
 
-    async def search_points(self, node_id: str, search: PointSearch, timeout_ms: int) -> Answer:
+    async def search_points(self, node_id: str, search: PointSearch, timeout_ms: int) -> Response:
         self.searches.append(search)
-        return Answer(200, orjson.dumps({"items": [{"id": identifier} for identifier in self.free]}))
+        return Response(200, orjson.dumps({"items": [{"id": identifier} for identifier in self.free]}))
 
 
 class InstantBridge:

@@ -10,8 +10,8 @@ from nodes.domain.commands import Cancel, Meter, StartReservation, Stop
 from nodes.domain.ids import owner_of
 from nodes.requests.actions import CancelTrip, PlanTrip, ReadTrip, StopWish, coordinator_of
 from nodes.requests.request import Request
-from nodes.responses.answer import Answer
-from sim.fleet.client.target import NoAnswerError
+from nodes.responses.response import Response
+from sim.fleet.client.target import NoResponseError
 from tests.sim.fleet.examples import scenario
 from tests.sim.fleet.scripted_city import Reply, Script, ScriptedCity, problem, trip
 
@@ -116,7 +116,7 @@ def test_a_refused_stop_moves_to_the_next_free_window_and_later_stops_follow() -
     """This is another trip, so it has another key."""
     later_ms = 600_000
 
-    def taken(request: Request) -> Answer:
+    def taken(request: Request) -> Response:
         assert isinstance(request.action, PlanTrip)
         stop = request.action.stops[1]
         return problem("window-taken", stop=1, trip_id=TRIP, next_free_start_ms=stop.start_ms + later_ms)
@@ -159,7 +159,7 @@ def test_attempts_are_bounded() -> None:
 
 def test_without_an_answer_the_same_request_goes_to_another_node() -> None:
     """With the same key, because the trip may have been confirmed."""
-    city = a_city(first_times(lambda _: NoAnswerError("timeout"), times=2))
+    city = a_city(first_times(lambda _: NoResponseError("timeout"), times=2))
     lines = city.drive(trip_stops=2)
     plans = plans_of(city)
     assert [node for node, _, _ in plans] == ["server1", "server2", "server3"]
@@ -169,7 +169,7 @@ def test_without_an_answer_the_same_request_goes_to_another_node() -> None:
     assert city.fate == "served"
 
 
-def under_way(request: Request) -> Answer:
+def under_way(request: Request) -> Response:
     """Return the response for a trip that isn't decided yet."""
     assert isinstance(request.action, PlanTrip)
     return trip(TRIP, request.action, 202, "PENDING")
@@ -180,7 +180,7 @@ def undecided(*words: str) -> Script:
     told = iter(words)
     asked = []
 
-    def script(_: str, request: Request) -> Answer | None:
+    def script(_: str, request: Request) -> Response | None:
         if isinstance(request.action, PlanTrip) and not asked:
             asked.append(request.action)
             return under_way(request)
@@ -240,7 +240,7 @@ def test_a_trip_is_cancelled_as_a_whole_before_it_begins_or_after_its_first_stop
 
 
 def test_an_undecided_cancellation_is_repeated_under_its_key() -> None:
-    going_on = Answer(202, b'{"id": "x", "status": "CONFIRMED", "stops": []}', retry_after_s=1)
+    going_on = Response(202, b'{"id": "x", "status": "CONFIRMED", "stops": []}', retry_after_s=1)
     city = a_city(first_times(lambda _: going_on, 2, CancelTrip))
     city.drive(trip_stops=2, cancels=True, vehicle=0)
     assert len(city.asked(CancelTrip)) == 3

@@ -16,7 +16,7 @@ from nodes.util.clocks import ClockRate
 from sim.engine.pacing import Pacer
 from sim.engine.randomness import Randomness
 from sim.fleet.client.fleet_client import FleetClient
-from sim.fleet.client.target import NoAnswerError, NotSentError
+from sim.fleet.client.target import NoResponseError, NotSentError
 from sim.fleet.fleet import Fleet
 from sim.records.history import HistoryWriter, read_history
 from sim.worlds.http_target import HttpTarget
@@ -63,7 +63,7 @@ def test_a_charge_without_any_refusal() -> None:
 
 def test_without_an_answer_the_same_request_goes_to_another_node() -> None:
     """Under another process number, and with the same key, so that it can't take effect twice."""
-    city = ScriptedCity(replies(Reserve, NoAnswerError("timeout"), NotSentError("refused"), problem("draining", 503)))
+    city = ScriptedCity(replies(Reserve, NoResponseError("timeout"), NotSentError("refused"), problem("draining", 503)))
     lines = city.drive()
     sent = city.asked(Reserve)
     assert len(sent) == 4
@@ -89,7 +89,7 @@ def check_processes(lines: list[dict[str, Any]]) -> None:
 
 
 def test_retries_are_bounded_with_growing_pauses() -> None:
-    city = ScriptedCity(always(Reserve, lambda: NoAnswerError("timeout")))
+    city = ScriptedCity(always(Reserve, lambda: NoResponseError("timeout")))
     lines = city.drive(attempts_max=2)
     sent = city.asked(Reserve)
     tries = SPEC.client.retries_max + 1
@@ -104,10 +104,10 @@ def test_retries_are_bounded_with_growing_pauses() -> None:
 
 
 def test_there_is_no_pause_after_the_last_retry() -> None:
-    city = ScriptedCity(always(Reserve, lambda: NoAnswerError("timeout")))
-    *_, answer, fate = city.drive(attempts_max=1, station="server1.p1")
-    assert (answer["type"], fate["f"]) == ("info", "fate")
-    assert fate["time_ns"] == answer["time_ns"]
+    city = ScriptedCity(always(Reserve, lambda: NoResponseError("timeout")))
+    *_, response, fate = city.drive(attempts_max=1, station="server1.p1")
+    assert (response["type"], fate["f"]) == ("info", "fate")
+    assert fate["time_ns"] == response["time_ns"]
 
 
 def test_retry_after_is_obeyed() -> None:

@@ -93,9 +93,9 @@ class MadeRun:
         invoke["seen"] = None if seen is None else [1, seen[0], START_MS + seen[1] * 1000]
         self._lines.append(_Line(sent_s, process or self._requests, "invoke", f, invoke))
         if took_s is not None:
-            answer = {"error": error, "status": status or (201 if kind == "ok" else None), **about, **who}
-            answer |= {"way_us": way_us, "witness": witness, "value": told}
-            self._lines.append(_Line(sent_s + took_s, process or self._requests, kind, f, answer))
+            response = {"error": error, "status": status or (201 if kind == "ok" else None), **about, **who}
+            response |= {"way_us": way_us, "witness": witness, "value": told}
+            self._lines.append(_Line(sent_s + took_s, process or self._requests, kind, f, response))
 
     def refused(self, at_s: float, took_s: float = 0.01, point: str = "server1.p1", **more: Any) -> None:
         """Add a reservation that is refused, since the window is taken."""

@@ -72,14 +72,16 @@ def requests(folder):
 
 def counted(folder):
     pairs = list(requests(folder))
-    failed = [(asked["intended_ns"] < DURATION_S * 1e9, answer.get("status", 500) >= 429) for asked, answer in pairs]
+    failed = [
+        (asked["intended_ns"] < DURATION_S * 1e9, response.get("status", 500) >= 429) for asked, response in pairs
+    ]
     errors = sum(has_failed for _, has_failed in failed) / len(pairs)
     return {
         "share of goodput": 1 - errors,
         "share of errors": errors,
         "goodput per second": failed.count((True, False)) / DURATION_S,
         "errors per second": failed.count((True, True)) / DURATION_S,
-        "slowest second": max(answer["time_ns"] - asked["intended_ns"] for asked, answer in pairs) / 1e9,
+        "slowest second": max(response["time_ns"] - asked["intended_ns"] for asked, response in pairs) / 1e9,
     }
 
 
@@ -112,7 +114,7 @@ def test_a_recovery_lasts_as_long_as_lists_are_stale(tmp_path):
     time = {"duration_s": 150, "drain_s": 0}
     folder = play(tmp_path / "run", time=time, network=network, fleet={"vehicles": 150}, faults=[cut])
     stale_s = [
-        asked["time_ns"] / 1e9 - 75 for asked, answer in requests(folder) if answer.get("value", {}).get("stale")
+        asked["time_ns"] / 1e9 - 75 for asked, response in requests(folder) if response.get("value", {}).get("stale")
     ]
     (fault,) = read_report(folder).faults
     assert 0 < max(stale_s) <= fault.recovery_s < max(stale_s) + 10

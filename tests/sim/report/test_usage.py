@@ -13,10 +13,10 @@ from tests.sim.report.load_tests import cases_of, history, plain, play
 LEAK = """\
 import sys
 if "nodes" in sys.orig_argv:
-    from nodes.core.metrics import _Answers
+    from nodes.core.metrics import _Responses
     kept = []
-    add = _Answers.add
-    _Answers.add = lambda *arguments: (kept.append(b"x" * 300_000), add(*arguments))
+    add = _Responses.add
+    _Responses.add = lambda *arguments: (kept.append(b"x" * 300_000), add(*arguments))
 """
 
 

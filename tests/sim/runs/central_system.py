@@ -39,7 +39,7 @@ class CentralSystem:
     bills: dict[str, int] = field(default_factory=dict)
     """Wh by transaction id."""
 
-    async def answer(self, station: Any, action: str, usual: Any) -> Any:
+    async def respond(self, station: Any, action: str, usual: Any) -> Any:
         self.actions.append(action)
         return await self.hook(station, action) or usual
 
@@ -62,37 +62,37 @@ class _V16(v16.ChargePoint):  # type: ignore[misc] # the library carries no type
 
     @on("BootNotification")
     async def boot(self, **_: Any) -> Any:
-        return await self.system.answer(
+        return await self.system.respond(
             self, "BootNotification", v16.call_result.BootNotification(now(), 1, "Accepted")
         )
 
     @on("Heartbeat")
     async def heartbeat(self) -> Any:
-        return await self.system.answer(self, "Heartbeat", v16.call_result.Heartbeat(now()))
+        return await self.system.respond(self, "Heartbeat", v16.call_result.Heartbeat(now()))
 
     @on("StatusNotification")
     async def status(self, **_: Any) -> Any:
-        return await self.system.answer(self, "StatusNotification", v16.call_result.StatusNotification())
+        return await self.system.respond(self, "StatusNotification", v16.call_result.StatusNotification())
 
     @on("Authorize", skip_schema_validation=True)  # so that a hook can answer against the schema
     async def authorize(self, id_tag: str) -> Any:
         self.system.cards.add(id_tag)
-        return await self.system.answer(self, "Authorize", v16.call_result.Authorize({"status": "Accepted"}))
+        return await self.system.respond(self, "Authorize", v16.call_result.Authorize({"status": "Accepted"}))
 
     @on("StartTransaction")
     async def start_transaction(self, meter_start: int, **_: Any) -> Any:
         number = len(self.system.starts) + 1
         self.system.starts[str(number)] = meter_start
         usual = v16.call_result.StartTransaction(number, {"status": "Accepted"})
-        return await self.system.answer(self, "StartTransaction", usual)
+        return await self.system.respond(self, "StartTransaction", usual)
 
     @on("MeterValues")
     async def meter_values(self, **_: Any) -> Any:
-        return await self.system.answer(self, "MeterValues", v16.call_result.MeterValues())
+        return await self.system.respond(self, "MeterValues", v16.call_result.MeterValues())
 
     @on("StopTransaction")
     async def stop_transaction(self, transaction_id: int, meter_stop: int, **_: Any) -> Any:
-        response = await self.system.answer(self, "StopTransaction", v16.call_result.StopTransaction())
+        response = await self.system.respond(self, "StopTransaction", v16.call_result.StopTransaction())
         self.system.bills[str(transaction_id)] = meter_stop - self.system.starts[str(transaction_id)]
         return response
 

@@ -19,7 +19,7 @@ from nodes.requests.request import Request
 from sim.city.city import build_city
 from sim.engine.randomness import Randomness
 from sim.fleet.client.fleet_client import FleetClient
-from sim.fleet.client.request_outcome import read_answer
+from sim.fleet.client.request_outcome import read_response
 from sim.records.history import HistoryWriter
 from sim.scenario.schema import Scenario
 from sim.worlds.http_target import HttpTarget
@@ -126,8 +126,8 @@ class KillCycles:
 
         async def read(name: str) -> None:
             async with turns:
-                answer = await target.ask(NODE, Request(name.rpartition(".")[0], ReadReservation(name)), _TIMEOUT_MS)
-            outcome = read_answer(answer)
+                response = await target.ask(NODE, Request(name.rpartition(".")[0], ReadReservation(name)), _TIMEOUT_MS)
+            outcome = read_response(response)
             self.told[name] = facts_of(outcome.body) if outcome.kind == "ok" else None
 
         await asyncio.gather(*map(read, self.ledger.booked))

@@ -15,7 +15,7 @@ from sim.audit import Verdict, audit
 from sim.audit.reading.audit_input import read_audit_input
 from sim.engine.loop import VirtualLoop
 from sim.fleet.client.request_client import Identity
-from sim.fleet.client.target import NoAnswerError
+from sim.fleet.client.target import NoResponseError
 from sim.runs.liveness_phase import TRIES, LivenessPhase
 from sim.runs.run_folder import RunFolder
 from sim.runs.virtual_run import VirtualRun
@@ -24,7 +24,7 @@ from tests.sim.fleet.scripted_city import Reply, Script, ScriptedCity, problem, 
 from tests.sim.studies.explore.scenarios import TINY
 
 REQUEST = Request("server1.p1", Reserve("ana", 1_000, 2_000), "k1")
-LOST: Reply = NoAnswerError("timeout")
+LOST: Reply = NoResponseError("timeout")
 
 
 def city_after(script: Script) -> ScriptedCity:
@@ -45,8 +45,8 @@ def play(city: ScriptedCity, *, everywhere: bool = False) -> None:
 
 def test_a_request_of_unknown_outcome_is_repeated_until_it_is_decided() -> None:
     """Under its key, each time by another process."""
-    answers: list[Reply] = [problem("node-busy", 503, 1), LOST]
-    city = city_after(lambda _, request: answers.pop() if answers and request.key == "k1" else None)
+    responses: list[Reply] = [problem("node-busy", 503, 1), LOST]
+    city = city_after(lambda _, request: responses.pop() if responses and request.key == "k1" else None)
     assert list(city.client.unknown) == ["k1"]
     play(city)
     asked = [line for line in city.lines if line["type"] == "invoke" and line.get("key") == "k1"]

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from sim.audit.reading.history import Pairing
-from sim.fleet.client.target import NoAnswerError
+from sim.fleet.client.target import NoResponseError
 from sim.runs.final_reads import read_final_points
 from sim.runs.local_run import LocalRun
 from sim.runs.run_folder import RunFolder
@@ -73,7 +73,7 @@ async def test_the_audit_can_read_the_history_when_a_last_read_got_no_answer(tmp
     """A process that got no answer must not send another request, however many points are read."""
     loaded = load_scenario(SMOKE, ["network.points_per_node=40"])
     run = LocalRun(loaded, RunFolder(tmp_path / "run"), "test", lambda _: None)
-    replies: list[Exception] = [NoAnswerError("timeout")]
+    replies: list[Exception] = [NoResponseError("timeout")]
     city = ScriptedCity(lambda _, __: replies.pop() if replies else None)
     await read_final_points(city.client, run._points())
     pairing = Pairing(tmp_path / "history.jsonl")

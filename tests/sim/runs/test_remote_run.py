@@ -81,9 +81,9 @@ async def book(session: aiohttp.ClientSession, url: str, driver: str, minute: in
     start_ms = int(time.time() * 1000) + minute * MINUTE_MS
     body = {"point_id": "server1.p1", "driver_id": driver, "start_ms": start_ms, "end_ms": start_ms + 10 * MINUTE_MS}
     headers = {"Idempotency-Key": f"{driver}-{minute}"}
-    async with session.post(f"{url}/v1/reservations", json=body, headers=headers) as answer:
-        told = await answer.json()
-        assert answer.status == 201, told
+    async with session.post(f"{url}/v1/reservations", json=body, headers=headers) as response:
+        told = await response.json()
+        assert response.status == 201, told
         return str(told["id"])
 
 
@@ -111,8 +111,8 @@ async def test_reservations_of_others_are_no_violations_but_a_lost_one_is(networ
     folders = [tmp_path / "first", tmp_path / "second"]
     async with aiohttp.ClientSession() as session:
         before = await book(session, urls[0], "before", 200)
-        async with session.post(f"{urls[0]}/v1/points/server1.p2/start", json={"driver_id": "at-it"}) as answer:
-            assert answer.status == 201
+        async with session.post(f"{urls[0]}/v1/points/server1.p2/start", json={"driver_id": "at-it"}) as response:
+            assert response.status == 201
         for number, folder in enumerate(folders):
             playing = asyncio.create_task(remote_run(folder, urls, live_nodes=True).play())
             while not (folder / "history.jsonl").exists():

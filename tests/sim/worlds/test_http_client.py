@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from sim.fleet.client.target import NoAnswerError, NotSentError
+from sim.fleet.client.target import NoResponseError, NotSentError
 from sim.worlds import http_client
 from sim.worlds.http_client import HttpClient, Response
 from tests.nodes.cluster.peers.strange_owner import Behaviour, StrangeOwner, answers, drop, hang, says, strange_owner
@@ -89,7 +89,7 @@ async def test_a_request_has_the_path_of_the_url_and_nothing_of_it_can_begin_ano
 async def test_without_a_whole_response_the_outcome_is_unknown(behave: Behaviour, monkeypatch) -> None:
     monkeypatch.setattr(http_client, "_RESPONSE_BYTES_MAX", 1_000)
     async with talking(behave, limit=1) as (client, owner):
-        with pytest.raises(NoAnswerError, match="disconnected"):
+        with pytest.raises(NoResponseError, match="disconnected"):
             await get(client)
         owner.behave = says(WHOLE)
         assert await get(client) == (200, {}, b"{}")
@@ -123,7 +123,7 @@ async def test_the_timeout_of_a_prepared_request_counts_from_the_write() -> None
         await client.wait_for_connections()
         prepared.write()
         prepared.written_ns -= 3_600 * 10**9
-        with pytest.raises(NoAnswerError, match="timeout"):
+        with pytest.raises(NoResponseError, match="timeout"):
             async with asyncio.timeout(30):
                 await prepared.expect_response()
 
@@ -133,7 +133,7 @@ async def test_after_a_timeout_the_connection_is_not_used_again() -> None:
     async with talking(says(WHOLE), limit=1) as (client, owner):
         await get(client)
         owner.behave = hang
-        with pytest.raises(NoAnswerError, match="timeout"):
+        with pytest.raises(NoResponseError, match="timeout"):
             await get(client, 0.05)
         while len(owner.seen) < 2:
             await asyncio.sleep(0)

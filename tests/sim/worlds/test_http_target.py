@@ -4,7 +4,7 @@ import pytest
 
 from nodes.domain.commands import Cancel
 from nodes.requests.request import Request
-from sim.fleet.client.target import NoAnswerError
+from sim.fleet.client.target import NoResponseError
 from sim.worlds.http_target import HttpTarget
 from tests.nodes.cluster.peers.strange_owner import answers, drop, strange_owner
 
@@ -17,7 +17,7 @@ async def test_a_cancellation_whose_connection_broke_is_not_repeated_by_the_http
         try:
             await target.ask("server1", cancel, 5_000)
             owner.behave = drop
-            with pytest.raises(NoAnswerError):
+            with pytest.raises(NoResponseError):
                 await target.ask("server1", cancel, 5_000)
         finally:
             await target.close()

@@ -14,7 +14,7 @@ from tests.sim.cli.commands import running
 pytestmark = pytest.mark.system
 _PORT = 9_000
 _PATIENCE_S = 60.0
-_ANSWERS = (
+_RESPONSES = (
     "import socketserver, sys\n"
     "class Echo(socketserver.BaseRequestHandler):\n"
     "    def handle(self):\n"
@@ -44,7 +44,7 @@ async def echo(network: Namespaces) -> AsyncIterator[str]:
     """Start an echo server on the first host; return its address."""
     address = network.address("one")
     pipe = asyncio.subprocess.PIPE
-    words = [*network.prefix("one"), sys.executable, "-c", _ANSWERS, address]
+    words = [*network.prefix("one"), sys.executable, "-c", _RESPONSES, address]
     process = await asyncio.create_subprocess_exec(*words, stdout=pipe)
     assert process.stdout is not None
     await process.stdout.readline()

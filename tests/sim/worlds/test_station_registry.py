@@ -23,7 +23,7 @@ async def test_a_point_goes_into_maintenance_unless_its_creation_was_refused(
     network = load_scenario(SCENARIO, ["network.stations.per_node=1", "network.stations.connectors=1"]).scenario.network
     patched: list[str] = []
 
-    async def answer(request: web.BaseRequest) -> web.Response:
+    async def respond(request: web.BaseRequest) -> web.Response:
         if request.method == "GET":
             return web.json_response({"items": [], "next_cursor": None})
         if request.method == "PATCH":
@@ -33,7 +33,7 @@ async def test_a_point_goes_into_maintenance_unless_its_creation_was_refused(
             registering.cancel()
         return web.json_response({}, status=409 if is_refused else 201)
 
-    async with RawTestServer(answer, host="127.0.0.1") as server:
+    async with RawTestServer(respond, host="127.0.0.1") as server:
         registry = StationRegistry({"server1": f"http://127.0.0.1:{server.port}"}, {})
         city = build_city(network, 0, Randomness(1))
         registering = asyncio.create_task(registry.register_at_remote_nodes(city, network.stations, "run"))

@@ -30,9 +30,9 @@ class Calls:
 
     async def send(self, node_id: str, message: AskDirectory, timeout_ms: int | None = None) -> DirectoryReply | None:
         """Send a message to a node, which may be this node. Returns the reply, or None if the call failed."""
-        answer = await self._ask(Request(node_id, message, timeout_ms=timeout_ms))
+        response = await self._ask(Request(node_id, message, timeout_ms=timeout_ms))
         try:
-            return DirectoryReply.model_validate_json(answer.body) if answer.status == 200 else None
+            return DirectoryReply.model_validate_json(response.body) if response.status == 200 else None
         except ValueError:
             return None
 

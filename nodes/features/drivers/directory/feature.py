@@ -24,7 +24,7 @@ class DirectoryFeature(BookingDirectory, Feature):
         super().__init__(
             core.actor, core.store, core.view, core.membership.members.digest, core.clock, dispatcher.ask, core.roaming
         )
-        dispatcher.route_node_query(AskDirectory, lambda asked, _sender: self.answer(asked))
+        dispatcher.route_node_query(AskDirectory, lambda asked, _sender: self.respond(asked))
         dispatcher.follow(BOOKINGS, self._await_registration)
         dispatcher.on_sent.add(self.on_forwarded)
         dispatcher.on_limited_token.add(self.registrar.withdraw)

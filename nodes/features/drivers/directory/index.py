@@ -2,7 +2,7 @@
 
 A directory node pulls from each owner the marks that the directory node is responsible for (a *handover*), and is told
 of new marks. A handover is valid for one ring, until the owner restarts or is suspected. Owners without a valid
-handover are part of every answer, so a gap in the index only causes extra requests.
+handover are part of every response, so a gap in the index only causes extra requests.
 """
 
 from collections.abc import Iterable

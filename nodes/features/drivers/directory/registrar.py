@@ -155,7 +155,7 @@ class Registrar:
 
         Nodes learn of a new ring at different times. So an earlier ring counts for as long as both of its directory nodes
         have their handover under it, unless both have been removed. A company's node without a handover names this owner in
-        every answer, so its pair needn't be told.
+        every response, so its pair needn't be told.
         """
         pairs = {ring.directory_nodes(mark)} if ring else set()
         for earlier in set(self._handed.values()):

@@ -82,7 +82,7 @@ class Network:
     def is_company_node(self, node_id: str) -> bool:
         """Whether a node belongs to a company: some key is limited to a set of nodes that includes the node.
 
-        Such a node gets no marks, and no answers about marks.
+        Such a node gets no marks, and no responses about marks.
         """
         return self._authenticator is not None and self._authenticator.is_company_node(node_id)
 

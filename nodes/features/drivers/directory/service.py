@@ -22,7 +22,7 @@ from nodes.ports import Clock, Store
 from nodes.requests.actions import AskDirectory, PlanTrip, ReserveWeekly
 from nodes.requests.principal import Caller
 from nodes.requests.request import Ask, Request
-from nodes.responses.answer import Answer
+from nodes.responses.response import Response
 from nodes.util.hooks import ExtensionPoint
 
 BOOKINGS = (Reserve, ReserveNow, ReserveAny, ReserveWeekly, PlugIn, StartReservation, PrepareStop, PlanTrip)
@@ -112,7 +112,7 @@ class BookingDirectory:
         if erasure.name is not None:  # otherwise this node had nothing of them
             await self.registrar.forget()
 
-    async def answer(self, asked: AskDirectory) -> Answer:
+    async def respond(self, asked: AskDirectory) -> Response:
         """Answer a node's message. Raises ``RequestError`` or ``StoreError``."""
         reply = DirectoryReply()
         match asked.kind:
@@ -124,7 +124,7 @@ class BookingDirectory:
                 self._index.drop(asked.sender)
             case "pull":
                 reply = await self.registrar.hand_over(asked)
-        return Answer(200, reply.model_dump_json().encode())
+        return Response(200, reply.model_dump_json().encode())
 
 
 def _booked_mark(request: Request) -> int | None:

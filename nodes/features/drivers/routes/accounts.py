@@ -6,8 +6,9 @@ from functools import partial
 from itertools import islice
 from typing import Annotated, Any
 
-from fastapi import APIRouter, Path, Query, Response
+from fastapi import APIRouter, Path, Query
 from fastapi import Request as HttpRequest
+from fastapi import Response as HttpResponse
 
 from nodes.api.middleware.caller import asked_hosts, asked_prefix, caller_of, check_node, coordinator_of, is_tls
 from nodes.api.operations import EVERYBODY, NODES, OPERATORS, Operations
@@ -40,9 +41,9 @@ from nodes.features.drivers.schemas import (
 from nodes.requests.actions import CallApi
 from nodes.requests.principal import Caller
 from nodes.requests.request import Request
-from nodes.responses.answer import Answer
 from nodes.responses.problem_types import PROBLEM_TYPES
 from nodes.responses.problems import problem
+from nodes.responses.response import Response
 from nodes.util.names import folded
 
 _DevicePath = Annotated[
@@ -86,7 +87,7 @@ def _add_list_and_inviting(api: Operations, handler: RequestHandler, blocks: Blo
         ] = None,
         cursor: Annotated[DriverId | None, Query(description="`next_cursor` of the previous page")] = None,
         limit: Annotated[int, Query(ge=1, le=limits.page_size_max)] = limits.page_size,
-    ) -> Response:
+    ) -> HttpResponse:
         """Returns a page of drivers, sorted by name.
 
         Names are sorted and compared without case and accents: `marcia` finds `Márcia`.
@@ -94,12 +95,12 @@ def _add_list_and_inviting(api: Operations, handler: RequestHandler, blocks: Blo
         query = DriverQuery(limit, q, like, cursor)
         is_of_all = asked is None and read_headers(http).forwarded_by is None
 
-        async def answer() -> Answer:
+        async def respond() -> Response:
             if not is_of_all:
                 return ok(await own_drivers(query))
             return ok(await all_drivers(node, own_drivers, query, caller_of(http)))
 
-        return await handler.answer_at(http, asked, answer, is_public=is_of_all)
+        return await handler.respond_at(http, asked, respond, is_public=is_of_all)
 
     @api.post(
         "/v1/invitations",
@@ -113,7 +114,7 @@ def _add_list_and_inviting(api: Operations, handler: RequestHandler, blocks: Blo
         "mail-failed",
         "driver-blocked",
     )
-    async def invite_driver(http: HttpRequest, body: InvitationBody, asked: AskedNode = None) -> Response:
+    async def invite_driver(http: HttpRequest, body: InvitationBody, asked: AskedNode = None) -> HttpResponse:
         """Creates a link that signs a single device in for 180 days, at the nodes that the operator's token is for.
 
         The link can be used for 7 days. The problem `similar-name` lists similar known names as `similar`: repeat the
@@ -124,7 +125,7 @@ def _add_list_and_inviting(api: Operations, handler: RequestHandler, blocks: Blo
         caller = caller_of(http)
         page_url = body.page_url or _own_page(http)
 
-        async def answer() -> Answer:
+        async def respond() -> Response:
             authority = authority_of(handler, http)
             if not body.is_new:
                 page = await all_drivers(node, own_drivers, DriverQuery(_SIMILAR_MAX, like=body.driver_id), caller)
@@ -146,7 +147,7 @@ def _add_list_and_inviting(api: Operations, handler: RequestHandler, blocks: Blo
         forwarded = body.model_dump()
         if not body.mail:
             forwarded["page_url"] = page_url
-        response = await handler.answer_at(http, asked or handler.callers_node(http), answer, forwarded)
+        response = await handler.respond_at(http, asked or handler.callers_node(http), respond, forwarded)
         response.headers["Cache-Control"] = "no-store"
         return response
 
@@ -164,7 +165,7 @@ def _add_opening(api: Operations, handler: RequestHandler, invitations: Invitati
         "invitation-used",
         "driver-blocked",
     )
-    async def open_invitation(http: HttpRequest, body: OpeningBody) -> Response:
+    async def open_invitation(http: HttpRequest, body: OpeningBody) -> HttpResponse:
         """Returns the details of an invitation, and with `accept` also signs the device in.
 
         Signing in sets the same cookie as `POST /v1/session`. The node that has the invitation must be up.
@@ -173,7 +174,7 @@ def _add_opening(api: Operations, handler: RequestHandler, invitations: Invitati
         token = ""
         left_s = 0
 
-        async def answer() -> Answer:
+        async def respond() -> Response:
             nonlocal token, left_s
             if home != node.id and (not is_node_id(home) or home not in node.view.nodes):
                 raise InvitationInvalid("this link is incomplete, or of another network")
@@ -196,7 +197,7 @@ def _add_opening(api: Operations, handler: RequestHandler, invitations: Invitati
                 left_s = (expires_ms - node.clock.now_ms()) // 1000
             return ok(found)
 
-        response = await handler.answer(answer)
+        response = await handler.respond(respond)
         if left_s > 0:
             response.headers["Set-Cookie"] = with_cookie(http, token, left_s).headers["Set-Cookie"]
         response.headers["Cache-Control"] = "no-store"
@@ -216,35 +217,35 @@ def _add_blocking(
         NoticeAnswer,
         "unknown-device",
     )
-    async def sign_out_device(http: HttpRequest, device_id: _DevicePath, asked: AskedNode = None) -> Response:
+    async def sign_out_device(http: HttpRequest, device_id: _DevicePath, asked: AskedNode = None) -> HttpResponse:
         """Signs the device out at all nodes that the operator's token is for.
 
         The device's event streams end within a second.
         """
         home, _, invitation_id = device_id.partition(".")
 
-        async def answer() -> Answer:
+        async def respond() -> Response:
             # Only its own node can tell that there is none, and a lost phone must be signed out while that is down.
             if home == node.id and invitations.find(invitation_id) is None:
                 return problem(PROBLEM_TYPES["unknown-device"], f"{home} has no such device or invitation")
             notice = notices.write(device_subject(invitation_id), authority_of(handler, http), is_blocked=True)
             return ok({"pending": await blocks.deliver(notice)})
 
-        return await handler.answer_at(http, asked or handler.callers_node(http), answer)
+        return await handler.respond_at(http, asked or handler.callers_node(http), respond)
 
     @api.post("/v1/blocks", "blockDriver", "Block a driver, or end a block", OPERATORS, NoticeAnswer)
-    async def block_driver(http: HttpRequest, body: BlockBody, asked: AskedNode = None) -> Response:
+    async def block_driver(http: HttpRequest, body: BlockBody, asked: AskedNode = None) -> HttpResponse:
         """Blocks or unblocks the driver at all nodes that the operator's token is for.
 
         A blocked driver's tokens, devices and cards are refused, event streams end within a second, and nobody can book
         or start for the driver. Reservations and a running charge stay until an operator ends them.
         """
 
-        async def answer() -> Answer:
+        async def respond() -> Response:
             notice = notices.write(driver_subject(body.driver_id), authority_of(handler, http), is_blocked=body.blocked)
             return ok({"pending": await blocks.deliver(replace(notice, driver_id=body.driver_id))})
 
-        return await handler.answer_at(http, asked or handler.callers_node(http), answer, body.model_dump())
+        return await handler.respond_at(http, asked or handler.callers_node(http), respond, body.model_dump())
 
 
 def _add_passing_on(api: Operations, handler: RequestHandler, blocks: Blocks, notices: Notices) -> None:
@@ -257,16 +258,16 @@ def _add_passing_on(api: Operations, handler: RequestHandler, blocks: Blocks, no
         NoticesReceiptAnswer,
         is_forwarded=False,
     )
-    async def take_notices(http: HttpRequest, body: NoticesBody) -> Response:
+    async def take_notices(http: HttpRequest, body: NoticesBody) -> HttpResponse:
         """Stores blocks and sign-outs.
 
         A notice is valid by the operator's signature, whichever node delivers the notice.
         """
 
-        async def answer() -> Answer:
+        async def respond() -> Response:
             return ok({"refused": await notices.receive(body.items, coordinator_of(http)), "cards": True})
 
-        return await handler.answer_at(http, None, answer)
+        return await handler.respond_at(http, None, respond)
 
     @api.get(
         NOTICES_PATH,
@@ -283,19 +284,19 @@ def _add_passing_on(api: Operations, handler: RequestHandler, blocks: Blocks, no
             NodeId, Query(alias="for", description="id of the node that sends the request", examples=["server2"])
         ],
         cursor: Annotated[int, Query(ge=0, le=10**9)] = 0,
-    ) -> Response:
+    ) -> HttpResponse:
         """Returns the blocks and sign-outs that concern the asking node, which asks before it begins to serve.
 
         The notices have hashes in place of drivers' names.
         """
         check_node(http, asker)
 
-        async def answer() -> Answer:
+        async def respond() -> Response:
             page = list(islice(blocks.notices.values(), cursor, cursor + _NOTICES_PAGE))
             following = cursor + _NOTICES_PAGE if len(page) == _NOTICES_PAGE else None
             return ok({"items": [notice.text for notice in page if notice.is_for(asker)], "next_cursor": following})
 
-        return await handler.answer_at(http, None, answer)
+        return await handler.respond_at(http, None, respond)
 
 
 async def _open(invitations: Invitations, body: OpeningBody) -> dict[str, Any]:

@@ -3,8 +3,9 @@
 from typing import Annotated
 
 import orjson
-from fastapi import APIRouter, Response
+from fastapi import APIRouter
 from fastapi import Request as HttpRequest
+from fastapi import Response as HttpResponse
 from pydantic import Field
 
 from nodes.api.documentation import nothing
@@ -12,14 +13,14 @@ from nodes.api.middleware.caller import asked_prefix, caller_of, cookie_name, id
 from nodes.api.operations import AT_CHARGER, EVERYBODY, Operations
 from nodes.api.request_handler import RequestHandler, read_headers
 from nodes.api.schemas.fields import Body, Millis
-from nodes.api.schemas.responses import AnswerModel
+from nodes.api.schemas.responses import ResponseModel
 from nodes.auth.tokens import TOKEN_BYTES_MAX
 from nodes.config import Metering
 from nodes.errors import Forbidden, Unauthenticated
 from nodes.features.drivers.blocks import Blocks, device_subject
 from nodes.features.drivers.notices import Notices
 from nodes.requests.principal import Principal, Role
-from nodes.responses.answer import Answer
+from nodes.responses.response import Response
 
 _ATTRIBUTES = "HttpOnly; SameSite=Strict"
 
@@ -30,7 +31,7 @@ class SignInBody(Body):
     token: Annotated[str, Field(min_length=1, max_length=TOKEN_BYTES_MAX)] | None = None
 
 
-class WhoAnswer(AnswerModel):
+class WhoAnswer(ResponseModel):
     """The signed-in principal."""
 
     authentication: bool = Field(
@@ -48,7 +49,7 @@ def session_router(handler: RequestHandler, blocks: Blocks) -> APIRouter:
     api = Operations("signing in", "/v1/session")
 
     @api.get("", "whoAmI", "Get the signed-in user", EVERYBODY, WhoAnswer, is_forwarded=False)
-    async def who_am_i(http: HttpRequest) -> Response:
+    async def who_am_i(http: HttpRequest) -> HttpResponse:
         """Returns the caller's identity and role.
 
         The status is 401 without a valid token. If the node requires no token, `authentication` is false instead.
@@ -71,7 +72,7 @@ def session_router(handler: RequestHandler, blocks: Blocks) -> APIRouter:
         nothing("Signed in: the cookie `recarga_session_<port>` is set"),
         is_forwarded=False,
     )
-    async def sign_in(http: HttpRequest, body: SignInBody | None = None) -> Response:
+    async def sign_in(http: HttpRequest, body: SignInBody | None = None) -> HttpResponse:
         """Sets a session cookie for the token, which is sent as `Authorization: Bearer` or in the body.
 
         The cookie expires with the token. Requests with the cookie, except GET and HEAD, need the header
@@ -84,7 +85,7 @@ def session_router(handler: RequestHandler, blocks: Blocks) -> APIRouter:
         identity = identity_of(http)
         authenticator = handler.authenticator
         if identity is None or authenticator is None:
-            return Response(status_code=204)
+            return HttpResponse(status_code=204)
         token = None if identity.caller is None else identity.caller.token
         if body is not None and body.token is not None:
             token = body.token
@@ -97,7 +98,7 @@ def session_router(handler: RequestHandler, blocks: Blocks) -> APIRouter:
         return with_cookie(http, token, left_s)
 
     @api.delete("", "signOut", "Sign out", EVERYBODY, nothing("The cookie is deleted"))
-    async def sign_out(http: HttpRequest) -> Response:
+    async def sign_out(http: HttpRequest) -> HttpResponse:
         """Deletes the session cookie.
 
         A device that signed in by a link is signed out at all nodes, so a copy of the cookie is worthless. A token from
@@ -108,21 +109,21 @@ def session_router(handler: RequestHandler, blocks: Blocks) -> APIRouter:
         if caller is None or authenticator is None or (device := authenticator.device_of(caller)) is None:
             return with_cookie(http, "", 0)
 
-        async def end_device() -> Answer:
+        async def end_device() -> Response:
             authority = authenticator.authority(caller)
             await blocks.deliver(
                 Notices(blocks, authenticator).write(device_subject(device), authority, is_blocked=True)
             )
-            return Answer(200, b"{}")
+            return Response(200, b"{}")
 
-        ended = await handler.answer_at(http, handler.callers_node(http), end_device)
+        ended = await handler.respond_at(http, handler.callers_node(http), end_device)
         is_for_browser = ended.status_code == 200 and read_headers(http).forwarded_by is None
         return with_cookie(http, "", 0) if is_for_browser else ended
 
     return api.router
 
 
-def _who_response(principal: Principal | None, *, reports_energy: bool) -> Response:
+def _who_response(principal: Principal | None, *, reports_energy: bool) -> HttpResponse:
     body = {
         "authentication": principal is not None,
         "role": None if principal is None else principal.role,
@@ -131,10 +132,10 @@ def _who_response(principal: Principal | None, *, reports_energy: bool) -> Respo
         "reports_energy": reports_energy,
         "nodes": None if principal is None or principal.nodes is None else sorted(principal.nodes),
     }
-    return Response(orjson.dumps(body), media_type="application/json", headers={"Cache-Control": "no-store"})
+    return HttpResponse(orjson.dumps(body), media_type="application/json", headers={"Cache-Control": "no-store"})
 
 
-def with_cookie(http: HttpRequest, token: str, left_s: int) -> Response:
+def with_cookie(http: HttpRequest, token: str, left_s: int) -> HttpResponse:
     """Return a response that sets the session cookie.
 
     The cookie is ``Secure`` if the node or a proxy before the node uses TLS.
@@ -145,4 +146,4 @@ def with_cookie(http: HttpRequest, token: str, left_s: int) -> Response:
     secure = "; Secure" if is_tls(headers, scheme) else ""
     path = f"Path={asked_prefix(headers)}/"
     cookie = f"{name}={token}; {path}; {_ATTRIBUTES}; Max-Age={max(0, left_s)}{secure}"
-    return Response(status_code=204, headers={"Set-Cookie": cookie, "Cache-Control": "no-store"})
+    return HttpResponse(status_code=204, headers={"Set-Cookie": cookie, "Cache-Control": "no-store"})

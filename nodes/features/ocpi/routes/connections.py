@@ -4,8 +4,9 @@ from collections.abc import Awaitable, Callable
 from functools import partial
 from typing import Annotated
 
-from fastapi import APIRouter, Path, Response
+from fastapi import APIRouter, Path
 from fastapi import Request as HttpRequest
+from fastapi import Response as HttpResponse
 
 from nodes.api.operations import OPERATORS, Operations
 from nodes.api.parameters import AskedNode, invalid
@@ -20,7 +21,7 @@ from nodes.features.ocpi.service import Ocpi
 from nodes.features.partners.routes.partners import put_in_group, unknown_partner
 from nodes.features.partners.schemas import PartyAnswer
 from nodes.features.tariffs.routes.tariffs import at_owner, operator
-from nodes.responses.answer import Answer
+from nodes.responses.response import Response
 
 _PartyPath = Annotated[str, Path(alias="id", pattern=NODE_ID_PATTERN, examples=["north"])]
 
@@ -31,14 +32,16 @@ def connections_router(handler: RequestHandler, ocpi: Ocpi) -> APIRouter:
     node = handler.node
 
     @api.post("", "connectParty", "Connect an outside party over OCPI", OPERATORS, ConnectionAnswer)
-    async def connect(http: HttpRequest, name: _PartyPath, body: ConnectionBody, asked: AskedNode = None) -> Response:
+    async def connect(
+        http: HttpRequest, name: _PartyPath, body: ConnectionBody, asked: AskedNode = None
+    ) -> HttpResponse:
         """Sets up the connection with a party, and returns the details to pass on to the party.
 
         Repeating the request replaces the party's credentials, and keeps the party's bills. The party must then push
         its tokens again.
         """
 
-        async def answer(_: str) -> Answer:
+        async def respond(_: str) -> Response:
             try:
                 secrets = await _connect(node, ocpi, name, body, operator(http))
             except Refused as error:
@@ -46,21 +49,21 @@ def connections_router(handler: RequestHandler, ocpi: Ocpi) -> APIRouter:
                 raise invalid("body", field, str(error), None) from None
             return ok({"versions_url": ocpi.handshake.versions_url} | secrets)
 
-        return await at_owner(handler, http, f"{asked or node.id}.", answer, body.model_dump(exclude_none=True))
+        return await at_owner(handler, http, f"{asked or node.id}.", respond, body.model_dump(exclude_none=True))
 
     async def at_party(
         http: HttpRequest, name: str, asked: str | None, body: Json, act: Callable[[], Awaitable[None] | None]
-    ) -> Response:
+    ) -> HttpResponse:
         """Act on a known party at its node, and answer with the party's state."""
 
-        async def answer(_: str) -> Answer:
+        async def respond(_: str) -> Response:
             if name not in ocpi.parties.by_name:
                 return unknown_partner(node, ocpi.partners, name)
             if (work := act()) is not None:
                 await work
             return ok(ocpi.describe(name))
 
-        return await at_owner(handler, http, f"{asked or node.id}.", answer, body)
+        return await at_owner(handler, http, f"{asked or node.id}.", respond, body)
 
     @api.post(
         "/repetitions",
@@ -70,7 +73,7 @@ def connections_router(handler: RequestHandler, ocpi: Ocpi) -> APIRouter:
         PartyAnswer,
         "unknown-partner",
     )
-    async def repeat_refused(http: HttpRequest, name: _PartyPath, asked: AskedNode = None) -> Response:
+    async def repeat_refused(http: HttpRequest, name: _PartyPath, asked: AskedNode = None) -> HttpResponse:
         """Resends the refused CDRs and locations in the background.
 
         The dispute of a CDR ends when the party confirms the CDR.
@@ -87,7 +90,7 @@ def connections_router(handler: RequestHandler, ocpi: Ocpi) -> APIRouter:
     )
     async def set_hub_clients(
         http: HttpRequest, name: _PartyPath, body: HubClientsBody, asked: AskedNode = None
-    ) -> Response:
+    ) -> HttpResponse:
         """Replaces the list of providers that the hub may act for.
 
         The hub keeps its credentials. Charges that have begun are billed as before.
@@ -96,7 +99,7 @@ def connections_router(handler: RequestHandler, ocpi: Ocpi) -> APIRouter:
         return await at_party(http, name, asked, body.model_dump(), allow)
 
     @api.post("/renewals", "renewCredentials", "Renew a party's credentials", OPERATORS, PartyAnswer, "unknown-partner")
-    async def renew(http: HttpRequest, name: _PartyPath, asked: AskedNode = None) -> Response:
+    async def renew(http: HttpRequest, name: _PartyPath, asked: AskedNode = None) -> HttpResponse:
         """Exchanges new credentials tokens with the party, while drivers go on charging.
 
         If the party's response is lost, connect the party again.

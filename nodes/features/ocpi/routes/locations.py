@@ -5,8 +5,9 @@ from itertools import islice
 from typing import Annotated
 
 import orjson
-from fastapi import APIRouter, Path, Query, Response
+from fastapi import APIRouter, Path, Query
 from fastapi import Request as HttpRequest
+from fastapi import Response as HttpResponse
 
 from nodes.api.operations import OPERATORS, Operations
 from nodes.api.parameters import AskedNode, invalid_body
@@ -19,9 +20,9 @@ from nodes.features.ocpi.messages import ID_PATTERN
 from nodes.features.ocpi.publication import Publication, names_of
 from nodes.features.ocpi.schemas import EVSES_MAX, EvseBody, LocationPage, OcpiLocationAnswer, OcpiLocationBody
 from nodes.features.tariffs.routes.tariffs import at_owner
-from nodes.responses.answer import Answer
 from nodes.responses.problem_types import PROBLEM_TYPES
 from nodes.responses.problems import problem
+from nodes.responses.response import Response
 from nodes.util.documents import Finding
 
 _LocationPath = Annotated[str, Path(alias="id", pattern=ID_PATTERN, examples=["centro"])]
@@ -41,10 +42,10 @@ def locations_router(handler: RequestHandler, publication: Publication) -> APIRo
         cursor: Annotated[int, Query(ge=0, le=10**9)] = 0,
         limit: Annotated[int, Query(ge=1, le=_PAGE_MAX)] = _PAGE_MAX,
         asked: AskedNode = None,
-    ) -> Response:
+    ) -> HttpResponse:
         """Returns a page of the node's published locations, including locations whose EVSEs are all removed."""
 
-        async def answer(_: str) -> Answer:
+        async def respond(_: str) -> Response:
             items = []
             for key in list(islice(publication.locations, cursor, cursor + limit)):
                 items.append(orjson.Fragment(orjson.dumps(_shown(publication, key))))
@@ -52,33 +53,33 @@ def locations_router(handler: RequestHandler, publication: Publication) -> APIRo
             has_more = cursor + limit < len(publication.locations)
             return ok({"items": items, "next_cursor": str(cursor + limit) if has_more else None})
 
-        return await at_owner(handler, http, f"{asked or node.id}.", answer)
+        return await at_owner(handler, http, f"{asked or node.id}.", respond)
 
     @api.get("/{id:path}", "getLocation", "Get a published location", OPERATORS, OcpiLocationAnswer, "unknown-location")
-    async def get_location(http: HttpRequest, location_id: _LocationPath, asked: AskedNode = None) -> Response:
+    async def get_location(http: HttpRequest, location_id: _LocationPath, asked: AskedNode = None) -> HttpResponse:
         """Returns a location's definition, and the form in which parties see the location.
 
         The id is not case-sensitive.
         """
 
-        async def answer(_: str) -> Answer:
+        async def respond(_: str) -> Response:
             if location_id.upper() not in publication.locations:
                 return problem(PROBLEM_TYPES["unknown-location"], f"{node.id} has no location {location_id}")
             return ok(_shown(publication, location_id.upper()))
 
-        return await at_owner(handler, http, f"{asked or node.id}.", answer)
+        return await at_owner(handler, http, f"{asked or node.id}.", respond)
 
     @api.put("/{id:path}", "putLocation", "Publish points over OCPI", OPERATORS, OcpiLocationAnswer)
     async def put_location(
         http: HttpRequest, location_id: _LocationPath, body: OcpiLocationBody, asked: AskedNode = None
-    ) -> Response:
+    ) -> HttpResponse:
         """Creates or replaces a location.
 
         All parties see the location's points, and the drivers of accepted parties can charge there. A point can never
         move to another location.
         """
 
-        async def answer(_: str) -> Answer:
+        async def respond(_: str) -> Response:
             key = location_id.upper()
             evses = [_evse(publication, given) for given in body.evses]
             members = _of_points(node, body) | body.model_dump(exclude_none=True, exclude={"evses"})
@@ -91,7 +92,7 @@ def locations_router(handler: RequestHandler, publication: Publication) -> APIRo
             publication.put(location_id, members, evses)
             return ok(_shown(publication, key))
 
-        return await at_owner(handler, http, f"{asked or node.id}.", answer, body.model_dump())
+        return await at_owner(handler, http, f"{asked or node.id}.", respond, body.model_dump())
 
     return api.router
 

@@ -17,7 +17,7 @@ from nodes.core.core import Core
 from nodes.domain.json_object import Json
 from nodes.domain.ocpi import VERSIONS, PartyState
 from nodes.features.ocpi import queries
-from nodes.features.ocpi.commands import response
+from nodes.features.ocpi.commands import command_response
 from nodes.features.ocpi.handshake import OWN_ROLES
 from nodes.features.ocpi.messages import ID_PATTERN, Credentials, Refused, StartSession, Status, StopSession, read
 from nodes.features.ocpi.prices import Price
@@ -180,7 +180,7 @@ class _Modules:
                 return await self._ocpi.commands.start(call.party, asked)
             case "STOP_SESSION":
                 return await self._ocpi.commands.stop(call.party, read(StopSession, await call.body()), call.owner)
-        return response("NOT_SUPPORTED")
+        return command_response("NOT_SUPPORTED")
 
 
 def _check_sender(call: Call, owner: str) -> None:

@@ -9,7 +9,7 @@ from urllib.parse import unquote, urlencode
 
 import orjson
 from fastapi import Request as HttpRequest
-from fastapi import Response
+from fastapi import Response as HttpResponse
 
 from nodes.auth.rate_limits import RateLimit, RateLimiter, address_name
 from nodes.core.core import Core
@@ -107,10 +107,10 @@ class Transport:
         self._core = core
         self._rates = RateLimiter(core.clock, core.config.limits.rate_names_max)
 
-    def endpoint(self, handle: Handler, *states: PartyState) -> Callable[[HttpRequest], Awaitable[Response]]:
+    def endpoint(self, handle: Handler, *states: PartyState) -> Callable[[HttpRequest], Awaitable[HttpResponse]]:
         """Wrap a handler as an endpoint for parties in these states. A success is sent only after the commit."""
 
-        async def serve(http: HttpRequest) -> Response:
+        async def serve(http: HttpRequest) -> HttpResponse:
             try:
                 call = self._admit(http, states)
                 self._core.check_history()
@@ -123,7 +123,7 @@ class Transport:
 
         return serve
 
-    def refusal(self, http: HttpRequest, refused: Refused, headers: Mapping[str, str] | None = None) -> Response:
+    def refusal(self, http: HttpRequest, refused: Refused, headers: Mapping[str, str] | None = None) -> HttpResponse:
         """Return the response to a request that is refused."""
         envelope = {"status_code": refused.status, "status_message": str(refused)}
         return self._respond(http, refused.http_status, envelope, headers or {})
@@ -155,13 +155,13 @@ class Transport:
         self._rates.take(address_name(http.client.host) if http.client else "unknown", _OF_STRANGER)
         raise Refused("expected Authorization: Token, with a token that is valid for this", Status.CLIENT_ERROR, 401)
 
-    def _of_error(self, http: HttpRequest, error: RecargaError) -> Response:
-        answer = self._core.dispatcher.error_answer(error)
-        status = Status.CLIENT_ERROR if answer.status < 500 else Status.SERVER_ERROR
-        headers = {} if answer.retry_after_s is None else {"Retry-After": str(answer.retry_after_s)}
-        return self.refusal(http, Refused(answer.json()["title"], status, answer.status), headers)
+    def _of_error(self, http: HttpRequest, error: RecargaError) -> HttpResponse:
+        response = self._core.dispatcher.error_response(error)
+        status = Status.CLIENT_ERROR if response.status < 500 else Status.SERVER_ERROR
+        headers = {} if response.retry_after_s is None else {"Retry-After": str(response.retry_after_s)}
+        return self.refusal(http, Refused(response.json()["title"], status, response.status), headers)
 
-    def _respond(self, http: HttpRequest, status: int, envelope: Json, headers: Mapping[str, str]) -> Response:
+    def _respond(self, http: HttpRequest, status: int, envelope: Json, headers: Mapping[str, str]) -> HttpResponse:
         sent = {name: http.headers.get(name) or self._ocpi.client.request_id() for name in REQUEST_IDS}
         for side, other in (("from", "to"), ("to", "from")):
             for name in _ROUTING:
@@ -169,7 +169,7 @@ class Transport:
                     sent[f"OCPI-{side}-{name}"] = value
         members = {name: value for name, value in envelope.items() if value is not None}
         body = orjson.dumps(members | {"timestamp": time_text(self._core.clock.now_ms())})
-        return Response(body, status, sent | dict(headers), "application/json")
+        return HttpResponse(body, status, sent | dict(headers), "application/json")
 
 
 def _secrets_in(authorization: str) -> list[str]:

@@ -3,8 +3,9 @@
 from functools import partial
 from typing import Annotated, Any
 
-from fastapi import APIRouter, Path, Response
+from fastapi import APIRouter, Path
 from fastapi import Request as HttpRequest
+from fastapi import Response as HttpResponse
 
 from nodes.api.middleware.caller import caller_of
 from nodes.api.operations import ANY_TOKEN, NODES, OPERATORS, Operations
@@ -19,9 +20,9 @@ from nodes.features.partners.service import Partners
 from nodes.features.tariffs.catalog import TariffCatalog
 from nodes.features.tariffs.routes.tariffs import at_owner, operator
 from nodes.requests.actions import AskPartner
-from nodes.responses.answer import Answer
 from nodes.responses.problem_types import PROBLEM_TYPES
 from nodes.responses.problems import problem
+from nodes.responses.response import Response
 
 _PartnerPath = Annotated[str, Path(alias="id", pattern=NODE_ID_PATTERN, examples=["server2"])]
 
@@ -31,29 +32,29 @@ def partners_router(handler: RequestHandler, partners: Partners, tariffs: Tariff
     api = Operations("partners", "/v1")
     node = handler.node
 
-    async def show(partner: str, _: str) -> Answer:
+    async def show(partner: str, _: str) -> Response:
         if partner not in partners.agreements.partners:
             return unknown_partner(node, partners, partner)
         await partners.exchange.catch_up(partner)
         return ok(_partner_json(node, partners, partner))
 
     @api.get("/partners", "listPartners", "List a node's partners", OPERATORS, PartnerList, cost="few")
-    async def list_partners(http: HttpRequest, asked: AskedNode = None) -> Response:
+    async def list_partners(http: HttpRequest, asked: AskedNode = None) -> HttpResponse:
         """Returns all partners, including partners that have only made an offer, and partners whose agreement has
         ended.
         """
 
-        async def answer(_: str) -> Answer:
+        async def respond(_: str) -> Response:
             return ok(
                 {"items": [_partner_json(node, partners, node_id) for node_id in sorted(partners.agreements.partners)]}
             )
 
-        return await at_owner(handler, http, f"{asked or node.id}.", answer)
+        return await at_owner(handler, http, f"{asked or node.id}.", respond)
 
     @api.get(
         "/partners/{id}", "getPartner", "Get the agreement with a partner", OPERATORS, PartnerAnswer, "unknown-partner"
     )
-    async def get_partner(http: HttpRequest, partner: _PartnerPath, asked: AskedNode = None) -> Response:
+    async def get_partner(http: HttpRequest, partner: _PartnerPath, asked: AskedNode = None) -> HttpResponse:
         """Returns the agreement with a partner, after asking the partner for the current terms."""
         return await at_owner(handler, http, f"{asked or node.id}.", partial(show, partner))
 
@@ -67,14 +68,14 @@ def partners_router(handler: RequestHandler, partners: Partners, tariffs: Tariff
     )
     async def put_partner(
         http: HttpRequest, partner: _PartnerPath, body: PartnerBody, asked: AskedNode = None
-    ) -> Response:
+    ) -> HttpResponse:
         """Sets this node's side of the agreement with a partner.
 
         Drivers can use the other company's points once both sides' terms match. A company with several nodes sets the
         terms at each node.
         """
 
-        async def answer(own: str) -> Answer:
+        async def respond(own: str) -> Response:
             caller = caller_of(http)
             nodes = sorted((caller and caller.principal.nodes) or ())
             _check_is_other_node(partners, partner, [node.id, *nodes])
@@ -89,23 +90,23 @@ def partners_router(handler: RequestHandler, partners: Partners, tariffs: Tariff
             partners.agreements.put(partner, nodes=tuple(nodes), **changes)
             return await show(partner, own)
 
-        return await at_owner(handler, http, f"{asked or node.id}.", answer, body.model_dump())
+        return await at_owner(handler, http, f"{asked or node.id}.", respond, body.model_dump())
 
     @api.delete(
         "/partners/{id}", "endPartner", "End the agreement with a partner", OPERATORS, PartnerAnswer, "unknown-partner"
     )
-    async def end_partner(http: HttpRequest, partner: _PartnerPath, asked: AskedNode = None) -> Response:
+    async def end_partner(http: HttpRequest, partner: _PartnerPath, asked: AskedNode = None) -> HttpResponse:
         """Ends the agreement in both directions.
 
         Existing bookings can still be started, and are billed. The statements stay.
         """
 
-        async def answer(own: str) -> Answer:
+        async def respond(own: str) -> Response:
             if partner in partners.agreements.partners:
                 partners.agreements.end(partner)
             return await show(partner, own)
 
-        return await at_owner(handler, http, f"{asked or node.id}.", answer)
+        return await at_owner(handler, http, f"{asked or node.id}.", respond)
 
     _add_roaming(api, handler, partners)
     return api.router
@@ -122,17 +123,17 @@ def _add_roaming(api: Operations, handler: RequestHandler, partners: Partners) -
     node = handler.node
 
     @api.get("/roaming", "getRoaming", "Get the nodes at whose points the caller can book", ANY_TOKEN, RoamingAnswer)
-    async def get_roaming(http: HttpRequest) -> Response:
+    async def get_roaming(http: HttpRequest) -> HttpResponse:
         """Returns the nodes at whose points the caller can book by sending requests to this node.
 
         Only a node of the caller's own company can vouch for the caller at the company's partners.
         """
 
-        async def answer() -> Answer:
+        async def respond() -> Response:
             nodes = partners.vouching.usable_nodes(caller_of(http))
             return ok({"nodes": nodes and sorted(nodes)})
 
-        return await handler.answer(answer)
+        return await handler.respond(respond)
 
     @api.post(
         "/partner-messages/{kind}",
@@ -144,12 +145,12 @@ def _add_roaming(api: Operations, handler: RequestHandler, partners: Partners) -
     )
     async def take_message(
         http: HttpRequest, kind: Annotated[str, Path(max_length=40, examples=["Sync"])], body: MessageBody
-    ) -> Response:
+    ) -> HttpResponse:
         """Handles a message from a partner's node. `nodes/features/partners/messages.py` describes the messages."""
         return await handler.send(http, node.id, AskPartner(kind, body.message))
 
 
-def unknown_partner(node: Core, partners: Partners, partner: str) -> Answer:
+def unknown_partner(node: Core, partners: Partners, partner: str) -> Response:
     """Return the problem ``unknown-partner`` for a node that isn't a partner."""
     known = ", ".join(sorted(partners.agreements.partners)[:10]) or "none"
     return problem(PROBLEM_TYPES["unknown-partner"], f"{partner} is no partner of {node.id}, which has {known}")

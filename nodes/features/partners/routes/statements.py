@@ -7,8 +7,9 @@ from typing import Annotated
 from zoneinfo import ZoneInfo
 
 import orjson
-from fastapi import APIRouter, Query, Response
+from fastapi import APIRouter, Query
 from fastapi import Request as HttpRequest
+from fastapi import Response as HttpResponse
 
 from nodes.api.documentation import listed
 from nodes.api.middleware.caller import caller_of, driver_of
@@ -42,9 +43,9 @@ from nodes.features.partners.schemas import (
 from nodes.features.partners.service import Partners
 from nodes.features.tariffs.routes.tariffs import at_owner
 from nodes.requests.principal import Caller
-from nodes.responses.answer import Answer
 from nodes.responses.problem_types import PROBLEM_TYPES
 from nodes.responses.problems import problem
+from nodes.responses.response import Response
 
 _IssuedMs = Annotated[
     int | None,
@@ -74,7 +75,7 @@ def statements_router(handler: RequestHandler, partners: Partners, bills: BillLi
         "unknown-partner",
         cost="many",
     )
-    async def get_statement(http: HttpRequest, asked: Annotated[StatementParameters, Query()]) -> Response:
+    async def get_statement(http: HttpRequest, asked: Annotated[StatementParameters, Query()]) -> HttpResponse:
         """Returns the amounts that this node and a partner owe each other for a month.
 
         A bill counts in the month of issue, in the issuer's time zone, so a closed month never changes. The running
@@ -82,16 +83,16 @@ def statements_router(handler: RequestHandler, partners: Partners, bills: BillLi
         `/v1/bills` has the bills.
         """
         if (driver_id := driver_of(http, None)) is not None:
-            return await handler.answer(partial(_of_driver, node, bills, driver_id, caller_of(http), asked))
+            return await handler.respond(partial(_of_driver, node, bills, driver_id, caller_of(http), asked))
         if (partner := asked.partner) is None:
             raise invalid("query", "partner", "name a partner's node; only a driver's statement has none", None)
 
-        async def answer(_: str) -> Answer:
+        async def respond(_: str) -> Response:
             if partner not in partners.agreements.partners:
                 return unknown_partner(node, partners, partner)
             return ok(await partners.statements.read(partner, asked.month))
 
-        return await at_owner(handler, http, f"{asked.node or node.id}.", answer)
+        return await at_owner(handler, http, f"{asked.node or node.id}.", respond)
 
     @api.get(
         "/bills",
@@ -102,25 +103,25 @@ def statements_router(handler: RequestHandler, partners: Partners, bills: BillLi
         "unknown-partner",
         cost="many",
     )
-    async def list_bills(http: HttpRequest, asked: Annotated[StatementBillsParameters, Query()]) -> Response:
+    async def list_bills(http: HttpRequest, asked: Annotated[StatementBillsParameters, Query()]) -> HttpResponse:
         """Returns a page of a statement's bills, or a file.
 
         `format=csv` and `format=ocpi` (an array of CDRs) return all bills that are owed. CDRs never name a driver.
         """
         node_ids = [asked.node or node.id]
         if asked.format == "json":
-            response = await handler.answer_of_nodes(
+            response = await handler.response_of_nodes(
                 http, node_ids, partial(_page, node, partners, caller_of(http), asked)
             )
             return linked(response, http)
-        response = await handler.answer_of_nodes(http, node_ids, partial(_file, node, partners, http, asked))
+        response = await handler.response_of_nodes(http, node_ids, partial(_file, node, partners, http, asked))
         if response.status_code != 200:
             return response
         suffix, media_type = ("csv", "text/csv") if asked.format == "csv" else ("json", "application/json")
         name = f"{asked.side}-{asked.partner}-{asked.month}.{suffix}"
-        return Response(response.body, 200, {"Content-Disposition": f'attachment; filename="{name}"'}, media_type)
+        return HttpResponse(response.body, 200, {"Content-Disposition": f'attachment; filename="{name}"'}, media_type)
 
-    async def set_dispute(bill_id: str, reason: str | None, issued_ms: int | None, _: str) -> Answer:
+    async def set_dispute(bill_id: str, reason: str | None, issued_ms: int | None, _: str) -> Response:
         copy = await partners.books.dispute(bill_id, reason, issued_ms)
         if copy is None and reason is None:
             given_up = await partners.outside_parties.current.give_up_cdr(bill_id)
@@ -133,25 +134,25 @@ def statements_router(handler: RequestHandler, partners: Partners, bills: BillLi
     @api.put("/disputes/{id}", "disputeBill", "Dispute a partner's bill", OPERATORS, StatementBill, "bill-replaced")
     async def dispute(
         http: HttpRequest, bill_id: BillPath, body: DisputeBody, asked: AskedNode = None, issued_ms: _IssuedMs = None
-    ) -> Response:
+    ) -> HttpResponse:
         """Opens a dispute, which appears in the statements of both sides. The bill stays owed.
 
         If the partner corrects the bill, the dispute passes on to the new bill.
         """
-        answer = partial(set_dispute, bill_id, body.reason, issued_ms)
-        return await at_owner(handler, http, f"{asked or node.id}.", answer, body.model_dump())
+        respond = partial(set_dispute, bill_id, body.reason, issued_ms)
+        return await at_owner(handler, http, f"{asked or node.id}.", respond, body.model_dump())
 
     @api.delete("/disputes/{id}", "withdrawDispute", "Withdraw a dispute", OPERATORS, StatementBill, "bill-replaced")
     async def withdraw(
         http: HttpRequest, bill_id: BillPath, asked: AskedNode = None, issued_ms: _IssuedMs = None
-    ) -> Response:
+    ) -> HttpResponse:
         """Ends the dispute of a bill. A bill that this node has refused is owed from then on, in the running month."""
         return await at_owner(handler, http, f"{asked or node.id}.", partial(set_dispute, bill_id, None, issued_ms))
 
     return api.router
 
 
-async def _not_disputable(node: Core, partners: Partners, bill_id: str, issued_ms: int | None) -> Answer:
+async def _not_disputable(node: Core, partners: Partners, bill_id: str, issued_ms: int | None) -> Response:
     """Return or raise the error for a dispute that doesn't name exactly one bill in force."""
     if copies := await partners.books.in_force(bill_id):
         choices = " or ".join(
@@ -164,10 +165,10 @@ async def _not_disputable(node: Core, partners: Partners, bill_id: str, issued_m
     raise invalid("path", "id", f"expected a bill that {node.id} has received from a partner", bill_id)
 
 
-async def _page(node: Core, partners: Partners, caller: Caller | None, asked: StatementBillsParameters) -> Answer:
+async def _page(node: Core, partners: Partners, caller: Caller | None, asked: StatementBillsParameters) -> Response:
     """Return a page of a statement's bills from the requested node."""
 
-    async def own() -> Json | Answer:
+    async def own() -> Json | Response:
         if asked.partner not in partners.agreements.partners:
             return unknown_partner(node, partners, asked.partner)
         side = Side(asked.partner, asked.side == "payable", asked.month)
@@ -183,20 +184,20 @@ async def _page(node: Core, partners: Partners, caller: Caller | None, asked: St
 
     call = api_get("/v1/statements/bills", **asked.model_dump(include={"partner", "month", "side", "cursor", "limit"}))
     page = await node.fan_out.ask(asked.node or node.id, Question(caller, own, call, lambda _, body: body, True))
-    return page if isinstance(page, Answer) else ok(page)
+    return page if isinstance(page, Response) else ok(page)
 
 
-async def _file(node: Core, partners: Partners, http: HttpRequest, asked: StatementBillsParameters) -> Answer:
+async def _file(node: Core, partners: Partners, http: HttpRequest, asked: StatementBillsParameters) -> Response:
     form = export_format(http, asked)
     parts = []
     cursor = "0"
     if not isinstance(form, CsvFormat):
         form = replace(form, driver_party=asked.driver_party)
     while cursor:
-        answer = await _page(node, partners, caller_of(http), asked.model_copy(update={"cursor": int(cursor)}))
-        if answer.status != 200:
-            return answer
-        page = answer.json()
+        response = await _page(node, partners, caller_of(http), asked.model_copy(update={"cursor": int(cursor)}))
+        if response.status != 200:
+            return response
+        page = response.json()
         cursor = page["next_cursor"]
         owed = [bill for bill in page["items"] if not bill["is_refused"]]
         if isinstance(form, CsvFormat):
@@ -208,13 +209,13 @@ async def _file(node: Core, partners: Partners, http: HttpRequest, asked: Statem
             nameless = (bill | {"driver_id": bill["contract_id"]} for bill in owed)
             parts += (orjson.dumps(form.cdr(bill, tariffs.get(bill["tariff_id"]))) for bill in nameless)
     if isinstance(form, CsvFormat):
-        return Answer(200, form.header() + b"".join(parts))
-    return Answer(200, b"[\n%b\n]\n" % b",\n".join(parts))
+        return Response(200, form.header() + b"".join(parts))
+    return Response(200, b"[\n%b\n]\n" % b",\n".join(parts))
 
 
 async def _of_driver(
     node: Core, bills: BillLists, driver_id: str, caller: Caller | None, asked: StatementParameters
-) -> Answer:
+) -> Response:
     if asked.partner is not None:
         raise Forbidden("partner: only an operator reads the statement of a partner")
     zone = ZoneInfo(asked.time_zone)
@@ -225,10 +226,10 @@ async def _of_driver(
     until_ms = 1000 * int(first_of_next.timestamp())
     node.check_history()
     query = BillQuery(from_ms, until_ms, driver_id=driver_id)
-    answer = await bills.page(query, node.fan_out.nodes_of(caller), caller)
-    if answer.status != 200:
-        return answer
-    page = answer.json()
+    response = await bills.page(query, node.fan_out.nodes_of(caller), caller)
+    if response.status != 200:
+        return response
+    page = response.json()
     payable = [
         {"currency": total["currency"], "incl_minor": total["incl_minor"], "bills": total["bills"] + total["credits"]}
         for total in page["totals"]

@@ -23,7 +23,7 @@ _TAGS_MAX = 8
 
 An offline station gets no new tags, so the tags in its backlog are among the newest.
 """
-_ANSWER_MS = 20_000
+_RESPONSE_MS = 20_000
 """If the node gave up a start sooner than this, the station had refused the start."""
 _CHARS_16 = 20
 _CHARS = 36
@@ -120,7 +120,7 @@ def _under_way(point: Point, id_tags: Mapping[str, str], reserved_until_ms: int)
     for session in (*point.open_sessions.values(), point.ended_session, point.session):
         if session is None or (id_tag := id_tags.get(session.driver_id)) is None:
             continue
-        was_refused = session.reason == "station" and (session.ended_ms or 0) - session.started_ms < _ANSWER_MS
+        was_refused = session.reason == "station" and (session.ended_ms or 0) - session.started_ms < _RESPONSE_MS
         if (session.station_id is None and not was_refused) or (session.is_open and session.id_tag == id_tag):
             yield AppTag(
                 id_tag=id_tag,

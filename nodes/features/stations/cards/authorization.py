@@ -18,7 +18,7 @@ from nodes.features.stations.connectors import Connectors
 from nodes.features.stations.ocpp.messages import (
     CardAnswer,
 )
-from nodes.features.stations.registry import StationRegistry, card_answer
+from nodes.features.stations.registry import StationRegistry, card_response
 from nodes.features.stations.transactions.pending import STANDBY_WH
 from nodes.ports import Clock
 
@@ -127,32 +127,32 @@ class Authorization:
             return CardAnswer(status, None, parent_of(tag.driver_id))
         card = self._registry.shown_card(id_tag, self._station_id)
         if card is not None and self._registry.is_blocked(card.driver_id):
-            return replace(card_answer(card), status=CardStatus.BLOCKED)
-        answer = card_answer(card)
+            return replace(card_response(card), status=CardStatus.BLOCKED)
+        response = card_response(card)
         session = None if point is None else point.session
-        if card is None or card.concurrent or answer.status is not CardStatus.ACCEPTED or point is None:
-            return answer
+        if card is None or card.concurrent or response.status is not CardStatus.ACCEPTED or point is None:
+            return response
         if session is not None and session.station_id is None and session.driver_id == card.driver_id:
-            return answer
+            return response
         if any(self._is_charging(other, id_tag) for other in self._registry.connectors if other != point.id):
-            return replace(answer, status=CardStatus.CONCURRENT_TX)
-        return answer
+            return replace(response, status=CardStatus.CONCURRENT_TX)
+        return response
 
-    def unless_restricted(self, answer: CardAnswer, id_tag: str) -> CardAnswer:
-        """Return ``answer``, changed to ``Blocked`` if all points of the station are restricted to other drivers.
+    def unless_restricted(self, response: CardAnswer, id_tag: str) -> CardAnswer:
+        """Return ``response``, changed to ``Blocked`` if all points of the station are restricted to other drivers.
 
         Used for an authorization that names no connector.
         """
         card = self._registry.shown_card(id_tag, self._station_id)
-        if card is None or answer.status is not CardStatus.ACCEPTED or self._connectors is None:
-            return answer
+        if card is None or response.status is not CardStatus.ACCEPTED or self._connectors is None:
+            return response
         points = list(self._connectors.points())
         if not points or any(point.context.tariffs.admits(point.id, card.driver_id) for point in points):
-            return answer
+            return response
         # A reservation or session from before the restriction stays, and so does one of a card with the same parent.
         drivers = {card.driver_id, *self._registry.group_of(card)}
         has_booked = any(held.driver_id in drivers for point in points for held in point.reservations.values())
-        return answer if has_booked else replace(answer, status=CardStatus.BLOCKED)
+        return response if has_booked else replace(response, status=CardStatus.BLOCKED)
 
     def name_parent(self, held: Reservation) -> str:
         """Choose and return the parent id to send to the station with a reservation.
@@ -174,21 +174,21 @@ class Authorization:
             return card.parent
         return parent_of(held.driver_id) or hashlib.sha256(held.id.encode()).hexdigest()[:_PARENT_CHARS].upper()
 
-    def with_reserved_parent(self, answer: CardAnswer, id_tag: str) -> CardAnswer:
-        """Return ``answer`` with the parent id of the driver's reservation at this station, if there is a reservation.
+    def with_reserved_parent(self, response: CardAnswer, id_tag: str) -> CardAnswer:
+        """Return ``response`` with the parent id of the driver's reservation at this station, if there is a reservation.
 
         A station reserves a connector for one card and its parent, so this admits all cards of the driver.
         """
         card = self._registry.card(id_tag)
-        if card is None or answer.status is not CardStatus.ACCEPTED or self._connectors is None:
-            return answer
+        if card is None or response.status is not CardStatus.ACCEPTED or self._connectors is None:
+            return response
         firsts = filter(None, (point.first() for point in self._connectors.points()))
         own = [
             held for held in firsts if held.driver_id == card.driver_id and held.status is ReservationStatus.RESERVED
         ]
         if not own:
-            return answer
-        return replace(answer, parent=self.parent_for(min(own, key=lambda held: held.start_ms)))
+            return response
+        return replace(response, parent=self.parent_for(min(own, key=lambda held: held.start_ms)))
 
     def payer(
         self, point: Point, first: PendingTransaction, *, is_shown: bool, is_watched: bool = False

@@ -74,13 +74,13 @@ class StationCalls:
     async def outcome(self, station_id: str, call: Call) -> bool | None:
         """Send a call to a station, and return whether the station accepted it.
 
-        None: there was no answer, so the station may have accepted the call.
+        None: there was no response, so the station may have accepted the call.
         """
         status = await self.status_of(station_id, call)
         return None if status is None else status in ACCEPTING
 
     async def status_of(self, station_id: str, call: Call) -> str | None:
-        """Send a call to a station, and return the response's status or the error's code. None: there was no answer."""
+        """Send a call to a station, and return the response's status or the error's code. None: there was no response."""
         response = await self._response_to(station_id, call)
         return status_in(response) if isinstance(response, dict) else response
 

@@ -63,12 +63,12 @@ class TryLater(Exception):
     """
 
 
-Answer = Callable[[str, Json], Awaitable[Json]]
+Respond = Callable[[str, Json], Awaitable[Json]]
 """Answers a call: takes action and payload, returns the payload of the response. May raise ``CallFailed`` or ``TryLater``."""
 
 
-AnswerInvalid = Callable[[str, object, CallFailed], Awaitable[Json]]
-"""A callback like ``Answer``, for a call that violates the schema. Also takes the error prescribed by the standard."""
+RespondToInvalid = Callable[[str, object, CallFailed], Awaitable[Json]]
+"""A callback like ``Respond``, for a call that violates the schema. Also takes the error prescribed by the standard."""
 
 
 class Observer(Protocol):
@@ -106,7 +106,7 @@ class Connection:
 
     ::
 
-        connection = Connection(Version.V1_6, link, answer, new_id)
+        connection = Connection(Version.V1_6, link, respond, new_id)
         connection.receive('[2,"1","Heartbeat",{}]')
         response = await connection.call("Reset", {"type": "Soft"}, timeout_s=30)
         connection.end()
@@ -122,9 +122,9 @@ class Connection:
         self,
         version: Version,
         link: Link,
-        answer: Answer,
+        respond: Respond,
         new_id: Callable[[], str],
-        answer_invalid: AnswerInvalid | None = None,
+        respond_to_invalid: RespondToInvalid | None = None,
         *,
         observer: Observer | None = None,
         after: "Connection | None" = None,
@@ -133,7 +133,7 @@ class Connection:
     ) -> None:
         """Create a connection.
 
-        ``new_id`` returns message ids, which must be unique for a station. Without ``answer_invalid``, calls that
+        ``new_id`` returns message ids, which must be unique for a station. Without ``respond_to_invalid``, calls that
         violate their schema are refused. ``after``: the peer's previous connection, whose calls are processed first.
         """
         self.version = version
@@ -144,8 +144,8 @@ class Connection:
         self._tap = tap
         self._supervisor = supervisor
         self._link = link
-        self._answer = answer
-        self._answer_invalid = answer_invalid
+        self._respond = respond
+        self._respond_to_invalid = respond_to_invalid
         self._new_id = new_id
         self._turn = asyncio.Lock()
         self._response: tuple[str, asyncio.Future[Any]] | None = None
@@ -303,7 +303,7 @@ class Connection:
         self._waiting.append(call)
         self._count_waiting(call.size_bytes)
         if self._answering is None:
-            self._answering = self._supervisor.restarting("station_answers", self._answer_all)
+            self._answering = self._supervisor.restarting("station_answers", self._respond_to_all)
 
     def _count_waiting(self, more_bytes: int) -> None:
         self._waiting_bytes += more_bytes
@@ -312,7 +312,7 @@ class Connection:
         else:
             self._has_room.clear()
 
-    async def _answer_all(self) -> None:
+    async def _respond_to_all(self) -> None:
         if self._earlier is not None:
             await asyncio.wait([self._earlier])
             self._earlier = None
@@ -320,7 +320,7 @@ class Connection:
             message_id, action, payload, size_bytes = self._waiting.popleft()
             self._count_waiting(-size_bytes)
             try:
-                response = await self._answer_one(action, payload, is_large=size_bytes > LARGE_BYTES)
+                response = await self._respond_to_one(action, payload, is_large=size_bytes > LARGE_BYTES)
             except CallFailed as error:
                 self._refuse(message_id, error)
             except TryLater as reason:
@@ -336,19 +336,19 @@ class Connection:
                 await asyncio.sleep(0)  # most answers never wait: let the link send, and other connections be served
         self._answering = None
 
-    async def _answer_one(self, action: str, payload: Any, *, is_large: bool) -> Json:
+    async def _respond_to_one(self, action: str, payload: Any, *, is_large: bool) -> Json:
         """Check a call and answer it. The check can't be interrupted, so a large call's check is a step of its own."""
         if is_large:
             await let_others_run()
         try:
             check(self.version, action, payload)
         except CallFailed as error:
-            if self._answer_invalid is None:
+            if self._respond_to_invalid is None:
                 raise
-            return await self._answer_invalid(action, payload, error)
+            return await self._respond_to_invalid(action, payload, error)
         if is_large:
             await let_others_run()
-        return await self._answer(action, payload)
+        return await self._respond(action, payload)
 
     def _complete_call(self, message_id: str, result: object) -> None:
         """Pass a response to the waiting call.

@@ -184,7 +184,7 @@ class TransactionAnswer:
 
     transaction_id: str
     card: CardAnswer | None = None
-    """The answer about the card, if a card was shown."""
+    """The response about the card, if a card was shown."""
     cost: tuple[int, str] | None = None
     """The transaction's cost so far in the currency's minor unit, and the currency."""
 
@@ -216,7 +216,7 @@ class Dialect(Protocol):
     def authorized(self, card: CardAnswer) -> Json:
         """Return the response to ``Authorize``."""
 
-    def recorded(self, report: TransactionReport, answer: TransactionAnswer) -> Json:
+    def recorded(self, report: TransactionReport, response: TransactionAnswer) -> Json:
         """Return the response to ``TransactionReport``."""
 
     def start(self, connector: int, card: Card, number: int) -> Call:

@@ -95,12 +95,12 @@ class Dialect16(Dialect):
         """Return the response to ``Authorize``, with the card's ``idTagInfo``."""
         return {"idTagInfo": _tag_info(card)}
 
-    def recorded(self, report: TransactionReport, answer: TransactionAnswer) -> Json:
+    def recorded(self, report: TransactionReport, response: TransactionAnswer) -> Json:
         """Return the response to ``StartTransaction``, ``MeterValues`` or ``StopTransaction``."""
         if report.phase is Phase.UPDATED:
             return {}
-        info = {} if answer.card is None else {"idTagInfo": _tag_info(answer.card)}
-        return info if report.phase is Phase.ENDED else info | {"transactionId": int(answer.transaction_id)}
+        info = {} if response.card is None else {"idTagInfo": _tag_info(response.card)}
+        return info if report.phase is Phase.ENDED else info | {"transactionId": int(response.transaction_id)}
 
     def start(self, connector: int, card: Card, number: int) -> Call:
         """Return the ``RemoteStartTransaction`` call that starts a transaction for a card at a connector."""

@@ -110,14 +110,14 @@ class Dialect201(Dialect):
         """Return the response to ``Authorize``, with the card's ``idTokenInfo``."""
         return {"idTokenInfo": _token_info(card)}
 
-    def recorded(self, report: TransactionReport, answer: TransactionAnswer) -> Json:
+    def recorded(self, report: TransactionReport, decision: TransactionAnswer) -> Json:
         """Return the response to a transaction's report, with the cost and the card's status if they are known."""
         response: Json = {}
         # To a station, a cost of 0 says that charging is free (I03.FR.04)
-        if answer.cost is not None and (answer.cost[0] or report.phase is Phase.ENDED):
-            amount, currency = answer.cost
+        if decision.cost is not None and (decision.cost[0] or report.phase is Phase.ENDED):
+            amount, currency = decision.cost
             response["totalCost"] = amount / 10 ** minor_digits(currency)
-        return response if answer.card is None else response | {"idTokenInfo": _token_info(answer.card)}
+        return response if decision.card is None else response | {"idTokenInfo": _token_info(decision.card)}
 
     def start(self, connector: int, card: Card, number: int) -> Call:
         """Return the ``RequestStartTransaction`` call that starts a transaction for a card at an EVSE."""

@@ -5,8 +5,9 @@ from collections.abc import Awaitable, Callable
 from functools import partial
 from typing import Annotated
 
-from fastapi import APIRouter, Path, Query, Response
+from fastapi import APIRouter, Path, Query
 from fastapi import Request as HttpRequest
+from fastapi import Response as HttpResponse
 from pydantic import Field
 from starlette.convertors import PathConvertor, register_url_convertor
 
@@ -23,12 +24,12 @@ from nodes.features.stations.cards.card_notices import CardNotices, card_subject
 from nodes.features.stations.gateway import StationGateway
 from nodes.features.stations.operator import StationOperator
 from nodes.features.stations.schemas import CardAnswer, CardBody, CardPage
-from nodes.responses.answer import Answer
 from nodes.responses.record_json import record_json
+from nodes.responses.response import Response
 
 _log = logging.getLogger(__name__)
 
-_Change = Callable[[Callable[[], None] | None], Awaitable[Answer]]
+_Change = Callable[[Callable[[], None] | None], Awaitable[Response]]
 """Saves or deletes a card, and calls its argument in the same transaction."""
 _CardPath = Annotated[str, Path(alias="id", pattern=ID_TAG_PATTERN, examples=["04A1B2C3"])]
 
@@ -54,7 +55,7 @@ def cards_router(
     operator = StationOperator(gateway, node.actor, node.clock)
     notices = Notices(blocks, handler.authenticator)
 
-    async def with_notice(http: HttpRequest, id_tag: str, card: Card | None, change: _Change) -> Answer:
+    async def with_notice(http: HttpRequest, id_tag: str, card: Card | None, change: _Change) -> Response:
         """Make a change, and tell the other nodes of the changed ``card``; None: of the deletion."""
         try:
             authority = authority_of(handler, http)
@@ -64,10 +65,10 @@ def cards_router(
         is_blocked = card is None or card.status is not CardStatus.ACCEPTED
         state = None if card is None else state_of(card)
         notice = notices.write(card_subject(id_tag), authority, is_blocked=is_blocked, card=state)
-        answer = await change(partial(blocks.note, [notice]))
-        if answer.status == 200:
+        response = await change(partial(blocks.note, [notice]))
+        if response.status == 200:
             await blocks.deliver(notice)
-        return answer
+        return response
 
     @api.get("/cards", "listCards", "List cards", OPERATORS, CardPage, cost="many")
     async def list_cards(
@@ -89,13 +90,13 @@ def cards_router(
             Query(max_length=100, description="only cards with these identifiers"),
         ] = (),
         asked: AskedNode = None,
-    ) -> Response:
+    ) -> HttpResponse:
         """Returns a page of the node's cards, sorted by identifier."""
 
-        async def answer() -> Answer:
+        async def respond() -> Response:
             return ok(operator.cards(cursor or "", limit, q, driver_id, id_tag))
 
-        return await handler.answer_at(http, asked, answer)
+        return await handler.respond_at(http, asked, respond)
 
     @api.put(
         "/cards/{id:card}", "putCard", "Add or change a card", OPERATORS, CardAnswer, "card-exists", "record-changed"
@@ -107,7 +108,7 @@ def cards_router(
         asked: AskedNode = None,
         if_new: Annotated[bool, Query(description="only add a new card; refuse to change a registered card")] = False,
         if_version: IfVersion = None,
-    ) -> Response:
+    ) -> HttpResponse:
         """Stores a card at the node. The identifier is not case-sensitive.
 
         The change takes effect at once, also for stations that ask about the card.
@@ -125,7 +126,7 @@ def cards_router(
             created_ms=node.clock.now_ms(),
         )
 
-        async def answer() -> Answer:
+        async def respond() -> Response:
             known = gateway.registry.cards.get(card.id_tag)
             changes_nothing = known is not None and record_json(known) == record_json(card)
             if not (changes_nothing or card_notices.is_announced(card)):
@@ -135,10 +136,10 @@ def cards_router(
                 return await with_notice(http, card.id_tag, card, put)
             return await put()
 
-        return await handler.answer_at(http, asked, answer)
+        return await handler.respond_at(http, asked, respond)
 
     @api.delete("/cards/{id:card}", "deleteCard", "Delete a card", OPERATORS, CardAnswer, "unknown-card", "card-in-use")
-    async def delete_card(http: HttpRequest, id_tag: _CardPath, asked: AskedNode = None) -> Response:
+    async def delete_card(http: HttpRequest, id_tag: _CardPath, asked: AskedNode = None) -> HttpResponse:
         """Deletes the card at all nodes that the operator's token is for, and returns the last state.
 
         The card's sessions stay. A charge that began before the deletion and is reported later is billed to the card's
@@ -146,13 +147,13 @@ def cards_router(
         """
         id_tag = canonical_tag(id_tag)
 
-        async def answer() -> Answer:
+        async def respond() -> Response:
             deleted = card_notices.just_deleted.pop(id_tag, None)
             if deleted is None or id_tag in gateway.registry.cards:
                 return await with_notice(http, id_tag, None, partial(operator.delete_card, id_tag))
             await node.actor.flushed()
             return ok(record_json(deleted.at(node.clock.now_ms())))
 
-        return await handler.answer_at(http, asked, answer)
+        return await handler.respond_at(http, asked, respond)
 
     return api.router

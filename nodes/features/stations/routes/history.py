@@ -3,15 +3,16 @@
 from collections.abc import Callable, Coroutine
 from typing import Annotated, Any, Literal
 
-from fastapi import APIRouter, Path, Query, Response
+from fastapi import APIRouter, Path, Query
 from fastapi import Request as HttpRequest
+from fastapi import Response as HttpResponse
 from pydantic import Field
 
 from nodes.api.operations import OPERATORS, Operations
 from nodes.api.parameters import AskedNode
 from nodes.api.request_handler import RequestHandler, ok
 from nodes.api.schemas.fields import Body, Millis, response_field
-from nodes.api.schemas.responses import AnswerModel
+from nodes.api.schemas.responses import ResponseModel
 from nodes.domain.json_object import Json
 from nodes.domain.stations.history import EventKind, Uptime
 from nodes.domain.stations.station import STATION_ID_PATTERN
@@ -20,9 +21,9 @@ from nodes.features.stations.gateway import StationGateway
 from nodes.features.stations.operator import StationOperator
 from nodes.features.stations.recorder import event_json
 from nodes.features.stations.schemas import StationEventAnswer
-from nodes.responses.answer import Answer
 from nodes.responses.record_json import record_json
 from nodes.responses.record_models import ModelOf
+from nodes.responses.response import Response
 
 _StationPath = Annotated[str, Path(alias="id", pattern=STATION_ID_PATTERN, examples=["CP1"])]
 _Kinds = Annotated[
@@ -32,14 +33,14 @@ _Cursor = Annotated[str | None, Query(pattern=r"^[0-9]{1,18}$", description="`ne
 _Limit = Annotated[int, Query(ge=1, le=200)]
 
 
-class StationEventPage(AnswerModel):
+class StationEventPage(ResponseModel):
     """A page of stations' events, newest first."""
 
     items: list[StationEventAnswer]
     next_cursor: str | None
 
 
-class StationMessage(AnswerModel):
+class StationMessage(ResponseModel):
     """An OCPP message."""
 
     at_ms: Millis
@@ -53,17 +54,17 @@ class StationMessage(AnswerModel):
     is_cut: bool
 
 
-class StationMessages(AnswerModel):
+class StationMessages(ResponseModel):
     """A station's last OCPP messages, newest first."""
 
     items: list[StationMessage]
 
 
-class UptimePeriod(ModelOf[AnswerModel, Uptime, response_field]):
+class UptimePeriod(ModelOf[ResponseModel, Uptime, response_field]):
     """A station's online time, offline time and node downtime, in a period that ends now."""
 
 
-class StationUptime(AnswerModel):
+class StationUptime(ResponseModel):
     """A station's uptime in the last 24 hours, 7 days and 30 days."""
 
     day: UptimePeriod
@@ -71,7 +72,7 @@ class StationUptime(AnswerModel):
     month: UptimePeriod
 
 
-class ConfigurationKey(AnswerModel):
+class ConfigurationKey(ResponseModel):
     """A setting of a station."""
 
     key: str = Field(examples=["HeartbeatInterval"])
@@ -80,7 +81,7 @@ class ConfigurationKey(AnswerModel):
     is_secret: bool = Field(description="whether the setting's value, or a part of it, is hidden")
 
 
-class StationConfiguration(AnswerModel):
+class StationConfiguration(ResponseModel):
     """The settings of a station, sorted by key."""
 
     items: list[ConfigurationKey]
@@ -99,7 +100,7 @@ class ConfigurationBody(Body):
     value: str = Field(max_length=2_500, examples=["300"])
 
 
-class ConfigurationChange(AnswerModel):
+class ConfigurationChange(ResponseModel):
     """A setting that the station has accepted."""
 
     key: str
@@ -118,13 +119,13 @@ def station_history_router(handler: RequestHandler, gateway: StationGateway) -> 
         asked: str | None,
         station_id: str | None,
         read: Callable[[], Coroutine[Any, Any, Json]],
-    ) -> Response:
-        async def answer() -> Answer:
+    ) -> HttpResponse:
+        async def respond() -> Response:
             if station_id is not None and gateway.registry.find(station_id) is None:
                 return operator.station(station_id)
             return ok(await read())
 
-        return await handler.answer_at(http, asked, answer)
+        return await handler.respond_at(http, asked, respond)
 
     async def events(station_id: str | None, kinds: list[EventKind] | None, cursor: str | None, limit: int) -> Json:
         before = None if cursor is None else int(cursor)
@@ -142,7 +143,7 @@ def station_history_router(handler: RequestHandler, gateway: StationGateway) -> 
     )
     async def list_all_events(
         http: HttpRequest, kinds: _Kinds = None, cursor: _Cursor = None, limit: _Limit = 50, asked: AskedNode = None
-    ) -> Response:
+    ) -> HttpResponse:
         """Returns a page of events, newest first. `kind=card` lists the refused cards, with the reasons."""
         return await run(http, asked, None, lambda: events(None, kinds, cursor, limit))
 
@@ -162,7 +163,7 @@ def station_history_router(handler: RequestHandler, gateway: StationGateway) -> 
         cursor: _Cursor = None,
         limit: _Limit = 50,
         asked: AskedNode = None,
-    ) -> Response:
+    ) -> HttpResponse:
         """Returns a page of the station's events, newest first.
 
         The last 100 events of each kind are kept. Events survive restarts, once an operator has stored the station.
@@ -178,7 +179,7 @@ def station_history_router(handler: RequestHandler, gateway: StationGateway) -> 
         "unknown-station",
         cost="many",
     )
-    async def list_messages(http: HttpRequest, station_id: _StationPath, asked: AskedNode = None) -> Response:
+    async def list_messages(http: HttpRequest, station_id: _StationPath, asked: AskedNode = None) -> HttpResponse:
         """Returns up to 100 messages in both directions, newest first.
 
         Only messages since the node's start are kept.
@@ -197,7 +198,7 @@ def station_history_router(handler: RequestHandler, gateway: StationGateway) -> 
         StationUptime,
         "unknown-station",
     )
-    async def get_uptime(http: HttpRequest, station_id: _StationPath, asked: AskedNode = None) -> Response:
+    async def get_uptime(http: HttpRequest, station_id: _StationPath, asked: AskedNode = None) -> HttpResponse:
         """Returns how long the station was connected in the last day, week and month.
 
         A station's state is unknown while the node is down, so the node's downtime is reported separately.
@@ -219,12 +220,12 @@ def station_history_router(handler: RequestHandler, gateway: StationGateway) -> 
         "station-refused",
         cost="few",
     )
-    async def get_configuration(http: HttpRequest, station_id: _StationPath, asked: AskedNode = None) -> Response:
+    async def get_configuration(http: HttpRequest, station_id: _StationPath, asked: AskedNode = None) -> HttpResponse:
         """Asks the station for its settings.
 
         The station has 30 s to respond, and in OCPP 2.0.1 another 30 s for the report.
         """
-        return await handler.answer_at(http, asked, lambda: configuration.read(station_id))
+        return await handler.respond_at(http, asked, lambda: configuration.read(station_id))
 
     @api.post(
         "/stations/{id}/configuration",
@@ -238,11 +239,11 @@ def station_history_router(handler: RequestHandler, gateway: StationGateway) -> 
     )
     async def change_configuration(
         http: HttpRequest, station_id: _StationPath, body: ConfigurationBody, asked: AskedNode = None
-    ) -> Response:
+    ) -> HttpResponse:
         """Sends the new value to the station, and waits for the response.
 
         If the station refuses, `station_status` in the problem has the station's status.
         """
-        return await handler.answer_at(http, asked, lambda: configuration.change(station_id, body.key, body.value))
+        return await handler.respond_at(http, asked, lambda: configuration.change(station_id, body.key, body.value))
 
     return api.router

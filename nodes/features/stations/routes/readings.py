@@ -5,8 +5,9 @@ from typing import Annotated, Any, Literal
 from urllib.parse import urlencode
 
 import orjson
-from fastapi import APIRouter, Query, Response
+from fastapi import APIRouter, Query
 from fastapi import Request as HttpRequest
+from fastapi import Response as HttpResponse
 
 from nodes.api.documentation import success
 from nodes.api.middleware.caller import caller_of, check_token_for, driver_of
@@ -24,8 +25,8 @@ from nodes.features.stations.schemas import ReadingsAnswer, SignedValuesAnswer
 from nodes.features.stations.transactions.signatures import checked, transparency_xml
 from nodes.requests.actions import CallApi
 from nodes.requests.request import Request
-from nodes.responses.answer import Answer
-from nodes.responses.problems import refusal_answer
+from nodes.responses.problems import refusal_response
+from nodes.responses.response import Response
 from nodes.store.queries import find_readings, find_session, find_signed_values
 from nodes.util.long_work import in_thread
 
@@ -41,7 +42,7 @@ def readings_router(handler: RequestHandler, gateway: StationGateway) -> APIRout
     api = Operations("sessions", "/v1/sessions", is_about_points=True)
     node = handler.node
 
-    async def ask(http: HttpRequest, session_id: str, named: str | None, part: str, read: _Read) -> Answer:
+    async def ask(http: HttpRequest, session_id: str, named: str | None, part: str, read: _Read) -> Response:
         """Answer a request about a session, or forward the request to the node that owns the session."""
         driver_id = driver_of(http, named)
         point_id = point_of(session_id)
@@ -55,7 +56,7 @@ def readings_router(handler: RequestHandler, gateway: StationGateway) -> APIRout
         with node.actor.count_request():
             session = await node.store.read(find_session, session_id)
             if session is None or driver_id not in (None, session.driver_id):
-                return refusal_answer(UnknownSession(session_id), None)
+                return refusal_response(UnknownSession(session_id), None)
             return ok(await read(session))
 
     async def readings(session: Session) -> dict[str, Any]:
@@ -100,12 +101,12 @@ def readings_router(handler: RequestHandler, gateway: StationGateway) -> APIRout
         "unknown-session",
         cost="many",
     )
-    async def get_readings(session_id: SessionPath, http: HttpRequest, driver_id: WhoseQuery = None) -> Response:
+    async def get_readings(session_id: SessionPath, http: HttpRequest, driver_id: WhoseQuery = None) -> HttpResponse:
         """Returns the session's meter readings and states, oldest first.
 
         Only the first and the last of a run of equal readings are kept. Drivers can only read their own sessions.
         """
-        return await handler.answer(lambda: ask(http, session_id, driver_id, "readings", readings))
+        return await handler.respond(lambda: ask(http, session_id, driver_id, "readings", readings))
 
     @api.get(
         "/{id}/signed-values",
@@ -118,16 +119,16 @@ def readings_router(handler: RequestHandler, gateway: StationGateway) -> APIRout
     )
     async def get_signed_values(
         session_id: SessionPath, http: HttpRequest, driver_id: WhoseQuery = None, form: _Format = "json"
-    ) -> Response:
+    ) -> HttpResponse:
         """Returns the values that the session's meter has signed, each with a verdict.
 
         Signatures are verified with the station's `meter_keys`, or, if there are none, with the key that the station
         has sent. Drivers can only read their own sessions.
         """
-        response = await handler.answer(lambda: ask(http, session_id, driver_id, "signed-values", signed_values))
+        response = await handler.respond(lambda: ask(http, session_id, driver_id, "signed-values", signed_values))
         if form == "json" or response.status_code != 200:
             return response
         headers = {"Content-Disposition": f'attachment; filename="{session_id}.xml"'}
-        return Response(transparency_xml(orjson.loads(response.body)["values"]), 200, headers, "application/xml")
+        return HttpResponse(transparency_xml(orjson.loads(response.body)["values"]), 200, headers, "application/xml")
 
     return api.router

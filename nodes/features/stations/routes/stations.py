@@ -2,8 +2,9 @@
 
 from typing import Annotated
 
-from fastapi import APIRouter, Path, Query, Response
+from fastapi import APIRouter, Path, Query
 from fastapi import Request as HttpRequest
+from fastapi import Response as HttpResponse
 
 from nodes.api.operations import OPERATORS, Operations
 from nodes.api.parameters import AskedNode, IfVersion, check_version
@@ -19,7 +20,7 @@ from nodes.features.stations.schemas import (
     StationBody,
     StationList,
 )
-from nodes.responses.answer import Answer
+from nodes.responses.response import Response
 
 StationPath = Annotated[str, Path(alias="id", pattern=STATION_ID_PATTERN, examples=["CP1"])]
 
@@ -34,18 +35,18 @@ def stations_router(handler: RequestHandler, gateway: StationGateway) -> APIRout
     operator = StationOperator(gateway, node.actor, node.clock)
 
     @api.get("/stations", "listStations", "List the stations of this node", OPERATORS, StationList, cost="many")
-    async def list_stations(http: HttpRequest, asked: AskedNode = None) -> Response:
+    async def list_stations(http: HttpRequest, asked: AskedNode = None) -> HttpResponse:
         """Returns all stations, including stations that have connected and wait to be accepted (`PENDING`)."""
 
-        async def answer() -> Answer:
+        async def respond() -> Response:
             return ok({"items": [station async for station in operator.each_station()]})
 
-        return await handler.answer_at(http, asked, answer)
+        return await handler.respond_at(http, asked, respond)
 
     @api.get("/stations/{id}", "getStation", "Get a station", OPERATORS, StationAnswer, "unknown-station")
-    async def get_station(http: HttpRequest, station_id: StationPath, asked: AskedNode = None) -> Response:
+    async def get_station(http: HttpRequest, station_id: StationPath, asked: AskedNode = None) -> HttpResponse:
         """Returns the station, with the last reported state of each connector."""
-        return await handler.answer_at(http, asked, lambda: operator.with_refused_cards(station_id))
+        return await handler.respond_at(http, asked, lambda: operator.with_refused_cards(station_id))
 
     @api.put(
         "/stations/{id}",
@@ -62,7 +63,7 @@ def stations_router(handler: RequestHandler, gateway: StationGateway) -> APIRout
         body: StationBody,
         asked: AskedNode = None,
         if_version: IfVersion = None,
-    ) -> Response:
+    ) -> HttpResponse:
         """Creates or changes a station. Omitted members stay unchanged, and a new station is accepted by default.
 
         A node with keys accepts a station only with a `password`, a `certificate_name` or `without_credentials`.
@@ -70,7 +71,7 @@ def stations_router(handler: RequestHandler, gateway: StationGateway) -> APIRout
         ten seconds at most.
         """
 
-        async def answer() -> Answer:
+        async def respond() -> Response:
             check_version(if_version, operator.station_version(station_id))
             return await operator.put(
                 station_id,
@@ -83,7 +84,7 @@ def stations_router(handler: RequestHandler, gateway: StationGateway) -> APIRout
                 body.without_credentials,
             )
 
-        return await handler.answer_at(http, asked, answer)
+        return await handler.respond_at(http, asked, respond)
 
     @api.delete(
         "/stations/{id}",
@@ -103,7 +104,7 @@ def stations_router(handler: RequestHandler, gateway: StationGateway) -> APIRout
             Query(description="delete the station even if it may have unreported energy, which is then not billed"),
         ] = False,
         asked: AskedNode = None,
-    ) -> Response:
+    ) -> HttpResponse:
         """Deletes the station, and returns the last state.
 
         The sessions stay, and the points become free for another station. A connected station has 30 s to show that it
@@ -113,7 +114,7 @@ def stations_router(handler: RequestHandler, gateway: StationGateway) -> APIRout
         `reports-outstanding` if a station with points was ever connected, and now is offline, isn't accepted, doesn't
         respond, has a connector in use, or has connected or reported a transaction in the last 10 s.
         """
-        return await handler.answer_at(http, asked, lambda: operator.delete(station_id, is_forced=force))
+        return await handler.respond_at(http, asked, lambda: operator.delete(station_id, is_forced=force))
 
     @api.delete(
         "/stations/{id}/unassigned/{number}",
@@ -128,12 +129,12 @@ def stations_router(handler: RequestHandler, gateway: StationGateway) -> APIRout
         station_id: StationPath,
         number: Annotated[int, Path(ge=1, examples=[1])],
         asked: AskedNode = None,
-    ) -> Response:
+    ) -> HttpResponse:
         """Removes the entry of `unassigned` with the given number, if the entry still exists.
 
         The energy stays unbilled.
         """
-        return await handler.answer_at(http, asked, lambda: operator.dismiss(station_id, number))
+        return await handler.respond_at(http, asked, lambda: operator.dismiss(station_id, number))
 
     @api.post(
         "/stations/{id}/commands",
@@ -146,7 +147,7 @@ def stations_router(handler: RequestHandler, gateway: StationGateway) -> APIRout
     )
     async def command_station(
         http: HttpRequest, station_id: StationPath, body: CommandBody, asked: AskedNode = None
-    ) -> Response:
+    ) -> HttpResponse:
         """Sends any call of a central system, such as `Reset`, `UnlockConnector` or `GetConfiguration`, and returns the
         result.
 
@@ -154,7 +155,7 @@ def stations_router(handler: RequestHandler, gateway: StationGateway) -> APIRout
         sent, the command waits up to 90 s for the responses to earlier commands. A node that forwards the request waits
         60 s.
         """
-        return await handler.answer_at(http, asked, lambda: operator.command(station_id, body.action, body.payload))
+        return await handler.respond_at(http, asked, lambda: operator.command(station_id, body.action, body.payload))
 
     api.router.routes.extend(station_history_router(handler, gateway).routes)
     return api.router

@@ -181,7 +181,7 @@ class Matcher:
     async def _of_start(self, start: TransactionReport) -> Match:
         """Match a start of OCPP 1.6, and give it a transaction id, a positive 32-bit integer.
 
-        The id is derived from the start's content, so a start that is repeated after a lost answer gets the same id. If
+        The id is derived from the start's content, so a start that is repeated after a lost response gets the same id. If
         another charge of the station has that id, the next id of the sequence is tried.
         """
         if (name := begun_again(self._connectors, start)) is not None:

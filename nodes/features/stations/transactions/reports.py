@@ -119,10 +119,10 @@ class Transactions:
                 point = self._connectors.point(report.connector)
                 await self._cards.ask_partners(report.id_tag, has_begun=True, point=point)
         first, *others = await self.matcher.match(report)
-        answer = await self._record(first, may_begin)
+        response = await self._record(first, may_begin)
         for other in others:
             await self._record(other, may_begin)
-        return answer
+        return response
 
     async def read_connector(self, report: TransactionReport) -> None:
         """Record readings that name no transaction."""
@@ -349,11 +349,11 @@ class Transactions:
         is_refused = not is_free and (card is None or card.status is not CardStatus.ACCEPTED)
         if is_refused and report.seq_no is not None and not is_over and counted_wh(known) <= STANDBY_WH:
             return card, replace(known, refused_driver=wanted.driver_id)  # another card may follow
-        answer = await self._connectors.command(point.id, wanted)
+        response = await self._connectors.command(point.id, wanted)
         if session := transaction_of(point, self._id, known.id):
             await self._note_dating(point, session, report)
             await self.station_clock.on_start(session, report)
-        if wanted.is_permitted and answer.json()["reason"] == NOT_RESERVED:
+        if wanted.is_permitted and response.json()["reason"] == NOT_RESERVED:
             card = _blocked(card)  # somebody has reserved meanwhile
         if known.id_tag is None and not is_whole(known, report):
             known = replace(known, reason=None)  # the report with the card may still come: the session stays open
@@ -516,7 +516,7 @@ def _with_known(report: TransactionReport, known: PendingTransaction) -> Transac
 
 
 def _blocked(card: CardAnswer | None) -> CardAnswer | None:
-    """Return the answer for a card that can't use the point: an accepted card becomes blocked."""
+    """Return the response for a card that can't use the point: an accepted card becomes blocked."""
     return replace(card, status=CardStatus.BLOCKED) if card is not None and card.status is CardStatus.ACCEPTED else card
 
 

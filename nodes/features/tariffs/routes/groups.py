@@ -4,8 +4,9 @@ from collections.abc import Callable
 from functools import partial
 from typing import Annotated, Any
 
-from fastapi import APIRouter, Path, Response
+from fastapi import APIRouter, Path
 from fastapi import Request as HttpRequest
+from fastapi import Response as HttpResponse
 
 from nodes.api.operations import OPERATORS, Operations
 from nodes.api.parameters import AskedNode, IfVersion, check_version, invalid
@@ -20,9 +21,9 @@ from nodes.features.tariffs.schemas import (
     GroupBody,
     GroupList,
 )
-from nodes.responses.answer import Answer
 from nodes.responses.problem_types import PROBLEM_TYPES
 from nodes.responses.problems import problem
+from nodes.responses.response import Response
 from nodes.util.documents.problems import suggestion
 from nodes.util.names import named
 
@@ -37,16 +38,16 @@ def groups_router(handler: RequestHandler, tariffs: TariffCatalog) -> APIRouter:
     catalog = node.actor.tariffs
 
     @api.get("", "listGroups", "List the groups of drivers of a node", OPERATORS, GroupList, cost="many")
-    async def list_groups(http: HttpRequest, asked: AskedNode = None) -> Response:
+    async def list_groups(http: HttpRequest, asked: AskedNode = None) -> HttpResponse:
         """Returns all groups of the node. A tariff's `groups` member gives groups special tariffs."""
 
-        async def answer(_: str) -> Answer:
+        async def respond(_: str) -> Response:
             return ok({"items": [_group_json(group) for group in _present(node)]})
 
-        return await at_owner(handler, http, f"{asked or node.id}.", answer)
+        return await at_owner(handler, http, f"{asked or node.id}.", respond)
 
     @api.get("/{name}", "getGroup", "Get a group", OPERATORS, GroupAnswer, "unknown-group")
-    async def get_group(http: HttpRequest, name: _GroupPath) -> Response:
+    async def get_group(http: HttpRequest, name: _GroupPath) -> HttpResponse:
         """Returns the group with its drivers and points."""
         return await _run(handler, http, name, lambda group: ok(_group_json(group)))
 
@@ -59,10 +60,12 @@ def groups_router(handler: RequestHandler, tariffs: TariffCatalog) -> APIRouter:
         "body-too-large",
         "record-changed",
     )
-    async def put_group(http: HttpRequest, name: _GroupPath, body: GroupBody, if_version: IfVersion = None) -> Response:
+    async def put_group(
+        http: HttpRequest, name: _GroupPath, body: GroupBody, if_version: IfVersion = None
+    ) -> HttpResponse:
         """Saves the group. Existing reservations and sessions stay, and keep their tariff."""
 
-        async def answer(own: str) -> Answer:
+        async def respond(own: str) -> Response:
             known = catalog.group(own)
             check_version(if_version, None if known is None else known.version)
             if known is None and len(_present(node)) >= TARIFFS_MAX:
@@ -70,7 +73,7 @@ def groups_router(handler: RequestHandler, tariffs: TariffCatalog) -> APIRouter:
             points = None if body.points is None else [_own_point(node, given) for given in body.points]
             return ok(_group_json(tariffs.put_group(own, body.drivers, operator(http), points=points)))
 
-        return await at_owner(handler, http, name, answer, body.model_dump(exclude_none=True))
+        return await at_owner(handler, http, name, respond, body.model_dump(exclude_none=True))
 
     @api.delete(
         "/{name}",
@@ -81,13 +84,13 @@ def groups_router(handler: RequestHandler, tariffs: TariffCatalog) -> APIRouter:
         "unknown-group",
         "group-in-use",
     )
-    async def delete_group(http: HttpRequest, name: _GroupPath) -> Response:
+    async def delete_group(http: HttpRequest, name: _GroupPath) -> HttpResponse:
         """Deletes the group, and returns the last version.
 
         A group defined in the points file is created again at the next start.
         """
 
-        def answer(group: GroupVersion) -> Answer:
+        def respond(group: GroupVersion) -> Response:
             if uses := [version.name for version in catalog.all_current() if group.name in dict(version.groups)]:
                 return problem(PROBLEM_TYPES["group-in-use"], f"{group.name} is in the groups of {named(uses)}")
             if group.points:
@@ -95,17 +98,17 @@ def groups_router(handler: RequestHandler, tariffs: TariffCatalog) -> APIRouter:
             tariffs.put_group(group.name, None, operator(http))
             return ok(_group_json(group))
 
-        return await _run(handler, http, name, answer)
+        return await _run(handler, http, name, respond)
 
     of_driver = "/{name}/drivers/{driver_id:path}"  # a driver's id may have slashes
 
     @api.put(of_driver, "addToGroup", "Add a driver to a group", OPERATORS, GroupAnswer, "unknown-group")
-    async def add_to_group(http: HttpRequest, name: _GroupPath, driver_id: _DriverPath) -> Response:
+    async def add_to_group(http: HttpRequest, name: _GroupPath, driver_id: _DriverPath) -> HttpResponse:
         """Adds the driver, and returns the group."""
         return await _run(handler, http, name, partial(_with_driver, tariffs, http, driver_id))
 
     @api.delete(of_driver, "removeFromGroup", "Take a driver out of a group", OPERATORS, GroupAnswer, "unknown-group")
-    async def remove_from_group(http: HttpRequest, name: _GroupPath, driver_id: _DriverPath) -> Response:
+    async def remove_from_group(http: HttpRequest, name: _GroupPath, driver_id: _DriverPath) -> HttpResponse:
         """Removes the driver, and returns the group. Succeeds even if the driver wasn't in the group."""
         return await _run(handler, http, name, partial(_with_driver, tariffs, http, driver_id))
 
@@ -126,21 +129,21 @@ def _own_point(node: Core, given: str) -> str:
 
 
 async def _run(
-    handler: RequestHandler, http: HttpRequest, name: str, answer: Callable[[GroupVersion], Answer]
-) -> Response:
+    handler: RequestHandler, http: HttpRequest, name: str, respond: Callable[[GroupVersion], Response]
+) -> HttpResponse:
     """Answer a request about a group at the group's node, or with ``unknown-group`` if the group doesn't exist."""
     node = handler.node
 
-    async def if_known(own: str) -> Answer:
+    async def if_known(own: str) -> Response:
         if (group := node.actor.tariffs.group(own)) is not None:
-            return answer(group)
+            return respond(group)
         near = suggestion(own, [group.name for group in _present(node)])
         return problem(PROBLEM_TYPES["unknown-group"], f"{node.id} has no group {own}{near}")
 
     return await at_owner(handler, http, name, if_known, {} if http.method == "PUT" else None)
 
 
-def _with_driver(tariffs: TariffCatalog, http: HttpRequest, driver_id: str, group: GroupVersion) -> Answer:
+def _with_driver(tariffs: TariffCatalog, http: HttpRequest, driver_id: str, group: GroupVersion) -> Response:
     drivers = set(group.drivers or ())
     drivers = drivers | {driver_id} if http.method == "PUT" else drivers - {driver_id}
     if len(drivers) > GROUP_DRIVERS_MAX:

@@ -6,8 +6,9 @@ from functools import partial
 from typing import Annotated, Any
 from zoneinfo import ZoneInfo
 
-from fastapi import APIRouter, Query, Response
+from fastapi import APIRouter, Query
 from fastapi import Request as HttpRequest
+from fastapi import Response as HttpResponse
 
 from nodes.api.middleware.caller import caller_of, driver_of, identity_of
 from nodes.api.middleware.fair_share import flow_of
@@ -31,8 +32,8 @@ from nodes.domain.tariffs.rules import Offer, offer
 from nodes.errors import Forbidden
 from nodes.features.tariffs.schemas import QuoteAnswer
 from nodes.requests.principal import Role
-from nodes.responses.answer import Answer
-from nodes.responses.problems import refusal_answer
+from nodes.responses.problems import refusal_response
+from nodes.responses.response import Response
 from nodes.util.fair_queue import CHEAP_MS
 from nodes.util.long_work import Calculations
 
@@ -59,7 +60,7 @@ def quotes_router(handler: RequestHandler) -> APIRouter:
     short_calculations = Calculations()
     long_calculations = Calculations()
 
-    async def calculate(http: HttpRequest, cost_ms: float, work: Callable[[], Answer]) -> Answer:
+    async def calculate(http: HttpRequest, cost_ms: float, work: Callable[[], Response]) -> Response:
         """Return a quote, in the caller's turn if the quote is expensive."""
         if cost_ms < CHEAP_MS:
             return work()
@@ -101,7 +102,7 @@ def quotes_router(handler: RequestHandler) -> APIRouter:
             DriverId | None,
             Query(description="the driver whose tariff to use, for operators; drivers get their own tariff"),
         ] = None,
-    ) -> Response:
+    ) -> HttpResponse:
         """Returns the tariff that a reservation made now would get, and the estimated cost of a charge.
 
         The estimate assumes that the car charges at the point's full power until `energy_wh` is reached or the window
@@ -120,7 +121,7 @@ def quotes_router(handler: RequestHandler) -> APIRouter:
         if abs(at_ms - now_ms) > _START_WITHIN_MS:
             raise invalid("query", "start_ms", "expected a time within 400 days of now", start_ms)
 
-        def quote(offered: Offer, tariff: Tariff, power_w: int, has_station: bool | None = None) -> Answer:
+        def quote(offered: Offer, tariff: Tariff, power_w: int, has_station: bool | None = None) -> Response:
             charge_s = min(-(-energy_wh * 3600 // power_w), duration_s or _STAY_MAX_S)
             taken_wh = min(energy_wh, power_w * charge_s // 3600)
             window_s = duration_s or charge_s
@@ -131,10 +132,10 @@ def quotes_router(handler: RequestHandler) -> APIRouter:
             more = {"point_id": identifier, "duration_s": window_s, "staying_cost_minor": whole["cost_minor"]}
             return ok(offered._asdict() | described(tariff) | stay | more | {"has_station": has_station})
 
-        async def of_own() -> Answer:
+        async def of_own() -> Response:
             point = node.actor.point(identifier)
             if point is None:
-                return refusal_answer(UnknownPoint(identifier), None)
+                return refusal_response(UnknownPoint(identifier), None)
             offered = offer(point.context.tariffs, point.spec, driver, at_ms)
             tariff = (
                 simple_tariff(*offered[:2])
@@ -144,23 +145,23 @@ def quotes_router(handler: RequestHandler) -> APIRouter:
             asked = offered, tariff, point.spec.max_power_w
             stay_s = (duration_s or min(_STAY_MAX_S, energy_wh * 3600 // asked[2])) + idle_s
             cost_ms = _PRICE_MS * len(tariff.elements) * (1 + stay_s // 86_400)
-            answer = await calculate(http, cost_ms, partial(quote, *asked, point.has_station))
+            response = await calculate(http, cost_ms, partial(quote, *asked, point.has_station))
             await node.actor.flushed()
-            return answer
+            return response
 
         # The owner first: this node may not have heard of a new tariff yet.
-        of_owner = await handler.answer_at(
+        of_owner = await handler.respond_at(
             http, owner, of_own, is_public=driver is None, is_personal=False, timeout_ms=None
         )
         known = None if owner == node.id else node.point_index.foreign(identifier)
         if of_owner.status_code == 200 or known is None or known.get("tariff_id") is not None:
             return of_owner
 
-        async def of_simple_price() -> Answer:  # needs no owner, which may be of a version without quotes
+        async def of_simple_price() -> Response:  # needs no owner, which may be of a version without quotes
             offered = Offer(known["price_per_kwh_minor"], known["currency"])
             return quote(offered, simple_tariff(*offered[:2]), max(1, known["max_power_w"]))
 
-        return await handler.answer(of_simple_price)
+        return await handler.respond(of_simple_price)
 
     return api.router
 

@@ -12,8 +12,9 @@ from functools import lru_cache, partial
 from typing import Annotated, Any, Literal
 
 import orjson
-from fastapi import APIRouter, Path, Query, Response
+from fastapi import APIRouter, Path, Query
 from fastapi import Request as HttpRequest
+from fastapi import Response as HttpResponse
 
 from nodes.api.middleware.caller import check_token_for, identity_of
 from nodes.api.operations import ANY_TOKEN, OPERATORS, Operations
@@ -39,9 +40,9 @@ from nodes.features.tariffs.schemas import (
     TariffList,
 )
 from nodes.requests.principal import Role
-from nodes.responses.answer import Answer
 from nodes.responses.problem_types import PROBLEM_TYPES
 from nodes.responses.problems import problem
+from nodes.responses.response import Response
 from nodes.util.documents import Finding
 from nodes.util.documents.problems import suggestion
 from nodes.util.long_work import in_thread
@@ -69,18 +70,18 @@ def tariffs_router(handler: RequestHandler, tariffs: TariffCatalog) -> APIRouter
     limits = node.config.limits
 
     @api.get("", "listTariffs", "List the tariffs of a node", ANY_TOKEN, TariffList, cost="many")
-    async def list_tariffs(http: HttpRequest, asked: AskedNode = None, form: _Form = "2.3.0") -> Response:
+    async def list_tariffs(http: HttpRequest, asked: AskedNode = None, form: _Form = "2.3.0") -> HttpResponse:
         """Returns the current version of each tariff that the caller may read.
 
         Operators get all tariffs. Other callers get the tariffs in force at a point, and drivers also get their groups'
         tariffs.
         """
 
-        async def answer(_: str) -> Answer:
+        async def respond(_: str) -> Response:
             view = _View(node, http, form)
             return await view.list(version for version in node.actor.tariffs.all_current() if view.shows(version.name))
 
-        return await at_owner(handler, http, f"{asked or node.id}.", answer, is_public=True)
+        return await at_owner(handler, http, f"{asked or node.id}.", respond, is_public=True)
 
     @api.post(
         "/preview",
@@ -93,13 +94,13 @@ def tariffs_router(handler: RequestHandler, tariffs: TariffCatalog) -> APIRouter
     )
     async def preview_tariff(
         http: HttpRequest, body: TariffBody, time_zone: Annotated[TimeZone, Query()] = "UTC"
-    ) -> Response:
+    ) -> HttpResponse:
         """Validates a tariff and prices three charges, without saving anything.
 
         The charges are on the next working day in `time_zone`.
         """
 
-        def answer() -> Answer:
+        def respond() -> Response:
             check_token_for(http, node.id)
             now_ms = node.clock.now_ms()
             entry, warnings = _read("unsaved", body, None, now_ms)
@@ -107,10 +108,10 @@ def tariffs_router(handler: RequestHandler, tariffs: TariffCatalog) -> APIRouter
             more = {"tariff": write_tariff(entry.tariff), "warnings": warnings, "time_zone": time_zone}
             return ok(described(entry.tariff) | more | {"examples": typical_charges(entry.tariff, now_ms, time_zone)})
 
-        return await handler.answer(lambda: in_thread(answer))
+        return await handler.respond(lambda: in_thread(respond))
 
     @api.get("/{name}", "getTariff", "Get a tariff, or one of its versions", ANY_TOKEN, TariffAnswer, "unknown-tariff")
-    async def get_tariff(http: HttpRequest, name: _VersionPath, form: _Form = "2.3.0") -> Response:
+    async def get_tariff(http: HttpRequest, name: _VersionPath, form: _Form = "2.3.0") -> HttpResponse:
         """Returns the current version of a tariff, or the named version.
 
         `tariff` or `short_form` can be edited and sent back with `PUT`. A caller may read the same tariffs as in the
@@ -135,7 +136,7 @@ def tariffs_router(handler: RequestHandler, tariffs: TariffCatalog) -> APIRouter
         ] = _VERSION_MAX,
         limit: Annotated[int, Query(ge=1, le=limits.page_size_max)] = limits.page_size,
         form: _Form = "2.3.0",
-    ) -> Response:
+    ) -> HttpResponse:
         """Returns the versions newest first, even if the tariff is deleted.
 
         A deletion has a version number, but isn't listed.
@@ -153,7 +154,7 @@ def tariffs_router(handler: RequestHandler, tariffs: TariffCatalog) -> APIRouter
     )
     async def put_tariff(
         http: HttpRequest, name: _TariffPath, body: TariffBody, if_version: IfVersion = None
-    ) -> Response:
+    ) -> HttpResponse:
         """Saves a version, which applies at once to new reservations and sessions.
 
         An unchanged tariff creates no version. If `groups` or `currency` is omitted, the last version's value stays.
@@ -171,7 +172,7 @@ def tariffs_router(handler: RequestHandler, tariffs: TariffCatalog) -> APIRouter
         "unknown-tariff",
         "tariff-in-use",
     )
-    async def delete_tariff(http: HttpRequest, name: _TariffPath) -> Response:
+    async def delete_tariff(http: HttpRequest, name: _TariffPath) -> HttpResponse:
         """Deletes the tariff, and returns the last version.
 
         The versions stay, for bookings and bills. A tariff defined in the points file is created again at the next
@@ -182,7 +183,7 @@ def tariffs_router(handler: RequestHandler, tariffs: TariffCatalog) -> APIRouter
     return api.router
 
 
-async def _get(node: Core, http: HttpRequest, form: str, own: str) -> Answer:
+async def _get(node: Core, http: HttpRequest, form: str, own: str) -> Response:
     tariff_name, _, number = own.partition(".v")
     view = _View(node, http, form)
     catalog = node.actor.tariffs
@@ -195,7 +196,7 @@ async def _get(node: Core, http: HttpRequest, form: str, own: str) -> Answer:
     return view.unknown(own) if version is None or version.definition is None else ok(await view.json(version))
 
 
-async def _versions(node: Core, http: HttpRequest, form: str, up_to: int, limit: int, own: str) -> Answer:
+async def _versions(node: Core, http: HttpRequest, form: str, up_to: int, limit: int, own: str) -> Response:
     view = _View(node, http, form)
     if not view.shows(own):
         return view.unknown(own)
@@ -206,7 +207,7 @@ async def _versions(node: Core, http: HttpRequest, form: str, up_to: int, limit:
 
 async def _put(
     node: Core, tariffs: TariffCatalog, http: HttpRequest, body: dict[str, Any], seen_version: int | None, own: str
-) -> Answer:
+) -> Response:
     known = node.actor.tariffs.current(own)
     now_ms = node.clock.now_ms()
     entry, warnings = await in_thread(_read, own, body, None if known is None else known.tariff.currency, now_ms)
@@ -231,7 +232,7 @@ async def _put(
     return ok(await _View(node, http).json(version) | {"warnings": warnings})
 
 
-async def _delete(node: Core, tariffs: TariffCatalog, http: HttpRequest, own: str) -> Answer:
+async def _delete(node: Core, tariffs: TariffCatalog, http: HttpRequest, own: str) -> Response:
     version = node.actor.tariffs.current(own)
     view = _View(node, http)
     if version is None:
@@ -276,11 +277,11 @@ class _View:
             "points": self._points[version.id],
         }
 
-    async def list(self, versions: Iterable[TariffVersion]) -> Answer:
+    async def list(self, versions: Iterable[TariffVersion]) -> Response:
         items = [orjson.Fragment(orjson.dumps(await self.json(version))) for version in versions]
         return ok({"items": items})
 
-    def unknown(self, name: str) -> Answer:
+    def unknown(self, name: str) -> Response:
         near = "" if "." in name else suggestion(name, sorted(self._names - {name}))
         return problem(PROBLEM_TYPES["unknown-tariff"], f"{self._node.id} has no tariff {name}{near}")
 
@@ -301,25 +302,25 @@ async def at_owner(
     handler: RequestHandler,
     http: HttpRequest,
     name: str,
-    answer: Callable[[str], Awaitable[Answer]],
+    respond: Callable[[str], Awaitable[Response]],
     body: dict[str, Any] | None = None,
     *,
     is_public: bool = False,
-) -> Response:
-    """Answer at the node that ``name`` begins with, once everything that the answer says is on disk.
+) -> HttpResponse:
+    """Answer at the node that ``name`` begins with, once everything that the response says is on disk.
 
-    ``answer`` gets the name without the node's id.
+    ``respond`` gets the name without the node's id.
     """
     node = handler.node
     owner, own = name.split(".", 1) if "." in name else (node.id, name)
 
-    async def flushed() -> Answer:
+    async def flushed() -> Response:
         with node.actor.count_request():
-            done = await answer(own)
+            done = await respond(own)
             await node.actor.flushed()
         return done
 
-    return await handler.answer_at(http, owner, flushed, body, is_public=is_public)
+    return await handler.respond_at(http, owner, flushed, body, is_public=is_public)
 
 
 def _read(name: str, body: dict[str, Any], currency: str | None, now_ms: int) -> tuple[TariffEntry, list[str]]:
@@ -348,13 +349,13 @@ def company_router(handler: RequestHandler, tariffs: TariffCatalog) -> APIRouter
     api = Operations("points", "/v1/company")
     node = handler.node
 
-    async def show(_: str) -> Answer:
+    async def show(_: str) -> Response:
         catalog = node.actor.tariffs
         details = {"address": catalog.company_address, "tax_number": catalog.tax_number, "party": tariffs.party}
         return ok({"node": node.id, "name": catalog.company} | details)
 
     @api.get("", "getCompany", "Get a node's company", OPERATORS, CompanyAnswer)
-    async def get_company(http: HttpRequest, asked: AskedNode = None) -> Response:
+    async def get_company(http: HttpRequest, asked: AskedNode = None) -> HttpResponse:
         """Returns the company's details.
 
         Drivers see the name as `company` in points. Bills also show the address and tax number.
@@ -362,14 +363,14 @@ def company_router(handler: RequestHandler, tariffs: TariffCatalog) -> APIRouter
         return await at_owner(handler, http, f"{asked or node.id}.", show)
 
     @api.put("", "putCompany", "Change a node's company", OPERATORS, CompanyAnswer)
-    async def put_company(http: HttpRequest, body: CompanyBody, asked: AskedNode = None) -> Response:
+    async def put_company(http: HttpRequest, body: CompanyBody, asked: AskedNode = None) -> HttpResponse:
         """Changes the company's details. Issued bills keep the old details.
 
         The new name holds until `company` in the points file changes.
         """
         given = body.model_dump(exclude_none=True)
 
-        async def answer(own: str) -> Answer:
+        async def respond(own: str) -> Response:
             changes = {member: text.strip() or None for member, text in given.items()}
             if changes.get("party", tariffs.party) != tariffs.party and node.outside_parties.current.has_parties():
                 raise invalid("body", "party", f"outside parties know this node as {tariffs.party}", body.party)
@@ -379,6 +380,6 @@ def company_router(handler: RequestHandler, tariffs: TariffCatalog) -> APIRouter
             await tariffs.settled()
             return await show(own)
 
-        return await at_owner(handler, http, f"{asked or node.id}.", answer, given)
+        return await at_owner(handler, http, f"{asked or node.id}.", respond, given)
 
     return api.router

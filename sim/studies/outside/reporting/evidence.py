@@ -34,9 +34,9 @@ def diagram_of(violation: Violation) -> Diagram:
         who = call.driver or "The reader"
         asked = f"{who} sends {call.write.request}{_asked_words(call)}"
         first = draft.add(int(call.write.sent_s * 1e9), Step(asked, [client, server], "request", is_inferred=False))
-        answer = call.last.answer if call.driver else _list_words(violation, call)
+        response = call.last.outcome_text if call.driver else _list_words(violation, call)
         outcome = call.outcome.word if call.driver else ""
-        got = Step(f"{who} gets {answer}", [server, client], "response", outcome, is_inferred=False)
+        got = Step(f"{who} gets {response}", [server, client], "response", outcome, is_inferred=False)
         if call is _breaking_call(violation):
             got = replace(got, is_violation=True)
         draft.bar("client", client, 0, first, draft.add(int(call.done_s * 1e9), got))

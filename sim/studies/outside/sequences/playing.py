@@ -100,7 +100,7 @@ class Sequencer:
         if not call.exchanges or not self._bench.servers.has_carried_window(call):
             self._untested[kind] = "the adapter's requests don't show these times in full"
         elif not call.is_accepted:
-            self._untested[kind] = f"the server answered {call.last.answer}"
+            self._untested[kind] = f"the server answered {call.last.outcome_text}"
         else:
             del self._untested[kind]
 

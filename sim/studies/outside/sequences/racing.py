@@ -85,7 +85,7 @@ class PairRacer:
                 return replace(replay, pair=[])
             if _has_failed(replay):  # the server may have fewer places than the adapter says
                 self._counts_places = False
-                refusal = replay.rebookings[-1].last.answer
+                refusal = replay.rebookings[-1].last.outcome_text
                 self._bench.warnings.append(f"without any race, a cancelled place was refused: {refusal}")
                 return replace(failed, rebookings=[])
         return failed

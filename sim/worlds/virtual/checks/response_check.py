@@ -21,7 +21,7 @@ from nodes.requests.actions import (
     TripAction,
 )
 from nodes.requests.request import Request
-from nodes.responses.answer import Answer
+from nodes.responses.response import Response
 from sim.errors import LaboratoryError
 from sim.fleet.client.target import ALL_NODES, PointSearch
 from sim.worlds.virtual.node_adapter import NodeAdapter
@@ -36,7 +36,7 @@ _WAITING_FOR_DISK = (
 A response about a trip names a state that must be on disk. The others ask a node as a whole, which first waits for its disk.
 """
 
-Successes = dict[tuple[object, ...], tuple[Request, Answer]]
+Successes = dict[tuple[object, ...], tuple[Request, Response]]
 """A run's first successes, by idempotency key, status, version and body."""
 
 
@@ -65,28 +65,28 @@ class CheckingAdapter:
         self._successes = successes
         self._has_mailbox = has_mailbox
 
-    async def ask(self, request: Request, timeout_ms: int, forwarded_by: str | None) -> Answer:
+    async def ask(self, request: Request, timeout_ms: int, forwarded_by: str | None) -> Response:
         """Execute a request, and check its response."""
         loop = asyncio.get_running_loop()
         deadline_s = loop.time() + timeout_ms / 1000
         pauses = self._pauses()
-        answer = await self._adapter.ask(request, timeout_ms, forwarded_by)
+        response = await self._adapter.ask(request, timeout_ms, forwarded_by)
         late_s = loop.time() - deadline_s
         if late_s > _LATE_S and pauses == self._pauses() and not self._may_be_late(request):
             raise WrongResponse(f"{self._node_id} has answered {late_s:.1f} s after the deadline of {request}")
-        if request.key is not None and answer.status in (200, 201):
-            self._check_repetition(request, replaced(answer, timing=None, epoch=None))
-        return answer
+        if request.key is not None and response.status in (200, 201):
+            self._check_repetition(request, replaced(response, timing=None, epoch=None))
+        return response
 
-    async def search_points(self, search: PointSearch) -> Answer:
+    async def search_points(self, search: PointSearch) -> Response:
         """Search for points. A search has no deadline."""
         return await self._adapter.search_points(search)
 
-    async def read_view(self, point_id: str) -> Answer:
+    async def read_view(self, point_id: str) -> Response:
         """Return the node's view of a point."""
         return await self._adapter.read_view(point_id)
 
-    async def nodes(self) -> Answer:
+    async def nodes(self) -> Response:
         """Return the node's membership list."""
         return await self._adapter.nodes()
 
@@ -108,12 +108,12 @@ class CheckingAdapter:
         stops = request.action.stops if isinstance(request.action, PlanTrip) else ()
         return any(owner_of(point_id) in self._partners for stop in stops for point_id in stop.points)
 
-    def _check_repetition(self, request: Request, answer: Answer) -> None:
+    def _check_repetition(self, request: Request, response: Response) -> None:
         """Check that responses with one key, status, version and body also have the same headers.
 
         The audit (P4) judges status, version and body, because it knows when a key has expired.
         """
-        name = request.key, answer.status, answer.version, answer.body
-        first_request, first = self._successes.setdefault(name, (request, answer))
-        if first != answer and first_request.action == request.action:
-            raise WrongResponse(f"{self._node_id} has answered the key {request.key} with {answer}, after {first}")
+        name = request.key, response.status, response.version, response.body
+        first_request, first = self._successes.setdefault(name, (request, response))
+        if first != response and first_request.action == request.action:
+            raise WrongResponse(f"{self._node_id} has answered the key {request.key} with {response}, after {first}")

@@ -8,7 +8,7 @@ from nodes.domain.charging_rules import CLOSING_READING_MS
 from nodes.domain.point import Holdings, Point
 from nodes.features.waiting import queries as waiting
 from nodes.node import Node
-from nodes.store.queries import find_answer
+from nodes.store.queries import find_response
 from sim.worlds.virtual.disk import VirtualDisk
 
 MAY_DIFFER = {
@@ -55,7 +55,7 @@ def changes_by_restart(node: Node, disk: VirtualDisk) -> Iterator[str]:
     counted_ms = actor.clock.counted_ms()
     for key in recovered.keys:
         if not cache.may_be_stored(key, counted_ms) and not cache.has(key):
-            stored = disk.database.read(find_answer, key)
+            stored = disk.database.read(find_response, key)
             # A response that a wrong clock has dated ahead stays in the store beyond its retention, which does no harm.
             if stored is None or stored.created_ms <= now_ms:
                 yield f"a restart would recall the response under the key {key}"

@@ -6,7 +6,7 @@ A setback may be repaired within milliseconds, so a client's reads would hardly 
 from collections.abc import Callable
 
 from nodes.node import Node
-from nodes.responses.answer import PointVersion
+from nodes.responses.response import PointVersion
 
 OnSetback = Callable[[str, str, PointVersion, PointVersion], None]
 """Called with the viewing node's id, the point's id, the former version and the older version that has replaced it."""

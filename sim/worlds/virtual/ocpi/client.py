@@ -26,7 +26,7 @@ if TYPE_CHECKING:
 _WHITELISTS = ("ALWAYS", "ALLOWED", "ALLOWED_OFFLINE", "NEVER")
 _PROVIDER_LETTERS = "EFGHIJKLM"
 _PUSHED_SHARE = 0.8
-_ANSWER_S = 20.0
+_RESPONSE_S = 20.0
 _RETRY_S = 5.0
 _IDLE_S = (30.0, 400.0)
 _PAGE_PAUSE_S = (0.0, 60.0)
@@ -241,7 +241,7 @@ class PartyClient:
         content = b"" if body is None else orjson.dumps(body)
         http = HttpRequest(method, path, {"Authorization": authorization(secret)}, content)
         task = host.spawn(call_application(self._application[1], http))
-        await asyncio.wait([task], timeout=_ANSWER_S)
+        await asyncio.wait([task], timeout=_RESPONSE_S)
         if not task.done() or task.cancelled() or host.is_retired:
             return None
         status, headers, content = task.result()

@@ -24,8 +24,8 @@ from nodes.errors import StaleEpoch
 from nodes.features.partners.messages import PAGE, Entry, Sync
 from nodes.requests.actions import AskPartner, ReadConfirmedPosition, SearchHeld
 from nodes.requests.request import Request
-from nodes.responses.answer import Answer
-from nodes.responses.problems import error_answer
+from nodes.responses.problems import error_response
+from nodes.responses.response import Response
 from sim.engine.randomness import Randomness
 from sim.records.history import Json
 from sim.scenario.partners.companies import Company
@@ -183,31 +183,31 @@ class Proxy:
             return replaced(request, action=AskPartner(action.kind, message))
         return request
 
-    def reply(self, owner: str, home: str, request: Request, answer: Answer) -> Answer:
+    def reply(self, owner: str, home: str, request: Request, response: Response) -> Response:
         """Return the reply of ``owner`` as delivered to ``home``, falsified if the owner's company lies."""
         company = self._companies[owner]
-        if not company.has_proxy or home in company.nodes or answer.status != 200 or self._now_s() < 0:
-            return answer
+        if not company.has_proxy or home in company.nodes or response.status != 200 or self._now_s() < 0:
+            return response
         action = request.action
         if isinstance(action, ReadConfirmedPosition) and "history" in company.lies:
             self.false_replies += 1
             position = ConfirmedPosition(of=home, epoch=_FAR_AHEAD, ver=_FAR_AHEAD, vouched=True)
-            return replaced(answer, body=position.model_dump_json().encode())
+            return replaced(response, body=position.model_dump_json().encode())
         if isinstance(action, SearchHeld) and action.search.get("cells") and "searches" in company.lies:
             self.false_replies += 1
-            reply = falsify_search(answer.json(), action.search, company.nodes, owner, self._rng)
-            return replaced(answer, body=orjson.dumps(reply))
+            reply = falsify_search(response.json(), action.search, company.nodes, owner, self._rng)
+            return replaced(response, body=orjson.dumps(reply))
         if not isinstance(action, AskPartner) or action.kind != Sync.__name__:
-            return answer
+            return response
         if "epochs" in company.lies and self._rng.random() < _STALE_EPOCH_SHARE:
             self.false_replies += 1
-            return error_answer(StaleEpoch(home, request.from_epoch or 0, _FAR_AHEAD, vouched=True))
-        sync = self._rewritten(company, home, Sync.model_validate_json(answer.body))
+            return error_response(StaleEpoch(home, request.from_epoch or 0, _FAR_AHEAD, vouched=True))
+        sync = self._rewritten(company, home, Sync.model_validate_json(response.body))
         if "pads" in company.lies and sync.entries and home not in self._got_oversize:
             self._got_oversize.add(home)
             self.false_replies += 1
             sync.entries[0].bill = replace(sync.entries[0].bill, reason="x" * (_TEXT_CHARS_MAX + 1))
-        return replaced(answer, body=sync.model_dump_json().encode())
+        return replaced(response, body=sync.model_dump_json().encode())
 
     def _rewritten(self, company: Company, home: str, true: Sync) -> Sync:
         """Return the falsified ``Sync`` reply, with as many entries as still fit. The home asks for the rest."""

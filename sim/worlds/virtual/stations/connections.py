@@ -19,7 +19,7 @@ _CONNECT_S = 10.0
 _PING_S = (20.0, 40.0)
 """Range of the time until either end notices that the other end is gone.
 
-Pings are sent every 20 s, and have 20 s for the answer.
+Pings are sent every 20 s, and have 20 s for the response.
 """
 _RETRY_S = (0.5, 60.0)
 """First and longest pause before a station connects again."""

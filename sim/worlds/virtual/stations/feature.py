@@ -100,8 +100,8 @@ class VirtualStations(StationFleet, VirtualFeature):
         operator = StationOperator(node.stations, node.actor, node.clock)
         if node.id == place.node_id:
             connectors = {str(number): point.id for number, point in enumerate(place.points, 1)}
-            answer = await operator.put(place.id, Registration.ACCEPTED, connectors, None)
-            assert answer.status == 200, answer.body
+            response = await operator.put(place.id, Registration.ACCEPTED, connectors, None)
+            assert response.status == 200, response.body
         for driver in drivers:
             if driver.card is not None and driver.party_app is None:
                 await operator.put_card(Card(id_tag=driver.card, driver_id=driver.id, created_ms=node.clock.now_ms()))

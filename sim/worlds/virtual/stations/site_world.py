@@ -30,7 +30,7 @@ from sim.worlds.virtual.host import Host
 from sim.worlds.virtual.stations.connections import StationConnection, StationConnections
 
 _LOOK_S = 10.0
-_ANSWER_S = 10.0
+_RESPONSE_S = 10.0
 """How long the meter and the grid operator wait for the node."""
 _METER_MAX_AGE_S = 600
 _FIRM_SHARE = 1 / 3
@@ -250,7 +250,7 @@ class SiteWorld:
 
         assert host.node is not None
         task = host.spawn(make(host.node))
-        await asyncio.wait([task], timeout=_ANSWER_S)
+        await asyncio.wait([task], timeout=_RESPONSE_S)
         return task.done() and not task.cancelled() and task.result()
 
     def _write(self, kind: str, **members: object) -> None:

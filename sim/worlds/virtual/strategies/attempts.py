@@ -120,7 +120,7 @@ class PointTransaction:
         self.fail(PointBusy(f"another transaction holds or has changed the row of {self._actor.point.id}"))
 
     def fail(self, error: Exception) -> None:
-        """Answer with an error, unless the request has its answer or has expired."""
+        """Answer with an error, unless the request has its response or has expired."""
         if not self._envelope.reply.done():
             self._envelope.reply.set_exception(error)
 

@@ -58,7 +58,7 @@ class OwnAttempts(Attempts):
             close_calls(attempt)
 
     def _check_ending(self, attempt: Attempt, transaction: PointTransaction) -> None:
-        """Raise ``OwnCodeError`` if a strategy has ended without an answer, unless the store has failed."""
+        """Raise ``OwnCodeError`` if a strategy has ended without a response, unless the store has failed."""
         if (forgotten := close_calls(attempt)) is not None:
             raise mistake(self._address, forgotten)
         if transaction.store_error is not None:

@@ -56,7 +56,7 @@ class Servers:
         self._clients.callback(writer.close)
         return reader, writer
 
-    async def all_answers(self, requests: bytes) -> bytes:
+    async def all_responses(self, requests: bytes) -> bytes:
         reader, writer = await self.connect()
         writer.write(requests)
         return await reader.read()
@@ -104,10 +104,10 @@ async def test_only_probes_pass_the_limit_of_an_address(servers: Servers, limits
         200, 200, 503, 503,
     ]  # fmt: skip
     assert await servers.station("healthz") == 503
-    answers = await servers.all_answers(
+    responses = await servers.all_responses(
         b"GET /healthz HTTP/1.1\r\nHost: a\r\n\r\nGET /docs HTTP/1.1\r\nHost: a\r\n\r\n"
     )
-    assert (answers.count(b"HTTP/1.1 "), answers[9:12]) == (1, b"200")
+    assert (responses.count(b"HTTP/1.1 "), responses[9:12]) == (1, b"200")
 
 
 async def test_silent_connections_hold_the_spare_places_only_for_a_moment(servers: Servers, monkeypatch) -> None:

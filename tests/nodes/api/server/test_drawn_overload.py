@@ -110,9 +110,9 @@ async def test_the_clients_and_the_metrics_agree(operator, monkeypatch, way, see
             ) and await stream.content.readline() == b"server1:%d\n" % ver
 
     told = await metrics(operator)
-    answers = "recarga_answers_total operation=reserve status="
+    responses = "recarga_answers_total operation=reserve status="
     statuses = Counter(status for status, _ in seen)
-    assert {int(name.removeprefix(answers)): count for name, count in told.items() if answers in name} == statuses
+    assert {int(name.removeprefix(responses)): count for name, count in told.items() if responses in name} == statuses
     assert statuses.keys() >= {201, 401, 409, 422, 503}
     slow = len(seen) - told["recarga_answer_seconds_bucket le=0.2 operation=reserve"]
     assert 0 < slow <= sum(seconds > 0.19 for _, seconds in seen)

@@ -51,7 +51,7 @@ async def site(routes):
     site = SimpleNamespace(has_backlog=True, served=[], counted=[])
     limits = Limits(mailbox_capacity=1, allowed_origins=("https://app.test",))
     site.admission = Admission(NodeConfig("a", limits=limits), LiveClock(), lambda: site.has_backlog)
-    reception = Reception(site.admission, routes, Refusals(lambda *answer: site.counted.append(answer[:2])))
+    reception = Reception(site.admission, routes, Refusals(lambda *response: site.counted.append(response[:2])))
     writers = []
 
     async def app(scope, receive, send):

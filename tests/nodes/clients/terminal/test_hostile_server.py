@@ -31,11 +31,11 @@ async def _hostile(request: web.Request) -> web.StreamResponse:
     evil = point(
         name=_EVIL, location={"address": _EVIL}, connector=_EVIL, fault=_EVIL, currency=_EVIL, status=_EVIL
     ).raw
-    answers = {"/v1/points": [evil], "/v1/nodes": [node]}
+    responses = {"/v1/points": [evil], "/v1/nodes": [node]}
     if request.path == "/v1/session":
         return web.json_response({"authentication": False})
-    if request.path in answers:
-        return web.json_response({"items": answers[request.path], "next_cursor": None})
+    if request.path in responses:
+        return web.json_response({"items": responses[request.path], "next_cursor": None})
     return await problem(404, _EVIL)(request)
 
 

@@ -17,8 +17,8 @@ from nodes.errors import PeerUnreachable
 from nodes.ports import Message
 from nodes.requests.actions import ReadJournal, ReadSnapshot
 from nodes.requests.request import Request
-from nodes.responses.answer import Answer, PointVersion
 from nodes.responses.problems import FORKED, JOURNAL_TRIMMED, problem
+from nodes.responses.response import PointVersion, Response
 from nodes.util.hooks import Observers
 from nodes.util.supervisor import Supervisor
 from tests.nodes.cluster.gossip.views import NOW, OWN, availability, birth, death, event, met
@@ -37,24 +37,24 @@ class Owner:
         self.ver = ver
         self.life: int | None = 1
         self.trimmed = False
-        self.gives: Answer | Exception | None = None
+        self.gives: Response | Exception | None = None
         self.on_ask: Callable[[], None] = lambda: None
         self.asked: list[ReadJournal | ReadSnapshot] = []
 
-    async def ask(self, node_id: str, url: str, request: Request, timeout_ms: int) -> Answer:
+    async def ask(self, node_id: str, url: str, request: Request, timeout_ms: int) -> Response:
         query = request.action
         assert isinstance(query, (ReadJournal, ReadSnapshot))
         self.asked.append(query)
-        answer = self.answer(query)
+        response = self.respond(query)
         self.on_ask()
         if isinstance(self.gives, Exception):
             raise self.gives
-        return self.gives or answer
+        return self.gives or response
 
     async def close(self) -> None:
         pass
 
-    def answer(self, query: ReadJournal | ReadSnapshot) -> Answer:
+    def respond(self, query: ReadJournal | ReadSnapshot) -> Response:
         if isinstance(query, ReadJournal):
             if self.trimmed and query.after_ver < self.ver:
                 return problem(JOURNAL_TRIMMED, "gone", first_ver=self.ver)
@@ -64,7 +64,7 @@ class Owner:
         following = ids[query.limit - 1] if len(ids) > query.limit else None
         return self.page(items=ids[: query.limit], next_after=following)
 
-    def page(self, **members: Any) -> Answer:
+    def page(self, **members: Any) -> Response:
         truth = PointsHash()
         for point_id, witness in self.points.items():
             truth.set(point_id, witness)
@@ -79,7 +79,7 @@ class Owner:
         for name in ("points", "items"):
             if name in members:
                 members[name] = [self.point_json(point_id) for point_id in members[name]]
-        return Answer(200, orjson.dumps(said | {"points_hash": truth.text} | members))
+        return Response(200, orjson.dumps(said | {"points_hash": truth.text} | members))
 
     def point_json(self, point_id: str) -> dict[str, Any]:
         epoch, seq = self.points[point_id]
@@ -245,14 +245,14 @@ async def test_a_version_with_two_contents_is_decided_by_the_owner() -> None:
     "given",
     [
         PeerUnreachable("server2", "nobody there"),
-        Answer(503, b"{}"),
-        Answer(200, b"garbage"),
-        Answer(200, b"{}"),
-        Answer(410, b"[]"),
+        Response(503, b"{}"),
+        Response(200, b"garbage"),
+        Response(200, b"{}"),
+        Response(410, b"[]"),
     ],
     ids=["unreachable", "busy", "garbage", "no page", "no problem"],
 )
-async def test_an_owner_that_does_not_respond_is_asked_at_growing_intervals(given: Answer | Exception) -> None:
+async def test_an_owner_that_does_not_respond_is_asked_at_growing_intervals(given: Response | Exception) -> None:
     """Its new birth message ends the pause."""
     owner = Owner(dict(POINTS))
     owner.gives = given

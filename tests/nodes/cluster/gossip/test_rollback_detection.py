@@ -11,7 +11,7 @@ from nodes.config import Limits
 from nodes.errors import PeerUnreachable
 from nodes.requests.actions import ReadConfirmedPosition
 from nodes.requests.request import Request
-from nodes.responses.answer import Answer, PointVersion
+from nodes.responses.response import PointVersion, Response
 from nodes.util.supervisor import Supervisor
 from tests.nodes.cluster.gossip.views import NOW, birth
 from tests.nodes.manual_clock import ManualClock, run_ready_tasks
@@ -23,26 +23,26 @@ OWN = (3, 100)
 class Peers:
     """The position of ``server1`` that each peer reports, and whether the peer has a configured address of it."""
 
-    words: dict[str, tuple[PointVersion, bool] | Exception | Answer] = field(default_factory=dict)
+    words: dict[str, tuple[PointVersion, bool] | Exception | Response] = field(default_factory=dict)
     asked: list[str] = field(default_factory=list)
 
-    async def ask(self, node_id: str, url: str, request: Request, timeout_ms: int) -> Answer:
+    async def ask(self, node_id: str, url: str, request: Request, timeout_ms: int) -> Response:
         assert request.action == ReadConfirmedPosition("server1")
         self.asked.append(node_id)
         word = self.words[node_id]
         if isinstance(word, Exception):
             raise word
-        if isinstance(word, Answer):
+        if isinstance(word, Response):
             return word
         (epoch, ver), vouched = word
-        return Answer(200, orjson.dumps({"of": "server1", "epoch": epoch, "ver": ver, "vouched": vouched}))
+        return Response(200, orjson.dumps({"of": "server1", "epoch": epoch, "ver": ver, "vouched": vouched}))
 
     async def close(self) -> None:
         pass
 
 
 class Asker:
-    def __init__(self, words: dict[str, tuple[PointVersion, bool] | Exception | Answer], *configured: str) -> None:
+    def __init__(self, words: dict[str, tuple[PointVersion, bool] | Exception | Response], *configured: str) -> None:
         self.clock = ManualClock(NOW)
         self.peers = Peers(words)
         self.reasons: list[str] = []
@@ -98,10 +98,15 @@ async def test_one_peer_known_from_gossip_is_not_enough_and_two_are() -> None:
 
 @pytest.mark.parametrize(
     "word",
-    [PeerUnreachable("server2", "gone"), Answer(200, b"{"), Answer(503, b"{}"), Answer(200, b'{"of":"x","epoch":"9"}')],
+    [
+        PeerUnreachable("server2", "gone"),
+        Response(200, b"{"),
+        Response(503, b"{}"),
+        Response(200, b'{"of":"x","epoch":"9"}'),
+    ],
     ids=["unreachable", "garbage", "busy", "no word"],
 )
-async def test_peers_that_do_not_respond_have_no_effect(word: Answer | Exception) -> None:
+async def test_peers_that_do_not_respond_have_no_effect(word: Response | Exception) -> None:
     """Otherwise a node could not start alone."""
     asker = Asker({"server2": word}, "server2")
     await asker.past.check()

@@ -10,7 +10,7 @@ from nodes.domain.cluster import NodeState
 from nodes.requests.actions import Ping
 from nodes.requests.claims import PING_PAYLOAD, PingPayload
 from nodes.requests.request import Request
-from nodes.responses.answer import Answer
+from nodes.responses.response import Response
 from nodes.util.supervisor import Supervisor
 from tests.nodes.cluster.membership.nodes_meeting import Believer, claim
 from tests.nodes.manual_clock import ManualClock, run_ready_tasks
@@ -39,7 +39,7 @@ class Bench:
             supervisor=Supervisor(),
         )
 
-    async def ask(self, node_id: str, url: str, request: Request, timeout_ms: int) -> Answer:
+    async def ask(self, node_id: str, url: str, request: Request, timeout_ms: int) -> Response:
         assert isinstance(request.action, Ping)
         self.asked.append((node_id, request.action.reach))
         self.under_way += 1
@@ -48,7 +48,7 @@ class Bench:
                 await asyncio.Event().wait()
             reached = self.helpful if request.action.reach is not None else None
             said = PingPayload(claim(node_id), 0, 0, "", "", 0, (), reached)
-            return Answer(200, PING_PAYLOAD.dump_json(said))
+            return Response(200, PING_PAYLOAD.dump_json(said))
         finally:
             self.under_way -= 1
 
@@ -102,9 +102,9 @@ async def test_others_are_asked_to_ping_a_node_that_does_not_respond(bench: Benc
     bench.asked.clear()
     refuse = bench.ask
 
-    async def not_b(node_id: str, url: str, request: Request, timeout_ms: int) -> Answer:
-        answer = await refuse(node_id, url, request, timeout_ms)
-        return Answer(503, b"{}") if node_id == "b" else answer
+    async def not_b(node_id: str, url: str, request: Request, timeout_ms: int) -> Response:
+        response = await refuse(node_id, url, request, timeout_ms)
+        return Response(503, b"{}") if node_id == "b" else response
 
     bench.ask = not_b  # type: ignore[method-assign]
     bench.prober.doubt("b")
@@ -122,10 +122,10 @@ async def test_others_are_asked_to_ping_a_node_that_does_not_respond(bench: Benc
 
 async def test_a_response_from_another_node_is_ignored(bench: Bench) -> None:
     bench.know("b")
-    answer = bench.ask
+    respond = bench.ask
 
-    async def as_c(_: str, url: str, request: Request, timeout_ms: int) -> Answer:
-        return await answer("c", url, request, timeout_ms)
+    async def as_c(_: str, url: str, request: Request, timeout_ms: int) -> Response:
+        return await respond("c", url, request, timeout_ms)
 
     bench.ask = as_c  # type: ignore[method-assign]
     assert not await bench.prober.reach("b")

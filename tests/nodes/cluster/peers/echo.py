@@ -1,7 +1,7 @@
 """A peer in memory that responds to every request."""
 
 from nodes.requests.request import Request
-from nodes.responses.answer import Answer
+from nodes.responses.response import Response
 
 
 class Echo:
@@ -10,8 +10,8 @@ class Echo:
     def __init__(self) -> None:
         self.acted = 0
 
-    async def ask(self, node_id: str, url: str, request: Request, timeout_ms: int) -> Answer:
+    async def ask(self, node_id: str, url: str, request: Request, timeout_ms: int) -> Response:
         self.acted += 1
-        return Answer(200, b"{}")
+        return Response(200, b"{}")
 
     async def close(self) -> None: ...

@@ -31,7 +31,7 @@ from nodes.requests.actions import (
     StopWish,
 )
 from nodes.requests.request import Request
-from nodes.responses.answer import Answer
+from nodes.responses.response import Response
 
 POINTS = st.sampled_from(["server1.a", "server1.centro-01", "server1." + "x" * 64])
 SERIALS = st.tuples(st.integers(0, 10**10 - 1), st.integers(0, 10**15 - 1))
@@ -210,8 +210,8 @@ BODIES = st.builds(
     st.sampled_from([b"", b"\n", b"  "]),
 )
 """Objects that would state a problem; they must come through byte for byte."""
-ANSWERS = st.builds(
-    Answer,
+RESPONSES = st.builds(
+    Response,
     status=st.sampled_from([200, 201, 400, 404, 409, 412, 421, 422, 429, 503, 504]),
     body=BODIES,
     version=st.none() | st.tuples(st.integers(0, 10**15 - 1), st.integers(0, 10**15 - 1)),

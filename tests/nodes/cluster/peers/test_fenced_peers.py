@@ -9,7 +9,7 @@ from nodes.cluster.peers.fencing import FencedPeers
 from nodes.errors import NotServing, PeerTimeout, Superseded
 from nodes.requests.actions import ReadPoint
 from nodes.requests.request import Request
-from nodes.responses.answer import Answer
+from nodes.responses.response import Response
 
 ASKED = Request("server2.a", ReadPoint(), timeout_ms=7)
 
@@ -18,12 +18,12 @@ class Peer:
     """Returns the responses that the test sets."""
 
     def __init__(self, status: int, body: object) -> None:
-        self.answer = Answer(status, orjson.dumps(body))
+        self.response = Response(status, orjson.dumps(body))
         self.asked: list[Request] = []
 
-    async def ask(self, node_id: str, url: str, request: Request, timeout_ms: int) -> Answer:
+    async def ask(self, node_id: str, url: str, request: Request, timeout_ms: int) -> Response:
         self.asked.append(request)
-        return self.answer
+        return self.response
 
     async def close(self) -> None:
         pass
@@ -54,7 +54,7 @@ async def test_every_request_carries_the_epochs_of_both_sides() -> None:
     peer = Peer(200, {})
     own = OwnEpochs()
     for node_id in ("server2", "server3"):
-        assert await fenced(peer, own).ask(node_id, "u", ASKED, 9) is peer.answer
+        assert await fenced(peer, own).ask(node_id, "u", ASKED, 9) is peer.response
     asked = [replace(ASKED, from_epoch=3, met_epoch=met) for met in (5, None)]
     assert peer.asked == asked
 
@@ -87,7 +87,7 @@ async def test_a_stale_epoch_without_a_later_epoch_is_no_response(body: object) 
 async def test_other_refusals_are_returned() -> None:
     peer = Peer(409, {"type": "urn:recarga:problem:window-taken", "epoch": 9})
     own = OwnEpochs()
-    assert await fenced(peer, own).ask("server2", "u", ASKED, 9) is peer.answer
+    assert await fenced(peer, own).ask("server2", "u", ASKED, 9) is peer.response
     assert own.statements == []
 
 
@@ -95,20 +95,20 @@ async def test_a_response_of_a_superseded_process_leaves_the_outcome_unknown() -
     """The peer's later process was met after the request had been sent."""
     peer = Peer(200, {})
     own = OwnEpochs()
-    answer = peer.answer
+    response = peer.response
     for epoch in (5, 6):
-        peer.answer = replace(answer, epoch=epoch)
-        assert await fenced(peer, own).ask("server2", "u", ASKED, 9) == answer, "the epoch is not passed on"
-    peer.answer = replace(answer, epoch=4)
+        peer.response = replace(response, epoch=epoch)
+        assert await fenced(peer, own).ask("server2", "u", ASKED, 9) == response, "the epoch is not passed on"
+    peer.response = replace(response, epoch=4)
     with pytest.raises(PeerTimeout, match="came from its process of epoch 4, which epoch 5 has superseded"):
         await fenced(peer, own).ask("server2", "u", ASKED, 9)
-    assert await fenced(peer, own).ask("server3", "u", ASKED, 9) == answer
+    assert await fenced(peer, own).ask("server3", "u", ASKED, 9) == response
 
 
 async def test_a_superseded_process_that_refuses_for_that_reason_did_nothing() -> None:
     """That is more precise than an unknown outcome."""
     peer = Peer(503, {"type": "urn:recarga:problem:superseded"})
     own = OwnEpochs()
-    answer = peer.answer
-    peer.answer = replace(answer, epoch=4)
-    assert await fenced(peer, own).ask("server2", "u", ASKED, 9) == answer
+    response = peer.response
+    peer.response = replace(response, epoch=4)
+    assert await fenced(peer, own).ask("server2", "u", ASKED, 9) == response

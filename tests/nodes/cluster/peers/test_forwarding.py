@@ -9,7 +9,7 @@ import pytest
 
 from nodes.config import Limits
 from nodes.requests.request import Request
-from nodes.responses.answer import Answer
+from nodes.responses.response import Response
 from sim.worlds.process import free_port
 from tests.nodes.cluster.peers.counting_relay import counting_relay
 from tests.nodes.cluster.peers.strange_owner import Behaviour, answers, drop, hang, says, strange_owner
@@ -78,7 +78,7 @@ async def test_the_owner_gets_the_remaining_time_of_the_caller(tmp_path: Path) -
         timeouts_ms: list[int | None] = []
         handle = owner.node.handle
 
-        async def noted(request: Request, *, forwarded_by: str | None = None) -> Answer:
+        async def noted(request: Request, *, forwarded_by: str | None = None) -> Response:
             timeouts_ms.append(request.timeout_ms)
             return await handle(request, forwarded_by=forwarded_by)
 

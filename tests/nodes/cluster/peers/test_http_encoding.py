@@ -11,7 +11,7 @@ import pytest_asyncio
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
-from nodes.cluster.peers.http_encoding import answer_from, deadline_ms, etag, http_request, timing_from, version_from
+from nodes.cluster.peers.http_encoding import deadline_ms, etag, http_request, response_from, timing_from, version_from
 from nodes.cluster.peers.http_peers import HttpPeers
 from nodes.domain.commands import (
     BeginTransaction,
@@ -29,14 +29,14 @@ from nodes.domain.ids import slug_from
 from nodes.domain.point import Location, PointSpec
 from nodes.requests.actions import Action, AskDirectory, AskPartner, CallApi, FindPoints, Ping, ReadPoint, SearchHeld
 from nodes.requests.request import Request
-from nodes.responses.answer import Answer, Timing
+from nodes.responses.response import Response, Timing
 from tests.nodes.cluster.peers.requests import (
     ABOUT_A_NODE,
     ABOUT_A_POINT,
     ABOUT_A_TRIP,
     ABOUT_SOMETHING_ON_IT,
     ABOUT_THE_LINE,
-    ANSWERS,
+    RESPONSES,
     requests,
 )
 from tests.nodes.running import Client, running_node
@@ -51,14 +51,14 @@ class Owner:
 
     client: Client
     peers: HttpPeers
-    answer: Answer = field(default_factory=lambda: Answer(200, b"{}"))
+    response: Response = field(default_factory=lambda: Response(200, b"{}"))
     arrived: list[tuple[Request, str | None]] = field(default_factory=list)
 
-    async def handle(self, request: Request, *, forwarded_by: str | None = None) -> Answer:
+    async def handle(self, request: Request, *, forwarded_by: str | None = None) -> Response:
         self.arrived.append((request, forwarded_by))
-        return self.answer
+        return self.response
 
-    async def ask(self, request: Request, timeout_ms: int = 5_000) -> Answer:
+    async def ask(self, request: Request, timeout_ms: int = 5_000) -> Response:
         self.arrived.clear()
         return await self.peers.ask("server1", self.client.url, request, timeout_ms)
 
@@ -101,11 +101,11 @@ async def test_requests_and_responses_arrive_unchanged(owner: Owner, kind: type,
     """P4: action, key and precondition must stay the same, since the fingerprint derives from them."""
     request = data.draw(requests(kind))
     timeout_ms = data.draw(st.integers(1_000, 60_000))
-    owner.answer = data.draw(ANSWERS)
-    answer = await owner.ask(request, timeout_ms)
-    assert owner.arrived == [(replace(request, timeout_ms=deadline_ms(timeout_ms)), "server2")], answer
+    owner.response = data.draw(RESPONSES)
+    response = await owner.ask(request, timeout_ms)
+    assert owner.arrived == [(replace(request, timeout_ms=deadline_ms(timeout_ms)), "server2")], response
     assert owner.arrived[0][0].fingerprint == request.fingerprint
-    assert answer == replace(owner.answer, epoch=owner.client.node.actor.epoch)
+    assert response == replace(owner.response, epoch=owner.client.node.actor.epoch)
 
 
 @pytest.mark.parametrize("key", ["k", '"k"', '""', '"', " k ", " ", "'", "a, b", "~" * 128])
@@ -117,9 +117,9 @@ async def test_a_key_arrives_unchanged(owner: Owner, key: str) -> None:
 
 async def test_a_change_without_members_is_accepted(owner: Owner) -> None:
     """``{"terms": {}}`` is valid at the owner, so it must be at every node."""
-    owner.answer = Answer(200, b"{}")  # what was answered last may have been any status
-    answer = await owner.ask(Request("server1.a", ChangePoint()))
-    assert answer.status != 422
+    owner.response = Response(200, b"{}")  # what was answered last may have been any status
+    response = await owner.ask(Request("server1.a", ChangePoint()))
+    assert response.status != 422
     assert owner.arrived[0][0].action == ChangePoint()
 
 
@@ -129,9 +129,9 @@ async def test_points_are_found_by_name(owner: Owner, name: str) -> None:
     spec = PointSpec(name, Location(), 1, None, 1)
     slug = slug_from(name)
     await owner.client.node.actor.handle(Request(f"server1.{slug}", CreatePoint(spec)))
-    answer = await owner.ask(Request("server1", FindPoints(name)))
-    assert answer.status == 200
-    assert [item["id"] for item in orjson.loads(answer.body)["items"]] == [f"server1.{slug}"]
+    response = await owner.ask(Request("server1", FindPoints(name)))
+    assert response.status == 200
+    assert [item["id"] for item in orjson.loads(response.body)["items"]] == [f"server1.{slug}"]
 
 
 @pytest.mark.parametrize("text", ["", "-", "1", "1-", "-1", "1-2-3", "a-b", "1.5-2", "²-1", "1-" + "9" * 16, "*", " "])
@@ -162,7 +162,7 @@ async def test_a_version_survives_changes_of_its_etag(witness: tuple[int, int]) 
     ids=str,
 )
 async def test_invalid_headers_of_a_response_are_ignored(headers: dict[str, str]) -> None:
-    assert answer_from(503, headers, b"{}") == Answer(503, b"{}")
+    assert response_from(503, headers, b"{}") == Response(503, b"{}")
 
 
 async def test_only_requests_with_a_body_declare_one() -> None:
@@ -179,9 +179,9 @@ KEYED = Reserve("ana", 1, 2)
 @pytest.mark.parametrize("timing", [None, Timing(0.001, 0.000_25, 0.012_5, 1.5), Timing(0.0, 0.0, 0.0)])
 async def test_timing_is_returned_as_server_timing(owner: Owner, timing: Timing | None) -> None:
     """Browsers' developer tools show that header, too."""
-    owner.answer = Answer(200, b"{}", timing=timing)
-    answer = await owner.ask(Request("server1.p1", ReadPoint(), is_timed=True))
-    assert answer.timing == timing
+    owner.response = Response(200, b"{}", timing=timing)
+    response = await owner.ask(Request("server1.p1", ReadPoint(), is_timed=True))
+    assert response.timing == timing
     assert owner.arrived[0][0].is_timed
 
 

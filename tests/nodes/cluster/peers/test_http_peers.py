@@ -5,12 +5,12 @@ from collections.abc import AsyncIterator
 
 import pytest
 
-from nodes.cluster.peers.http_peers import _ANSWER_BYTES_MAX, HttpPeers
+from nodes.cluster.peers.http_peers import _RESPONSE_BYTES_MAX, HttpPeers
 from nodes.domain.commands import Cancel, Reserve
 from nodes.errors import NodeBusy, PeerTimeout, PeerUnreachable
 from nodes.requests.actions import ReadPoint
 from nodes.requests.request import Request
-from nodes.responses.answer import Answer
+from nodes.responses.response import Response
 from sim.worlds.process import free_port
 from tests.nodes.cluster.peers.strange_owner import PROBLEM, Behaviour, answers, drop, hang, says, strange_owner
 from tests.support import refusing
@@ -31,8 +31,8 @@ async def test_the_response_is_returned_unchanged(peers: HttpPeers) -> None:
     shorter than this node waits, so that a ``deadline-passed`` response still arrives.
     """
     async with strange_owner(OK) as owner:
-        answer = await peers.ask("server2", owner.url + "/", RESERVE, 4_321)
-        assert answer == Answer(201, b'{"id":1}', (1, 2), "/v1/x")
+        response = await peers.ask("server2", owner.url + "/", RESERVE, 4_321)
+        assert response == Response(201, b'{"id":1}', (1, 2), "/v1/x")
         assert owner.seen[0].startswith("POST /v1/reservations HTTP/1.1\r\n")
         assert owner.header("Idempotency-Key") == '"k"'
         assert owner.header("Recarga-Timeout-Ms") == "3888"
@@ -43,7 +43,7 @@ async def test_the_response_is_returned_unchanged(peers: HttpPeers) -> None:
 async def test_a_refusal_is_returned_like_any_response(peers: HttpPeers) -> None:
     busy = answers("503 Service Unavailable", PROBLEM, "Retry-After: 7", content_type="application/problem+json")
     async with strange_owner(busy) as owner:
-        assert await peers.ask("server2", owner.url, RESERVE, 5_000) == Answer(503, PROBLEM, retry_after_s=7)
+        assert await peers.ask("server2", owner.url, RESERVE, 5_000) == Response(503, PROBLEM, retry_after_s=7)
 
 
 async def test_without_a_connection_the_request_had_no_effect(peers: HttpPeers) -> None:
@@ -95,7 +95,7 @@ STRANGE: dict[str, Behaviour] = {
     "is no object": answers("200 OK", b"[]"),
     "refuses and does not say what": answers("409 Conflict", b"{}"),
     "refuses in something else": answers("409 Conflict", b'{"type":5}'),
-    "never ends": answers("200 OK", b"x" * (_ANSWER_BYTES_MAX + 1)),
+    "never ends": answers("200 OK", b"x" * (_RESPONSE_BYTES_MAX + 1)),
 }
 
 

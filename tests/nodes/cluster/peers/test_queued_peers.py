@@ -12,7 +12,7 @@ from nodes.config import Limits
 from nodes.errors import NodeBusy, PeerTimeout, PeerUnreachable
 from nodes.requests.actions import ReadPoint
 from nodes.requests.request import Request
-from nodes.responses.answer import Answer
+from nodes.responses.response import Response
 from sim.engine.loop import VirtualLoop
 from sim.worlds.virtual.clock import VirtualClock
 
@@ -33,7 +33,7 @@ class Network:
         await asyncio.sleep(min(self.takes_s[node_id], timeout_ms / 1000))
         if self.takes_s[node_id] > timeout_ms / 1000:
             raise PeerTimeout(node_id, "timeout")
-        return Answer(200, b"{}")
+        return Response(200, b"{}")
 
     def send(self, node_id):
         return self.peers.ask(node_id, "url", Request(f"{node_id}.p1", ReadPoint()), 5_000)
@@ -47,13 +47,13 @@ class Network:
 
 def test_requests_wait_for_a_connection_and_are_sent_with_the_time_that_is_left():
     network = Network(peer_requests_max=2)
-    assert network.outcomes(*["quick"] * 5) == [Answer] * 5
+    assert network.outcomes(*["quick"] * 5) == [Response] * 5
     assert network.timeouts_ms == [5_000, 5_000, 4_750, 4_750, 4_500]
 
 
 def test_a_wait_in_vain_has_a_known_outcome_and_harms_neither_the_breaker_nor_another_peer():
     network = Network(peer_requests_max=2)
-    assert network.outcomes(*["hung"] * 10, "quick") == [PeerTimeout] * 2 + [NodeBusy] * 8 + [Answer]
+    assert network.outcomes(*["hung"] * 10, "quick") == [PeerTimeout] * 2 + [NodeBusy] * 8 + [Response]
     assert network.timeouts_ms == [5_000] * 3
     assert {state for _, state, _, _ in network.breakers.states()} == {"closed"}
 
@@ -71,13 +71,13 @@ def test_a_cancelled_request_neither_keeps_nor_adds_a_connection(has_connection)
         await asyncio.wait([second])
 
     network.loop.run_until_complete(story())
-    assert network.outcomes("quick", "quick") == [Answer] * 2
+    assert network.outcomes("quick", "quick") == [Response] * 2
     assert network.timeouts_ms == [5_000, 5_000, 4_750]
 
 
 @pytest.mark.parametrize(
     ("takes_s", "outcomes", "timeouts_ms"),
-    [(0.5, [Answer] * 3, [5_000, 4_500, 4_500]), (1_000, [PeerTimeout, PeerUnreachable, PeerUnreachable], [5_000])],
+    [(0.5, [Response] * 3, [5_000, 4_500, 4_500]), (1_000, [PeerTimeout, PeerUnreachable, PeerUnreachable], [5_000])],
 )
 def test_requests_beside_a_trial_await_its_result(takes_s, outcomes, timeouts_ms):
     network = Network(breaker_failures=1)

@@ -16,8 +16,8 @@ def test_only_a_direct_response_at_the_peers_address_closes_its_breaker(tmp_path
         read = Request(f"{owner.id}.{owner.entries[0][0]}", ReadPoint())
 
         async def read_together():
-            answers = await asyncio.gather(*(host.spawn(host.node.dispatcher.ask(read)) for _ in range(10)))
-            return {answer.status for answer in answers}
+            responses = await asyncio.gather(*(host.spawn(host.node.dispatcher.ask(read)) for _ in range(10)))
+            return {response.status for response in responses}
 
         def is_closed():
             states = {peer: state for peer, state, _, _ in host.node.peers.states()}

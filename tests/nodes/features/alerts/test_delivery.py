@@ -31,7 +31,7 @@ class Receiver:
         self.received: asyncio.Queue[tuple[str, Any]] = asyncio.Queue()
         self.is_over = asyncio.Event()
 
-    async def answer(self, request: web.Request) -> web.Response:
+    async def respond(self, request: web.Request) -> web.Response:
         if request.path == "/moved":
             return web.Response(status=307, headers={"Location": "/hook"})
         if request.path == "/slow":
@@ -46,7 +46,7 @@ class Receiver:
 async def receiver() -> AsyncIterator[Receiver]:
     own = Receiver()
     app = web.Application()
-    app.router.add_post("/{name}", own.answer)
+    app.router.add_post("/{name}", own.respond)
     async with Server(app, host="127.0.0.1") as server:
         own.url = f"http://127.0.0.1:{server.port}"
         yield own

@@ -9,7 +9,7 @@ from nodes.domain.tariffs.pricing import read_tariff
 from nodes.features.billing.queries import list_bills
 from nodes.features.stations.ocpp.schemas import Version
 from nodes.features.tariffs.entries import TariffEntry
-from nodes.responses.answer import Answer
+from nodes.responses.response import Response
 from tests.nodes.features.stations.virtual_site import VirtualSite, charging
 from tests.nodes.running import Client
 
@@ -24,7 +24,7 @@ async def bills(place: VirtualSite, *names: str) -> list[tuple[Any, ...]]:
     return [tuple(getattr(bill, name) for name in names or ("cause", "energy_wh", "incl_minor")) for bill in found]
 
 
-async def correct(place: VirtualSite, number: int, by: str = "support", **changes: Any) -> Answer:
+async def correct(place: VirtualSite, number: int, by: str = "support", **changes: Any) -> Response:
     return await place.node.billing.operator.correct(f"server1.b{number}", Correction("why", **changes), by)
 
 

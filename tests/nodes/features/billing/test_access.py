@@ -53,12 +53,12 @@ async def test_a_node_that_lists_other_bills_than_were_asked_for_counts_as_missi
     ask = HttpPeers.ask
 
     async def ask_faulty_node(*arguments):
-        answer = await ask(*arguments)
-        if b"server2.b1" not in answer.body:
-            return answer
-        page = orjson.loads(answer.body)
+        response = await ask(*arguments)
+        if b"server2.b1" not in response.body:
+            return response
+        page = orjson.loads(response.body)
         page["items"][0] |= wrong
-        return replace(answer, body=orjson.dumps(page))
+        return replace(response, body=orjson.dumps(page))
 
     monkeypatch.setattr(HttpPeers, "ask", ask_faulty_node)
     page = (await net.caller(sub="ana").get("/v1/bills")).body

@@ -62,10 +62,10 @@ def test_each_driver_owes_what_a_naive_model_says(tmp_path, seed):
             ]
             changes = {name: value for part in rng.sample(choices, rng.randint(1, 2)) for name, value in part.items()}
             expected = model.after(**changes)
-            answer = await correct(place, number, **changes)
-            assert (answer.status == 201) == (expected is not None), (model.state, changes)
+            response = await correct(place, number, **changes)
+            assert (response.status == 201) == (expected is not None), (model.state, changes)
             if expected is not None:
-                assert (await correct(place, number, **changes)).body == answer.body
+                assert (await correct(place, number, **changes)).body == response.body
                 model = expected
                 number += 2
             owed = Counter()

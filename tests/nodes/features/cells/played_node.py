@@ -7,13 +7,13 @@ from nodes.config import Limits
 from nodes.domain.cells import Sample, cell_at
 from nodes.domain.cluster import NodeState
 from nodes.errors import PeerUnreachable
-from nodes.responses.problems import error_answer
+from nodes.responses.problems import error_response
 from nodes.util.supervisor import Supervisor
 
 ME = "me"
 LIMITS = Limits(small_network_nodes=3)
 SAMPLE = Sample(1, (cell_at(10, 10),))
-DOWN = error_answer(PeerUnreachable("a", "down"))
+DOWN = error_response(PeerUnreachable("a", "down"))
 
 
 class Actor:

@@ -18,7 +18,7 @@ from nodes.features.cells.placement import Placement
 from nodes.features.cells.results import HELD_SEARCH, HeldSearch, Results
 from nodes.features.cells.search import NetworkSearch
 from nodes.requests.actions import ReadPoint, SearchHeld
-from nodes.responses.answer import Answer
+from nodes.responses.response import Response
 from tests.nodes.features.cells.played_node import DOWN, LIMITS, ME, SAMPLE, Actor, alive, found_point, view_of
 from tests.nodes.manual_clock import ManualClock, run_ready_tasks
 
@@ -201,7 +201,7 @@ def test_a_full_page_needs_only_points_before_its_last():
 
 
 def page_of(*point_ids, next_cursor=None):
-    return Answer(200, orjson.dumps({"items": list(map(item, point_ids)), "next_cursor": next_cursor, "lacks": []}))
+    return Response(200, orjson.dumps({"items": list(map(item, point_ids)), "next_cursor": next_cursor, "lacks": []}))
 
 
 class Searcher:
@@ -343,7 +343,7 @@ async def test_a_living_holder_is_asked_before_a_suspected_one():
 
 async def test_the_second_holder_is_asked_if_the_first_does_not_hold_the_cell_yet():
     searcher = searcher_with_holders(alive("a"), alive("b"))
-    searcher.replies["a"] = Answer(200, orjson.dumps({"items": [], "next_cursor": None, "lacks": None}))
+    searcher.replies["a"] = Response(200, orjson.dumps({"items": [], "next_cursor": None, "lacks": None}))
     found = await searcher.search.find(Filters(near=HERE), "", 5)
     assert (searcher.asked, found.missing) == (["a", "b"], [])
 

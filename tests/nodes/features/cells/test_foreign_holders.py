@@ -12,7 +12,7 @@ from nodes.features.cells.results import HELD_SEARCH, HeldSearch
 from nodes.features.cells.search import NetworkSearch
 from nodes.features.trips.preparation import locate_stops
 from nodes.requests.actions import PlanTrip, StopWish
-from nodes.responses.answer import Answer
+from nodes.responses.response import Response
 from tests.nodes.features.cells.played_node import DOWN, Actor, alive, found_point, view_of
 from tests.nodes.manual_clock import ManualClock
 
@@ -49,7 +49,7 @@ class Network:
             return DOWN
         later = [point for point in points if point["id"] > search.after or point is SIBLINGS]
         has_more = len(later) > search.limit
-        return Answer(200, body_of(later[: search.limit], later[search.limit - 1]["id"] if has_more else None))
+        return Response(200, body_of(later[: search.limit], later[search.limit - 1]["id"] if has_more else None))
 
     async def ids(self, after="", limit=8):
         found = await self.search.find(HERE, after, limit)

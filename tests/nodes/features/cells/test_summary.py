@@ -12,7 +12,7 @@ from nodes.cluster.fan_out import FanOut
 from nodes.domain.events import PointChanged
 from nodes.domain.point import Connector, Location, PointSpec
 from nodes.features.cells.summary import Summaries
-from nodes.responses.answer import Answer
+from nodes.responses.response import Response
 from tests.nodes.features.cells.played_node import DOWN, ME, Actor, alive, view_of
 from tests.nodes.manual_clock import ManualClock
 
@@ -29,7 +29,7 @@ class Owner:
         self.actor = Actor()
         self.actor.points = lambda: [SimpleNamespace(spec=spec) for spec in self.specs]
         self.clock = ManualClock()
-        self.replies = dict.fromkeys("ab", Answer(200, orjson.dumps(PART)))
+        self.replies = dict.fromkeys("ab", Response(200, orjson.dumps(PART)))
         self.asked = []
         fan_out = FanOut(self.actor.config, view_of(alive("a"), alive("b")), self.clock, self._ask)
         self.summaries = Summaries(self.actor, fan_out, self.clock)
@@ -117,6 +117,6 @@ async def test_only_a_missing_node_is_asked_again_sooner():
 )
 async def test_a_node_with_an_invalid_summary_is_missing(flaw):
     owner = Owner()
-    owner.replies["b"] = Answer(200, orjson.dumps(PART | flaw))
+    owner.replies["b"] = Response(200, orjson.dumps(PART | flaw))
     summary = await owner.network()
     assert (total(summary), [lack["node"] for lack in summary["missing"]]) == (7, ["b"])

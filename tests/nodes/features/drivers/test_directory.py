@@ -18,7 +18,7 @@ from nodes.features.drivers.directory.ring import Ring, mark_of
 from nodes.requests.actions import AskDirectory, CallApi, ReadBookings
 from nodes.requests.principal import Role
 from nodes.requests.request import Request
-from nodes.responses.answer import Answer
+from nodes.responses.response import Response
 from tests.nodes.features.drivers import companies as fixture
 from tests.nodes.features.drivers.companies import Companies, companies
 from tests.support.waiting import until
@@ -40,7 +40,7 @@ class Watched:
     def __init__(self, net: Companies) -> None:
         self.net = net
         self.received: list[tuple[str, Any]] = []
-        self.intercept: Callable[[str, AskDirectory], Answer | None] = lambda _node_id, _message: None
+        self.intercept: Callable[[str, AskDirectory], Response | None] = lambda _node_id, _message: None
         self._minutes = count(60, 60)
         for node_id in NODES:
             self.watch(node_id)
@@ -49,10 +49,10 @@ class Watched:
         dispatcher = self.net.nodes[node_id].dispatcher
         send = dispatcher.send
 
-        async def watched(request: Request, owner: str) -> Answer:
+        async def watched(request: Request, owner: str) -> Response:
             action = request.action
-            if isinstance(action, AskDirectory) and (answer := self.intercept(owner, action)) is not None:
-                return answer
+            if isinstance(action, AskDirectory) and (response := self.intercept(owner, action)) is not None:
+                return response
             if isinstance(action, (AskDirectory, ReadBookings, CallApi)):
                 self.received.append((owner, action))
             return await send(request, owner)
@@ -129,7 +129,7 @@ async def test_a_small_network_asks_all_nodes(large: Watched) -> None:
 
 async def test_bookings_succeed_without_directory_nodes_which_are_told_later(large: Watched) -> None:
     await large.settle(ANA)
-    refusal = Answer(503, b"{}")
+    refusal = Response(503, b"{}")
     large.intercept = lambda node_id, each: refusal if (node_id, each.kind) == ("server1", "register") else None
     assert [await large.book(ANA)] == await large.ids(ANA)
     large.intercept = lambda _node_id, each: refusal if each.kind == "register" else None

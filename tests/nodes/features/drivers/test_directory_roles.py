@@ -18,7 +18,7 @@ from nodes.features.drivers.directory.service import BookingDirectory
 from nodes.requests.actions import AskDirectory, ReadPoint
 from nodes.requests.principal import Caller, Principal, Role
 from nodes.requests.request import Request
-from nodes.responses.answer import Answer
+from nodes.responses.response import Response
 from nodes.util.hooks import ExtensionPoint
 from nodes.util.supervisor import Supervisor
 from sim.engine.loop import VirtualLoop
@@ -29,12 +29,12 @@ A = "a"
 B = "b"
 ANA = mark_of("ana")
 BOOKING = SimpleNamespace(driver_id="ana")
-DOWN = Answer(503, b"{}")
+DOWN = Response(503, b"{}")
 MARKS_OF_OWNER_MAX = 2
 
 
 def reply_of(**members):
-    return Answer(200, DirectoryReply(**members).model_dump_json().encode())
+    return Response(200, DirectoryReply(**members).model_dump_json().encode())
 
 
 class Rig(ManualClock):
@@ -76,15 +76,15 @@ class Rig(ManualClock):
     async def _ask(self, request):
         self.sent.append((request.action.kind, request.point_id))
         reply = self.replies.get(request.point_id, reply_of(nodes=[], marks=[]))
-        return reply if isinstance(reply, Answer) else await reply
+        return reply if isinstance(reply, Response) else await reply
 
     def set_state(self, node_id, state):
         self.peers[node_id].state = state
         self._digest.text += "changed"
 
     async def hear(self, kind, sender, ring_id=None, marks=()):
-        answer = await self.directory.answer(AskDirectory(kind, sender, ring_id or self.ring.id, marks))
-        return DirectoryReply.model_validate_json(answer.body)
+        response = await self.directory.respond(AskDirectory(kind, sender, ring_id or self.ring.id, marks))
+        return DirectoryReply.model_validate_json(response.body)
 
     async def owners_of(self, mark):
         return (await self.hear("find", B, marks=(mark,))).nodes

@@ -28,12 +28,12 @@ def files_with(folder: Path, *traces: str) -> list[str]:
 
 
 async def erased(place: Site, name: str) -> None:
-    answer = await place.ask("POST", "/v1/erasures", driver_id=name)
+    response = await place.ask("POST", "/v1/erasures", driver_id=name)
     async with asyncio.timeout(120):
-        while not answer["is_done"]:
-            assert "error" not in answer["nodes"][0]["waits_for"]
+        while not response["is_done"]:
+            assert "error" not in response["nodes"][0]["waits_for"]
             await asyncio.sleep(0.1)
-            answer = (await place._client.get("/v1/erasures", params={"driver_id": name})).body
+            response = (await place._client.get("/v1/erasures", params={"driver_id": name})).body
 
 
 async def erase(place: VirtualSite, ago_ms: int = 0) -> None:

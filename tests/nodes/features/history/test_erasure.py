@@ -299,7 +299,7 @@ async def test_the_file_of_a_released_version_keeps_no_old_copies(tmp_path: Path
         assert "old_charge.folded_driver" in columns_with(tmp_path, *TRACES)
         async with connected(place.url) as station:
             cache = {"key": "AuthorizationCacheEnabled", "readonly": False, "value": "true"}
-            station.answers["GetConfiguration"] = {"configuration_key": [cache]}  # somebody else is charging
+            station.responses["GetConfiguration"] = {"configuration_key": [cache]}  # somebody else is charging
             await station.boot()
             await erased(place, "zuleika")
         assert files_with(tmp_path, *TRACES) == []

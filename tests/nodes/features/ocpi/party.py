@@ -41,7 +41,7 @@ class Platform:
         self.called = []
         """The module of each call."""
         self.asked = []
-        self.answers = {}
+        self.responses = {}
         self.listed = []
         """Its list of tokens, in pages of two."""
         self.pulls = []
@@ -84,9 +84,9 @@ class Platform:
         if asked.headers["Authorization"] != authorization(f"secret-of-{self.name}")["Authorization"]:
             return envelope(code=2000, status=401)
         failure = self.failures.get(module) or self.intercept(asked)
-        return failure or self._answer(module, ids, orjson.loads(asked.body or "null"))
+        return failure or self._respond(module, ids, orjson.loads(asked.body or "null"))
 
-    def _answer(self, module, ids, body):
+    def _respond(self, module, ids, body):
         match module:
             case "versions":
                 return envelope([{"version": self.version, "url": f"{self.base}/details"}])
@@ -99,11 +99,15 @@ class Platform:
                 return envelope(self.credentials())
             case "tokens" if not ids:
                 return envelope(self.listed[int(self.pulls[-1]["offset"]) :][:2])
-            case "tokens" if ids[0] not in self.answers:
+            case "tokens" if ids[0] not in self.responses:
                 return envelope(code=2004, status=404)
             case "tokens":
-                answer = {"allowed": "ALLOWED", "token": self.token(ids[0], "NEVER"), "authorization_reference": "ref"}
-                return envelope(answer | self.answers[ids[0]])
+                response = {
+                    "allowed": "ALLOWED",
+                    "token": self.token(ids[0], "NEVER"),
+                    "authorization_reference": "ref",
+                }
+                return envelope(response | self.responses[ids[0]])
             case "cdrs":
                 self.cdrs.append(body)
             case "results":

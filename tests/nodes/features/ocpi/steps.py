@@ -38,11 +38,11 @@ async def report_offline_charge(quay, ago_s):
     """Connect the station again, and report 2 kWh that began so long ago. Returns what the station is told of the card."""
     box = await quay.box()
     began = time_text(quay.clock.now_ms() - ago_s * 1000)
-    answer = await box.call("StartTransaction", connectorId=1, idTag="CARD", meterStart=0, timestamp=began)
-    box.transaction = answer["transactionId"]
+    response = await box.call("StartTransaction", connectorId=1, idTag="CARD", meterStart=0, timestamp=began)
+    box.transaction = response["transactionId"]
     await box.end(2_000)
     await asyncio.sleep(30)
-    return answer["idTagInfo"]["status"]
+    return response["idTagInfo"]["status"]
 
 
 def hold(platform, is_held):

@@ -30,7 +30,7 @@ pytestmark = pytest.mark.slow
 @at_quay
 async def test_the_whitelist_decides_who_is_asked(quay, whitelist, valid, answer, expected):
     await quay.push(quay.north, quay.north.token("CARD", whitelist, valid=valid))
-    quay.north.answers["CARD"] = {"allowed": answer}
+    quay.north.responses["CARD"] = {"allowed": answer}
     quay.north.failures["tokens"] = None if answer else DOWN
     assert await is_accepted(await quay.box()) is expected
     assert not quay.south.asked
@@ -60,7 +60,7 @@ async def test_neither_an_own_card_nor_an_apps_id_is_a_partys_card(quay):
 @at_quay
 async def test_two_claims_refuse_a_card(quay, is_pushed):
     for platform in quay.platforms:
-        platform.answers["CARD"] = {}
+        platform.responses["CARD"] = {}
         if is_pushed:
             await quay.push(platform, platform.token("CARD"))
     assert not await is_accepted(await quay.box())
@@ -78,14 +78,14 @@ async def test_a_party_cannot_block_anothers_card(quay):
 async def test_a_party_cannot_allow_a_card_in_anothers_name_or_answer_about_another_card(quay):
     box = await quay.box()
     for token in (quay.south.token("CARD"), quay.north.token("OTHER")):
-        quay.north.answers["CARD"] = {"token": token}
+        quay.north.responses["CARD"] = {"token": token}
         assert not await is_accepted(box)
 
 
 @at_quay
 async def test_a_party_that_hangs_delays_anothers_driver_by_half_a_second(quay):
     quay.north.takes_s = 1_000
-    quay.south.answers["CARD"] = {}
+    quay.south.responses["CARD"] = {}
     box = await quay.box()
     await box.authorize("ANA1")
     async with asyncio.timeout(0.8):
@@ -95,7 +95,7 @@ async def test_a_party_that_hangs_delays_anothers_driver_by_half_a_second(quay):
 @pytest.mark.parametrize("version", VERSIONS)
 @at_quay
 async def test_a_start_uses_the_pass_of_its_authorize_once_also_after_a_restart(quay, version):
-    quay.north.answers["CARD"] = {}
+    quay.north.responses["CARD"] = {}
     assert await is_accepted(await quay.box(version))
     await quay.restart()
     quay.north.failures["tokens"] = DOWN
@@ -111,10 +111,10 @@ async def test_a_start_uses_the_pass_of_its_authorize_once_also_after_a_restart(
 @at_quay
 async def test_a_pass_that_no_longer_counts(quay, what):
     await quay.push(quay.north, quay.north.token("CARD", "ALWAYS" if what == "invalid since" else "NEVER"))
-    quay.north.answers["CARD"] = {}
+    quay.north.responses["CARD"] = {}
     box = await quay.box()
     assert await is_accepted(box)
-    quay.north.answers["CARD"] = {"allowed": "BLOCKED"}
+    quay.north.responses["CARD"] = {"allowed": "BLOCKED"}
     match what:
         case "too late":
             await asyncio.sleep(901)

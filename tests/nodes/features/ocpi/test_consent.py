@@ -24,11 +24,11 @@ async def test_a_start_by_app_is_not_for_another_card(quay, token_type, tag):
 
 @at_quay
 async def test_a_card_that_was_allowed_in_real_time_is_asked_about_again_during_its_charge(quay):
-    quay.north.answers["CARD"] = {}
+    quay.north.responses["CARD"] = {}
     box = await quay.box()
     assert await box.begin("CARD") == "Accepted"
     await asyncio.sleep(600)
-    quay.north.answers["CARD"] = {"allowed": "BLOCKED"}
+    quay.north.responses["CARD"] = {"allowed": "BLOCKED"}
     assert not await is_accepted(box)
 
 
@@ -46,7 +46,7 @@ async def test_a_group_of_the_same_name_at_another_provider_is_another_group(qua
 async def test_a_slow_platform_is_asked_for_its_second_provider_too(quay):
     platform = Platform("both", "FR-ONE")
     platform.other_providers = ["FR-TWO"]
-    platform.answers["CARD"] = {}
+    platform.responses["CARD"] = {}
     await quay.connect(platform)
     platform.takes_s = cards._OTHERS_S + 0.5
     assert await is_accepted(await quay.box())
@@ -57,7 +57,7 @@ async def test_a_slow_platform_is_asked_for_its_second_provider_too(quay):
 async def test_an_allowance_in_an_error_or_for_another_location_lets_no_card_charge(quay):
     north = quay.north
     box = await quay.box()
-    north.answers["CARD"] = {"location": {"location_id": "elsewhere"}}
+    north.responses["CARD"] = {"location": {"location_id": "elsewhere"}}
     assert not await is_accepted(box)
     north.failures["tokens"] = envelope({"allowed": "ALLOWED", "token": north.token("OTHER")}, code=3000)
     assert not await is_accepted(box, "OTHER")
@@ -111,7 +111,7 @@ async def test_neither_a_list_nor_an_answer_brings_back_a_token_that_was_deleted
     ocpi.tokens.begin_comparison(party, quay.north.owner)
     ocpi.parties.change("north", registration=party.registration + 1)
     await asyncio.gather(ocpi.tokens.end_comparison(party, quay.north.owner, party.providers), ocpi.tokens.sweep())
-    await ocpi.tokens.note_answer(party, Token.model_validate(token), is_allowed=False)
+    await ocpi.tokens.note_response(party, Token.model_validate(token), is_allowed=False)
     assert not await ocpi.tokens.is_refused(party, quay.north.owner, "RFID", "CARD")
 
 

@@ -37,7 +37,7 @@ async def test_a_late_charge_is_billed_if_it_began_before_the_consent_ended(quay
 
 @at_quay
 async def test_a_late_charge_keeps_the_answer_of_a_provider_that_is_down_by_then(quay):
-    quay.north.answers["CARD"] = {}
+    quay.north.responses["CARD"] = {}
     box = await quay.box()
     assert await is_accepted(box)
     box.disconnect()
@@ -58,7 +58,7 @@ async def test_an_incomplete_refusal_refuses(quay, answer):
 @at_quay
 async def test_a_card_charges_only_at_the_evses_that_its_provider_allows(quay):
     await quay.do("PUT", "/v1/locations/quay", QUAY | {"evses": [{"point_id": POINT}, {"point_id": SECOND}]})
-    quay.north.answers["CARD"] = {"location": {"location_id": "quay", "evse_uids": [SECOND]}}
+    quay.north.responses["CARD"] = {"location": {"location_id": "quay", "evse_uids": [SECOND]}}
     box = await quay.box()
     assert await is_accepted(box)
     assert await box.begin("CARD") == "Blocked"
@@ -144,7 +144,7 @@ async def test_each_provider_of_a_platform_is_asked_served_and_billed_on_its_own
 async def test_a_platform_that_allows_a_card_is_not_asked_again_for_its_other_provider(quay):
     platform = Platform("both", "FR-ONE")
     platform.other_providers = ["FR-TWO"]
-    platform.answers["CARD"] = {}
+    platform.responses["CARD"] = {}
     await quay.connect(platform)
     assert await is_accepted(await quay.box())
     assert sum("/authorize" in request.url for request in platform.requests) == 1

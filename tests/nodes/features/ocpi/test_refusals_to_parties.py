@@ -112,7 +112,7 @@ async def test_a_token_that_its_party_no_longer_knows_is_refused(quay, response)
 @at_quay
 async def test_a_party_is_shown_no_card_unless_it_sends_drivers_and_answers_about_them(quay, what):
     north = quay.north
-    north.answers["CARD"] = {}
+    north.responses["CARD"] = {}
     match what:
         case "not accepted":
             await quay.connect(north, accept_drivers=False)
@@ -134,7 +134,7 @@ async def test_a_party_is_shown_no_card_unless_it_sends_drivers_and_answers_abou
 async def test_a_hub_is_left_to_find_the_owner_of_a_card(quay):
     hub = Platform("hub", "NL-HUB", "HUB")
     await quay.connect(hub, hub_clients=["FR-ONE"])
-    hub.answers["CARD"] = {"token": hub.token("CARD", owner="FR-ONE")}
+    hub.responses["CARD"] = {"token": hub.token("CARD", owner="FR-ONE")}
     assert await is_accepted(await quay.box())
 
 

@@ -11,7 +11,7 @@ from tests.nodes.features.ocpi.steps import DOWN, LATER, is_accepted, report_off
 
 
 async def show_card(quay, allowed):
-    quay.north.answers["CARD"] = {"allowed": allowed}
+    quay.north.responses["CARD"] = {"allowed": allowed}
     box = await quay.box()
     assert await is_accepted(box) is (allowed == "ALLOWED")
     box.disconnect()
@@ -32,7 +32,7 @@ async def show_card(quay, allowed):
 async def test_the_last_answer_before_an_offline_charge_decides(quay, before, at_report, ago_s, cdrs):
     for allowed in before:
         await show_card(quay, allowed)
-    quay.north.answers["CARD"] = {"allowed": at_report}
+    quay.north.responses["CARD"] = {"allowed": at_report}
     await quay.restart()
     await report_offline_charge(quay, ago_s)
     assert len(quay.north.cdrs) == cdrs
@@ -53,7 +53,7 @@ async def test_a_push_ends_the_refusal_of_an_unlisted_card(quay, ago_s, cdrs):
 async def test_a_station_hears_of_a_refusal_only_when_the_refusal_is_on_disk(quay, is_pushed):
     if is_pushed:
         await quay.push(quay.north, quay.north.token("CARD", "NEVER"))
-    quay.north.answers["CARD"] = {"allowed": "BLOCKED"}
+    quay.north.responses["CARD"] = {"allowed": "BLOCKED"}
     box = await quay.box()
     with quay.stalled_disk():
         asking = asyncio.create_task(is_accepted(box))
@@ -83,7 +83,7 @@ async def test_a_card_that_its_provider_did_not_know_yet_is_not_billed(quay):
     assert not await is_accepted(box)
     box.disconnect()
     await asyncio.sleep(200)
-    quay.north.answers["CARD"] = {}
+    quay.north.responses["CARD"] = {}
     await report_offline_charge(quay, 100)
     assert quay.north.cdrs == []
 
@@ -102,7 +102,7 @@ async def test_a_block_outlasts_a_new_registration(quay):
 async def test_a_block_between_authorize_and_start_ends_a_real_time_consent(quay):
     await quay.push(quay.north, quay.north.token("CARD", "NEVER"))
     await show_card(quay, "ALLOWED")
-    quay.north.answers["CARD"] = {"allowed": "BLOCKED"}
+    quay.north.responses["CARD"] = {"allowed": "BLOCKED"}
     await quay.push(quay.north, quay.north.token("CARD", "NEVER", valid=False))
     assert await report_offline_charge(quay, -2) != "Accepted"
     assert quay.north.cdrs == []
@@ -112,7 +112,7 @@ async def test_a_block_between_authorize_and_start_ends_a_real_time_consent(quay
 async def test_the_pass_of_a_whitelisted_card_ends_with_its_registration(quay):
     await quay.push(quay.north, quay.north.token("CARD"))
     await show_card(quay, "ALLOWED")
-    quay.north.answers.clear()
+    quay.north.responses.clear()
     await quay.connect(quay.north)
     assert await report_offline_charge(quay, -2) != "Accepted"
 

@@ -33,7 +33,7 @@ class Rig:
         parties = SimpleNamespace(by_name={PARTY.id: PARTY}, sends_drivers=lambda _name: True)
         self.pull = TokenPull(PARTY.id, self._clock, self.supervisor, parties, self, self)
 
-    async def answer(self, *pages):
+    async def respond(self, *pages):
         for reply in pages:
             self._pages.put_nowait(reply)
         await run_ready_tasks()
@@ -79,16 +79,16 @@ def page(*uids, total=None, next_url=None):
     ],
 )
 async def test_only_a_list_that_is_certainly_whole_ends_the_unlisted_tokens(rig, pages, is_whole):
-    await rig.answer(*pages)
+    await rig.respond(*pages)
     assert rig.compared == ([NORTH.owner] if is_whole else [])
 
 
 async def test_a_list_that_breaks_off_is_read_again_within_seconds_only_once(rig):
-    await rig.answer(page("A"), FAILED, page("B"), FAILED, page("C"))
+    await rig.respond(page("A"), FAILED, page("B"), FAILED, page("C"))
     assert rig.stored == ["A", "B"]
 
 
 async def test_a_page_from_before_a_new_registration_is_dropped(rig):
     rig.pull.begin_anew()
-    await rig.answer(page("OLD"), page("NEW"))
+    await rig.respond(page("OLD"), page("NEW"))
     assert rig.stored == ["NEW"]

@@ -17,8 +17,8 @@ from nodes.features.partners.messages import Entry
 from nodes.features.partners.queries import Loaded
 from nodes.features.partners.service import Partners
 from nodes.requests.actions import AskPartner, ReadPoint
-from nodes.responses.answer import Answer
-from nodes.responses.problems import NOT_FOUND, error_answer, problem
+from nodes.responses.problems import NOT_FOUND, error_response, problem
+from nodes.responses.response import Response
 from nodes.store.journal import Journal
 from nodes.util.hooks import ExtensionPoint
 from nodes.util.supervisor import Supervisor
@@ -28,12 +28,12 @@ from tests.nodes.manual_clock import ManualClock
 
 BOTH_WAYS = Terms(accept_drivers=True, send_drivers=True)
 ANAS = Contract(id=CONTRACT, partner=OWNER, driver_id="ana", secret="secret", created_ms=0)
-DOWN = error_answer(PeerUnreachable(OWNER, "down"))
+DOWN = error_response(PeerUnreachable(OWNER, "down"))
 MISSING = problem(NOT_FOUND, "no such thing")
 
 
-def answer_of(body, status=200):
-    return Answer(status, orjson.dumps(body))
+def response_of(body, status=200):
+    return Response(status, orjson.dumps(body))
 
 
 class Disk:
@@ -96,8 +96,8 @@ class Disk:
     def find_authorization(self, authorization_id):
         return next((row for row in self.all(Authorization) if row.id == authorization_id), None)
 
-    def find_answer(self, key):
-        return answer_of({}) if key == "answered" else None
+    def find_response(self, key):
+        return response_of({}) if key == "answered" else None
 
 
 class Rig:
@@ -111,7 +111,7 @@ class Rig:
         self.clock = clock or TrustedClock(ManualClock(NOW_MS))
         self.view = SimpleNamespace(nodes={})
         self.sent = []
-        self.replies = {"ReadPoint": answer_of(asdict(PUBLISHED)), "Totals": DOWN}
+        self.replies = {"ReadPoint": response_of(asdict(PUBLISHED)), "Totals": DOWN}
         agreed = [Partner(id=node_id, own=BOTH_WAYS, theirs=BOTH_WAYS) for node_id in (OWNER, THIRD)]
         actor = SimpleNamespace(
             config=SimpleNamespace(node_id=HOME, limits=Limits(list_ms=60_000)),

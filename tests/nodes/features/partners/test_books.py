@@ -14,10 +14,10 @@ from nodes.features.partners import agreements, disputes
 from nodes.features.partners.messages import MonthTotals, Totals
 from nodes.features.partners.publications import Publications
 from nodes.requests.actions import AskPartner
-from nodes.responses.answer import Answer
+from nodes.responses.response import Response
 from tests.nodes.features.partners.companies import NOT_VOUCHED
 from tests.nodes.features.partners.examples import BOOKED, MONTH, OWNER, POINT, THIRD, bill_of, credit_of, sync_of
-from tests.nodes.features.partners.rig import ANAS, BOTH_WAYS, DOWN, MISSING, Rig, answer_of, entry_of
+from tests.nodes.features.partners.rig import ANAS, BOTH_WAYS, DOWN, MISSING, Rig, entry_of, response_of
 from tests.nodes.manual_clock import run_ready_tasks
 
 
@@ -30,12 +30,12 @@ async def rig():
 
 def reply_with(*bills, **changes):
     reply = sync_of(terms=BOTH_WAYS, entries=list(map(entry_of, bills)), **changes)
-    return Answer(200, reply.model_dump_json().encode())
+    return Response(200, reply.model_dump_json().encode())
 
 
-def in_turn(*answers):
+def in_turn(*responses):
     """Return a partner that gives these responses, and then has nothing new."""
-    left = iter(answers)
+    left = iter(responses)
     return lambda *_: next(left, None) or reply_with()
 
 
@@ -74,7 +74,7 @@ async def test_the_operator_is_told_why_an_agreement_doesnt_work(rig, own, troub
 
 async def test_only_a_node_sends_a_partners_message(rig):
     with pytest.raises(Forbidden, match="only another node"):
-        await rig.partners.answer(AskPartner("Totals", {"sent_key": "", "received_key": "", "months": {}}), None)
+        await rig.partners.respond(AskPartner("Totals", {"sent_key": "", "received_key": "", "months": {}}), None)
 
 
 async def test_a_bill_under_another_partners_contract_is_refused(rig):
@@ -171,9 +171,9 @@ def totals_of(incl_minor):
 async def test_totals_include_the_latest_bill_and_a_difference_is_noted(rig):
     await rig.take(bill_of())
     comparisons = rig.partners.comparisons
-    assert (await comparisons.answer(OWNER, totals_of(500))).months[MONTH].payable == {"BRL": 500}
+    assert (await comparisons.respond(OWNER, totals_of(500))).months[MONTH].payable == {"BRL": 500}
     assert comparisons.notes(OWNER, MONTH) == []
-    await comparisons.answer(OWNER, totals_of(600))
+    await comparisons.respond(OWNER, totals_of(600))
     assert [note.text for note in comparisons.notes(OWNER, MONTH)] == [
         "owner's bills of 2001-09 add up to 5.00 BRL here, but to 6.00 BRL at owner"
     ]
@@ -184,13 +184,13 @@ async def test_totals_are_not_compared_if_a_bill_arrives_while_they_are_read(rig
     rig.disk.on_read = lambda _name: rig.agreements.change(OWNER, received_key=next(keys))
     comparisons = rig.partners.comparisons
     await comparisons.compare(OWNER, None)
-    assert (await comparisons.answer(OWNER, totals_of(500))).months == {}
+    assert (await comparisons.respond(OWNER, totals_of(500))).months == {}
     assert (rig.sent, comparisons.notes(OWNER, MONTH)) == ([], [])
 
 
 @pytest.mark.parametrize("status", [429, 500])
 async def test_a_busy_owner_is_not_taken_to_hide_its_point(rig, status):
-    rig.replies["ReadPoint"] = answer_of({}, status)
+    rig.replies["ReadPoint"] = response_of({}, status)
     with pytest.raises(PeerTimeout):
         await Publications(rig.view, rig.send).point(POINT)
 

@@ -142,8 +142,8 @@ def test_a_home_that_lacks_a_card_cannot_claim_it():
     owner = Blinding(secrets.token_bytes)
     home = Blinding(secrets.token_bytes)
     question = owner.question(CARD, B)
-    assert owner.is_found(home.answer(question, ["OTHER", CARD]))
-    assert not owner.is_found(home.answer(question, ["OTHER"]))
+    assert owner.is_found(home.respond(question, ["OTHER", CARD]))
+    assert not owner.is_found(home.respond(question, ["OTHER"]))
     assert not owner.is_found(CardsFound(blinded=question.blinded, cards=[question.blinded]))
     with pytest.raises(ValueError, match="shared key"):
         owner.is_found(CardsFound(blinded="0" * 64, cards=["0" * 64]))

@@ -55,7 +55,7 @@ async def test_a_node_with_the_name_of_an_outside_party_neither_books_nor_checks
     with pytest.raises(NoAgreement, match="outside party"):
         await rig.partners.check_agreement(OWNER, "key")
     with pytest.raises(NoAgreement, match="outside party"):
-        await rig.partners.answer(AskPartner("VouchCard", {"id_tag": "CARD"}), OWNER)
+        await rig.partners.respond(AskPartner("VouchCard", {"id_tag": "CARD"}), OWNER)
 
 
 async def test_no_index_of_cards_is_built_for_a_node_without_an_agreement(rig):

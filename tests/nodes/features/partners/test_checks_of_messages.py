@@ -20,7 +20,7 @@ from nodes.features.partners.messages import Entry, VouchCard
 from nodes.features.partners.publications import tariff_from
 from nodes.features.partners.schemas import StatementParameters
 from nodes.features.trips.replies import checked_preparation
-from nodes.responses.answer import Answer
+from nodes.responses.response import Response
 from tests.nodes.features.partners.companies import NOT_VOUCHED
 from tests.nodes.features.partners.examples import (
     BOOKED,
@@ -343,4 +343,4 @@ def test_a_prepared_stop_other_than_the_asked_one_counts_as_a_lost_response(chan
         "witness": [1, 1],
     }
     asked = PrepareStop(f"{HOME}.trip.t1-1", 0, CONTRACT, START_MS, NOW_MS)
-    assert checked_preparation(Answer(201, orjson.dumps(stop | changes)), POINT, asked).status == status
+    assert checked_preparation(Response(201, orjson.dumps(stop | changes)), POINT, asked).status == status

@@ -15,7 +15,7 @@ from nodes.domain.billing.rules import credit_of
 from nodes.errors import StaleEpoch
 from nodes.features.partners import disputes, queries
 from nodes.features.partners.messages import Entry, Sync
-from nodes.responses.answer import Answer
+from nodes.responses.response import Response
 from tests.nodes.features.partners.companies import (
     A,
     B,
@@ -76,7 +76,7 @@ async def test_only_a_node_of_the_company_fences_another(net, monkeypatch, is_pa
 async def test_only_a_node_of_the_company_forks_another(net, monkeypatch, is_partner):
     if is_partner:
         await agree(net)
-    longer = Answer(200, ConfirmedPosition(of=A, epoch=1, ver=10**6, vouched=True).model_dump_json().encode())
+    longer = Response(200, ConfirmedPosition(of=A, epoch=1, ver=10**6, vouched=True).model_dump_json().encode())
     monkeypatch.setattr(net.nodes[B].replication, "attested", lambda _: longer)
     await net.nodes[A].rollback_detector.check()
     assert (net.nodes[A].forked is None) is is_partner
@@ -148,12 +148,12 @@ async def test_no_more_bills_are_taken_while_too_many_are_disputed(net, bill, mo
 
 async def test_a_repeated_entry_ends_the_exchange(net, bill, monkeypatch):
     exchange = net.nodes[B].partners.exchange
-    answer = net.nodes[B].partners.exchange.answer
+    respond = net.nodes[B].partners.exchange.respond
 
     async def from_the_first(sender, message):
-        return await answer(sender, message.model_copy(update={"received": 0}))
+        return await respond(sender, message.model_copy(update={"received": 0}))
 
-    monkeypatch.setattr(exchange, "answer", from_the_first)
+    monkeypatch.setattr(exchange, "respond", from_the_first)
     monkeypatch.setattr("nodes.features.partners.exchange._IDLE_ROUNDS_MAX", 3)
     found = await statement(net, A, B)
     assert (found["payable"], "it repeats bills" in found["notes"][0]) == (brl(bill.incl_minor, 1), True)

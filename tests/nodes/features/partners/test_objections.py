@@ -11,7 +11,7 @@ from nodes.domain.partners.objections import Knowledge, impossible_time
 from nodes.errors import PeerTimeout
 from nodes.features.partners import queries
 from nodes.features.partners.publications import Publications, digest_of
-from nodes.responses.problems import error_answer
+from nodes.responses.problems import error_response
 from tests.nodes.features.partners.companies import (
     NOT_VOUCHED,
     A,
@@ -160,7 +160,7 @@ async def test_a_point_that_was_not_read_at_the_booking_is_read_with_the_bill(ne
 
 async def test_a_bill_waits_while_its_owner_fails_to_show_the_tariff(net, under_tariff, monkeypatch):
     async def fail(*_):
-        return error_answer(PeerTimeout(B, "down"))
+        return error_response(PeerTimeout(B, "down"))
 
     publications = net.nodes[A].partners.books._publications
     publications._digests.clear()

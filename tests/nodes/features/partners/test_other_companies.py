@@ -25,15 +25,15 @@ from nodes.domain.partners.contract import contract_id
 from nodes.errors import PeerUnreachable
 from nodes.features.partners.contracts import CONTRACT_TOKEN
 from nodes.features.partners.messages import Entry
-from nodes.features.trips.answers import is_unknown
 from nodes.features.trips.replies import checked_preparation
+from nodes.features.trips.responses import is_unknown
 from nodes.ports import Message
 from nodes.requests.actions import ReadBookings, ReadDecision, ReadPoint, ReadStop
 from nodes.requests.claims import PING_PAYLOAD, Claim
 from nodes.requests.principal import Role
 from nodes.requests.request import Request
-from nodes.responses.answer import Answer
 from nodes.responses.problems import STALE_EPOCH, problem
+from nodes.responses.response import Response
 from nodes.util.clocks import MachineTime
 from tests.nodes.attacks.network import Caller
 from tests.nodes.features.drivers.companies import Companies, companies
@@ -126,18 +126,18 @@ def lie(net, kind, make):
     honest = dispatcher.handle
 
     async def handle(request, *, forwarded_by=None):
-        answer = await dispatcher.catch_errors(honest(request, forwarded_by=forwarded_by))
-        return make(answer) if isinstance(request.action, kind) and forwarded_by else answer
+        response = await dispatcher.catch_errors(honest(request, forwarded_by=forwarded_by))
+        return make(response) if isinstance(request.action, kind) and forwarded_by else response
 
     dispatcher.handle = handle
 
 
 def says(status, body):
-    return lambda _: Answer(status, orjson.dumps(body))
+    return lambda _: Response(status, orjson.dumps(body))
 
 
 def changed(**members):
-    return lambda answer: Answer(answer.status, orjson.dumps(answer.json() | members))
+    return lambda response: Response(response.status, orjson.dumps(response.json() | members))
 
 
 def window(net, hours=10):
@@ -177,7 +177,7 @@ async def test_a_reply_without_a_decision_leaves_a_stop_in_doubt(two, decision):
         says(409, {"type": "x"}),
         says(409, {"type": "x\0", "detail": ""}),
         says(409, {"type": "x", "detail": "x" * 70_000}),
-        lambda answer: Answer(200, answer.body),
+        lambda response: Response(200, response.body),
         changed(point_id=5),
         changed(point_id=f"{A}.a"),
         changed(id=f"{A}.a.r1-1"),
@@ -379,7 +379,7 @@ async def test_a_list_survives_a_deep_member(two):
     await agree(two)
     await ok(driver(two, "ana").reserve(f"{B}.a"), 201)
     deep = b'"x":' + b"[" * 300 + b"]" * 300 + b',"point_id"'
-    lie(two, ReadBookings, lambda answer: Answer(200, answer.body.replace(b'"point_id"', deep, 1)))
+    lie(two, ReadBookings, lambda response: Response(200, response.body.replace(b'"point_id"', deep, 1)))
     assert (await driver(two, "ana").get("/v1/reservations")).status == 200
 
 
@@ -412,9 +412,9 @@ async def test_a_credit_of_a_negative_bill_isnt_owed(two):
 async def sends(net, entries):
     """Have B's Sync bring these entries once, and B echo A's totals."""
     partners = net.nodes[B].partners
-    honest = partners.exchange.answer
+    honest = partners.exchange.respond
 
-    async def answer(sender, message):
+    async def respond(sender, message):
         reply = await honest(sender, message)
         reply.entries = [entries.pop(0) for _ in list(entries)]
         return reply
@@ -422,8 +422,8 @@ async def sends(net, entries):
     async def totals(_partner, theirs):
         return type(theirs)(sent_key="x", received_key="x", months={})
 
-    partners.exchange.answer = answer
-    partners.comparisons.answer = totals
+    partners.exchange.respond = respond
+    partners.comparisons.respond = totals
 
 
 async def test_a_cancelled_booking_isnt_billed(two):

@@ -9,16 +9,16 @@ from nodes.errors import NodeBusy, PeerTimeout
 from nodes.features.partners.vouching import Vouching, _may_know_better, _most_cautious
 from nodes.requests.principal import Role
 from nodes.requests.request import Request
-from nodes.responses.answer import Answer
-from nodes.responses.problems import NO_AGREEMENT, NOT_FOUND, UNKNOWN_NODE, error_answer, problem
+from nodes.responses.problems import NO_AGREEMENT, NOT_FOUND, UNKNOWN_NODE, error_response, problem
+from nodes.responses.response import Response
 from tests.nodes.features.partners.companies import A, agree
 
-BUSY = error_answer(NodeBusy("full"))
-LOST = error_answer(PeerTimeout("b1", "lost"))
+BUSY = error_response(NodeBusy("full"))
+LOST = error_response(PeerTimeout("b1", "lost"))
 MISSING = problem(NOT_FOUND, "no such reservation")
 UNASKED = problem(UNKNOWN_NODE, "b2 knows no node b1")
 REFUSED = problem(NO_AGREEMENT, "none")
-EMPTY = Answer(200, b'{"items":[]}')
+EMPTY = Response(200, b'{"items":[]}')
 
 
 @pytest.mark.parametrize(

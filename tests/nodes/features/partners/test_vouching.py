@@ -28,7 +28,7 @@ from tests.nodes.features.partners.examples import (
     THIRD,
     foreign_nodes_of,
 )
-from tests.nodes.features.partners.rig import BOTH_WAYS, DOWN, MISSING, Rig, answer_of
+from tests.nodes.features.partners.rig import BOTH_WAYS, DOWN, MISSING, Rig, response_of
 
 SIBLING = "home1"
 """The first node of the home's company."""
@@ -37,7 +37,7 @@ GUEST = contract_id(b"twelve bytes", OWNER)
 RESERVE = Reserve("ana", NOW_MS, NOW_MS + HOUR_MS)
 READ = ReadReservation(BOOKED.id, "ana")
 STOP = PrepareStop(f"{HOME}.trip.t1-1", 0, "ana", NOW_MS, NOW_MS + HOUR_MS)
-CONFIRMED = answer_of({"id": BOOKED.id}, 201)
+CONFIRMED = response_of({"id": BOOKED.id}, 201)
 CARD = Card(id_tag="CARD", driver_id="ana", created_ms=0)
 
 
@@ -138,7 +138,7 @@ def test_a_node_without_terms_takes_no_request_that_another_has_relayed(rig):
         (RESERVE, DOWN, False, [SIBLING]),  # it may have booked
         (READ, DOWN, False, [SIBLING, OWNER]),
         (READ, MISSING, False, [SIBLING, OWNER]),
-        (READ, answer_of({"items": []}), False, [SIBLING, OWNER]),
+        (READ, response_of({"items": []}), False, [SIBLING, OWNER]),
     ],
 )
 async def test_the_companys_next_node_is_tried_only_if_it_may_know_better(rig, action, of_sibling, is_relayed, asked):
@@ -153,7 +153,7 @@ async def test_a_booking_is_vouched_for_on_disk_before_the_partner_hears_of_it(r
 
 
 async def test_a_read_makes_neither_a_contract_nor_an_authorization(rig):
-    rig.replies["ReadReservation"] = answer_of({"id": BOOKED.id})
+    rig.replies["ReadReservation"] = response_of({"id": BOOKED.id})
     assert (await forward(rig, replace(READ, driver_id="bia"))).status == 200
     assert (await rig.stored(Contract), await rig.stored(Authorization)) == ([], [])
 
@@ -166,13 +166,13 @@ async def test_a_home_sends_no_request_for_any_point_to_a_partner(rig):
 
 async def test_under_an_agreement_plugging_in_starts_no_further_reservation(rig):
     rig.replies["PlugIn"] = rig.replies["StartReservation"] = CONFIRMED
-    rig.replies["ReadBookings"] = answer_of({"items": [{"start_ms": NOW_MS, "id": BOOKED.id}]})
+    rig.replies["ReadBookings"] = response_of({"items": [{"start_ms": NOW_MS, "id": BOOKED.id}]})
     assert (await forward(rig, PlugIn("ana"))).status == 201
     assert rig.sent == [("PlugIn", OWNER)]
 
 
 async def test_a_partners_401_doesnt_sign_the_driver_out(rig):
-    rig.replies["ReadReservation"] = answer_of({}, 401)
+    rig.replies["ReadReservation"] = response_of({}, 401)
     assert (await forward(rig, READ)).status == 504
 
 
@@ -197,7 +197,7 @@ async def test_after_an_agreements_end_only_a_repeated_booking_is_sent(rig, driv
 @pytest.mark.parametrize("driver_id", ["ana", "bia"])
 async def test_after_an_agreements_end_nothing_starts_without_a_reservation(rig, driver_id):
     rig.agreements.change(OWNER, own=Terms())
-    rig.replies["ReadBookings"] = answer_of({"items": [{"start_ms": NOW_MS, "id": "../no-reservation"}]})
+    rig.replies["ReadBookings"] = response_of({"items": [{"start_ms": NOW_MS, "id": "../no-reservation"}]})
     rig.replies["StartReservation"] = CONFIRMED
     assert is_problem(await forward(rig, PlugIn(driver_id)), NO_AGREEMENT)
 
@@ -216,7 +216,7 @@ async def test_after_an_agreements_end_nothing_starts_without_a_reservation(rig,
 async def test_only_a_late_cancellation_leaves_an_authorization_for_its_fee(rig, from_ms, stated, until_ms):
     if from_ms is not None:
         await rig.disk.flushed(rig.disk.register(replace(BOOKED, from_ms=from_ms, until_ms=from_ms + HOUR_MS)))
-    await rig.partners.vouching.on_answer(Request(POINT, Cancel(BOOKED.id)), answer_of(stated))
+    await rig.partners.vouching.on_response(Request(POINT, Cancel(BOOKED.id)), response_of(stated))
     assert [authorization.until_ms for authorization in await rig.stored(Authorization)] == until_ms
 
 
@@ -309,7 +309,7 @@ async def test_a_cards_check_ends_when_the_card_is_deleted_or_blocked(rig, card,
     assert check.covers(NOW_MS + 1) == is_open
 
 
-ACCEPTED = answer_of({"status": "ACCEPTED", "contract_id": GUEST})
+ACCEPTED = response_of({"status": "ACCEPTED", "contract_id": GUEST})
 
 
 def claimed_by(*homes):
@@ -317,7 +317,7 @@ def claimed_by(*homes):
 
     def find(request, node_id):
         question = FindCard.model_validate(request.action.message)
-        return answer_of(Blinding(os.urandom).answer(question, ["CARD"] if node_id in homes else []).model_dump())
+        return response_of(Blinding(os.urandom).respond(question, ["CARD"] if node_id in homes else []).model_dump())
 
     return find
 
@@ -334,7 +334,7 @@ async def show_card(rig, found, vouched):
     ("homes", "vouched", "result"),
     [
         ([OWNER], ACCEPTED, GUEST),
-        ([OWNER], answer_of({"status": "BLOCKED"}), CardStatus.BLOCKED),
+        ([OWNER], response_of({"status": "BLOCKED"}), CardStatus.BLOCKED),
         ([OWNER], DOWN, None),
         ([], ACCEPTED, None),
         ([OWNER, THIRD], ACCEPTED, None),
@@ -355,6 +355,6 @@ async def test_a_known_card_outlasts_its_homes_outage_as_agreed_but_not_its_dele
 
 async def test_a_booking_is_neither_stored_nor_sent_while_the_database_is_locked(rig):
     rig.disk.is_locked = True
-    answer = await forward(rig, RESERVE)
-    assert (answer.status, answer.json()["outcome"]) == (503, "none")
+    response = await forward(rig, RESERVE)
+    assert (response.status, response.json()["outcome"]) == (503, "none")
     assert (rig.sent, await rig.stored(Authorization)) == ([], [])

@@ -74,12 +74,12 @@ def feature(**changes: Any) -> dict[str, Any]:
 
 def evse(number: int, **changes: Any) -> dict[str, Any]:
     """The example's Location with only that EVSE, and changes to its only or second connector."""
-    answer: dict[str, Any] = copy.deepcopy(LOCATIONS)
-    chosen = answer["data"][0]["evses"][number]
+    response: dict[str, Any] = copy.deepcopy(LOCATIONS)
+    chosen = response["data"][0]["evses"][number]
     connector = chosen["connectors"][-1] | changes
     chosen["connectors"] = [{key: value for key, value in connector.items() if value is not ...}]
-    answer["data"][0]["evses"] = [chosen]
-    return answer
+    response["data"][0]["evses"] = [chosen]
+    return response
 
 
 def openstreetmap(kind: str = "node", coordinates: Any = (9.1, 48.1), **tags: str) -> dict[str, Any]:

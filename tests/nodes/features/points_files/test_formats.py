@@ -150,17 +150,17 @@ def test_a_bad_connector_is_named_and_found(file: File, changes: dict[str, Any],
 @pytest.mark.parametrize("latitude", ["12,97", "", "12.9.7", "N12.9", "1e1", "nan", None, True])
 def test_coordinates_that_are_no_degrees_are_refused(file: File, latitude: object) -> None:
     """OCPI writes them as text, and text can hold anything."""
-    answer = evse(1)
-    answer["data"][0]["evses"][0]["coordinates"]["latitude"] = latitude
-    [message] = file.messages(answer)
+    response = evse(1)
+    response["data"][0]["evses"][0]["coordinates"]["latitude"] = latitude
+    [message] = file.messages(response)
     assert message.startswith("data[0].evses[0].coordinates.latitude: expected degrees with a decimal point")
 
 
 def test_coordinates_out_of_range_are_found_in_the_text(file: File) -> None:
     """The range is the domain's, the place is the file's."""
-    answer = evse(0)
-    answer["data"][0]["coordinates"]["latitude"] = "98.5"
-    assert file.messages(answer) == ["data[0].coordinates.latitude: expected at most 90, found 98.5"]
+    response = evse(0)
+    response["data"][0]["coordinates"]["latitude"] = "98.5"
+    assert file.messages(response) == ["data[0].coordinates.latitude: expected at most 90, found 98.5"]
 
 
 @pytest.mark.parametrize(
@@ -174,9 +174,9 @@ def test_coordinates_out_of_range_are_found_in_the_text(file: File) -> None:
 )  # fmt: skip
 def test_a_tariff_that_cannot_be_read_is_refused(file: File, changes: dict[str, Any], message: str) -> None:
     """With the place in the tariff."""
-    answer = evse(0)
-    answer["tariffs"][0] |= changes
-    [problem] = file.messages(answer)
+    response = evse(0)
+    response["tariffs"][0] |= changes
+    [problem] = file.messages(response)
     assert problem.startswith(f"tariffs[0].{message}")
 
 
@@ -194,10 +194,10 @@ def test_a_tariff_that_is_not_one_price_for_a_kwh_is_kept_whole(
     file: File, changes: dict[str, Any], price: int
 ) -> None:
     """A price that leaves out the parking fee is a wrong price."""
-    answer = evse(0)
-    assert file.read(answer)[0].spec.tariff is None
-    answer["tariffs"][0] |= changes
-    [entry] = file.read(answer)
+    response = evse(0)
+    assert file.read(response)[0].spec.tariff is None
+    response["tariffs"][0] |= changes
+    [entry] = file.read(response)
     assert (entry.spec.tariff, entry.spec.price_per_kwh_minor) == ("t1", price)
 
 
@@ -231,10 +231,10 @@ def test_the_valid_tariff_gives_the_price_before_tax(
     file: File, tariffs: list[dict[str, Any]], price: int, warnings: list[str]
 ) -> None:
     """Free tariffs have no price of energy, and prices before tax often have four decimals."""
-    answer = evse(0) | {"tariffs": tariffs}
-    answer["data"][0]["evses"][0]["connectors"][0]["tariff_ids"] = ["T1", "T2"]
+    response = evse(0) | {"tariffs": tariffs}
+    response["data"][0]["evses"][0]["connectors"][0]["tariff_ids"] = ["T1", "T2"]
     path = file.folder / "l.json"
-    path.write_text(json.dumps(answer), encoding="utf-8")
+    path.write_text(json.dumps(response), encoding="utf-8")
     read = read_points_file(path, at=datetime(2026, 6, 1, tzinfo=UTC))
     assert (read.entries[0].spec.price_per_kwh_minor, read.warnings) == (price, warnings)
 
@@ -257,15 +257,15 @@ def test_a_voltage_between_phases_is_noticed(file: File) -> None:
 
 def test_what_has_no_points_does_not_stop_the_others(file: File) -> None:
     """A Location may have no EVSEs, and an EVSE a household socket."""
-    answer = evse(1)
-    [location] = answer["data"]
+    response = evse(1)
+    [location] = response["data"]
     domestic = {"uid": "E9", "connectors": [{"standard": "DOMESTIC_F"}]}
-    answer["data"] = [
+    response["data"] = [
         {name: value for name, value in location.items() if name != "evses"},
         location | {"evses": [*location["evses"], domestic]},
     ]
     path = file.folder / "l.json"
-    path.write_text(json.dumps(answer), encoding="utf-8")
+    path.write_text(json.dumps(response), encoding="utf-8")
     read = read_points_file(path)
     assert [entry.slug for entry in read.entries] == ["br-rec-e2"]
     assert read.warnings == [
@@ -277,21 +277,21 @@ def test_what_has_no_points_does_not_stop_the_others(file: File) -> None:
 @pytest.mark.parametrize("name", [None, "", "  "])
 def test_the_address_stands_in_for_a_missing_name(file: File, name: str | None) -> None:
     """Many servers write an empty text for none."""
-    answer = evse(1)
-    answer["data"][0]["name"] = name
-    assert file.read(answer)[0].spec.name == "Praça da Sé, 1"
+    response = evse(1)
+    response["data"][0]["name"] = name
+    assert file.read(response)[0].spec.name == "Praça da Sé, 1"
 
 
 def test_a_default_price_stands_in_for_a_tariff_that_cannot_be_read(file: File) -> None:
     """An operator's export can't be edited to correct its tariffs. Simulations go without a price."""
     path = file.folder / "l.json"
-    answer = evse(0) | {"tariffs": [tariff(0.1, "PARKING")]}
-    path.write_text(json.dumps(answer), encoding="utf-8")
+    response = evse(0) | {"tariffs": [tariff(0.1, "PARKING")]}
+    path.write_text(json.dumps(response), encoding="utf-8")
     ignored = "tariffs that can't be used are ignored (T1)"
     assumed = read_points_file(path, assumes=True)
     assert assumed.entries[0].spec.price_per_kwh_minor == 0
     assert assumed.warnings == [ignored, "the price isn't given, and assumed to be 0 (br-rec-e1)"]
-    path.write_text(json.dumps(answer | {"defaults": {"price_per_kwh_minor": 7}}), encoding="utf-8")
+    path.write_text(json.dumps(response | {"defaults": {"price_per_kwh_minor": 7}}), encoding="utf-8")
     read = read_points_file(path)
     replaced = "tariffs that aren't a single price per kWh are ignored (T1)"
     assert (read.entries[0].spec.price_per_kwh_minor, read.warnings) == (7, [replaced])
@@ -300,29 +300,29 @@ def test_a_default_price_stands_in_for_a_tariff_that_cannot_be_read(file: File) 
 def test_a_default_price_replaces_a_tariff_with_fees(file: File) -> None:
     """Files of released versions rely on it."""
     path = file.folder / "l.json"
-    answer = evse(0) | {"tariffs": [tariff(0.1, "TIME")], "defaults": {"price_per_kwh_minor": 7}}
-    path.write_text(json.dumps(answer), encoding="utf-8")
+    response = evse(0) | {"tariffs": [tariff(0.1, "TIME")], "defaults": {"price_per_kwh_minor": 7}}
+    path.write_text(json.dumps(response), encoding="utf-8")
     spec = read_points_file(path).entries[0].spec
     assert (spec.price_per_kwh_minor, spec.tariff) == (7, None)
 
 
 def test_the_price_nearest_to_the_plug_counts(file: File) -> None:
     """Connector before EVSE before Location before tariff before defaults."""
-    answer = evse(0)
-    answer["defaults"] = {"price_per_kwh_minor": 1}
-    assert file.read(answer)[0].spec.price_per_kwh_minor == 250
-    location = answer["data"][0]
+    response = evse(0)
+    response["defaults"] = {"price_per_kwh_minor": 1}
+    assert file.read(response)[0].spec.price_per_kwh_minor == 250
+    location = response["data"][0]
     for price, level in enumerate([location, location["evses"][0], location["evses"][0]["connectors"][0]], 2):
         level["price_per_kwh_minor"] = price
-        assert file.read(answer)[0].spec.price_per_kwh_minor == price
+        assert file.read(response)[0].spec.price_per_kwh_minor == price
 
 
 def test_a_default_price_serves_where_there_is_no_tariff(file: File) -> None:
     """OCPI sends tariffs apart from locations."""
-    answer = evse(0)
-    del answer["tariffs"]
-    answer["defaults"] = {"price_per_kwh_minor": 1, "currency": "EUR"}
-    assert (file.read(answer)[0].spec.price_per_kwh_minor, file.read(answer)[0].spec.currency) == (1, "EUR")
+    response = evse(0)
+    del response["tariffs"]
+    response["defaults"] = {"price_per_kwh_minor": 1, "currency": "EUR"}
+    assert (file.read(response)[0].spec.price_per_kwh_minor, file.read(response)[0].spec.currency) == (1, "EUR")
 
 
 def test_nacs_is_read_by_the_name_of_its_standard(file: File) -> None:

@@ -41,29 +41,29 @@ def test_the_native_format_has_the_released_digest(tmp_path: Path) -> None:
 
 
 def _nameless() -> dict[str, Any]:
-    answer = evse(1)
-    location = answer["data"][0]
+    response = evse(1)
+    location = response["data"][0]
     location["name"] = ""
     location["evses"].append(location["evses"][0] | {"uid": "x"})
-    return answer
+    return response
 
 
 def _expired() -> dict[str, Any]:
-    answer = evse(0)
-    answer["data"][0]["evses"][0]["connectors"][0]["tariff_ids"] = ["old", "T1"]
+    response = evse(0)
+    response["data"][0]["evses"][0]["connectors"][0]["tariff_ids"] = ["old", "T1"]
     component = {"type": "ENERGY", "price": 1.5}
     old = {"id": "old", "currency": "EUR", "end_date_time": "2020-01-01T00:00:00Z"}
-    answer["tariffs"].append(old | {"elements": [{"price_components": [component]}]})
-    return answer
+    response["tariffs"].append(old | {"elements": [{"price_components": [component]}]})
+    return response
 
 
 def _taxed() -> dict[str, Any]:
-    answer = evse(0)
-    answer["tariffs"][0] |= {
+    response = evse(0)
+    response["tariffs"][0] |= {
         "tax_included": "YES",
         "elements": [{"price_components": [{"type": "ENERGY", "price": 2.5, "vat": 25}]}],
     }
-    return answer
+    return response
 
 
 @pytest.mark.parametrize(

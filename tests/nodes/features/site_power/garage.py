@@ -157,9 +157,9 @@ class Garage:
         return [point[member] for point in self.state()["points"]]
 
     async def ask(self, point_id: str, action: Any) -> Any:
-        answer = await self.node.handle(Request(point_id, action))
-        assert answer.status < 300, answer.body
-        return orjson.loads(answer.body)
+        response = await self.node.handle(Request(point_id, action))
+        assert response.status < 300, response.body
+        return orjson.loads(response.body)
 
 
 class Charger:

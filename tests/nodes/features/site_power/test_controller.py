@@ -368,8 +368,8 @@ def test_points_join_and_leave_while_cars_charge(tmp_path: Path, version: Versio
         garage.define(limit_w=LIMIT_W, scheduler="equal_share")
         await garage.wait(300)
         assert garage.drawn_w() == [6_900, 6_900]
-        answer = await garage.operator.command("CP1", "ClearChargingProfile", {})
-        assert (answer.status, "is in a site" in orjson.loads(answer.body)["detail"]) == (422, True)
+        response = await garage.operator.command("CP1", "ClearChargingProfile", {})
+        assert (response.status, "is in a site" in orjson.loads(response.body)["detail"]) == (422, True)
         garage.define(limit_w=MIN_W, points=[first.point_id])
         await garage.wait(15)
         assert garage.drawn_w() == [MIN_W, MAX_W]
@@ -549,7 +549,7 @@ def test_a_car_that_asks_for_power_gets_its_share_and_states_its_needs(tmp_path:
         needs = {"requestedEnergyTransfer": "AC_three_phase", "departureTime": time_text(leaves_ms)}
         actor = garage.node.stations.actor("CP1")
         payload = {"evseId": 1, "chargingNeeds": needs | {"acChargingParameters": car}}
-        assert await actor.answer(actor.dialect, "NotifyEVChargingNeeds", payload) == {"status": "Accepted"}
+        assert await actor.respond(actor.dialect, "NotifyEVChargingNeeds", payload) == {"status": "Accepted"}
         session = await garage.ask(first.point_id, ReadSession(garage.of_points("session_id")[0]))
         assert (session["departure_ms"], session["wanted_wh"] - session["energy_wh"]) == (leaves_ms, 20_000)
         await garage.wait(30)

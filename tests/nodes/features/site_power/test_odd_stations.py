@@ -42,14 +42,14 @@ def _findings(garage: Garage) -> Any:
 
 def _refuse(charger: Charger, is_refused: Any) -> None:
     """Have a station answer the calls that a function selects with NotImplemented."""
-    answer = charger.station.dialect.answer
+    respond = charger.station.dialect.respond
 
     async def choosy(action: str, payload: Any) -> Any:
         if is_refused(action, payload):
             raise CallFailed(ErrorCode.NOT_IMPLEMENTED, action)
-        return await answer(action, payload)
+        return await respond(action, payload)
 
-    charger.station.dialect.answer = choosy
+    charger.station.dialect.respond = choosy
 
 
 @pytest.mark.parametrize("version", VERSIONS)

@@ -82,22 +82,22 @@ async def site_with_cards(folder: Path) -> AsyncIterator[Site]:
 
 async def command(place: Site, action: str, **payload: Any) -> Any:
     """Have the operator send a call, and return the station's response."""
-    answer = await place.ask("POST", "/v1/stations/CP1/commands", action=action, payload=payload)
-    assert answer["status"] == "ANSWERED", answer
-    return answer["response"]
+    response = await place.ask("POST", "/v1/stations/CP1/commands", action=action, payload=payload)
+    assert response["status"] == "ANSWERED", response
+    return response["response"]
 
 
 class Recorder:
     """Answers the calls of a node, and keeps them."""
 
-    answers: dict[str, Any]
+    responses: dict[str, Any]
     """By action: the status, or the whole payload. None: the station doesn't implement it."""
     calls: list[tuple[str, dict[str, Any]]]
 
     def __init__(self, station_id: str, connection: Any) -> None:
         super().__init__(station_id, connection, response_timeout=60)  # type: ignore[call-arg]
         self.calls = []
-        self.answers = {}
+        self.responses = {}
         self.task = asyncio.ensure_future(self.start())  # type: ignore[attr-defined]
 
     async def heard(self, action: str) -> dict[str, Any]:
@@ -114,17 +114,17 @@ class Recorder:
 def _answering(action: str, payloads: Any, usual: dict[str, Any]) -> Any:
     """Return the method of a station that answers that call."""
 
-    def answer(self: Recorder, **payload: Any) -> Any:
+    def respond(self: Recorder, **payload: Any) -> Any:
         if action == "GetVariables" and "TxStartedMeasurands" in str(payload):  # a node asks every station for it
             return payloads.GetVariables(**usual)
         self.calls.append((action, payload))
-        wanted = self.answers.get(action, usual)
+        wanted = self.responses.get(action, usual)
         if wanted is None:
             raise UnknownAction(description=f"{action} isn't known")
         return getattr(payloads, action)(**({"status": wanted} if isinstance(wanted, str) else wanted))
 
-    answer.__name__ = f"on_{action}"  # by which the library finds it
-    return on(action)(answer)
+    respond.__name__ = f"on_{action}"  # by which the library finds it
+    return on(action)(respond)
 
 
 def _calls_of(payloads: Any, from_station: frozenset[str]) -> list[str]:

@@ -272,7 +272,7 @@ async def test_an_unavailable_connector_cannot_be_reserved(place: Site) -> None:
         await command(place, "ChangeAvailability", connectorId=1, type="Inoperative")
         assert (await station.heard("ChangeAvailability"))["type"] == "Inoperative"
         await station.shows("Unavailable")
-        station.answers["ReserveNow"] = "Unavailable"
+        station.responses["ReserveNow"] = "Unavailable"
         assert await command(place, "ReserveNow", **RESERVE) == {"status": "Unavailable"}
         await station.heard("ReserveNow")
 
@@ -431,7 +431,7 @@ async def test_signed_firmware_is_updated(place: Site, reports: tuple[str, ...],
 async def test_a_station_reports_a_refused_certificate(place: Site) -> None:
     """TC_078."""
     async with strict(place) as station:
-        station.answers["InstallCertificate"] = "Rejected"
+        station.responses["InstallCertificate"] = "Rejected"
         certificate = {"certificateType": "CentralSystemRootCertificate", "certificate": "-----BEGIN"}
         assert await command(place, "InstallCertificate", **certificate) == {"status": "Rejected"}
         await station.heard("InstallCertificate")

@@ -307,7 +307,7 @@ async def test_a_station_gets_a_new_password(place: Site, status: str) -> None:
     await place.ask("PUT", "/v1/stations/CP1", password=PASSWORD)
     where = {"component": {"name": "SecurityCtrlr"}, "variable": {"name": "BasicAuthPassword"}}
     async with strict(place, Station201, additional_headers=basic(PASSWORD)) as station:
-        station.answers["SetVariables"] = {"set_variable_result": [where | {"attribute_status": status}]}
+        station.responses["SetVariables"] = {"set_variable_result": [where | {"attribute_status": status}]}
         await command(place, "SetVariables", setVariableData=[where | {"attributeValue": "another-password-2"}])
         await station.heard("SetVariables")
     valid, wrong = ("another-password-2", PASSWORD)[:: 1 if status == "Accepted" else -1]

@@ -28,7 +28,7 @@ async def place(tmp_path_factory: pytest.TempPathFactory) -> AsyncIterator[Site]
 async def check_command(place: Site, kind: Any, action: str, payload: dict[str, Any], response: dict[str, Any]) -> None:
     """The payload reaches the station as it is, and so does its response, also a refusal."""
     async with connected(place.url, kind=kind) as station:
-        station.answers[action] = camel_to_snake_case(response)
+        station.responses[action] = camel_to_snake_case(response)
         assert await command(place, action, **payload) == response
         ((name, heard),) = station.calls
         assert (name, snake_to_camel_case(heard)) == (action, payload)

@@ -8,13 +8,13 @@ import orjson
 
 from nodes.features.stations.configuration import Configuration
 from nodes.features.stations.ocpp.schemas import Version
-from nodes.responses.answer import Answer
+from nodes.responses.response import Response
 from tests.nodes.features.stations.virtual_site import VirtualSite, play
 
 
-def body(answer: Answer, status: int = 200) -> Any:
-    assert answer.status == status, answer.body
-    return orjson.loads(answer.body)
+def body(response: Response, status: int = 200) -> Any:
+    assert response.status == status, response.body
+    return orjson.loads(response.body)
 
 
 def test_keys_of_16_are_read_and_changed(tmp_path: Path) -> None:

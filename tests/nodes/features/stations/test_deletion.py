@@ -99,7 +99,7 @@ async def until_offline(place: Site) -> None:
 @pytest.mark.slow
 async def test_a_station_is_deleted_when_it_has_reported_everything(place: Site, kind: Any) -> None:
     async with connected(place.url, kind=kind) as station:
-        station.answers["TriggerMessage"] = None
+        station.responses["TriggerMessage"] = None
         await (charge := Charge()).begin(station)
         for path in (STATION, FORCED):
             assert "station-in-use" in await refusal(place, path)

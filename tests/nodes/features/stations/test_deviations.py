@@ -92,8 +92,8 @@ async def test_a_long_identifier_is_never_cut_into_another_card(place: Site, len
     for tag in ("A" * 20, "A" * 36):
         await place.ask("PUT", f"/v1/cards/{tag}", driver_id="eva")
     async with raw(place) as station:
-        answers = [await send(station, "Authorize", {"idTag": "A" * chars}) for chars in (21, 36, 37, 500)]
-        assert [each["idTagInfo"]["status"] for each in answers] == ["Invalid", "Accepted", "Invalid", "Invalid"]
+        responses = [await send(station, "Authorize", {"idTag": "A" * chars}) for chars in (21, 36, 37, 500)]
+        assert [each["idTagInfo"]["status"] for each in responses] == ["Invalid", "Accepted", "Invalid", "Invalid"]
         begin = {"connectorId": 1, "idTag": "A" * 37, "meterStart": 0, "timestamp": ago(minutes=1)}
         assert (await send(station, "StartTransaction", begin))["idTagInfo"]["status"] == "Invalid"
     assert await place.sessions("eva") == []
@@ -146,8 +146,8 @@ async def test_a_stop_that_violates_its_schema_is_billed_once(place: Site, devia
         begin = {"connectorId": 1, "idTag": "TAG1", "meterStart": 1_000, "timestamp": ago(minutes=30)}
         number = (await send(station, "StartTransaction", begin))["transactionId"]
         end = {"transactionId": number, "meterStop": 7_000, "timestamp": ago(seconds=1)} | deviation
-        answers = [await send(station, "StopTransaction", end) for _ in range(2)]
-        assert [isinstance(each, dict) for each in answers] == [lenient or deviation in HARMLESS] * 2
+        responses = [await send(station, "StopTransaction", end) for _ in range(2)]
+        assert [isinstance(each, dict) for each in responses] == [lenient or deviation in HARMLESS] * 2
     assert [(each["energy_wh"], each["status"]) for each in await place.sessions("ana")] == [(6_000, "COMPLETED")]
 
 

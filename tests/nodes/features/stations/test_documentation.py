@@ -45,16 +45,16 @@ def test_every_message_is_in_one_row_under_its_version(is_from_station: bool) ->
 async def test_the_curl_examples_work_as_they_are(tmp_path: Path) -> None:
     token = Ring(tmp_path / "keys.json").token(Role.OPERATOR, "otto")
     examples = re.findall(r"^curl .*", PAGE.read_text("utf-8").replace("\\\n", ""), re.MULTILINE)
-    answers = []
+    responses = []
     async with site(tmp_path, auth_keys=tmp_path / "keys.json") as place, connected(place.url) as station:
         assert (await station.boot()).status == "Pending"
         for example in examples:
             assert "http://server1:9000" in example
             words = shlex.split(example.replace("http://server1:9000", place.node.url).replace("$RECARGA_TOKEN", token))
             curl = await asyncio.create_subprocess_exec(*words, "-s", "--noproxy", "*", stdout=asyncio.subprocess.PIPE)
-            answers.append(json.loads((await curl.communicate())[0]))
+            responses.append(json.loads((await curl.communicate())[0]))
         assert (await station.may_charge("04A1B2C3"))["status"] == "Accepted"
-    accepted, card, reset = answers
+    accepted, card, reset = responses
     assert (accepted["registration"], accepted["has_password"], card["driver_id"]) == ("ACCEPTED", True, "ana")
     assert (reset["status"], reset["response"]) == ("ANSWERED", {"status": "Accepted"})
 

@@ -212,7 +212,7 @@ async def test_a_password_whose_answer_was_lost_is_valid_beside_the_old_one(plac
 async def test_a_station_that_refuses_to_start_ends_the_session(place: Site) -> None:
     await place.accept()
     async with connected(place.url) as station:
-        station.answers = {"RemoteStartTransaction": "Rejected"}
+        station.responses = {"RemoteStartTransaction": "Rejected"}
         await station.boot()
         await place.ask("POST", f"/v1/points/{POINTS[0]}/start", 201, driver_id="ana")
         await station.heard("RemoteStartTransaction")
@@ -316,11 +316,11 @@ async def test_operators_send_commands(place: Site) -> None:
     await place.ask("POST", path, 409, action="Reset", payload={"type": "Soft"})
     async with connected(place.url) as station:
         await station.boot()
-        answer = await place.ask("POST", path, action="Reset", payload={"type": "Soft"})
-        assert (answer["status"], answer["response"]) == ("ANSWERED", {"status": "Accepted"})
-        station.answers["ClearCache"] = None
-        answer = await place.ask("POST", path, action="ClearCache")
-        assert (answer["status"], answer["response"]["code"]) == ("FAILED", "NotImplemented")
+        response = await place.ask("POST", path, action="Reset", payload={"type": "Soft"})
+        assert (response["status"], response["response"]) == ("ANSWERED", {"status": "Accepted"})
+        station.responses["ClearCache"] = None
+        response = await place.ask("POST", path, action="ClearCache")
+        assert (response["status"], response["response"]["code"]) == ("FAILED", "NotImplemented")
         for action, payload, field in (
             ("Reset", {"type": "Gentle"}, "payload.type"),
             ("Reset", {}, "payload"),

@@ -25,12 +25,12 @@ async def test_a_card_charges_and_is_billed(place: Site) -> None:
     async with connected(place.url, kind=Station201) as station:
         assert await boot(station) == "Accepted"
         assert (await station.call(call.Authorize(id_token=TOKEN))).id_token_info["status"] == "Accepted"
-        answer = await station.call(event("Started", 0, 1204.3, ago(minutes=30), id_token=TOKEN))
-        assert answer.id_token_info["status"] == "Accepted"
-        answer = await station.call(event("Updated", 1, 1206.3, ago(minutes=10)))
-        assert answer.total_cost == 20
-        answer = await station.call(event("Ended", 2, 1207.8, ago(), info={"stopped_reason": "Local"}))
-        assert answer.total_cost == 35
+        response = await station.call(event("Started", 0, 1204.3, ago(minutes=30), id_token=TOKEN))
+        assert response.id_token_info["status"] == "Accepted"
+        response = await station.call(event("Updated", 1, 1206.3, ago(minutes=10)))
+        assert response.total_cost == 20
+        response = await station.call(event("Ended", 2, 1207.8, ago(), info={"stopped_reason": "Local"}))
+        assert response.total_cost == 35
     (session,) = await place.sessions("ana")
     assert (session["energy_wh"], session["status"], session["stop_reason"]) == (3_500, "COMPLETED", "Local")
 
@@ -112,9 +112,9 @@ async def test_a_charge_that_names_its_evse_once_is_billed_there(
         await boot(station)
         other = TOKEN | {"id_token": "TAG2"}
         await station.call(event("Started", 0, 3, ago(hours=1), id_token=other, info={"transaction_id": "other"}))
-        answers = {number: await station.call(events[number]) for number in order}
+        responses = {number: await station.call(events[number]) for number in order}
     if order == (0, 1, 2):
-        assert answers[with_card].id_token_info["status"] == "Accepted"
+        assert responses[with_card].id_token_info["status"] == "Accepted"
     (session,) = await place.sessions("ana")
     assert (session["point_id"], session["energy_wh"], session["status"]) == (POINTS[1], 5_000, "COMPLETED")
     assert session["stop_reason"] is not None

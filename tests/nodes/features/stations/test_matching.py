@@ -15,7 +15,7 @@ from nodes.domain.stations.station import Card
 from nodes.features.stations.ocpp.schemas import Version
 from nodes.features.stations.ocpp.times import time_text
 from nodes.requests.actions import BookingKind, ReadBookings
-from nodes.responses.answer import Answer
+from nodes.responses.response import Response
 from nodes.store.queries import list_bookings
 from sim.worlds.virtual.store import VirtualStore
 from tests.nodes.features.stations.virtual_site import POINT, SECOND, VERSIONS, play
@@ -377,7 +377,7 @@ async def test_an_ignored_stop_is_repeated_after_a_reading_that_is_not_billed(ga
 
 @pytest.mark.parametrize(
     "refusal",
-    [Answer(429, b"point-busy"), Answer(503, b"node-busy"), Answer(503, b"deadline-passed"), Answer(504, b"")],
+    [Response(429, b"point-busy"), Response(503, b"node-busy"), Response(503, b"deadline-passed"), Response(504, b"")],
     ids=str,
 )
 @story

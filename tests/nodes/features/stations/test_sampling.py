@@ -44,15 +44,15 @@ def test_the_first_charge_of_a_station_that_samples_nothing_is_billed(tmp_path: 
     async def story(garage: Garage) -> None:
         charger = await garage.add(Version.V2_0_1, quirks=(Quirk.SAMPLES_NOTHING,))
         station = charger.station
-        answer = charger.station.dialect.answer
+        respond = charger.station.dialect.respond
 
         async def one_at_a_time(action: str, payload: Any) -> Any:
             if len(payload.get("getVariableData") or payload.get("setVariableData") or ()) > 1:
                 raise CallFailed(ErrorCode.GENERIC_ERROR, "too many")
-            return await answer(action, payload)
+            return await respond(action, payload)
 
         if takes_one_variable:
-            station.dialect.answer = one_at_a_time
+            station.dialect.respond = one_at_a_time
         await station.until(lambda: station.uplink.is_online)
         await charger.arrive(power_w=6_000)
         await asyncio.sleep(90)

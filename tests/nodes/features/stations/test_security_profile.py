@@ -57,7 +57,7 @@ async def test_only_profile_0_is_raised_and_after_the_key(
     tmp_path: Path, profile: str, headers: dict[str, str], raised_to: list[str]
 ) -> None:
     async with site_with_keys(tmp_path) as place, connected(place.url, additional_headers=headers) as station:
-        station.answers["GetConfiguration"] = in_profile(profile)
+        station.responses["GetConfiguration"] = in_profile(profile)
         await place.ask("PUT", CP1, password=PASSWORD)
         key, *others = (payload for action, payload in station.calls if action == "ChangeConfiguration")
         assert key["key"] == "AuthorizationKey"
@@ -89,10 +89,10 @@ def test_a_refused_profile_leaves_the_record_as_it_was(tmp_path: Path, station_i
     async def story(place: VirtualSite) -> None:
         await wallbox(place, station_id, reply)
         before = place.node.stations.registry.find(station_id)
-        answer = await place.operator.put(station_id, Registration.ACCEPTED, None, PASSWORD)
-        assert answer.status == 409
-        assert "didn't accept SecurityProfile 1" in answer.json()["detail"]
-        assert "--without-credentials" in answer.json()["detail"]
+        response = await place.operator.put(station_id, Registration.ACCEPTED, None, PASSWORD)
+        assert response.status == 409
+        assert "didn't accept SecurityProfile 1" in response.json()["detail"]
+        assert "--without-credentials" in response.json()["detail"]
         assert place.node.stations.registry.find(station_id) == before
 
     play(tmp_path, story)

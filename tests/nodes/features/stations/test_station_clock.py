@@ -8,7 +8,7 @@ import pytest
 from nodes.domain.commands import ChangePoint, NoteClock, Stop
 from nodes.domain.events import SessionClockNoted
 from nodes.features.stations.ocpp.schemas import Version
-from nodes.responses.answer import Answer
+from nodes.responses.response import Response
 from tests.nodes.features.billing.charges import DAY_S, bills, with_tariff
 from tests.nodes.features.stations.virtual_site import POINT, START_MS, VERSIONS, Box, VirtualSite, play
 from tests.support.pairs import all_pairs
@@ -236,11 +236,11 @@ def test_a_step_of_the_clock_is_taken_out_once_although_its_command_is_repeated(
         ask = connectors._ask
 
         async def lose_one_response(request):
-            answer = await ask(request)
+            response = await ask(request)
             if not isinstance(request.action, NoteClock) or connectors._ask is ask:
-                return answer
+                return response
             connectors._ask = ask
-            return Answer(504, b"{}")
+            return Response(504, b"{}")
 
         connectors._ask = lose_one_response
         await sample(box, range(4_000, 6_000, 1_000), 0)

@@ -61,7 +61,7 @@ async def test_a_silent_station_is_asked_for_each_connector(place: Site, kind: A
 @pytest.mark.long_except("Accepted-Station16", "Rejected-Station201", "None-Station16")
 async def test_only_what_is_missing_is_asked_for_and_only_once(place: Site, kind: Any, answer: str | None) -> None:
     async with strict(place, kind) as station:
-        station.answers["TriggerMessage"] = answer
+        station.responses["TriggerMessage"] = answer
         await station.shows("Available", 1)
         assert await station.heard("TriggerMessage") == trigger(kind, 2)
         await until_a_later_station_is_asked(place, kind)

@@ -25,7 +25,7 @@ from nodes.node import Node
 from nodes.ports import Mailer, Web
 from nodes.requests.actions import ReadPoint, ReadSession
 from nodes.requests.request import Request
-from nodes.responses.answer import Answer
+from nodes.responses.response import Response
 from nodes.util.supervisor import Supervisor
 from nodes.util.trusted_clock import TrustedClock
 from sim.engine.loop import VirtualLoop
@@ -42,7 +42,7 @@ VERSIONS = (Version.V1_6, Version.V2_0_1)
 
 
 class _NoPeers:
-    async def ask(self, node_id: str, url: str, request: Request, timeout_ms: int) -> Answer:
+    async def ask(self, node_id: str, url: str, request: Request, timeout_ms: int) -> Response:
         raise AssertionError("there is no other node")
 
     async def close(self) -> None:
@@ -125,10 +125,10 @@ class VirtualSite:
 
     async def ask(self, action: Any, point_id: str = POINT, *, status: int | None = None) -> Any:
         """Return the response to a request, which succeeds or has that status, when stations have heard what follows."""
-        answer = await self.node.handle(Request(point_id, action))
-        assert answer.status < 300 if status is None else answer.status == status, answer.body
+        response = await self.node.handle(Request(point_id, action))
+        assert response.status < 300 if status is None else response.status == status, response.body
         await asyncio.sleep(0.5)
-        return orjson.loads(answer.body)
+        return orjson.loads(response.body)
 
     async def point(self, point_id: str = POINT) -> Any:
         return await self.ask(ReadPoint(), point_id)

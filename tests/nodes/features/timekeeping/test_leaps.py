@@ -245,8 +245,8 @@ def test_a_booking_that_displaces_a_held_one_is_answered_with_its_own_version(tm
         await asyncio.sleep(90)
         point = place.node.actor.point(POINT)
         next_version = (point.epoch, point.seq + 1)
-        answer = await place.node.handle(Request(POINT, ReserveNow("bia", 600)))
-        assert (answer.version, await status_of(place, reservation_id)) == (next_version, "CANCELED")
+        response = await place.node.handle(Request(POINT, ReserveNow("bia", 600)))
+        assert (response.version, await status_of(place, reservation_id)) == (next_version, "CANCELED")
 
     play(tmp_path, story)
 

@@ -50,7 +50,7 @@ async def test_a_node_that_stops_begins_no_cancelling(world: TripWorld) -> None:
     node = world.hosts[0].node
     assert node is not None
     await node.trips.stop()
-    answer = await world.cancel(trip_id)
-    assert (answer.status, kind(answer)) == (503, "draining")
+    response = await world.cancel(trip_id)
+    assert (response.status, kind(response)) == (503, "draining")
     stored = await node.store.read(find_trip, trip_id)
     assert stored is not None and not stored.cancel_asked

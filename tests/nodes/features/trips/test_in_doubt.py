@@ -13,14 +13,14 @@ from nodes.features.trips.coordinator import DecisionDelivery
 from nodes.features.trips.timing import TripTiming
 from nodes.requests.actions import ReadDecision, ReadStop
 from nodes.requests.request import Request
-from nodes.responses.answer import Answer
-from nodes.responses.problems import UNKNOWN_NODE, error_answer, problem
+from nodes.responses.problems import UNKNOWN_NODE, error_response, problem
+from nodes.responses.response import Response
 from sim.scenario.faults import Partition
 from tests.nodes.features.trips.trip_world import HOUR_MS, TripWorld, body, kind, played
 
 TRIP = "server2.trip.t1-1"
 POINTS = ("server2.a", "server3.b")
-AWAY = error_answer(PeerUnreachable("server2", "away"))
+AWAY = error_response(PeerUnreachable("server2", "away"))
 STOP = Reservation(
     id="server1.a.r1-2",
     point_id="server1.a",
@@ -45,27 +45,27 @@ REPLACED = AbortStop(TRIP, 0, is_replaced=True)
 class Others:
     """The other nodes, who answer as they are told to, one request after the other."""
 
-    def __init__(self, *answers: Answer) -> None:
-        self.answers = list(answers)
+    def __init__(self, *responses: Response) -> None:
+        self.responses = list(responses)
         self.asked: list[Request] = []
 
-    async def ask(self, request: Request) -> Answer:
+    async def ask(self, request: Request) -> Response:
         self.asked.append(request)
-        return self.answers.pop(0)
+        return self.responses.pop(0)
 
 
-def knows(known: str) -> Answer:
-    return Answer(200, orjson.dumps({"known": known}))
+def knows(known: str) -> Response:
+    return Response(200, orjson.dumps({"known": known}))
 
 
-def decided(status: str, *, belongs: bool) -> Answer:
-    return Answer(200, orjson.dumps({"status": status, "belongs": belongs}))
+def decided(status: str, *, belongs: bool) -> Response:
+    return Response(200, orjson.dumps({"status": status, "belongs": belongs}))
 
 
-async def decision(world: TripWorld, *answers: Answer) -> tuple[Command | None, Sequence[Request]]:
+async def decision(world: TripWorld, *responses: Response) -> tuple[Command | None, Sequence[Request]]:
     """Return what a real node makes of these answers, and whom it asked. All of them must be needed."""
     node = world.hosts[0].node
-    others = Others(*answers)
+    others = Others(*responses)
     assert node is not None
     in_doubt = node.trips.in_doubt
     own = in_doubt._ask
@@ -74,21 +74,21 @@ async def decision(world: TripWorld, *answers: Answer) -> tuple[Command | None, 
         made = await in_doubt._decision(STOP)
     finally:
         in_doubt._ask = own
-    assert others.answers == []
+    assert others.responses == []
     return made, others.asked
 
 
 @played()
 async def test_the_coordinator_is_asked_first_and_believed(world: TripWorld) -> None:
     """Its word is the decision: nobody else is asked."""
-    for answer, expected in (
+    for response, expected in (
         (decided("CONFIRMED", belongs=True), COMMIT),
         (decided("CANCELED", belongs=True), COMMIT),
         (decided("CONFIRMED", belongs=False), REPLACED),
         (decided("ABORTED", belongs=False), ABORT),
         (decided("PENDING", belongs=False), None),
     ):
-        made, asked = await decision(world, answer)
+        made, asked = await decision(world, response)
         assert made == expected
         assert [(request.point_id, request.action) for request in asked] == [(TRIP, ReadDecision(TRIP, STOP.id))]
 
@@ -97,7 +97,7 @@ async def test_the_coordinator_is_asked_first_and_believed(world: TripWorld) -> 
 async def test_while_the_coordinator_is_away_the_other_owners_are_asked(world: TripWorld) -> None:
     """One who knows is enough; who is in doubt, or was not asked, or is away too, says nothing of the trip."""
     committed, aborted, in_doubt, nothing = (knows(known) for known in Known)
-    for answers, expected in (
+    for responses, expected in (
         ([committed], COMMIT),
         ([aborted], ABORT),
         ([in_doubt, committed], COMMIT),
@@ -107,9 +107,9 @@ async def test_while_the_coordinator_is_away_the_other_owners_are_asked(world: T
         ([AWAY, AWAY], None),
         ([nothing, nothing], None),
     ):
-        made, asked = await decision(world, AWAY, *answers)
+        made, asked = await decision(world, AWAY, *responses)
         assert made == expected
-        assert [request.action for request in asked[1:]] == [ReadStop(p, TRIP) for p in POINTS[: len(answers)]]
+        assert [request.action for request in asked[1:]] == [ReadStop(p, TRIP) for p in POINTS[: len(responses)]]
 
 
 @played()
@@ -163,11 +163,11 @@ async def test_a_decision_is_told_until_its_owner_itself_has_acknowledged_it(wor
     clock = world.hosts[0].clock  # type: ignore[union-attr]
     limits = world.hosts[0].node.config.limits  # type: ignore[union-attr]
     unknown = problem(UNKNOWN_NODE, "never heard of it")
-    others = Others(AWAY, unknown, AWAY, unknown, Answer(200, b"{}"))
-    answer = await DecisionDelivery(others.ask, clock, limits).send(
+    others = Others(AWAY, unknown, AWAY, unknown, Response(200, b"{}"))
+    response = await DecisionDelivery(others.ask, clock, limits).send(
         Request("server2.a", COMMIT), TripTiming(clock, "server1")
     )
-    assert (answer, len(others.asked)) == (Answer(200, b"{}"), 5)
+    assert (response, len(others.asked)) == (Response(200, b"{}"), 5)
     assert len({request.fingerprint for request in others.asked}) == 1
 
     others = Others(*[AWAY] * 9)
@@ -196,12 +196,12 @@ async def test_a_coordinator_that_stops_announces_an_outcome_and_the_next_life_h
     asking = asyncio.ensure_future(world.plan(*stops, timeout_ms=30_000))
     await world.eventually(lambda: bool(world.point(world.points()[1]).in_doubt))
     await coordinator.stop()
-    answer = await asking
-    assert answer.status == 202
+    response = await asking
+    assert response.status == 202
     coordinator.start()
     await mend()
     await world.small.world.wait_until_ready(60)
-    told = await world.read(body(answer)["id"], via=1)
+    told = await world.read(body(response)["id"], via=1)
     assert (told["status"], told["reason"]) == ("ABORTED", "its coordinator restarted before it was decided")
     await world.eventually(lambda: world.statuses() == [])
     again = await world.plan(*stops)

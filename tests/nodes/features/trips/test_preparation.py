@@ -11,13 +11,13 @@ from nodes.errors import NodeBusy
 from nodes.features.trips.preparation import Failure, Preparation
 from nodes.features.trips.timing import TripTiming
 from nodes.requests.request import Request
-from nodes.responses.answer import Answer
-from nodes.responses.problems import error_answer, refusal_answer
+from nodes.responses.problems import error_response, refusal_response
+from nodes.responses.response import Response
 from nodes.util.clocks import LiveClock
 from nodes.util.tasks import end
 
 
-async def _never(_: Request) -> Answer:
+async def _never(_: Request) -> Response:
     await asyncio.Event().wait()
     raise AssertionError("nobody answers")
 
@@ -32,17 +32,17 @@ def _preparation() -> Preparation:
 class _Owners:
     """Answer for points: what each says, one after the other, and the last for ever. Counts who was asked."""
 
-    def __init__(self, says: dict[str, list[Answer]]) -> None:
+    def __init__(self, says: dict[str, list[Response]]) -> None:
         self.asked: list[str] = []
         self._says = says
 
-    async def ask(self, request: Request) -> Answer:
+    async def ask(self, request: Request) -> Response:
         self.asked.append(request.point_id)
         says = self._says[request.point_id]
         return says.pop(0) if len(says) > 1 else says[0]
 
 
-async def _prepare(says: dict[str, list[Answer]]) -> tuple[tuple[HeldStop, ...] | Failure, _Owners]:
+async def _prepare(says: dict[str, list[Response]]) -> tuple[tuple[HeldStop, ...] | Failure, _Owners]:
     owners = _Owners(says)
     clock = LiveClock()
     trip = begin("server1.trip.t1-1", "k1", 1, TripBegun("ana", "asked", (WantedStop(1, 2, tuple(says)),), 0))
@@ -51,8 +51,8 @@ async def _prepare(says: dict[str, list[Answer]]) -> tuple[tuple[HeldStop, ...] 
     ).run(), owners
 
 
-_BUSY = error_answer(NodeBusy("1 requests are under way"))
-_PAST = refusal_answer(WindowInPast(1, 2), None)
+_BUSY = error_response(NodeBusy("1 requests are under way"))
+_PAST = refusal_response(WindowInPast(1, 2), None)
 
 
 async def test_a_point_that_was_busy_is_asked_again_when_no_other_will_do() -> None:
@@ -61,12 +61,12 @@ async def test_a_point_that_was_busy_is_asked_again_when_no_other_will_do() -> N
     """
     outcome, owners = await _prepare({"server1.a": [_BUSY, _PAST], "server1.b": [_PAST]})
     assert owners.asked == ["server1.a", "server1.b", "server1.a"]
-    assert isinstance(outcome, Failure) and outcome.answer.status == 422
+    assert isinstance(outcome, Failure) and outcome.response.status == 422
 
 
 async def test_a_point_that_was_busy_may_still_be_the_one() -> None:
     """It comes after those that answered, and it is the best that is left."""
-    held = Answer(201, orjson.dumps(_HELD))
+    held = Response(201, orjson.dumps(_HELD))
     outcome, owners = await _prepare({"server1.a": [_BUSY, _BUSY, held], "server1.b": [_PAST]})
     assert owners.asked == ["server1.a", "server1.b", "server1.a", "server1.a"]
     assert isinstance(outcome, tuple) and outcome[0].point_id == "server1.a"

@@ -124,14 +124,14 @@ async def test_the_same_key_gets_the_same_bytes_from_both_nodes(network: TripNod
     """P4: after a lost response, the driver may ask the other node."""
     stops = [network.wish(1, point_id=FIRST), network.wish(3, point_id=SECOND)]
     for key, wishes, status in (("made", stops, 201), ("refused", stops, 409)):
-        answers = []
+        responses = []
         for node in network.nodes * 2:
             body = {"driver_id": "ana", "stops": wishes}
             headers = {"Idempotency-Key": key}
             async with node.session.post(node.url + "/v1/trips", json=body, headers=headers) as response:
-                answers.append((response.status, await response.read(), response.headers.get("Location")))
-        assert answers == [answers[0]] * 4
-        assert answers[0][0] == status
+                responses.append((response.status, await response.read(), response.headers.get("Location")))
+        assert responses == [responses[0]] * 4
+        assert responses[0][0] == status
     assert len(await network.busy()) == 2
     other = await network.plan(network.wish(5, point_id=FIRST), key="made", via=1)
     assert (other.status, other.problem) == (422, "idempotency-key-reused")

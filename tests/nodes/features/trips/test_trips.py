@@ -17,9 +17,9 @@ PENDING = ReservationStatus.PENDING
 @played()
 async def test_a_trip_reserves_all_its_stops(world: TripWorld) -> None:
     """What a driver plans a journey for."""
-    answer = await world.plan(*world.stops(*world.points()))
-    trip = body(answer)
-    assert (answer.status, answer.location) == (201, f"/v1/trips/{trip['id']}")
+    response = await world.plan(*world.stops(*world.points()))
+    trip = body(response)
+    assert (response.status, response.location) == (201, f"/v1/trips/{trip['id']}")
     assert [stop["point_id"] for stop in trip["stops"]] == world.points()
     assert {stop["status"] for stop in trip["stops"]} == {"RESERVED"}
     await world.told()
@@ -32,9 +32,9 @@ async def test_one_stop_that_is_taken_refuses_the_trip_and_leaves_nothing(world:
     """Two of three stops are worth nothing to a driver, and would keep others away."""
     stops = world.stops(*world.points())
     await world.reserve(stops[2], "bob-1")
-    answer = await world.plan(*stops)
-    problem = body(answer)
-    assert (answer.status, kind(answer), problem["stop"]) == (409, "window-taken", 2)
+    response = await world.plan(*stops)
+    problem = body(response)
+    assert (response.status, kind(response), problem["stop"]) == (409, "window-taken", 2)
     assert problem["next_free_start_ms"] == stops[2].end_ms
     await world.told()
     assert world.statuses() == [RESERVED]
@@ -67,8 +67,8 @@ async def test_a_refusal_is_repeated_too(world: TripWorld) -> None:
 async def test_a_key_that_came_with_another_trip_is_refused(world: TripWorld) -> None:
     """It is a mistake of the client, and better said than guessed."""
     await world.plan(*world.stops(*world.points()))
-    answer = await world.plan(*world.stops(*world.points(), first=5))
-    assert (answer.status, kind(answer)) == (422, "idempotency-key-reused")
+    response = await world.plan(*world.stops(*world.points(), first=5))
+    assert (response.status, kind(response)) == (422, "idempotency-key-reused")
     await world.told()
     assert len(world.statuses()) == 3
 
@@ -90,8 +90,8 @@ async def test_a_stop_may_have_alternatives(world: TripWorld) -> None:
 async def test_stops_that_overlap_are_refused(world: TripWorld) -> None:
     """Nobody charges at two places at once."""
     stops = world.stops(*world.points())
-    answer = await world.plan(stops[1], stops[0])
-    assert (answer.status, kind(answer), body(answer)["stop"]) == (422, "stops-overlap", 1)
+    response = await world.plan(stops[1], stops[0])
+    assert (response.status, kind(response), body(response)["stop"]) == (422, "stops-overlap", 1)
     assert world.statuses() == []
 
 
@@ -111,8 +111,8 @@ async def test_a_stop_that_can_never_be_is_told_as_such(world: TripWorld) -> Non
         ("d", nowhere, "unknown-point"),
     ):
         stops = (stop, first) if slug == "window-in-past" else (first, stop)
-        answer = await world.plan(*stops, key=key)
-        assert (kind(answer), body(answer)["stop"]) == (slug, stops.index(stop))
+        response = await world.plan(*stops, key=key)
+        assert (kind(response), body(response)["stop"]) == (slug, stops.index(stop))
     assert world.statuses() == []
 
 
@@ -122,8 +122,8 @@ async def test_an_owner_that_cannot_be_reached_refuses_the_trip_for_now(world: T
     stops = world.stops(*world.points())
     crash = Crash.model_validate({"at_s": 0, "kind": "crash", "for_s": 60, "node": world.hosts[2].id})
     mend = world.small.world.fault_injector.begin(crash)
-    answer = await world.plan(*stops)
-    assert (answer.status, kind(answer)) == (503, "owner-unreachable")
+    response = await world.plan(*stops)
+    assert (response.status, kind(response)) == (503, "owner-unreachable")
     await mend()
     await world.small.world.wait_until_ready(60)
     assert world.statuses() == []
@@ -175,9 +175,9 @@ async def test_an_owner_that_dies_with_a_prepared_stop_keeps_it(world: TripWorld
     await world.eventually(lambda: bool(world.point(point).in_doubt))
     world.hosts[2].kill()
     world.hosts[2].start()
-    answer = await asking
+    response = await asking
     await world.small.world.wait_until_ready(60)
-    expected = [RESERVED] * 3 if answer.status == 201 else []
+    expected = [RESERVED] * 3 if response.status == 201 else []
     await world.eventually(lambda: world.statuses() == expected)
 
 
@@ -209,10 +209,10 @@ async def test_a_trip_whose_decision_is_late_still_gets_an_outcome(world: TripWo
         {"at_s": 0, "kind": "partition", "for_s": 60, "groups": [["server1", "server2"], ["server3"]]}
     )
     mend = world.small.world.fault_injector.begin(cut)
-    answer = await world.plan(*stops, timeout_ms=1_000)
-    assert answer.status == 202
-    trip_id = body(answer)["id"]
-    assert answer.location == f"/v1/trips/{trip_id}"
+    response = await world.plan(*stops, timeout_ms=1_000)
+    assert response.status == 202
+    trip_id = body(response)["id"]
+    assert response.location == f"/v1/trips/{trip_id}"
     assert (await world.read(trip_id))["status"] == "PENDING"
     await asyncio.sleep(20)
     assert (await world.read(trip_id))["status"] == "ABORTED"
@@ -241,8 +241,8 @@ async def test_a_stop_whose_terms_are_over_is_kept_when_its_trip_is_cancelled(wo
     trip_id = body(await world.plan(*stops))["id"]
     now_ms = world.hosts[0].clock.now_ms()
     await asyncio.sleep((stops[0].start_ms - 300_000 - now_ms) / 1000)
-    answer = await world.cancel(trip_id)
-    assert [stop["status"] for stop in body(answer)["stops"]] == ["RESERVED", "CANCELED", "CANCELED"]
+    response = await world.cancel(trip_id)
+    assert [stop["status"] for stop in body(response)["stops"]] == ["RESERVED", "CANCELED", "CANCELED"]
     await world.told()
     assert world.statuses() == [RESERVED]
 
@@ -251,9 +251,9 @@ async def test_a_stop_whose_terms_are_over_is_kept_when_its_trip_is_cancelled(wo
 async def test_two_that_cancel_at_once_are_told_the_same(world: TripWorld) -> None:
     """One cancelling is under way; the other waits for it, or asks again."""
     trip_id = body(await world.plan(*world.stops(*world.points())))["id"]
-    answers = await asyncio.gather(world.cancel(trip_id, via=0), world.cancel(trip_id, via=1))
-    assert {answer.status for answer in answers} <= {200, 503}
-    assert 200 in {answer.status for answer in answers}
+    responses = await asyncio.gather(world.cancel(trip_id, via=0), world.cancel(trip_id, via=1))
+    assert {response.status for response in responses} <= {200, 503}
+    assert 200 in {response.status for response in responses}
     assert world.statuses() == []
 
 
@@ -261,8 +261,8 @@ async def test_two_that_cancel_at_once_are_told_the_same(world: TripWorld) -> No
 async def test_a_driver_sees_no_trip_of_another(world: TripWorld) -> None:
     """Whose trip it is not, for them it does not exist."""
     trip_id = body(await world.plan(*world.stops(*world.points())))["id"]
-    answer = await world.cancel_as("bob", trip_id)
-    assert (answer.status, kind(answer)) == (404, "unknown-trip")
+    response = await world.cancel_as("bob", trip_id)
+    assert (response.status, kind(response)) == (404, "unknown-trip")
     await world.told()
     assert len(world.statuses()) == 3
 
@@ -272,7 +272,7 @@ async def test_no_more_trips_than_the_bound_are_under_way(world: TripWorld) -> N
     """Over it the answer is 503, and nothing is begun."""
     first = world.plan(*world.stops(*world.points()))
     second = world.plan(*world.stops(*world.other_points()), key="k2")
-    answers = await asyncio.gather(first, second)
-    assert sorted(answer.status for answer in answers) == [201, 503]
+    responses = await asyncio.gather(first, second)
+    assert sorted(response.status for response in responses) == [201, 503]
     await world.told()
     assert len(world.statuses()) == 3

@@ -11,8 +11,8 @@ from nodes.domain.point import Point
 from nodes.domain.reservation import ReservationStatus
 from nodes.requests.actions import CancelTrip, PlanTrip, ReadTrip, StopWish
 from nodes.requests.request import Request
-from nodes.responses.answer import Answer
-from sim.fleet.client.target import NoAnswerError, NotSentError
+from nodes.responses.response import Response
+from sim.fleet.client.target import NoResponseError, NotSentError
 from sim.worlds.virtual.host import Host
 from tests.sim.worlds.virtual.small_world import SmallWorld
 from tests.support.waiting import until
@@ -60,7 +60,7 @@ class TripWorld:
             wishes.append(StopWish(start_ms, start_ms + HOUR_MS, (where,) if isinstance(where, str) else where))
         return tuple(wishes)
 
-    async def plan(self, *stops: StopWish, key: str = "k1", via: int = 0, timeout_ms: int = 5_000) -> Answer:
+    async def plan(self, *stops: StopWish, key: str = "k1", via: int = 0, timeout_ms: int = 5_000) -> Response:
         """Ask a node for a trip."""
         coordinator = stops[0].points[0].partition(".")[0]
         return await self.ask(Request(coordinator, PlanTrip("ana", stops), key), via, timeout_ms)
@@ -73,31 +73,31 @@ class TripWorld:
         """Return a trip as its coordinator tells it."""
         return body(await self.ask(Request(trip_id, ReadTrip(trip_id)), via))
 
-    async def cancel(self, trip_id: str, via: int = 0, timeout_ms: int = 5_000) -> Answer:
+    async def cancel(self, trip_id: str, via: int = 0, timeout_ms: int = 5_000) -> Response:
         """Ask for a trip to be cancelled."""
         return await self.ask(Request(trip_id, CancelTrip(trip_id, "ana")), via, timeout_ms)
 
-    async def cancel_as(self, driver_id: str, trip_id: str) -> Answer:
+    async def cancel_as(self, driver_id: str, trip_id: str) -> Response:
         """Ask for a trip to be cancelled, as somebody."""
         return await self.ask(Request(trip_id, CancelTrip(trip_id, driver_id)), 0)
 
-    async def reserve(self, stop: StopWish, key: str) -> Answer:
+    async def reserve(self, stop: StopWish, key: str) -> Response:
         """Reserve a stop's window for somebody else."""
         return await self.ask(Request(stop.points[0], Reserve("bob", stop.start_ms, stop.end_ms), key), 0)
 
-    async def cancel_one(self, reservation_id: str) -> Answer:
+    async def cancel_one(self, reservation_id: str) -> Response:
         """Cancel one reservation."""
         return await self.ask(Request(reservation_id.rpartition(".")[0], Cancel(reservation_id), None), 0)
 
-    async def ask(self, request: Request, via: int, timeout_ms: int = 5_000) -> Answer:
+    async def ask(self, request: Request, via: int, timeout_ms: int = 5_000) -> Response:
         """Hand a request to a node."""
         return await self.small.world.target.ask(self.hosts[via].id, request, timeout_ms)
 
-    async def asked_in_vain(self, request: Coroutine[Any, Any, Answer]) -> bool:
+    async def asked_in_vain(self, request: Coroutine[Any, Any, Response]) -> bool:
         """Whether no answer came."""
         try:
             await request
-        except (NoAnswerError, NotSentError):
+        except (NoResponseError, NotSentError):
             return True
         return False
 
@@ -121,12 +121,12 @@ def played(*settings: str) -> Callable[[Body], Callable[[Path], None]]:
     return decorate
 
 
-def body(answer: Answer) -> dict[str, Any]:
+def body(response: Response) -> dict[str, Any]:
     """Return what an answer says."""
-    found: dict[str, Any] = orjson.loads(answer.body)
+    found: dict[str, Any] = orjson.loads(response.body)
     return found
 
 
-def kind(answer: Answer) -> str:
+def kind(response: Response) -> str:
     """Return the name of a problem."""
-    return str(body(answer)["type"]).rpartition(":")[2]
+    return str(body(response)["type"]).rpartition(":")[2]

@@ -18,29 +18,29 @@ async def test_points_are_given_in_the_sites_order_until_it_is_full(yard):
 
 @in_yard
 async def test_a_rush_gets_each_point_once(yard):
-    answers = await asyncio.gather(*(yard.ask(f"driver-{number}") for number in range(20)))
-    assert sorted(answer["point_id"] for answer in answers if answer["code"] == 201) == [POINT, SECOND]
-    assert [answer["problem"] for answer in answers].count("site-full") == 18
+    responses = await asyncio.gather(*(yard.ask(f"driver-{number}") for number in range(20)))
+    assert sorted(response["point_id"] for response in responses if response["code"] == 201) == [POINT, SECOND]
+    assert [response["problem"] for response in responses].count("site-full") == 18
 
 
 @in_yard
 async def test_simultaneous_repetitions_book_one_point(yard):
-    answers = await asyncio.gather(*(yard.ask("ana", "same") for _ in range(10)))
-    assert answers[0]["code"] == 201
-    assert all(answer == answers[0] for answer in answers)
+    responses = await asyncio.gather(*(yard.ask("ana", "same") for _ in range(10)))
+    assert responses[0]["code"] == 201
+    assert all(response == responses[0] for response in responses)
     assert len(yard.node.actor.reservations_of("ana")) == 1
 
 
 @in_yard
 async def test_simultaneous_requests_of_one_driver_book_one_point(yard):
-    answers = await asyncio.gather(yard.ask("ana"), yard.ask("ana", **hours(1, 2)))
-    assert sorted(answer["problem"] for answer in answers) == ["", "already-booked"]
+    responses = await asyncio.gather(yard.ask("ana"), yard.ask("ana", **hours(1, 2)))
+    assert sorted(response["problem"] for response in responses) == ["", "already-booked"]
 
 
 @in_yard
 async def test_each_answer_is_repeated_after_a_restart_although_the_site_has_changed(yard):
     first = [await yard.ask(name, name, wait=name == "dora") for name in ("ana", "bia", "caio", "dora")]
-    assert [answer["code"] for answer in first] == [201, 201, 409, 202]
+    assert [response["code"] for response in first] == [201, 201, 409, 202]
     await yard.cancel(first[0]["id"])
     await yard.cancel(first[1]["id"])
     await yard.place.restart()

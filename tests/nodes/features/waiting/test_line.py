@@ -175,8 +175,8 @@ async def test_nobody_overtakes_an_entry_whose_driver_has_just_come_below_the_li
 async def test_a_driver_and_a_node_have_a_limit_of_entries(yard):
     await yard.fill()
     with patch.multiple("nodes.features.waiting.choice", DRIVER_ENTRIES_MAX=2, ENTRIES_MAX=3):
-        answers = [await yard.ask(name, wait=True, **hours(at, at + 1)) for at, name in enumerate("aaabc")]
-    assert [answer["problem"] for answer in answers] == ["", "", "line-full", "", "line-full"]
+        responses = [await yard.ask(name, wait=True, **hours(at, at + 1)) for at, name in enumerate("aaabc")]
+    assert [response["problem"] for response in responses] == ["", "", "line-full", "", "line-full"]
 
 
 @in_yard

@@ -22,7 +22,7 @@ async def test_an_entrys_end_is_told_only_when_it_is_on_disk(yard):
         reading = asyncio.create_task(yard.entry(entry))
         await asyncio.sleep(1)
         assert not leaving.done()
-    assert [answer["status"] for answer in await asyncio.gather(leaving, reading)] == ["CANCELED"] * 2
+    assert [response["status"] for response in await asyncio.gather(leaving, reading)] == ["CANCELED"] * 2
     assert (await yard.entry({"id": "server1.waiting.w9-9"}))["problem"] == "unknown-entry"
 
 
@@ -30,13 +30,13 @@ async def test_an_entrys_end_is_told_only_when_it_is_on_disk(yard):
 async def test_a_driver_who_is_blocked_while_the_node_chooses_gets_no_entry(yard):
     await yard.fill()
     block = Notices(yard.node.drivers, None).write(driver_subject("ana"), None, is_blocked=True)
-    stored_answer = yard.node.actor.stored_answer
+    stored_response = yard.node.actor.stored_response
 
     async def block_meanwhile(request):
         await yard.node.drivers.take([block])
-        return await stored_answer(request)
+        return await stored_response(request)
 
-    yard.node.actor.stored_answer = block_meanwhile
+    yard.node.actor.stored_response = block_meanwhile
     assert (await yard.ask("ana", wait=True))["problem"] == "driver-blocked"
 
 
@@ -62,23 +62,23 @@ async def test_an_entry_whose_timer_is_late_is_not_booked_after_its_end(yard):
 async def test_a_request_is_refused_with_a_condition_and_when_its_time_is_up(yard):
     wish = ReserveAny("ana", site_id=YARD, **DAY)
     assert (await yard.node.dispatcher.ask(Request(YARD, wish, "a", if_match=(1, 1)))).status == 400
-    stored_answer = yard.node.actor.stored_answer
+    stored_response = yard.node.actor.stored_response
 
     async def slowly(request):
         await asyncio.sleep(1)
-        return await stored_answer(request)
+        return await stored_response(request)
 
-    yard.node.actor.stored_answer = slowly
-    answer = await yard.node.dispatcher.ask(Request(YARD, wish, "b", timeout_ms=1_000))
-    assert "each point that was chosen" in answer.json()["detail"]
+    yard.node.actor.stored_response = slowly
+    response = await yard.node.dispatcher.ask(Request(YARD, wish, "b", timeout_ms=1_000))
+    assert "each point that was chosen" in response.json()["detail"]
 
 
 @in_yard
 async def test_a_point_takes_no_request_that_was_meant_for_another_site_or_since_it_is_retired(yard):
     await yard.change(SECOND, retired=True)
     for point_id in (ELSEWHERE, SECOND):
-        answer = await yard.node.actor.handle(Request(point_id, ReserveAny("ana", site_id=YARD, **DAY)))
-        assert answer.json()["type"].endswith("no-point-fits")
+        response = await yard.node.actor.handle(Request(point_id, ReserveAny("ana", site_id=YARD, **DAY)))
+        assert response.json()["type"].endswith("no-point-fits")
 
 
 @in_yard

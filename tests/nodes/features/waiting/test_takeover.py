@@ -49,9 +49,9 @@ async def test_the_standby_keeps_the_order_and_sends_the_mail_that_was_due(new_d
         await first.ask("PUT", "/v1/sites/server1.yard", {"points": ["a"]})
         for name in DRIVERS:
             await first.ask("PATCH", f"/v1/contacts/{name}", {"email": f"{name}@works.example"})
-        answers = [await ask_for_yard(first, name) for name in DRIVERS]
-        assert [status for status, _ in answers] == [201, 202, 202, 202]
-        ana, bia, caio, dora = (body["id"] for _, body in answers)
+        responses = [await ask_for_yard(first, name) for name in DRIVERS]
+        assert [status for status, _ in responses] == [201, 202, 202, 202]
+        ana, bia, caio, dora = (body["id"] for _, body in responses)
 
         inbox.replies["RCPT"] = "451 try again later"
         await cancel(first, ana)
@@ -61,7 +61,7 @@ async def test_the_standby_keeps_the_order_and_sends_the_mail_that_was_due(new_d
         assert await second.ready() == 2
         await until(lambda: inbox.mails, PROCESS_PATIENCE_S)
 
-        assert [await ask_for_yard(second, name) for name in DRIVERS] == answers
+        assert [await ask_for_yard(second, name) for name in DRIVERS] == responses
         _, newcomer = await ask_for_yard(second, "edu")
         assert newcomer["position"] == 3
         await cancel(second, (await read(second, f"/v1/waiting/{bia}"))["reservation_id"])

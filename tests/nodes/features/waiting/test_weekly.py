@@ -31,8 +31,8 @@ def test_local_times_in_berlin_as_utc(day, start, end, expected):
     assert tuple(f"{datetime.fromtimestamp(at_ms / 1000, UTC):%d %H:%M}" for at_ms in window) == expected
 
 
-def statuses(answer):
-    return [(item["day"][-2:], item["status"]) for item in answer["items"]]
+def statuses(response):
+    return [(item["day"][-2:], item["status"]) for item in response["items"]]
 
 
 @in_yard

@@ -38,9 +38,9 @@ class Yard:
 
     async def send(self, target, action, key=None):
         """Return the body, with the status as ``code`` and a problem's type as ``problem``."""
-        answer = await self.node.dispatcher.ask(Request(target, action, key or f"key-{next(_KEYS)}"))
-        body = answer.json()
-        return body | {"code": answer.status, "problem": body.get("type", "").removeprefix(TYPE_PREFIX)}
+        response = await self.node.dispatcher.ask(Request(target, action, key or f"key-{next(_KEYS)}"))
+        body = response.json()
+        return body | {"code": response.status, "problem": body.get("type", "").removeprefix(TYPE_PREFIX)}
 
     async def ask(self, driver_id, key=None, **wish):
         """Ask for any point of the site, or for ``point_id``; by default for ``DAY``."""

@@ -79,7 +79,7 @@ class Central:
                 self.connection = here.own = there.other = Connection(
                     self.station.dialect.version,
                     here,
-                    self._answer,
+                    self._respond,
                     iter(map(str, range(10**9))).__next__,
                     supervisor=Supervisor(),
                 )
@@ -93,7 +93,7 @@ class Central:
         """Return what was received of these actions."""
         return [payload for action, payload in self.received if action in actions]
 
-    async def _answer(self, action: str, payload: Json) -> Json:
+    async def _respond(self, action: str, payload: Json) -> Json:
         self.received.append((action, payload))
         if action in self.fails:
             raise CallFailed(ErrorCode.INTERNAL_ERROR, "no")

@@ -177,10 +177,10 @@ def test_a_station_goes_on_charging_when_it_is_asked_to_stop(dialect, quirk, ans
         for expected in answers:
             assert station.status(1) is Status.CHARGING
             try:
-                answer = (await central.call(action, {"transactionId": meant}))["status"]
+                response = (await central.call(action, {"transactionId": meant}))["status"]
             except (CallFailed, TimeoutError) as error:
-                answer = type(error).__name__
-            assert answer == expected
+                response = type(error).__name__
+            assert response == expected
             await asyncio.sleep(60)
         assert (station.status(1) is Status.CHARGING) == (quirk is Quirk.REJECTS_STOP)
         assert station.charges[0].stop_requests == 3

@@ -40,8 +40,8 @@ def post(url: str, body: dict[str, Any]) -> dict[str, Any]:
     headers = {"Content-Type": "application/json", "Idempotency-Key": url}
     status, text = get(url, "POST", json.dumps(body), **headers)
     assert status < 300, text
-    answer: dict[str, Any] = json.loads(text)
-    return answer
+    response: dict[str, Any] = json.loads(text)
+    return response
 
 
 def test_it_prints_where_the_nodes_are_and_ctrl_c_stops_everything(tmp_path: Path) -> None:

@@ -80,15 +80,15 @@ def check_schedule(folder, drawn):
 def check_winners(folder, drawn):
     canceled_ns = {invoke["value"]["id"]: invoke["time_ns"] for invoke, _ in exchanges(folder, "cancel")}
     crowds = defaultdict(list)
-    for invoke, answer in exchanges(folder, "reserve"):
-        crowds[tuple(invoke["value"]["crowd"])].append((invoke, answer))
+    for invoke, response in exchanges(folder, "reserve"):
+        crowds[tuple(invoke["value"]["crowd"])].append((invoke, response))
     for (place, _), pairs in crowds.items():
         entry = drawn[place][0]
         starts = {invoke["value"]["start_ms"] for invoke, _ in pairs}
-        won = [answer["value"]["id"] for _, answer in pairs if answer["type"] == "ok"]
+        won = [response["value"]["id"] for _, response in pairs if response["type"] == "ok"]
         assert len(starts) == (1 if entry["windows"] == "same" else entry["drivers"])
         assert len(won) == (entry["drivers"] if entry["windows"] == "separate" else 1)
-        assert min(map(canceled_ns.get, won)) >= max(answer["time_ns"] for _, answer in pairs)
+        assert min(map(canceled_ns.get, won)) >= max(response["time_ns"] for _, response in pairs)
         assert entry["point"] in (None, pairs[0][0]["point"])
 
 

@@ -8,7 +8,7 @@ from simpy.events import Event
 from nodes.domain.commands import ChangePoint, ClearFault, ReportFault
 from nodes.requests.request import Request
 from sim.fleet.background.operator import Operator
-from sim.fleet.client.target import NoAnswerError
+from sim.fleet.client.target import NoResponseError
 from tests.sim.fleet.scripted_city import Reply, ScriptedCity
 
 UNTIL_S = 20_000.0
@@ -63,7 +63,7 @@ def test_requests_without_an_answer_are_repeated_under_their_key() -> None:
     def script(_: str, request: Request) -> Reply | None:
         assert request.key is not None
         heard[request.key] += 1
-        return NoAnswerError("timeout") if heard[request.key] < 3 else None
+        return NoResponseError("timeout") if heard[request.key] < 3 else None
 
     city = ScriptedCity(script)
     operated(city)

@@ -5,10 +5,10 @@ import pytest
 
 from nodes.domain.commands import Reserve
 from nodes.requests.request import Request
-from nodes.responses.answer import Answer
+from nodes.responses.response import Response
 from sim.fleet.client.request_client import Identity
-from sim.fleet.client.request_outcome import RequestOutcome, read_answer
-from sim.fleet.client.target import NoAnswerError, NotSentError, PointSearch
+from sim.fleet.client.request_outcome import RequestOutcome, read_response
+from sim.fleet.client.target import NoResponseError, NotSentError, PointSearch
 from tests.sim.fleet.scripted_city import Reply, ScriptedCity, problem
 
 POINT = "server1.p1"
@@ -52,14 +52,14 @@ def test_a_request_is_two_lines_of_history() -> None:
 @pytest.mark.parametrize(
     "reply",
     [
-        NoAnswerError("timeout"),
-        NoAnswerError("disconnected"),
+        NoResponseError("timeout"),
+        NoResponseError("disconnected"),
         problem("owner-timeout", 504),
         problem("deadline-exceeded", 504),
         problem("store-failed", 503),
         problem("internal-error", 500),
-        Answer(502, b"<html>bad gateway</html>"),
-        Answer(200, b"<html>please log in</html>"),
+        Response(502, b"<html>bad gateway</html>"),
+        Response(200, b"<html>please log in</html>"),
     ],
 )
 def test_an_unknown_outcome_changes_the_process_number(reply: Reply) -> None:
@@ -82,7 +82,7 @@ def test_an_unknown_outcome_changes_the_process_number(reply: Reply) -> None:
         (problem("owner-unreachable", 503, 1), "owner-unreachable", True, False),
         (problem("draining", 503, 1), "draining", True, True),
         (problem("unknown-point", 404), "unknown-point", False, False),
-        (Answer(404, b"nothing here"), "no-problem", False, False),
+        (Response(404, b"nothing here"), "no-problem", False, False),
     ],
 )
 def test_a_refusal_has_no_effect_and_keeps_the_process_number(
@@ -98,8 +98,8 @@ def test_a_refusal_has_no_effect_and_keeps_the_process_number(
 
 
 def test_retry_after_and_the_next_free_time_are_kept() -> None:
-    assert read_answer(problem("node-busy", 429, 3)).retry_after_s == 3
-    assert read_answer(problem("window-taken", 409, next_free_start_ms=77)).body["next_free_start_ms"] == 77
+    assert read_response(problem("node-busy", 429, 3)).retry_after_s == 3
+    assert read_response(problem("window-taken", 409, next_free_start_ms=77)).body["next_free_start_ms"] == 77
 
 
 def test_lateness_is_recorded_and_latency_counts_from_the_intended_time() -> None:

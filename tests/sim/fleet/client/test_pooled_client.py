@@ -5,7 +5,7 @@ from dataclasses import fields
 
 from nodes.requests.actions import ReadPoint
 from nodes.requests.request import Request
-from nodes.responses.answer import Answer
+from nodes.responses.response import Response
 from sim.fleet.client.fleet_client import FleetClient
 from sim.fleet.client.pooled_client import PooledClient
 from sim.fleet.client.request_client import Identity
@@ -21,10 +21,10 @@ class SlowNodes:
     def __init__(self) -> None:
         self.asked: asyncio.Queue[tuple[str, asyncio.Event]] = asyncio.Queue()
 
-    async def ask(self, node_id: str, request: Request, timeout_ms: int) -> Answer:
+    async def ask(self, node_id: str, request: Request, timeout_ms: int) -> Response:
         self.asked.put_nowait((node_id, answered := asyncio.Event()))
         await answered.wait()
-        return Answer(200, b"{}")
+        return Response(200, b"{}")
 
 
 async def test_the_wait_for_a_connection_is_lateness_and_begins_no_timeout() -> None:

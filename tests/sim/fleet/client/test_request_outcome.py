@@ -4,7 +4,7 @@ from typing import Any
 
 import pytest
 
-from sim.fleet.client.request_outcome import recorded_answer, trip_of
+from sim.fleet.client.request_outcome import recorded_response, trip_of
 
 STOP = {"id": "server1.p1.r1-2", "point_id": "server1.p1", "status": "RESERVED", "currency": "BRL", "witness": [1, 2]}
 TRIP: dict[str, Any] = {
@@ -28,7 +28,7 @@ REFUSED = {
 @pytest.mark.parametrize("kind", ["ok", "info"])
 def test_the_status_and_the_stops_of_a_trip_are_recorded_unchanged(f: str, asked: dict[str, Any], kind: str) -> None:
     """The audit compares them with the response that the node has cached under the key."""
-    assert recorded_answer(f, kind, TRIP, asked) == {
+    assert recorded_response(f, kind, TRIP, asked) == {
         "id": "server1.trip.t1-1",
         "status": "CONFIRMED",
         "driver_id": "ana",
@@ -37,17 +37,17 @@ def test_the_status_and_the_stops_of_a_trip_are_recorded_unchanged(f: str, asked
 
 
 def test_the_refused_stop_the_reason_and_the_next_free_time_are_recorded() -> None:
-    assert recorded_answer("trip", "fail", REFUSED, {}) == {"stop": 2}
-    assert recorded_answer("trip", "fail", REFUSED | {"next_free_start_ms": 7}, {}) == {
+    assert recorded_response("trip", "fail", REFUSED, {}) == {"stop": 2}
+    assert recorded_response("trip", "fail", REFUSED | {"next_free_start_ms": 7}, {}) == {
         "stop": 2,
         "next_free_start_ms": 7,
     }
-    assert recorded_answer("trip", "fail", {"type": "x", "stop": 0, "reason": "full"}, {}) == {
+    assert recorded_response("trip", "fail", {"type": "x", "stop": 0, "reason": "full"}, {}) == {
         "stop": 0,
         "reason": "full",
     }
-    assert recorded_answer("trip", "fail", {"type": "x"}, {}) is None
-    assert recorded_answer("trip", "fail", None, {}) is None
+    assert recorded_response("trip", "fail", {"type": "x"}, {}) is None
+    assert recorded_response("trip", "fail", None, {}) is None
 
 
 def test_an_answer_to_a_plan_names_its_trip() -> None:

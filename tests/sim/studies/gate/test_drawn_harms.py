@@ -170,9 +170,9 @@ def test_a_harm_is_named_in_known_figures_and_its_repair_is_better(load, harm, w
 @pytest.mark.parametrize(("drivers", "outcome"), [(4, "SAME"), (5, "WORSE")])
 def test_a_short_harm_needs_five_drivers(drivers, outcome):
     after = draw(OPEN, 2)
-    for row, (kind, due_s, _, answer) in enumerate(after.requests):
+    for row, (kind, due_s, _, response) in enumerate(after.requests):
         if 200 <= after.drivers[row] < 200 + drivers:
-            after.requests[row] = kind, due_s, 2000, answer
+            after.requests[row] = kind, due_s, 2000, response
     assert gate([draw(OPEN, 1)], [after]).outcome == outcome
 
 

@@ -128,7 +128,7 @@ class DesignedHalls(Halls):
             data = json.dumps(json.loads(data or "{}") | {"who": headers.get("Authorization")})
         return super().request(method, url, data, **options)
 
-    async def answer(self, route, fields):
+    async def respond(self, route, fields):
         write = {"book": self._book, "cancel": self._cancel, "move": self._move}.get(route)
         try:
             if self.bookings:  # an empty list works even where the server fails at showing a booking
@@ -136,7 +136,7 @@ class DesignedHalls(Halls):
             if route == "list_taken" and not self.places:
                 return self.shape.empty_list, {"id": {}, "note": "no halls"}
             if write is None:
-                return await super().answer(route, fields)
+                return await super().respond(route, fields)
             await pause(turns=1)
             booking = await write(fields | {"id": self._key_of(fields)} if "id" in fields else fields)
             return 200, {"id": booking and booking | {"id": self._shown_ids[booking["id"]]}}

@@ -105,7 +105,7 @@ class Halls:
         self._hall_of = {}
         self._numbers = count(1)
 
-    async def answer(self, route, fields):
+    async def respond(self, route, fields):
         """Return a status and a body. Each route returns False for a refusal."""
         loaded = set(self.bookings)
         await asyncio.sleep(0)
@@ -176,14 +176,14 @@ class Halls:
         """Return the routes for a test that needs a socket."""
 
         async def handle(request):
-            status, body = await self.answer(request.match_info["route"], await request.json())
+            status, body = await self.respond(request.match_info["route"], await request.json())
             return web.json_response(body, status=status)
 
         return [web.post("/{route}", handle)]
 
     @asynccontextmanager
     async def request(self, _method, url, data, **_):
-        status, body = await self.answer(url.name, json.loads(data or "{}"))
+        status, body = await self.respond(url.name, json.loads(data or "{}"))
 
         async def chunks():
             yield json.dumps(body).encode()

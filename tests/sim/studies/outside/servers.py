@@ -150,9 +150,9 @@ class Constant:
     seen: list[str] = field(default_factory=list)
 
     def routes(self):
-        return [web.route("*", "/{path:.*}", self.answer)]
+        return [web.route("*", "/{path:.*}", self.respond)]
 
-    async def answer(self, request):
+    async def respond(self, request):
         self.seen.append(f"{request.method} {request.path}")
         return web.Response(status=self.status, text=self.text, headers=self.headers)
 

@@ -225,7 +225,7 @@ def test_requests_go_over_a_broker(tmp_path: Path) -> None:
     is_ready = Event()
     is_over = Event()
 
-    async def answer() -> None:
+    async def respond() -> None:
         async with aiomqtt.Client("127.0.0.1", broker.port) as client:
             await client.subscribe("ask")
             is_ready.set()
@@ -237,7 +237,7 @@ def test_requests_go_over_a_broker(tmp_path: Path) -> None:
 
     async def serve() -> None:
         await broker.start()
-        task = asyncio.create_task(answer())
+        task = asyncio.create_task(respond())
         await asyncio.to_thread(is_over.wait)
         await end(task)
         await broker.stop()

@@ -25,10 +25,10 @@ class RacyHalls(Halls):
         self.fault = fault
         self.crowds = 0
 
-    async def answer(self, route, fields):
+    async def respond(self, route, fields):
         faulty = getattr(self, f"{route}_{self.fault}", None)
         if faulty is None:
-            return await super().answer(route, fields)
+            return await super().respond(route, fields)
         result = await faulty(fields)
         return 409 if result is False else 200, {"id": result}
 

@@ -2,7 +2,7 @@
 
 from nodes.domain.commands import Reserve
 from nodes.requests.request import Request
-from nodes.responses.answer import Answer
+from nodes.responses.response import Response
 from sim.worlds.virtual.host import Host
 from tests.sim.worlds.virtual.small_world import SmallWorld
 
@@ -15,7 +15,7 @@ def two(small: SmallWorld) -> tuple[Host, Host, str]:
     return asked, owner, f"{owner.id}.{owner.entries[0][0]}"
 
 
-async def reserve(small: SmallWorld, number: int, timeout_ms: int = 5_000) -> Answer:
+async def reserve(small: SmallWorld, number: int, timeout_ms: int = 5_000) -> Response:
     asked, _, point_id = two(small)
     start_ms = (asked.clock.now_ms() // HOUR_MS + number) * HOUR_MS
     request = Request(point_id, Reserve("ana", start_ms, start_ms + HOUR_MS), key=f"k{number}")

@@ -8,13 +8,13 @@ import pytest
 
 from nodes.requests.actions import ReadPoint
 from nodes.requests.request import Request
-from nodes.responses.answer import Answer
+from nodes.responses.response import Response
 from sim.engine.errors import UnhandledError
 from sim.worlds.virtual.connections import BrokenError, Connections, RefusedError
 from tests.nodes.contracts.peer_worlds import VirtualOwner
 from tests.sim.worlds.virtual.plain_network import fault, new_network, play
 
-OK = Answer(200, b"{}")
+OK = Response(200, b"{}")
 READ = Request("b.a", ReadPoint())
 
 
@@ -28,10 +28,10 @@ class Called:
         self.connections.on_copy = self.copied.append
         self.owner = VirtualOwner("b", self.network, self.connections, OK)
 
-    async def call(self, label: str = "x", timeout_s: float = 5.0) -> Answer:
+    async def call(self, label: str = "x", timeout_s: float = 5.0) -> Response:
         return await self.connections.call("a", self.owner, label, self.serve, timeout_s)
 
-    def serve(self) -> Coroutine[Any, Any, Answer]:
+    def serve(self) -> Coroutine[Any, Any, Response]:
         return self.owner.ask(READ, 1_000, None)
 
     async def fate(self, label: str, timeout_s: float = 5.0) -> str:
@@ -152,7 +152,7 @@ async def test_the_timeout_counts_from_the_call(called: Called) -> None:
     called.owner.hang()
     assert await called.fate("x", 0.5) == "timeout"
     assert called.network.loop.time() == pytest.approx(0.5)
-    called.owner.answer(OK)
+    called.owner.respond(OK)
     before = called.network.messages
     assert await called.fate("y") == "200"
     assert called.network.messages - before == 4
@@ -207,7 +207,7 @@ async def test_a_cancelled_call_leaves_nothing_behind(called: Called) -> None:
     assert called.owner.acted == 1
     called.connections.break_all("b")
     await asyncio.sleep(1)
-    called.owner.answer(OK)
+    called.owner.respond(OK)
     assert await called.fate("y") == "200"
 
 
@@ -215,7 +215,7 @@ def test_an_exception_of_the_host_ends_the_run() -> None:
     """Nodes return all expected errors as answers."""
     called = Called()
 
-    async def fails() -> Answer:
+    async def fails() -> Response:
         raise ZeroDivisionError("ours")
 
     async def main() -> None:

@@ -8,7 +8,7 @@ from pathlib import Path
 from nodes.domain.commands import Reserve
 from nodes.requests.actions import Action, ReadPoint
 from nodes.requests.request import Request
-from sim.fleet.client.target import NoAnswerError
+from sim.fleet.client.target import NoResponseError
 from sim.scenario.cpu import LoopCosts
 from tests.sim.worlds.virtual.small_world import SmallWorld
 
@@ -36,7 +36,7 @@ def play(folder: Path, settings: list[str], sent_ms: list[float], **asked: objec
         try:
             timeout_ms = int(str(asked.get("timeout_ms", 5_000)))
             status = (await small.world.target.ask(str(asked.get("node", "server1")), request, timeout_ms)).status
-        except NoAnswerError as error:
+        except NoResponseError as error:
             status = error.reason
         return status, round(1000 * (small.loop.time() - began_s), 3)
 

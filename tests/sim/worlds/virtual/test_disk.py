@@ -15,7 +15,7 @@ from simpy import Environment
 
 from nodes.errors import StoreFull
 from nodes.node import LOADERS
-from nodes.store.queries import find_answer, journal_after
+from nodes.store.queries import find_response, journal_after
 from sim.engine.loop import VirtualLoop
 from sim.scenario.virtual import Virtual
 from sim.worlds.virtual.disk import VirtualDisk
@@ -66,7 +66,7 @@ def test_commits_and_reads_take_longer_on_a_slow_disk(tmp_path: Path) -> None:
             await store.append(numbered_batch(number + 1, 3 * number))
             assert loop.time() - begun_s == pytest.approx(0.01 * slowness)
             begun_s = loop.time()
-            await store.read(find_answer, "k1")
+            await store.read(find_response, "k1")
             assert loop.time() - begun_s == pytest.approx(0.002 * slowness)
         assert told == pytest.approx([0.01, 0.5])
 
@@ -91,11 +91,11 @@ def test_a_commit_is_not_visible_before_it_is_durable(tmp_path: Path) -> None:
     async def body(_: VirtualDisk, store: VirtualStore) -> None:
         appending = asyncio.ensure_future(store.append(numbered_batch(1, 0)))
         await asyncio.sleep(0.005)
-        assert await store.read(find_answer, "k1") is None
+        assert await store.read(find_response, "k1") is None
         assert await store.read(journal_after, 0, 10) == []
         assert not appending.done()
         await appending
-        assert await store.read(find_answer, "k1") is not None
+        assert await store.read(find_response, "k1") is not None
 
     with_disk(tmp_path, body)
 
@@ -195,7 +195,7 @@ def test_a_commit_completes_although_its_caller_was_cancelled(tmp_path: Path) ->
         await asyncio.sleep(0.001)
         appending.cancel()
         await asyncio.sleep(1)
-        assert await store.read(find_answer, "k1") is not None
+        assert await store.read(find_response, "k1") is not None
 
     with_disk(tmp_path, body)
     assert found_again(tmp_path) == 1

@@ -7,7 +7,7 @@ import pytest
 
 from nodes.requests.actions import ReadPoint
 from nodes.requests.request import Request
-from nodes.responses.answer import Answer
+from nodes.responses.response import Response
 from tests.sim.worlds.virtual.forwarding import reserve, two
 from tests.sim.worlds.virtual.small_world import SmallWorld
 from tests.support.waiting import until
@@ -25,7 +25,7 @@ def test_the_owner_gets_the_remaining_time_of_the_caller(tmp_path: Path, setting
         handle = owner.node.actor.handle
         told = list[int | None]()
 
-        async def noted(request: Request) -> Answer:
+        async def noted(request: Request) -> Response:
             told.append(request.timeout_ms)
             return await handle(request)
 
@@ -66,7 +66,7 @@ def test_the_circuit_breaker_opens_for_an_unreachable_owner(tmp_path: Path, sett
         limits = asked.node.config.limits
         unreachable = [await reserve(small, number + 1) for number in range(limits.breaker_failures + 1)]
         assert b"owner-unreachable" in unreachable[-1].body
-        assert {answer.status for answer in unreachable[1:]} == {503}
+        assert {response.status for response in unreachable[1:]} == {503}
         carried = small.world.network.messages
         refused = await reserve(small, 1)
         assert (refused.status, refused.retry_after_s) == (503, 1)
@@ -76,9 +76,9 @@ def test_the_circuit_breaker_opens_for_an_unreachable_owner(tmp_path: Path, sett
         await until(lambda: owner.is_listening)
         back_s = small.loop.time()
         loop = asyncio.get_running_loop()
-        while (answer := await reserve(small, 1)).status != 201:
-            assert answer.retry_after_s is not None
-            await asyncio.sleep(answer.retry_after_s)
+        while (response := await reserve(small, 1)).status != 201:
+            assert response.retry_after_s is not None
+            await asyncio.sleep(response.retry_after_s)
         assert loop.time() - back_s <= 2 * limits.breaker_pause_ms_max / 1000
 
     SmallWorld(tmp_path, *settings).play(body)

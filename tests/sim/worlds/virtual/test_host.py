@@ -10,8 +10,8 @@ import pytest
 
 from nodes.domain.commands import Reserve
 from nodes.requests.request import Request
-from nodes.store.queries import find_answer
-from sim.fleet.client.target import NoAnswerError, NotSentError
+from nodes.store.queries import find_response
+from sim.fleet.client.target import NoResponseError, NotSentError
 from sim.scenario.faults import (
     BrokerCrash,
     BrokerPause,
@@ -63,7 +63,7 @@ async def reserve(small: SmallWorld, point_id: str, number: int, timeout_ms: int
         return (await small.world.target.ask(host.id, request, timeout_ms)).status
     except NotSentError:
         return "not sent"
-    except NoAnswerError as error:
+    except NoResponseError as error:
         return str(error)
 
 
@@ -222,11 +222,11 @@ async def test_a_lock_delays_writes_until_it_ends_and_lets_reads_pass(small: Sma
     await until(lambda: host.node.actor.journal.is_locked)
     assert small.loop.time() - locked_s == pytest.approx(5, abs=0.2)
     assert await reserve(small, point_id, 3) == 503
-    assert await host.node.store.read(find_answer, "k1") is not None
-    assert await host.node.store.read(find_answer, "k2") is None
+    assert await host.node.store.read(find_response, "k1") is not None
+    assert await host.node.store.read(find_response, "k2") is None
     await mend()
     await until(lambda: not host.node.actor.journal.is_locked, within_s=1)
-    assert await host.node.store.read(find_answer, "k2") is not None
+    assert await host.node.store.read(find_response, "k2") is not None
     assert host.starts == 1
 
 

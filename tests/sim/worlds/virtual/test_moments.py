@@ -57,8 +57,8 @@ async def test_a_crash_at_the_commit_interrupts_the_write(world):
 async def test_a_slow_disk_at_the_change_lets_the_deadline_pass_during_the_commit(world):
     fault = aim(world, DiskSlow, kind="disk_slow", node="server1", moment="change", factor=8_000)
     await asyncio.sleep(1)
-    answer = await world.reserve(world.stops(world.points()[0])[0], "key")
-    assert (kind(answer), answer.json()["outcome"]) == ("deadline-exceeded", "unknown")
+    response = await world.reserve(world.stops(world.points()[0])[0], "key")
+    assert (kind(response), response.json()["outcome"]) == ("deadline-exceeded", "unknown")
     await fault
 
 
@@ -102,9 +102,9 @@ async def test_a_graceful_stop_at_a_backlog_answers_the_requests_in_the_mailbox(
     fault = aim(world, Crash, kind="crash", node="server1", graceful=True, moment="backlog")
     await asyncio.sleep(1)
     (stop,) = world.stops(world.points()[0])
-    answers = await asyncio.gather(*(world.reserve(stop, f"key{number}") for number in range(4)))
+    responses = await asyncio.gather(*(world.reserve(stop, f"key{number}") for number in range(4)))
     await fault
-    assert sorted(answer.status for answer in answers) == [201, 409, 409, 409]
+    assert sorted(response.status for response in responses) == [201, 409, 409, 409]
     assert world.small.world.figures()["aimed"] == 1
 
 

@@ -13,13 +13,13 @@ import pytest
 from nodes.domain.commands import CommitStop, PrepareStop, Reserve
 from nodes.domain.reservation import ReservationStatus
 from nodes.errors import RequestError
-from nodes.features.trips.answers import slug_of
 from nodes.features.trips.queries import find_stops
+from nodes.features.trips.responses import slug_of
 from nodes.node import Node
 from nodes.requests.actions import PlanTrip, StopWish
 from nodes.requests.request import Request
-from nodes.responses.answer import Answer
-from sim.fleet.client.target import NoAnswerError
+from nodes.responses.response import Response
+from sim.fleet.client.target import NoResponseError
 from sim.scenario.faults import Crash, DiskSlow, GossipForge, Move, Pause
 from sim.worlds.virtual.broker import KEEPALIVE_S
 from sim.worlds.virtual.host import Host
@@ -91,7 +91,7 @@ def wish(small: SmallWorld, hour: int, node_id: str = MOVER) -> Request:
     return Request(point_of(small, node_id), Reserve("ana", start_ms, start_ms + HOUR_MS), key=f"k{hour}")
 
 
-async def ask(small: SmallWorld, via: str, request: Request) -> Answer:
+async def ask(small: SmallWorld, via: str, request: Request) -> Response:
     return await small.world.target.ask(via, request, 5_000)
 
 
@@ -106,12 +106,12 @@ async def test_after_a_move_all_data_is_found_at_the_new_address(small: SmallWor
     """The other nodes discover the address themselves."""
     asked = [wish(small, hour) for hour in (1, 2, 3)]
     before = [await ask(small, A, request) for request in asked]
-    assert [answer.status for answer in before] == [201] * 3
+    assert [response.status for response in before] == [201] * 3
     moving = Moving(small)
     await moving.known()
     assert moving.new.url != moving.old.url
     again = [await ask(small, via, request) for via, request in zip((MOVER, A, B), asked, strict=True)]
-    assert [answer.body for answer in again] == [answer.body for answer in before]
+    assert [response.body for response in again] == [response.body for response in before]
     assert (await ask(small, C, wish(small, 4))).status == 201
     assert running(moving.new).actor.epoch == 2
     for node_id in (A, B, C):
@@ -164,8 +164,8 @@ async def test_other_nodes_reject_what_the_old_process_forwards(small: SmallWorl
     await until(lambda: point.in_doubt == {}, within_s=60)
     ended = await moving.bring_back()
     for late in (wish(small, 1, A), Request(stop_id.rpartition(".")[0], CommitStop(stop_id, trip_id))):
-        answer = await moving.past.catch_errors(moving.past.handle(late))
-        assert (answer.status, slug_of(answer)) == (503, "superseded")
+        response = await moving.past.catch_errors(moving.past.handle(late))
+        assert (response.status, slug_of(response)) == (503, "superseded")
     stops = await running(small.world.hosts[B]).store.read(find_stops, trip_id)
     assert [stop.status for stop in stops] == [ReservationStatus.REJECTED]
     assert version(running(small.world.hosts[A]), point_of(small, A))[1] == 1, "the point's creation, and nothing since"
@@ -181,7 +181,7 @@ async def test_requests_that_are_running_during_the_move_get_no_answer(small: Sm
     await until(lambda: small.world.hosts[MOVER].disk.is_writing)
     moving = Moving(small)
     for waiting in asking:
-        with pytest.raises(NoAnswerError, match="timeout"):
+        with pytest.raises(NoResponseError, match="timeout"):
             await waiting
     assert moving.past.actor.journal.durable_ver > 1, "the old disk has it"
     assert sum(count for fate, count in moving.new.disk.counts.items() if fate.startswith("copy_")) == 1
@@ -204,8 +204,8 @@ async def test_a_node_that_has_met_the_new_process_discards_answers_of_the_old_o
     await moving.known()
     assert not asking.done()
     ended = await moving.bring_back()
-    answer = await asking
-    assert (answer.status, slug_of(answer)) == (504, "owner-timeout")
+    response = await asking
+    assert (response.status, slug_of(response)) == (504, "owner-timeout")
     assert len(_reservations(moving.past, point_of(small, MOVER))) == 1, "the old process has done it"
     assert _reservations(running(moving.new), point_of(small, MOVER)) == []
     again = await ask(small, A, wish(small, 1))

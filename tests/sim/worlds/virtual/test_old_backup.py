@@ -9,11 +9,11 @@ import pytest
 from nodes.cluster.membership.reason import Reason, ReasonCode
 from nodes.domain.cluster import NodeState
 from nodes.domain.commands import Reserve
-from nodes.features.trips.answers import slug_of
+from nodes.features.trips.responses import slug_of
 from nodes.node import Node
 from nodes.requests.actions import ReadPoint
 from nodes.requests.request import Request
-from nodes.responses.answer import Answer
+from nodes.responses.response import Response
 from sim.scenario.faults import Crash, DiskSlow, GossipForge, GossipLoss, Restore
 from sim.studies.explore.one_seed import play
 from sim.studies.explore.task import Task
@@ -40,7 +40,7 @@ def running(host: Host) -> Node:
     return host.node
 
 
-async def ask(small: SmallWorld, asked: Host, owner: Host, hour: int | None = None) -> Answer:
+async def ask(small: SmallWorld, asked: Host, owner: Host, hour: int | None = None) -> Response:
     """Read a point of the owner, or reserve it at that hour from now."""
     point_id = f"{owner.id}.{owner.entries[0][0]}"
     if hour is None:
@@ -50,8 +50,8 @@ async def ask(small: SmallWorld, asked: Host, owner: Host, hour: int | None = No
     return await small.world.target.ask(asked.id, Request(point_id, action, key=f"k{hour}"), 5_000)
 
 
-def is_forked(answer: Answer) -> bool:
-    return answer.status == 503 and orjson.loads(answer.body)["type"] == "urn:recarga:problem:forked"
+def is_forked(response: Response) -> bool:
+    return response.status == 503 and orjson.loads(response.body)["type"] == "urn:recarga:problem:forked"
 
 
 async def set_back(small: SmallWorld, owner: Host) -> "asyncio.Task[None]":
@@ -197,8 +197,8 @@ def test_a_request_that_is_running_when_the_old_backup_is_detected_is_not_acknow
         asking = asyncio.ensure_future(ask(small, owner, owner, 1))
         await until(lambda: owner.disk.is_writing)
         running(owner).rollback_detector.forked = "a peer has seen more"  # as its check finds out
-        answer = await asking
-        assert (answer.status, slug_of(answer)) == (504, "owner-timeout")
+        response = await asking
+        assert (response.status, slug_of(response)) == (504, "owner-timeout")
         assert is_forked(await ask(small, owner, owner, 1))
 
     played(tmp_path, body)

@@ -10,8 +10,8 @@ import pytest
 from nodes.domain.commands import Reserve
 from nodes.requests.actions import ReadPoint
 from nodes.requests.request import Request
-from nodes.responses.answer import Answer
-from sim.fleet.client.target import NoAnswerError
+from nodes.responses.response import Response
+from sim.fleet.client.target import NoResponseError
 from sim.scenario.faults import Crash, Failover, Takeover
 from tests.sim.worlds.virtual.small_world import SmallWorld
 from tests.support.waiting import until
@@ -41,7 +41,7 @@ class Pair:
     def begin(self, after: str) -> Callable[[], Any]:
         return self.world.fault_injector.begin(self.small.fault(Takeover, kind="takeover", node=NODE, after=after))
 
-    async def reserve(self, driver: str) -> Answer:
+    async def reserve(self, driver: str) -> Response:
         start_ms = (self.old.clock.now_ms() // HOUR_MS + 2) * HOUR_MS
         request = Request(self.point, Reserve(driver, start_ms, start_ms + HOUR_MS), key=driver)
         return await self.world.target.ask(NODE, request, 30_000)
@@ -75,8 +75,8 @@ def test_a_woken_process_grants_nothing_to_requests_that_waited_for_it(tmp_path:
         assert (await pair.reserve("bia")).status == 201
         assert pair.old.is_running
         await mend()
-        outcomes = {each.status if isinstance(each, Answer) else type(each) for each in await waiting}
-        assert outcomes <= {503, NoAnswerError}
+        outcomes = {each.status if isinstance(each, Response) else type(each) for each in await waiting}
+        assert outcomes <= {503, NoResponseError}
         assert (pair.acts, pair.old.is_running, pair.epoch) == ([], False, 2)
 
     play(tmp_path, body)

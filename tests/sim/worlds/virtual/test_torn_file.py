@@ -11,7 +11,7 @@ from nodes.domain.stations.station import Card
 from nodes.features.stations.queries import load as load_stations
 from nodes.node import LOADERS
 from nodes.ports import Batch
-from nodes.responses.answer import Answer, CachedResponse
+from nodes.responses.response import CachedResponse, Response
 from nodes.store.database import SqliteDatabase
 from nodes.store.sqlite.file import FLEETING
 from sim.worlds.virtual.disk import tear
@@ -28,16 +28,16 @@ class InTwo(SqliteDatabase):
 
     def append(self, batch: Batch) -> None:
         super().append(Batch(batch.events, []))
-        super().append(Batch([], batch.answers))
+        super().append(Batch([], batch.responses))
 
 
 def test_a_torn_batch_is_there_whole_or_not_at_all(tmp_path: Path) -> None:
     """Earlier batches stay."""
     fates: Counter[str] = Counter()
     for attempt in range(60):
-        fate, events, answers = torn(SqliteDatabase, tmp_path / str(attempt), attempt)
+        fate, events, responses = torn(SqliteDatabase, tmp_path / str(attempt), attempt)
         fates[fate] += 1
-        assert (events, answers) == ((4, 4) if fate == "unacknowledged" else (1, 1)), fate
+        assert (events, responses) == ((4, 4) if fate == "unacknowledged" else (1, 1)), fate
     assert set(fates) == {"lost", "torn", "unacknowledged"}
 
 
@@ -75,7 +75,7 @@ def batch_of(first: int, count: int, body: bytes) -> Batch:
     """Return a batch that creates points, with the cached responses to these requests."""
     numbers = range(first, first + count)
     events = [created(number, f"server1.p{number}", spec=SPEC) for number in numbers]
-    return Batch(events, [CachedResponse(f"key-{number}", "print", Answer(201, body), NOW_MS) for number in numbers])
+    return Batch(events, [CachedResponse(f"key-{number}", "print", Response(201, body), NOW_MS) for number in numbers])
 
 
 def test_a_batch_that_changes_no_page_leaves_nothing_to_tear(tmp_path: Path) -> None:

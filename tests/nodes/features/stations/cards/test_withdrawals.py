@@ -248,7 +248,7 @@ async def test_cards_are_searched_and_a_known_one_is_kept_on_request(tmp_path: P
 async def test_the_cards_of_a_blocked_driver_are_withdrawn(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("nodes.features.stations.cards.withdrawals._PAUSES_S", (0.0,))
     async with site_with_cards(tmp_path) as place, connected(place.url) as station:
-        station.answers["GetLocalListVersion"] = {"list_version": 3}
+        station.responses["GetLocalListVersion"] = {"list_version": 3}
         await station.boot()
         await place.ask("POST", "/v1/blocks", driver_id="ana", blocked=True)
         assert (await station.heard("SendLocalList"))["local_authorization_list"] == [{"id_tag": "TAG1"}]

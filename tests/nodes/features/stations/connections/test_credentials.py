@@ -84,7 +84,7 @@ async def test_a_station_of_before_the_keys_works_and_is_reported_until_the_oper
 
 async def test_a_first_password_is_demanded_before_the_station_has_restarted(place: Site) -> None:
     async with connected(place.url) as station:
-        station.answers["ChangeConfiguration"] = "RebootRequired"
+        station.responses["ChangeConfiguration"] = "RebootRequired"
         await place.ask("PUT", CP1, password=PASSWORD)
         assert await station.heard("Reset") == {"type": "Soft"}
     assert [await status_of(place, "CP1", password) for password in (None, PASSWORD)] == [401, 101]
@@ -92,7 +92,7 @@ async def test_a_first_password_is_demanded_before_the_station_has_restarted(pla
 
 async def test_a_station_that_refuses_its_password_keeps_waiting(place: Site) -> None:
     async with connected(place.url) as station:
-        station.answers["ChangeConfiguration"] = "Rejected"
+        station.responses["ChangeConfiguration"] = "Rejected"
         await place.ask("PUT", CP1, 409, password=PASSWORD)
         assert (await station.boot()).status == "Pending"
 

@@ -79,7 +79,7 @@ async def test_a_first_password_is_demanded_when_the_station_has_it(place: Site,
     """One that needs a restart for it is restarted, and may connect without it until then."""
     await place.accept()
     async with connected(place.url) as station:
-        station.answers["ChangeConfiguration"] = status
+        station.responses["ChangeConfiguration"] = status
         assert (await place.ask("PUT", "/v1/stations/CP1", password=PASSWORD))["has_password"] is (without == 401)
         if status == "RebootRequired":
             assert await station.heard("Reset") == {"type": "Soft"}
@@ -90,7 +90,7 @@ async def test_a_station_that_charges_is_not_restarted_for_its_password(place: S
     await place.accept()
     async with strict(place) as station:
         await station.shows("Charging")
-        station.answers["ChangeConfiguration"] = "RebootRequired"
+        station.responses["ChangeConfiguration"] = "RebootRequired"
         assert "only after a restart" in (await place.ask("PUT", "/v1/stations/CP1", password=PASSWORD))["warning"]
         await station.heard("GetConfiguration")
         await station.heard("ChangeConfiguration")
@@ -170,9 +170,9 @@ async def test_wrong_messages_get_an_error_and_the_connection_goes_on(place: Sit
     async with websockets.connect(f"{place.url}/CP1", subprotocols=["ocpp1.6"]) as connection:
         for message in (*wrong, '[2,"3","Heartbeat",{}]', '[2,"4","Heartbeat",{}]'):
             await connection.send(message)
-        answers = [json.loads(await connection.recv())[:3] for _ in range(7)]
-    assert [answer[:2] for answer in answers if answer[0] == 3] == [[3, "3"], [3, "4"]]
-    assert sorted(answer[1:] for answer in answers if answer[0] == 4) == [
+        responses = [json.loads(await connection.recv())[:3] for _ in range(7)]
+    assert [response[:2] for response in responses if response[0] == 3] == [[3, "3"], [3, "4"]]
+    assert sorted(response[1:] for response in responses if response[0] == 4) == [
         ["-1", "FormationViolation"],
         ["-1", "FormationViolation"],
         ["-1", "FormationViolation"],

@@ -36,10 +36,10 @@ async def heartbeat(action: str, payload: dict[str, Any]) -> dict[str, Any]:
     return NOW
 
 
-def connected(version: Version = Version.V1_6, answer: Any = heartbeat) -> tuple[Connection, Wire]:
+def connected(version: Version = Version.V1_6, respond: Any = heartbeat) -> tuple[Connection, Wire]:
     wire = Wire()
     ids = iter(range(1, 1_000))
-    return Connection(version, wire, answer, lambda: f"n{next(ids)}", supervisor=Supervisor()), wire
+    return Connection(version, wire, respond, lambda: f"n{next(ids)}", supervisor=Supervisor()), wire
 
 
 async def turns(count: int = 5) -> None:
@@ -103,11 +103,11 @@ async def test_calls_are_answered_one_after_the_other() -> None:
     """And a flood is refused instead of kept."""
     first = asyncio.Event()
 
-    async def answer(_action: str, _payload: dict[str, Any]) -> dict[str, Any]:
+    async def respond(_action: str, _payload: dict[str, Any]) -> dict[str, Any]:
         await first.wait()
         return NOW
 
-    connection, wire = connected(answer=answer)
+    connection, wire = connected(respond=respond)
     for number in range(150):
         connection.receive(f'[2,"{number}","Heartbeat",{{}}]')
     await turns()
@@ -159,7 +159,7 @@ async def test_what_cannot_be_answered_now_is_repeated_by_the_station() -> None:
     async def busy(_action: str, _payload: dict[str, Any]) -> dict[str, Any]:
         raise TryLater("the disk is full")
 
-    connection, wire = connected(answer=busy)
+    connection, wire = connected(respond=busy)
     connection.receive(HEARTBEAT)
     await turns()
     assert (wire.sent, wire.closed, connection.ended.done()) == ([], 1013, True)
@@ -172,7 +172,7 @@ async def test_no_call_overtakes_one_that_the_station_has_to_repeat() -> None:
         tried.append(action)
         raise TryLater("the disk is full")
 
-    connection, _ = connected(answer=busy)
+    connection, _ = connected(respond=busy)
     for _ in range(2):
         connection.receive(HEARTBEAT)
         connection.receive(HEARTBEAT)
@@ -185,14 +185,14 @@ async def test_calls_of_ended_connections_are_processed_before_those_of_the_next
     seen = []
     disk = asyncio.Event()
 
-    async def answer(_action: str, payload: dict[str, Any]) -> dict[str, Any]:
+    async def respond(_action: str, payload: dict[str, Any]) -> dict[str, Any]:
         seen.append(payload["idTag"])
         await disk.wait()
         return {}
 
     connection = None
     for tags in ("ABC", "", "DE", "F"):
-        connection = Connection(Version.V1_6, Wire(), answer, str, after=connection, supervisor=Supervisor())
+        connection = Connection(Version.V1_6, Wire(), respond, str, after=connection, supervisor=Supervisor())
         for tag in tags:
             connection.receive(f'[2,"1","Authorize",{{"idTag":"{tag}"}}]')
         connection.end()
@@ -243,12 +243,12 @@ async def test_a_large_message_is_read_like_a_small_message(value: bytes) -> Non
     async def outcome(padding: int) -> tuple[list[Any], list[Any]]:
         payloads = []
 
-        async def answer(_action: str, payload: Any, _error: CallFailed) -> dict[str, Any]:
+        async def respond(_action: str, payload: Any, _error: CallFailed) -> dict[str, Any]:
             payloads.append(payload)
             return NOW
 
         wire = Wire()
-        connection = Connection(Version.V1_6, wire, heartbeat, lambda: "n", answer, supervisor=Supervisor())
+        connection = Connection(Version.V1_6, wire, heartbeat, lambda: "n", respond, supervisor=Supervisor())
         await connection.receive_any_size(b'[2,"7","Heartbeat",{"a":%b}%b]' % (value, b" " * padding))
         await until(lambda: wire.sent)
         return payloads, wire.sent[0][:3]

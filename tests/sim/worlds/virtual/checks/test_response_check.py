@@ -9,17 +9,17 @@ from nodes.domain.commands import Cancel
 from nodes.requests.actions import PlanTrip, ReadTrip, StopWish
 from nodes.requests.principal import Caller, Principal, Role
 from nodes.requests.request import Request
-from nodes.responses.answer import Answer, Timing
+from nodes.responses.response import Response, Timing
 from sim.worlds.virtual.checks.response_check import CheckingAdapter, WrongResponse
 
 CANCEL = Request("server1.p1", Cancel("server1.p1.r1-1"), "key")
-FIRST = Answer(201, b"{}", (1, 5), "/v1/reservations/a")
+FIRST = Response(201, b"{}", (1, 5), "/v1/reservations/a")
 PAST_MS = -600
 """A timeout whose deadline has passed at once, by more than the allowed time."""
 
 
-def checking(*answers, pauses=lambda: 0):
-    left = iter(answers)
+def checking(*responses, pauses=lambda: 0):
+    left = iter(responses)
     return CheckingAdapter(
         SimpleNamespace(ask=lambda *_: asyncio.sleep(0, next(left))), "server1", {"rival"}, pauses, {}
     )
@@ -51,10 +51,10 @@ async def test_only_a_companys_first_node_coordinates_trips_that_name_another_no
 
 @pytest.mark.parametrize(
     "changed",
-    [Answer(201, b"{}", (1, 5)), Answer(201, b"{}", (1, 5), "/elsewhere")],
+    [Response(201, b"{}", (1, 5)), Response(201, b"{}", (1, 5), "/elsewhere")],
 )
 async def test_a_repetition_may_differ_only_in_its_timing(changed):
-    adapter = checking(FIRST, Answer(201, b"{}", (1, 5), FIRST.location, timing=Timing(1, 1, 1), epoch=2), changed)
+    adapter = checking(FIRST, Response(201, b"{}", (1, 5), FIRST.location, timing=Timing(1, 1, 1), epoch=2), changed)
     for _ in range(2):
         await adapter.ask(CANCEL, 60_000, None)
     with pytest.raises(WrongResponse, match="the key key"):
@@ -63,6 +63,6 @@ async def test_a_repetition_may_differ_only_in_its_timing(changed):
 
 async def test_a_start_whose_key_has_expired_may_find_its_session_running():
     """The audit, which knows when keys expire, judges the status."""
-    running = Answer(200, FIRST.body, FIRST.version)
+    running = Response(200, FIRST.body, FIRST.version)
     adapter = checking(FIRST, running)
     assert [await adapter.ask(CANCEL, 60_000, None) for _ in range(2)] == [FIRST, running]

@@ -10,8 +10,8 @@ from nodes.domain.billing.bill import Bill, BillKind, BillPeriod, Place
 from nodes.features.partners.messages import PAGE, Entry, Sync
 from nodes.requests.actions import AskPartner, ReadConfirmedPosition
 from nodes.requests.request import Request
-from nodes.responses.answer import Answer
 from nodes.responses.problems import STALE_EPOCH, is_problem
+from nodes.responses.response import Response
 from sim.engine.randomness import Randomness
 from sim.scenario.partners.companies import Company
 from sim.worlds.virtual.partners.proxy import Proxy
@@ -52,12 +52,12 @@ def credit(number: int, of: int) -> Bill:
     return replace(negated, id=f"b1.b{number}", number=number)
 
 
-def reply_with(*bills: Bill) -> Answer:
+def reply_with(*bills: Bill) -> Response:
     entries = [Entry(sequence=sent.number, month="2026-06", bill=sent) for sent in bills]
     sync = Sync(
         stamp=(1, 1), terms=None, sent_key="", sent_month="2026-06", received=0, received_key="", entries=entries
     )
-    return Answer(200, sync.model_dump_json().encode())
+    return Response(200, sync.model_dump_json().encode())
 
 
 def shown(proxy: Proxy, *bills: Bill) -> list[Entry]:
@@ -86,7 +86,7 @@ def test_a_false_bill_has_another_total_even_under_a_minimum_price(lie: str) -> 
     for number in range(1, 30):
         true = reply_with(replace(bill(number), tariff_id="b1.public.v1", incl_minor=900_000))
         body = orjson.dumps(true.json() | {"tariffs": {"b1.public.v1": tariff}})
-        proxy.reply("b1", "a", SYNC, Answer(200, body))
+        proxy.reply("b1", "a", SYNC, Response(200, body))
     totals = {(told.incl_minor, told.currency) for told in proxy.untrue_bills.values()}
     assert totals
     assert (900_000, "EUR") not in totals

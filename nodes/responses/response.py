@@ -36,7 +36,7 @@ class Timing(NamedTuple):
 
 
 @statically_frozen
-class Answer:
+class Response:
     """The response to a request, ready to be sent."""
 
     status: int
@@ -62,7 +62,7 @@ class CachedResponse:
     key: str
     fingerprint: str
     """Digest of the request. Reusing the key with another digest is a client's error."""
-    answer: Answer
+    response: Response
     created_ms: int
 
 

@@ -41,9 +41,9 @@ from nodes.domain.session import Session
 from nodes.domain.tariffs.catalog import name_in
 from nodes.domain.tariffs.rules import gap_warnings
 from nodes.requests.actions import Action, Query, ReadCalendar, ReadReservation, ReadSession
-from nodes.responses.answer import Answer, CachedResponse, PointVersion
-from nodes.responses.problems import KEY_REUSED, problem, refusal_answer
+from nodes.responses.problems import KEY_REUSED, problem, refusal_response
 from nodes.responses.record_json import affected_json, encode, json_bytes, point_json, reservation_json, windows_json
+from nodes.responses.response import CachedResponse, PointVersion, Response
 
 _BY_TIME = (
     *(refusals.WindowInPast, refusals.WindowBeyondHorizon, refusals.WindowTaken, refusals.PointOccupied),
@@ -74,25 +74,25 @@ def subject_id(action: Action) -> str | None:
     return None
 
 
-def success_answer(
+def success_response(
     command: Command, subject: Subject, version: PointVersion, now_ms: int, *, changed: bool, point: Point | None = None
-) -> Answer:
+) -> Response:
     """Return the response to an accepted command: the subject's present state, with 201 if the command created it.
 
     ``point`` is the point that the subject belongs to. A point that was taken out of service is returned with the
     affected reservations.
     """
     if isinstance(command, ReportTransaction):  # the node's own, for each meter value: nobody reads the session
-        return Answer(200, b"{}", version)
+        return Response(200, b"{}", version)
     created = changed and isinstance(command, _CREATING)
     if isinstance(subject, Point) and (isinstance(command, ReportFault) or getattr(command, "maintenance", None)):
         affected = {"affected_reservations": affected_json(subject, _AFFECTED_MAX)}
-        return Answer(200, json_bytes(point_json(subject, now_ms) | affected), version)
+        return Response(200, json_bytes(point_json(subject, now_ms) | affected), version)
     shows_cost = not isinstance(command, BeginTransaction)  # nobody reads the cost of a start, which may be weeks ago
     body = encode(subject, now_ms, point if shows_cost else None)
     if isinstance(subject, Point) and (warnings := _gaps_after(command, subject, now_ms)):
         body = json_bytes(point_json(subject, now_ms) | {"warnings": warnings})
-    return Answer(201, body, version, path_of(subject)) if created else Answer(200, body, version)
+    return Response(201, body, version, path_of(subject)) if created else Response(200, body, version)
 
 
 def _gaps_after(command: Command, point: Point, now_ms: int) -> list[str]:
@@ -103,45 +103,45 @@ def _gaps_after(command: Command, point: Point, now_ms: int) -> list[str]:
     return gap_warnings(point.context.tariffs, name_in(point.spec.tariff_id), point.spec.max_power_w, now_ms)
 
 
-def retired_answer(point: Point, cancelled: Iterable[Reservation], version: PointVersion, now_ms: int) -> Answer:
+def retired_response(point: Point, cancelled: Iterable[Reservation], version: PointVersion, now_ms: int) -> Response:
     """Return the response to the retirement of a point, with up to ``_AFFECTED_MAX`` of the cancelled reservations."""
     affected = [reservation_json(reservation) for reservation in islice(cancelled, _AFFECTED_MAX)]
-    return Answer(200, json_bytes(point_json(point, now_ms) | {"affected_reservations": affected}), version)
+    return Response(200, json_bytes(point_json(point, now_ms) | {"affected_reservations": affected}), version)
 
 
-def refused_answer(
+def refused_response(
     command: Command, refusal: Refusal, ended: Reservation | Session | None, version: PointVersion, now_ms: int
-) -> Answer:
+) -> Response:
     """Return the response to a refused command.
 
     ``ended`` is the command's reservation or session, if it has ended. Cancelling a cancelled reservation and stopping
     a stopped session succeed, because the state that the caller wanted has been reached.
     """
     if ended is None or not _may_touch(command, ended):
-        return refusal_answer(refusal, version)
+        return refusal_response(refusal, version)
     if isinstance(ended, Session):
         if isinstance(command, Stop):
-            return Answer(200, encode(ended, now_ms), version)
-        return refusal_answer(SessionOver(ended.id, ended.status), version)
+            return Response(200, encode(ended, now_ms), version)
+        return refusal_response(SessionOver(ended.id, ended.status), version)
     if (
         isinstance(command, CommitStop)
         and ended.trip_id == command.trip_id
         and ended.status is not ReservationStatus.REJECTED
     ):
-        return Answer(200, encode(ended, now_ms), version)
+        return Response(200, encode(ended, now_ms), version)
     if isinstance(command, Cancel) and ended.status is ReservationStatus.CANCELED:
-        return Answer(200, encode(ended, now_ms), version)
-    return refusal_answer(ReservationOver(ended.id, ended.status), version)
+        return Response(200, encode(ended, now_ms), version)
+    return refusal_response(ReservationOver(ended.id, ended.status), version)
 
 
-def naming_clock(answer: Answer, refusal: Refusal, point: Point) -> Answer:
+def naming_clock(response: Response, refusal: Refusal, point: Point) -> Response:
     """Add a sentence about the clock to a refusal that depends on the time, if the point's time may be wrong."""
     doubt = point.context.unreliable.doubt
     if not doubt or not isinstance(refusal, _BY_TIME):
-        return answer
-    body = answer.json()
+        return response
+    body = response.json()
     body["detail"] += f". The node's time may be wrong: {doubt}"
-    return replaced(answer, body=json_bytes(body))
+    return replaced(response, body=json_bytes(body))
 
 
 def _may_touch(command: Command, ended: Reservation | Session) -> bool:
@@ -153,30 +153,30 @@ def _may_touch(command: Command, ended: Reservation | Session) -> bool:
     return driver_id in (None, ended.driver_id)
 
 
-def query_answer(
+def query_response(
     query: Query, point: Point, subject: Reservation | Session | None, version: PointVersion, now_ms: int
-) -> Answer:
+) -> Response:
     """Return the response to a query. ``subject`` is the reservation or session that the query reads."""
     if isinstance(query, ReadCalendar):
-        return Answer(200, orjson.dumps(windows_json(point, query.from_ms, query.until_ms, query.limit)), version)
+        return Response(200, orjson.dumps(windows_json(point, query.from_ms, query.until_ms, query.limit)), version)
     driver_id = query.driver_id if isinstance(query, (ReadReservation, ReadSession)) else None
     if subject is not None and driver_id in (None, subject.driver_id):
-        return Answer(200, encode(subject, now_ms, point), version)
+        return Response(200, encode(subject, now_ms, point), version)
     if isinstance(query, ReadReservation):
-        return refusal_answer(UnknownReservation(query.reservation_id), version)
+        return refusal_response(UnknownReservation(query.reservation_id), version)
     if isinstance(query, ReadSession):
-        return refusal_answer(UnknownSession(query.session_id), version)
-    return Answer(200, encode(point, now_ms), version)
+        return refusal_response(UnknownSession(query.session_id), version)
+    return Response(200, encode(point, now_ms), version)
 
 
-def repeated_answer(cached: CachedResponse, fingerprint: str) -> Answer:
+def repeated_response(cached: CachedResponse, fingerprint: str) -> Response:
     """Return the cached response to a repeated idempotency key, or an error if the key was used for another request."""
     if cached.fingerprint == fingerprint:
-        return cached.answer
-    return key_reused_answer()
+        return cached.response
+    return key_reused_response()
 
 
-def key_reused_answer() -> Answer:
+def key_reused_response() -> Response:
     """Return the error response for an idempotency key that was used for another request."""
     return problem(KEY_REUSED, "this key was used for another request; a new request needs a new key")
 

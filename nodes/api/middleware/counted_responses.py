@@ -10,7 +10,7 @@ from nodes.api.server.route_table import RouteTable
 from nodes.api.server.waiting_request import waited_s
 
 
-class CountedAnswers:
+class CountedResponses:
     """ASGI middleware: counts a response when it begins, with the time since the request has arrived.
 
     Health checks and scrapes of metrics aren't counted.
