@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from sim.city.city import City, kinds_of
 from sim.engine.randomness import Randomness
 from sim.scenario.schema import Scenario
-from sim.scenario.site_power.week import Step, steps_by_time
+from sim.scenario.week import Step, steps_by_time
 
 
 @dataclass(frozen=True, slots=True)

@@ -8,7 +8,7 @@ from math import ceil, floor
 from nodes.domain.sites.site import Weekday
 from sim.records.history import Json
 from sim.scenario.schema import Time
-from sim.scenario.site_power.week import DAY_MIN, WEEK_MIN, Step, steps_by_time
+from sim.scenario.week import DAY_MIN, WEEK_MIN, Step, steps_by_time
 
 _MONDAY = datetime(2024, 1, 1, tzinfo=UTC)
 _DAYS = [day.value for day in Weekday]

@@ -18,7 +18,7 @@ from sim.city.power_sites import ONE_PHASE_W_MAX, PowerSite
 from sim.records.history import Json
 from sim.scenario.schema import Scenario, Time
 from sim.scenario.site_power.power import Power
-from sim.scenario.site_power.week import Step
+from sim.scenario.week import Step
 
 if TYPE_CHECKING:
     from nodes.domain.sites.site import Site

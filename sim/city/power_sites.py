@@ -9,7 +9,7 @@ from sim.records.history import Json
 from sim.records.power_log import PowerLog
 from sim.scenario.site_power.billing_periods import BillingPeriod
 from sim.scenario.site_power.power import Power
-from sim.scenario.site_power.week import Step
+from sim.scenario.week import Step
 
 if TYPE_CHECKING:
     from nodes.features.site_power.limits import SiteLimits

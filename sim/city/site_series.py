@@ -14,7 +14,7 @@ from nodes.features.site_power.prices import prices_of
 from sim.records.history import Json
 from sim.scenario.schema import Time
 from sim.scenario.site_power.power import Power
-from sim.scenario.site_power.week import Step, levels
+from sim.scenario.week import Step, levels
 from sim.util.wording import count, duration, numeral
 
 _DAY_S = 86_400

@@ -12,7 +12,7 @@ from typing import BinaryIO
 
 from sim.engine.randomness import Randomness
 from sim.scenario.schema import Fleet
-from sim.scenario.site_power.week import Step
+from sim.scenario.week import Step
 
 _SORTED_IN_MEMORY = 50_000
 """Arrivals sorted in memory, about 6 MB. Larger fleets use an external merge sort, with sorted runs in temporary

@@ -8,8 +8,8 @@ from sim.city.generated_points import CitySite
 from sim.engine.randomness import Randomness
 from sim.fleet.arrivals import Arrival, draw_poisson, times_by_rate
 from sim.scenario.schema import Scenario
-from sim.scenario.site_power.week import Step, mean_arrivals
 from sim.scenario.vehicle_class import VehicleClass
+from sim.scenario.week import Step, mean_arrivals
 from sim.util.wording import duration
 
 

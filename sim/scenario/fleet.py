@@ -11,8 +11,8 @@ from sim.scenario.distribution import Distribution, DurationS
 from sim.scenario.quantities import PerHour, ScenarioModel, Seconds
 from sim.scenario.ramp import RATE_PER_S_MAX, USERS_MAX, RampPoint, periods_at_level, vehicles_of_ramp
 from sim.scenario.replay import Replay
-from sim.scenario.site_power.week import ByTime
 from sim.scenario.vehicle_class import VehicleClass
+from sim.scenario.week import ByTime
 
 VEHICLES_MAX = 10_000_000
 PAUSE_S_MIN = 0.001

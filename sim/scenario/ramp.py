@@ -8,7 +8,7 @@ from typing import Annotated
 from pydantic import Field, model_validator
 
 from sim.scenario.quantities import ScenarioModel, Seconds
-from sim.scenario.site_power.week import Step
+from sim.scenario.week import Step
 
 RATE_PER_S_MAX = 1_000_000
 USERS_MAX = 100_000

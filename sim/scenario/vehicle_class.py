@@ -8,7 +8,7 @@ from sim.scenario.distribution import Distribution, DurationS, ShareDrawn, StopC
 from sim.scenario.own_code import OwnCode
 from sim.scenario.quantities import Name, ScenarioModel, Share, Slug
 from sim.scenario.site_power.sites import ConnectorName
-from sim.scenario.site_power.week import DailyTimes
+from sim.scenario.week import DailyTimes
 
 _Price = Annotated[Distribution, Within(0)]
 _REQUEST_S = 0.01

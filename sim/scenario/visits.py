@@ -11,8 +11,8 @@ from nodes.domain.point import TERMS_RANGES, Terms
 from sim.scenario.distribution import TRIP_STOPS_MAX
 from sim.scenario.quantities import YEAR_S
 from sim.scenario.schema import Network, Scenario, Time
-from sim.scenario.site_power.week import most_days_between
 from sim.scenario.vehicle_class import VehicleClass
+from sim.scenario.week import most_days_between
 
 TERMS_BY_ERROR = {
     "window-too-long": "max_window_s",

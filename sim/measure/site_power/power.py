@@ -30,8 +30,8 @@ from sim.scenario.limits.implied import implied_error_limits
 from sim.scenario.limits.parser import Limit
 from sim.scenario.schema import Scenario
 from sim.scenario.site_power.economics import is_yearly
-from sim.scenario.site_power.week import levels
 from sim.scenario.vehicle_class import is_satisfied
+from sim.scenario.week import levels
 from sim.util.statistics.samples import known_sum
 
 _PROFILES_MAX = 6

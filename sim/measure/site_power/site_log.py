@@ -10,7 +10,7 @@ from sim.measure.site_power.load import Segment, Steps, clock_edges, energies_wh
 from sim.records.history import Json
 from sim.scenario.schema import Scenario
 from sim.scenario.site_power.power import Power
-from sim.scenario.site_power.week import levels
+from sim.scenario.week import levels
 
 QUARTER_S = 900
 DAY_S = 86_400

@@ -22,8 +22,8 @@ from sim.measure.site_power.site_log import DAY_S, SiteLog
 from sim.records.history import Json
 from sim.scenario.schema import Scenario
 from sim.scenario.site_power.power import Power
-from sim.scenario.site_power.week import levels, next_clock_time, steps_by_time
 from sim.scenario.vehicle_class import is_satisfied
+from sim.scenario.week import levels, next_clock_time, steps_by_time
 
 YEAR_DAYS = 365
 YEAR_S = YEAR_DAYS * DAY_S

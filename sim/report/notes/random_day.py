@@ -10,7 +10,7 @@ from sim.report.wording import count
 from sim.scenario.advice.modes import ignored_without_nodes
 from sim.scenario.report_kind import report_kind
 from sim.scenario.schema import Scenario
-from sim.scenario.site_power.week import mean_arrivals
+from sim.scenario.week import mean_arrivals
 from sim.util.wording import numeral
 
 _LENGTHS_H = {"day": (6, 36), "week": (7 * 24, 8 * 24)}

@@ -12,11 +12,11 @@ from sim.measure.site_power.power import SitePower, by_interest
 from sim.measure.site_power.site_log import LoadProfile
 from sim.report.answers import Figure
 from sim.report.figures.canvas import NARROW, WIDE, joined
-from sim.report.figures.own_vehicles import charge_figure
-from sim.report.figures.power import balance_figure, power_figure
 from sim.report.model import Report
 from sim.report.site_power import balance
+from sim.report.site_power.charge_chart import charge_figure
 from sim.report.site_power.economics import amount
+from sim.report.site_power.power_charts import balance_figure, power_figure
 from sim.report.verdict import energy_words
 from sim.report.wording import NOTHING, count, duration, energy, listed, moment, money, power, share, whole
 from sim.util.statistics.samples import known_sum

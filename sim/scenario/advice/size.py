@@ -10,9 +10,9 @@ from typing import NamedTuple
 from nodes.util.documents import DocumentError, Problem
 from sim.scenario.advice.plausibility import Finding
 from sim.scenario.schema import Scenario
-from sim.scenario.site_power.week import mean_arrivals
 from sim.scenario.ties import ties_of
 from sim.scenario.vehicle_class import VehicleClass
+from sim.scenario.week import mean_arrivals
 from sim.util.wording import duration, listed, numeral
 
 

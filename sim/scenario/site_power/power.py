@@ -10,7 +10,7 @@ from pydantic import AfterValidator, Field, model_validator
 from nodes.domain.fields import POWER_W_MAX
 from nodes.features.series_files.series_file import SeriesFile
 from sim.scenario.quantities import Name, ScenarioModel
-from sim.scenario.site_power.week import WeekTimes, check_overlaps
+from sim.scenario.week import WeekTimes, check_overlaps
 
 FILE_KEYS = ("prices", "load", "solar")
 """Keys whose value is the path of a file, or a ``SeriesFile``."""

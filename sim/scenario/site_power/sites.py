@@ -18,7 +18,7 @@ from sim.scenario.distribution import Distribution, within
 from sim.scenario.quantities import Name, NodeId, ScenarioModel
 from sim.scenario.site_power.economics import Economics
 from sim.scenario.site_power.power import File, Power
-from sim.scenario.site_power.week import (
+from sim.scenario.week import (
     DAY_MIN,
     Amount,
     ByDay,

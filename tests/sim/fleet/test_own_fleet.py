@@ -17,7 +17,7 @@ from sim.runs.model_run import ModelRun
 from sim.runs.run_folder import RunFolder
 from sim.runs.virtual_run import VirtualRun
 from sim.scenario.load import LoadedScenario, scenario_from_data
-from sim.scenario.site_power.week import next_clock_time
+from sim.scenario.week import next_clock_time
 
 LISBON = ZoneInfo("Europe/Lisbon")
 MONDAY = datetime(2026, 3, 23, 12, tzinfo=LISBON)

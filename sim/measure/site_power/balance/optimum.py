@@ -13,7 +13,7 @@ from nodes.domain.amounts import minor_digits
 from nodes.sites.optimum import LinearProgram
 from sim.measure.site_power.balance.storage import Storage
 from sim.measure.site_power.site_log import QUARTER_S
-from sim.scenario.site_power.week import levels
+from sim.scenario.week import levels
 
 _TIME_LIMIT_S = 30.0
 _QUARTER_H = QUARTER_S / 3_600

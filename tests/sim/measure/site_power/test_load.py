@@ -6,7 +6,7 @@ from random import Random
 import pytest
 
 from sim.measure.site_power.load import clock_edges, energies_wh, peaks_w
-from sim.scenario.site_power.week import levels
+from sim.scenario.week import levels
 
 
 def segment(from_s: float, until_s: float, first_w: float, last_w: float | None = None) -> list[float]:

@@ -5,7 +5,7 @@ from zoneinfo import ZoneInfo
 
 import pytest
 
-from sim.scenario.site_power.week import DAY_MIN, mean_arrivals, rates_per_day, steps_by_time, week_minutes
+from sim.scenario.week import DAY_MIN, mean_arrivals, rates_per_day, steps_by_time, week_minutes
 
 RECIFE = ZoneInfo("America/Recife")
 BERLIN = ZoneInfo("Europe/Berlin")
