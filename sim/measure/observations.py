@@ -9,10 +9,10 @@ import orjson
 from sim.measure.columns import Outcome
 from sim.measure.databases import NodeDatabase
 from sim.measure.drivers.vehicle_outcomes import GOT_ONE, LOOKED, SERVED
+from sim.measure.load_samples import arrivals_end_s
 from sim.measure.node_record import Usage
 from sim.measure.recording import Recording
 from sim.measure.request_table import labels_of
-from sim.measure.site_power.economics import arrivals_end_s
 from sim.measure.staleness import staleness
 from sim.records.history import Json
 from sim.scenario.schema import Scenario

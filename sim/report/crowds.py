@@ -9,8 +9,8 @@ from sim.measure.contention.crowds import RANDOM, CrowdFigures, crowd_figures
 from sim.measure.contention.exchanges import BUSY
 from sim.measure.limits.figures import Measured
 from sim.measure.limits.judging import judge_limit
+from sim.measure.load_samples import arrivals_end_s
 from sim.measure.run_metadata import FAIL, PASS, VIRTUAL
-from sim.measure.site_power.economics import arrivals_end_s
 from sim.report.model import Note, Report
 from sim.report.run_files import RunFiles
 from sim.report.text_table import Table

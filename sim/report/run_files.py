@@ -6,11 +6,10 @@ from pathlib import Path
 
 from sim.errors import LaboratoryError, MeasureError
 from sim.measure.databases import NodeDatabase, read_databases
+from sim.measure.load_samples import arrivals_end_s
 from sim.measure.node_record import NodeRecord, read_node_record
 from sim.measure.ocpp import OCPP, OcppMeasures, measure_stations
 from sim.measure.recording import OnLines, Recording, read_recording
-from sim.measure.site_power.economics import arrivals_end_s
-from sim.measure.site_power.power import has_sites
 from sim.records.history import Json
 from sim.records.power_log import read_power_log
 from sim.runs.run_folder import RunFolder
@@ -54,7 +53,7 @@ def read_run_files(run_dir: Path, on_lines: OnLines = lambda _: None, recording:
     if has_log and not folder.power.exists():
         raise MeasureError(f"{folder.power}: there is no such file")
     try:
-        power = read_power_log(folder.power) if has_sites(scenario) else []
+        power = read_power_log(folder.power) if scenario.network.has_sites else []
     except LaboratoryError as error:
         raise MeasureError(str(error)) from error
     return RunFiles(folder, scenario, text, recording, databases, measure_stations(folder.ocpp, folder.stations), power)

@@ -174,6 +174,11 @@ class Network(ScenarioModel):
             yield ("power",), self.power
 
     @property
+    def has_sites(self) -> bool:
+        """Whether runs have figures of power: with ``sites``, or with ``power`` for all points."""
+        return bool(self.sites) or self.power is not None
+
+    @property
     def has_outages(self) -> bool:
         """Whether chargers fail, or are out of service by plan."""
         return any(

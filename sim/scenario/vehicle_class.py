@@ -4,10 +4,10 @@ from typing import Annotated, Literal
 
 from pydantic import Field, model_validator
 
+from sim.scenario.connectors import ConnectorName
 from sim.scenario.distribution import Distribution, DurationS, ShareDrawn, StopCount, WattHours, Watts, Within
 from sim.scenario.own_code import OwnCode
 from sim.scenario.quantities import Name, ScenarioModel, Share, Slug
-from sim.scenario.site_power.sites import ConnectorName
 from sim.scenario.week import DailyTimes
 
 _Price = Annotated[Distribution, Within(0)]

@@ -8,6 +8,7 @@ from math import fsum, inf, log1p
 from operator import itemgetter
 
 from sim.measure.databases import NodeDatabase
+from sim.measure.load_samples import arrivals_end_s
 from sim.measure.recording import Recording
 from sim.measure.revenue import KINDS, Sale, sales_of
 from sim.measure.site_power.balance.meter import Bill, Meter
@@ -101,14 +102,6 @@ def total_of(name: str, sites: Sequence[SiteEconomics]) -> float | None:
         return float(sum(site.interest_per_year_minor or 0 for site in sites))
     values = [getattr(site, name) for site in sites]
     return None if not values or None in values else float(sum(values))
-
-
-def arrivals_end_s(scenario: Scenario, recording: Recording) -> float:
-    """Return the played time, which divides every rate: ``time.duration_s``, or less if the run ended early."""
-    if not recording.is_cut_short:
-        return scenario.time.duration_s
-    ended_s = recording.end and recording.end.ended_early_s
-    return min(scenario.time.duration_s, ended_s or recording.civil_duration_s)
 
 
 def sites_economics(

@@ -192,11 +192,6 @@ class SitePower:
     """Reason why the site's figures per year are None, with the run that would give them. Otherwise empty."""
 
 
-def has_sites(scenario: Scenario) -> bool:
-    """Whether runs of the scenario have figures of power."""
-    return bool(scenario.network.sites) or scenario.network.power is not None
-
-
 def site_logs(scenario: Scenario, records: Iterable[Json]) -> list[SiteLog]:
     """Return a log for each site. The points outside sites count as a site only with ``network.power``."""
     names = {site.name for site in scenario.network.sites}

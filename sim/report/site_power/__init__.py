@@ -1,1 +1,1 @@
-"""The report's words and tables about the power and the money of sites."""
+"""The report's words, tables and charts about the power and the money of sites."""

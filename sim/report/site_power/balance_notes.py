@@ -4,7 +4,7 @@ ignore.
 
 from collections.abc import Iterator, Sequence
 
-from sim.measure.site_power.economics import arrivals_end_s
+from sim.measure.load_samples import arrivals_end_s
 from sim.measure.site_power.power import site_logs
 from sim.measure.site_power.site_log import SiteLog
 from sim.measure.site_power.year import WEEK_S, YEAR_S, seasonal_inputs, year_of

@@ -24,7 +24,7 @@ from sim.measure.databases import _has_bills
 from sim.measure.drivers.vehicle_outcomes import SERVED
 from sim.measure.recording import is_load
 from sim.measure.request_table import owner_and_route
-from sim.measure.site_power.power import has_sites, site_logs
+from sim.measure.site_power.power import site_logs
 from sim.measure.site_power.site_log import QUARTER_S
 from sim.records.databases import DatabaseInUseError, open_read_only
 from sim.records.history import FUNCTIONS, Json, read_history, select_history
@@ -140,7 +140,7 @@ def write_row_tables(run_dir: Path) -> None:
     folder = RunFolder(run_dir)
     _write(folder, "vehicles", _vehicles)
     _write(folder, "sessions", _sessions)
-    if folder.power.exists() and has_sites(load_scenario(folder.scenario).scenario):
+    if folder.power.exists() and load_scenario(folder.scenario).scenario.network.has_sites:
         _write(folder, "load_profile", _load_profile)
 
 

@@ -10,10 +10,9 @@ from pydantic import AfterValidator, BeforeValidator, Field, WithJsonSchema, mod
 from nodes.core.point_search.places import Near
 from nodes.domain.fields import ADDRESS_CHARS_MAX, POWER_W_MAX, PRICE_MINOR_MAX
 from nodes.domain.point import Connector
-from nodes.features.points_files.draft import connector_from, connector_hint
 from nodes.features.series_files.series_file import Column
-from nodes.util.documents.problems import quoted
 from nodes.util.documents.table_cells import DateOrder
+from sim.scenario.connectors import ConnectorName
 from sim.scenario.distribution import Distribution, within
 from sim.scenario.quantities import Name, NodeId, ScenarioModel
 from sim.scenario.site_power.economics import Economics
@@ -46,24 +45,6 @@ ChargersByTime = Annotated[
 _EVENLY = {"00:00-24:00": 1.0}
 
 
-def _connector(name: object) -> object:
-    """Return the connector for a common name such as ``Type 2``.
-
-    Other types of value are left for pydantic to reject.
-    """
-    if not isinstance(name, str):
-        return name
-    connector = connector_from(name)
-    if connector is None:
-        known = "expected a connector, such as 'Type 2', 'CCS2', 'CHAdeMO' or 'NACS'"
-        raise ValueError(f"{known}, found {quoted(name)}{connector_hint(name)}")
-    return connector
-
-
-_Usual = Literal["Type 1", "Type 2", "CCS1", "CCS2", "CHAdeMO", "NACS"]
-ConnectorName = Annotated[
-    Connector, Field(strict=False), BeforeValidator(_connector, json_schema_input_type=Connector | _Usual)
-]
 """A connector standard, by its common name or its OCPI name."""
 
 

@@ -10,8 +10,9 @@ from sim.measure.drivers.vehicle_outcomes import VehicleOutcomes
 from sim.measure.intervals import Interval
 from sim.measure.limits.figures import Measured
 from sim.measure.limits.judging import LimitVerdict, judge_limit
+from sim.measure.load_samples import arrivals_end_s
 from sim.measure.points import demand_by_point, point_figures, use_by_point
-from sim.measure.site_power.economics import annuity, arrivals_end_s, sites_economics
+from sim.measure.site_power.economics import annuity, sites_economics
 from sim.measure.site_power.power import limits_of_run, sites_power
 from sim.records.history import Json
 from sim.report.run_files import RunFiles

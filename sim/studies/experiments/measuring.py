@@ -9,12 +9,12 @@ from sim.measure.columns import BOOKINGS, Outcome
 from sim.measure.databases import NodeDatabase
 from sim.measure.drivers.vehicle_outcomes import SERVED, TOO_EXPENSIVE, wanted_charge
 from sim.measure.intervals import Interval, clipped
-from sim.measure.load_samples import requests_per_h
+from sim.measure.load_samples import arrivals_end_s, requests_per_h
 from sim.measure.node_record import NodeRecord
 from sim.measure.points import use_by_point
 from sim.measure.recording import Recording
 from sim.measure.revenue import sales_of, share_within
-from sim.measure.site_power.economics import arrivals_end_s, sites_economics, total_of
+from sim.measure.site_power.economics import sites_economics, total_of
 from sim.measure.site_power.power import SitePower, over_sites, sites_power
 from sim.measure.staleness import staleness
 from sim.measure.throughput import counted_rows
