@@ -3,13 +3,11 @@
 import asyncio
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Generic, TypeVar
+from typing import Generic, Protocol, TypeVar
 
 from nodes.clients.errors import ClientError, MissingNode, NotAllowed, NotFound, TemporaryFailure, Unreachable
-from nodes.clients.objects import KnownNode
-
-if TYPE_CHECKING:
-    from nodes.clients.api import Network
+from nodes.clients.http_client import HttpClient
+from nodes.clients.objects import Identity, KnownNode
 
 R = TypeVar("R")
 
@@ -17,6 +15,18 @@ _ABSENT = {"DEAD": "down", "LEFT": "shut_down"}
 """The states in which a node isn't asked, each with the reason why the node is missing."""
 _ABOUT_THE_REQUEST = ("driver-blocked", "no-agreement")
 """The problems with the status 403 that don't concern the token."""
+
+
+class _Network(Protocol):
+    """The part of ``api.Network`` that tells which nodes are the company's."""
+
+    client: HttpClient
+
+    async def nodes(self) -> list[KnownNode]:
+        """Return the nodes that the responding node knows, beginning with itself."""
+
+    async def identity(self) -> Identity:
+        """Return the subject and the scope of the client's token."""
 
 
 @dataclass(slots=True)
@@ -51,7 +61,7 @@ class Visit(Generic[R]):
 
 
 async def visit_company(
-    network: "Network", ask: Callable[[str], Awaitable[R]], *, own_only: bool = False, without: str = ""
+    network: _Network, ask: Callable[[str], Awaitable[R]], *, own_only: bool = False, without: str = ""
 ) -> Visit[R]:
     """Call ``ask`` with the id of each node that the token is for. Raises ``NotAllowed`` if no node allows the request.
 
@@ -98,11 +108,11 @@ async def visit_company(
     return visit
 
 
-async def _token_nodes(network: "Network") -> tuple[str, ...] | None:
+async def _token_nodes(network: _Network) -> tuple[str, ...] | None:
     return (await network.identity()).nodes if network.client.has_token else None
 
 
-async def _named_otherwise(network: "Network", own_id: str) -> set[str]:
+async def _named_otherwise(network: _Network, own_id: str) -> set[str]:
     """Return the nodes whose points have another company's name than the points of the node ``own_id``."""
     names = (await network.client.ask("GET", "/v1/point-summary")).data["companies"]
     own_name = names.get(own_id)

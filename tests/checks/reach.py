@@ -113,9 +113,14 @@ def report_lines(files):
         yield f"{part}: {taken[part]} of {existing[part]} branches ({100 * taken[part] / existing[part]:.1f} %)"
 
 
+def audit_modules():
+    """Return the path of each module of the audit that has rules, by the module's name without its package."""
+    return {path.stem: path for path in sorted(AUDIT.rglob("*.py")) if Rules(path.read_text()).deciding_lines()}
+
+
 def audit_rules():
     """Return the lines that decide each rule of the audit, by the rule's module and name."""
-    modules = {path.stem: Rules(path.read_text()).deciding_lines() for path in sorted(AUDIT.glob("*.py"))}
+    modules = {module: Rules(path.read_text()).deciding_lines() for module, path in audit_modules().items()}
     return {(module, name): lines for module, rules in modules.items() for name, lines in rules.items()}
 
 
@@ -129,10 +134,11 @@ def rule_lines(files):
     """Yield each rule that has judged no case and isn't accepted, and then the numbers of rules."""
     executed = {Path(name).resolve(): file["executed_lines"] for name, file in files.items()}
     rules = audit_rules()
-    idle = {rule for rule, lines in rules.items() if lines.isdisjoint(executed.get(AUDIT / f"{rule[0]}.py", ()))}
+    paths = audit_modules()
+    idle = {rule for rule, lines in rules.items() if lines.isdisjoint(executed.get(paths[rule[0]], ()))}
     accepted = idle & accepted_rules()
     for module, name in sorted(idle - accepted):
-        yield f"sim/audit/{module}.py:{min(rules[module, name])}: {name} never judged a case"
+        yield f"{paths[module].relative_to(ROOT)}:{min(rules[module, name])}: {name} never judged a case"
     yield f"sim/audit: {len(rules) - len(idle)} of {len(rules)} rules judged a case; {len(accepted)} others are accepted"
 
 

@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.checks.reach import AUDIT, accepted_rules, audit_rules, rule_lines
+from tests.checks.reach import accepted_rules, audit_modules, audit_rules, rule_lines
 from tests.checks.reach_rules import Rules
 
 SOURCE = """
@@ -37,6 +37,6 @@ def test_a_rule_is_decided_by_its_innermost_condition():
 def test_a_rule_whose_condition_never_ran_is_listed_unless_it_is_accepted():
     rules = audit_rules()
     assert accepted_rules() <= rules.keys()
-    files = {str(AUDIT / "p7_membership.py"): {"executed_lines": rules["p7_membership", "members-differ"]}}
+    files = {str(audit_modules()["p7_membership"]): {"executed_lines": rules["p7_membership", "members-differ"]}}
     listed = {line.split()[1] for line in rule_lines(files)}
     assert listed & {"never-dead", "members-differ", "route-shown"} == {"never-dead"}

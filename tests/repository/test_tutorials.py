@@ -65,10 +65,8 @@ def test_output_that_is_gone_is_found() -> None:
 def test_the_readmes_scenario_passes_with_races_and_a_crash() -> None:
     [scenario] = [text for kind, text in blocks("../../README.md") if kind == "yaml"]
     Path("rush.yaml").write_text(scenario)
-    printed = follow(
-        "recarga run rush.yaml",
-        "P1 No double booking PASS 9 races\nP2 Acknowledged means durable PASS 300 acknowledged changes",
-    )
+    printed = follow("recarga run rush.yaml", "0 double bookings (in 20 races)\nF1 crash of server1")
+    assert "Promises kept: P1, P2, " in printed
     assert "WARNING" not in printed
 
 

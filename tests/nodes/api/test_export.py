@@ -46,6 +46,8 @@ async def test_all_tables_are_exported_with_their_rows(tmp_path: Path, database:
     by_table: dict[str, list[dict[str, Any]]] = {}
     for each in rows:
         by_table.setdefault(each["table"], []).append(each["row"])
+    is_postgres = database is not None and database.get_backend_name() == "postgresql"
+    assert len(by_table.pop("restore_mark", [])) == (2 if is_postgres else 0)
     assert {name: len(found) for name, found in by_table.items()} == {
         "charging_point": 1,
         "clock_mark": 1,

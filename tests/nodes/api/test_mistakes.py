@@ -47,7 +47,8 @@ async def test_an_ignored_name_changes_no_answer_and_stays_short_text(client):
 
 @pytest.mark.slow
 async def test_a_405_lists_all_methods_of_the_path(client):
-    for path in PATHS.keys() - {"/v1/reservations/weekly", "/v1/tariffs/preview"}:  # these also match an {id}
+    also_match_an_id = {"/v1/load-tests/activity", "/v1/reservations/weekly", "/v1/tariffs/preview"}
+    for path in PATHS.keys() - also_match_an_id:
         reply = await client.send("OPTIONS", filled(path))
         methods = {method.upper() for method in PATHS[path]} | ({"HEAD"} if "get" in PATHS[path] else set())
         assert (reply.status, set(reply.headers["Allow"].split(", "))) == (405, methods), path

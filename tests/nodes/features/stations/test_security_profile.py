@@ -11,7 +11,7 @@ from nodes.util.clocks import LiveClock
 from sim.city.charger.client import Client
 from sim.city.charger.station import Model, Station
 from sim.city.charger.v16 import Dialect16
-from tests.nodes.features.stations.connections.test_credentials import CP1, site_with_keys, unprotected
+from tests.nodes.features.stations.protected_site import CP1, site_with_keys, unprotected
 from tests.nodes.features.stations.stations import PASSWORD, Site, connected
 from tests.nodes.features.stations.virtual_site import Box, VirtualSite, play
 from tests.nodes.running import running_node

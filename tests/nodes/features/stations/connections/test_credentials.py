@@ -2,42 +2,25 @@
 
 import asyncio
 from collections.abc import AsyncIterator
-from contextlib import AsyncExitStack, asynccontextmanager
+from contextlib import AsyncExitStack
 from pathlib import Path
 from typing import Any
 
 import pytest
 from websockets.exceptions import ConnectionClosed
 
-from nodes.domain.alerts import AlertKind
 from nodes.features.alerts import conditions
 from nodes.features.stations.connections import endpoint
-from tests.nodes.auth.ring import Ring
+from tests.nodes.features.stations.protected_site import CP1, site_with_keys, unprotected
 from tests.nodes.features.stations.stations import PASSWORD, Site, basic, connected, status_of
 from tests.nodes.running import running_node
 from tests.support.waiting import until
-
-CP1 = "/v1/stations/CP1"
-
-
-@asynccontextmanager
-async def site_with_keys(folder: Path) -> AsyncIterator[Site]:
-    ring = Ring(folder / "keys.json")
-    async with running_node(folder, auth_keys=ring.path) as client:
-        client.session.headers.update(ring.bearer("operator", "olga"))
-        yield Site(client)
 
 
 @pytest.fixture
 async def place(tmp_path: Path) -> AsyncIterator[Site]:
     async with site_with_keys(tmp_path) as running:
         yield running
-
-
-def unprotected(place: Site) -> list[str]:
-    """Return the stations for which the node finds the problem of missing credentials."""
-    present = place.node.alerts.conditions.present({}, place.node.clock.now_ms())
-    return [condition.subject for condition in present if condition.kind is AlertKind.STATION_UNPROTECTED]
 
 
 @pytest.mark.parametrize("before", [None, "PENDING", "REJECTED"])
