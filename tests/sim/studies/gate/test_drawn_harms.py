@@ -118,8 +118,6 @@ def test_at_most_one_in_fifty_unchanged_pairs_fails():
 @pytest.mark.parametrize(
     "harm",
     [
-        {"factor": 2},
-        {"factor_of_reads": 2.5},
         {"error_share": 0.02},
         {"late_share": 0.04},
         {"spike": (12, 14, 300)},
@@ -130,6 +128,17 @@ def test_at_most_one_in_fifty_unchanged_pairs_fails():
 @pytest.mark.parametrize("load", [OPEN, REAL], ids=["virtual", "real"])
 def test_moderate_regressions_fail_too(load, harm):
     assert failing_share(load, replace(load, **harm), PAIRS // 4) >= (0.6 if load.is_real else 0.95)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("load", "harm"),
+    [(OPEN, {"factor": 2}), (OPEN, {"factor_of_reads": 2.5}), (REAL, {"factor": 3}), (REAL, {"factor_of_reads": 3.5})],
+    ids=["virtual-all", "virtual-reads", "real-all", "real-reads"],
+)
+def test_a_slowdown_beyond_the_tolerance_fails(load, harm):
+    """On real nodes, 50 % and 2 ms are tolerated: twice a reservation's 4 ms, and 2.5 times a read's 2 ms."""
+    assert failing_share(load, replace(load, **harm), PAIRS // 4) >= 0.95
 
 
 def judged(before, after, tolerance=None, replications=1):
