@@ -122,7 +122,7 @@ class Continent:
 
     @contextmanager
     def serving(self, port: int) -> Iterator[None]:
-        """Answer for the nodes, each below ``/{node}``, for the duration of the block."""
+        """Respond for the nodes, each below ``/{node}``, for the duration of the block."""
         app = FastAPI()
         app.add_route("/{node}/v1/{what}", self._respond, ["GET", "POST"])
         server = uvicorn.Server(uvicorn_config(app, port))

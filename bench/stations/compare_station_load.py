@@ -67,7 +67,7 @@ def run(options: Options, stations: int = _STATIONS) -> Result:
 
 
 async def _serve(port: int) -> None:
-    """Answer without validating: on a small machine the library ``ocpp`` can't take so many stations in so short a time."""
+    """Respond without validating: on a small machine the library ``ocpp`` can't take so many stations in so short a time."""
 
     async def respond(connection: ServerConnection) -> None:
         with suppress(ConnectionClosed):

@@ -305,7 +305,7 @@ class Core:
         return self.rollback_detector.forked
 
     def handle(self, request: Request, *, forwarded_by: str | None = None) -> Coroutine[Any, Any, Response]:
-        """Answer a request, here or at the node that owns its point: see ``Dispatcher.handle``."""
+        """Respond to a request, here or at the node that owns its point: see ``Dispatcher.handle``."""
         return self.dispatcher.handle(request, forwarded_by=forwarded_by)
 
     async def catch_errors(self, handling: Awaitable[Response]) -> Response:

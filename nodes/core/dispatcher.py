@@ -218,7 +218,7 @@ class Dispatcher:
     # Requests
 
     async def handle(self, request: Request, *, forwarded_by: str | None = None) -> Response:
-        """Answer a request, here or at the node that owns its point.
+        """Respond to a request, here or at the node that owns its point.
 
         Raises ``RequestError`` or ``StoreError`` when the request cannot be accepted. ``forwarded_by`` is the node that
         forwarded the request. A forwarded request is not forwarded again.
@@ -290,7 +290,7 @@ class Dispatcher:
         return response
 
     async def ask(self, request: Request) -> Response:
-        """Answer a request that this node makes itself.
+        """Respond to a request that this node makes itself.
 
         An error is returned as the response that a client would get.
         """

@@ -87,7 +87,7 @@ class DriverBookings:
         """
 
     async def respond(self, query: ReadBookings, _sender: str | None) -> Response:
-        """Answer a request for this node's page."""
+        """Respond to a request for this node's page."""
         return (await self.own(query)).respond()
 
     async def own(self, query: ReadBookings) -> BookingsPage:

@@ -41,7 +41,7 @@ class Waiter(Protocol):
         """Begin to execute the request."""
 
     def refuse(self, error: RequestError) -> None:
-        """Answer the request with an error."""
+        """Respond to the request with an error."""
 
 
 class AwaitedTurn:

@@ -37,7 +37,7 @@ class Transaction(Protocol):
         """Decide on the row's reservations, and wait for the disk. Returns False if the version check fails."""
 
     def refuse(self, place: TracebackType) -> None:
-        """Answer with 429. ``place`` is the strategy's line, for a message about a mistake."""
+        """Respond with 429. ``place`` is the strategy's line, for a message about a mistake."""
 
 
 class Attempt:
@@ -89,7 +89,7 @@ class Attempt:
         return self._noted(self._commit(row, if_unchanged=if_unchanged))
 
     def refuse(self) -> None:
-        """Answer with 429, as ``SKIP LOCKED`` does."""
+        """Respond with 429, as ``SKIP LOCKED`` does."""
         self._check_unanswered()
         self._transaction.refuse(_place_of_call(depth=1))
 

@@ -50,7 +50,7 @@ class HttpTarget:
         await asyncio.gather(*(client.wait_for_connections() for client in self._clients.values()))
 
     async def response_to(self, request: Request, pending: Awaitable[HttpResponse]) -> Response:
-        """Wait for the response to a request, and return the response."""
+        """Wait for the HTTP response to a request, and return the node's response that it carries."""
         response = response_from(*await pending)
         self._credentials.learn(request, response)
         return response

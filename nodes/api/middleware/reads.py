@@ -43,9 +43,9 @@ class ReadRequests:
         accepted = b",".join(value for name, value in scope["headers"] if name == b"accept-encoding")
         # Starlette would also compress for ``gzip;q=0``, which refuses it.
         app = self._compressing if accepts_gzip(accepted.decode("latin-1")) else self._app
-        return app(scope, receive, send) if method == "GET" else self._response_head(app, scope, receive, send)
+        return app(scope, receive, send) if method == "GET" else self._respond_to_head(app, scope, receive, send)
 
-    async def _response_head(self, app: ASGIApp, scope: Scope, receive: Receive, send: Send) -> None:
+    async def _respond_to_head(self, app: ASGIApp, scope: Scope, receive: Receive, send: Send) -> None:
         """Serve the request as GET, up to the response's headers: the body may be an event stream, which never ends."""
         is_answered = asyncio.Event()
 

@@ -104,7 +104,7 @@ class NetworkSearch:
         return any(node.loaded is not WORLD and node.state is NodeState.ALIVE for node in self._view.nodes.values())
 
     async def held(self, query: SearchHeld) -> Response:
-        """Answer another node's search."""
+        """Respond to another node's search."""
         search = HELD_SEARCH.validate_python(query.search)
         items, following = self._index.page(search.filters, search.after, search.limit, search.after_at)
         body = orjson.dumps({"items": items, "next_cursor": following, "lacks": self._view.lacking(search.cells)})

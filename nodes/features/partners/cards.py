@@ -211,7 +211,7 @@ class HomeCards:
             await asyncio.sleep(0)
 
     def find(self, partner: str, question: FindCard) -> CardsFound:
-        """Answer a partner's search."""
+        """Respond to a partner's search."""
         self._admit(partner)
         group = self._buckets_for(partner).get(question.bucket, ())
         id_tags = (id_tag for id_tag in group if id_tag in self._cards)

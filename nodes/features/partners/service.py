@@ -90,7 +90,7 @@ class Partners:
         self.contracts.erase(person)
 
     async def respond(self, asked: AskPartner, sender: str | None) -> Response:
-        """Answer another node's message. Raises ``RequestError`` or ``StoreError``."""
+        """Respond to another node's message. Raises ``RequestError`` or ``StoreError``."""
         if sender is None:
             raise Forbidden("only another node sends this")
         self.agreements.check_is_node(sender)

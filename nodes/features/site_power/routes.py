@@ -230,7 +230,7 @@ async def _durably(
     respond: Callable[[], Response],
     body: dict[str, Any] | None = None,
 ) -> HttpResponse:
-    """Answer at the node ``asked``, once everything that the response says is on disk."""
+    """Respond at the node ``asked``, once everything that the response says is on disk."""
 
     async def flushed() -> Response:
         with handler.node.actor.count_request():
@@ -249,7 +249,7 @@ async def _run(
     respond: Callable[[Site], Response],
     body: Body | None = None,
 ) -> HttpResponse:
-    """Answer a request about a site at the site's node, or with ``unknown-site`` if the site doesn't exist."""
+    """Respond to a request about a site at the site's node, or with ``unknown-site`` if the site doesn't exist."""
     node = handler.node
     site_id = _whole_id(node, given_id)
 

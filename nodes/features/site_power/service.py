@@ -109,7 +109,7 @@ class PowerControl:
         return {"site": site_id, "is_running": is_running, "points": points}
 
     async def respond(self, request: Request) -> Response:
-        """Answer ``FollowPower``, or ``ReadSession`` with the session's limit; or ``Meter``."""
+        """Respond to ``FollowPower``, or ``ReadSession`` with the session's limit; or ``Meter``."""
         action = request.action
         point_id = request.point_id
         if isinstance(action, Meter):

@@ -56,9 +56,9 @@ class StationWatch:
         is_useless = self._status in _FREE or (if_it_responds and self._slot.traits.answers_trigger is False)
         if is_useless or not self._slot.is_online:
             return False
-        if responses := await self._site.stations.ask_power(self._slot):
+        if has_responded := await self._site.stations.ask_power(self._slot):
             await self._clock.sleep_s(1)  # the report follows the response
-        return responses
+        return has_responded
 
     def on_status(self, status: str) -> None:
         """Note the connector's status, or the charging state of its transaction."""

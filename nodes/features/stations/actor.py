@@ -319,7 +319,7 @@ class StationActor:
             self.warnings.warn_of_harmless(f"{name} was accepted, although it deviates from OCPP: {error.description}")
 
     async def respond(self, dialect: Dialect, action: str, payload: Json) -> Json:
-        """Answer a station's valid call. Raises ``CallFailed`` and ``TryLater``."""
+        """Respond to a station's valid call. Raises ``CallFailed`` and ``TryLater``."""
         try:
             return await self._respond_in_turn(dialect, action, payload)
         except UnreadableTime as error:
@@ -341,7 +341,7 @@ class StationActor:
         return response
 
     async def _respond_patiently(self, dialect: Dialect, action: str, payload: Json) -> Json:
-        """Answer a call, retrying while the node can't process it.
+        """Respond to a call, retrying while the node can't process it.
 
         A station that waits for the response will repeat the message. But some stations hang up after a report and never
         repeat it, so the node keeps trying for them: indefinitely while reads fail, and for ten minutes to store a
@@ -370,7 +370,7 @@ class StationActor:
         return self.connection is not None and dialect is self.dialect
 
     async def respond_to_invalid(self, dialect: Dialect, action: str, payload: object, error: CallFailed) -> Json:
-        """Answer a call that violates its schema.
+        """Respond to a call that violates its schema.
 
         Raises ``error``, unless the call can be repaired and either the violation is harmless or the station is
         lenient. Energy in a repairable call is billed either way, because a station drops a message after a few errors.
@@ -452,7 +452,7 @@ class StationActor:
         return await self._respond_accepted(dialect, dated)
 
     async def _respond_unaccepted(self, dialect: Dialect, action: str, message: _Report) -> Json:
-        """Answer a call from a station that is pending or rejected.
+        """Respond to a call from a station that is pending or rejected.
 
         Such a station may complete its sessions, and a pending station may send what it was asked for. Other energy
         that a stored station reports is kept for the operator.

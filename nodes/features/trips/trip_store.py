@@ -154,7 +154,7 @@ class TripStore:
             del self._looked_up[identifier]
 
     def record(self, active: ActiveTrip, event: TripEvent, respond: Callable[[Trip], Response] | None = None) -> None:
-        """Journal an event of a trip. With ``response``, also cache the response for the trip's idempotency key."""
+        """Journal an event of a trip. With ``respond``, also cache the response for the trip's idempotency key."""
         journal = self._node_actor.journal
         trip = active.trip
         if journal.failure is not None:

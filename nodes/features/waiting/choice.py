@@ -66,7 +66,7 @@ class Chooser:
         """
 
     async def respond(self, request: Request) -> Response:
-        """Answer a request, when the response is durable. Raises ``RequestError`` or ``StoreError``."""
+        """Respond to a request, when the response is durable. Raises ``RequestError`` or ``StoreError``."""
         wish = request.action
         assert isinstance(wish, ReserveAny)
         if request.if_match is not None:

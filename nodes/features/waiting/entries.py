@@ -134,7 +134,7 @@ class Entries:
         return record_json(entry) | {"position": position}
 
     async def respond(self, request: Request) -> Response:
-        """Answer ``ReadEntry`` or ``LeaveLine``, when what the response says is durable."""
+        """Respond to ``ReadEntry`` or ``LeaveLine``, when what the response says is durable."""
         action = request.action
         assert isinstance(action, (ReadEntry, LeaveLine))
         with self._node_actor.count_request():

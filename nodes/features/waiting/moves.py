@@ -37,7 +37,7 @@ class Moves:
             actor.reprice()
 
     async def respond(self, request: Request) -> Response:
-        """Answer a request, when the response is durable. Raises ``RequestError`` or ``StoreError``."""
+        """Respond to a request, when the response is durable. Raises ``RequestError`` or ``StoreError``."""
         for point in self._other_points(request):
             assert isinstance(request.action, MoveReservation)
             if not isinstance(decide(point, request.action, point_time_ms(point, self._clock.now_ms())), Refusal):

@@ -38,13 +38,13 @@ class Commands:
         """Handlers by action. The initial handlers are common to all versions, and each version adds more."""
 
     def respond(self, action: str, payload: Json) -> Json:
-        """Answer a call. Raises ``CallFailed``."""
+        """Respond to a call. Raises ``CallFailed``."""
         if action not in self.responses:
             raise CallFailed(ErrorCode.NOT_SUPPORTED, f"the simulated charger has no {action}")
         return self.responses[action](payload)
 
     def trigger(self, message: str) -> Json:
-        """Answer a ``TriggerMessage`` for a message that is the same in all versions."""
+        """Respond to a ``TriggerMessage`` for a message that is the same in all versions."""
         uplink = self._station.uplink
         match message:
             case "BootNotification":
@@ -282,7 +282,7 @@ class Commands:
         return is_changed
 
     def clear_chosen(self, profile_id: int | None, connector_id: int | None, criteria: Json) -> Json:
-        """Answer ``ClearChargingProfile``. ``criteria`` may name a purpose and a stack level."""
+        """Respond to ``ClearChargingProfile``. ``criteria`` may name a purpose and a stack level."""
         purpose = criteria.get("chargingProfilePurpose")
         asked = profile_id, connector_id, purpose and PURPOSES[purpose], criteria.get("stackLevel")
         return {"status": "Accepted" if self.clear_profiles(lambda profile: is_chosen(profile, *asked)) else "Unknown"}

@@ -114,4 +114,4 @@ class Dialect(ABC):
 
     @abstractmethod
     async def respond(self, action: str, payload: Json) -> Json:
-        """Answer a call of the central system. Raises ``CallFailed``."""
+        """Respond to a call of the central system. Raises ``CallFailed``."""

@@ -179,7 +179,7 @@ class Firmware:
         return is_stop and Quirk.HANGS_UP in self._quirks
 
     async def respond(self, action: str, payload: Json) -> Json:
-        """Answer a call of the central system. Raises ``CallFailed``."""
+        """Respond to a call of the central system. Raises ``CallFailed``."""
         if action == "ReserveNow" and Quirk.REJECTS_RESERVATION in self._quirks:
             return {"status": "Rejected"}
         if action in _REMOTE_STOPS and (response := await self._resist_stop(payload["transactionId"])) is not None:

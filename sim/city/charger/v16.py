@@ -151,7 +151,7 @@ class Dialect16(Dialect):
                 self.station.charging.deauthorize(transaction, found.status)
 
     async def respond(self, action: str, payload: Json) -> Json:
-        """Answer a call of the central system with the action's OCPP 1.6 handler. Raises ``CallFailed``."""
+        """Respond to a call of the central system with the action's OCPP 1.6 handler. Raises ``CallFailed``."""
         return self.commands.respond(action, payload)
 
     def _signed(self, transaction: Transaction, reading: Reading) -> list[Json]:

@@ -164,7 +164,7 @@ class Dialect201(Dialect):
         self.station.uplink.notify("ReservationStatusUpdate", payload)
 
     async def respond(self, action: str, payload: Json) -> Json:
-        """Answer a call of the central system with the action's OCPP 2.0.1 handler. Raises ``CallFailed``."""
+        """Respond to a call of the central system with the action's OCPP 2.0.1 handler. Raises ``CallFailed``."""
         return self.responses.respond(action, payload)
 
     def _event(self, kind: str, transaction: Transaction, time_ms: int, trigger: str) -> Json:

@@ -61,7 +61,7 @@ class Responses:
         }
 
     def respond(self, action: str, payload: Json) -> Json:
-        """Answer a call. Raises ``CallFailed``."""
+        """Respond to a call. Raises ``CallFailed``."""
         return self.commands.respond(action, payload)
 
     def show_cost(self, charge: Charge, cost: float) -> None:

@@ -372,7 +372,7 @@ def superseded_answer_believed(
     also={change.address: change.replacement for change in superseded_answer_believed.changes},
     settings=_MOVES_DURING_REQUESTS,
 )
-def past_responses(original: Callable[..., None], membership: Membership, node_id: str, request: Request) -> None:
+def past_answers(original: Callable[..., None], membership: Membership, node_id: str, request: Request) -> None:
     """Requests and answers between nodes aren't fenced by epoch.
 
     After a move, the old process accepts requests meant for the new process, and the acknowledged changes are lost.

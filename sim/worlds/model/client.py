@@ -148,7 +148,7 @@ class ModelClient(FleetClient):
     ) -> None:
         """Record a request and its outcome, both with the same time.
 
-        ``response`` is the part of the response's body that the history keeps.
+        ``response`` is the part of the body that the history keeps.
         """
         time_ns = self.bridge.elapsed_ns()
         self.counts[f"{f}.{outcome.kind}"] += 1

@@ -113,7 +113,7 @@ class BookingDirectory:
             await self.registrar.forget()
 
     async def respond(self, asked: AskDirectory) -> Response:
-        """Answer a node's message. Raises ``RequestError`` or ``StoreError``."""
+        """Respond to a node's message. Raises ``RequestError`` or ``StoreError``."""
         reply = DirectoryReply()
         match asked.kind:
             case "find" if not self.network.is_company_node(asked.sender):  # otherwise its list asks all nodes

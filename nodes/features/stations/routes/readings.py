@@ -43,7 +43,7 @@ def readings_router(handler: RequestHandler, gateway: StationGateway) -> APIRout
     node = handler.node
 
     async def ask(http: HttpRequest, session_id: str, named: str | None, part: str, read: _Read) -> Response:
-        """Answer a request about a session, or forward the request to the node that owns the session."""
+        """Respond to a request about a session, or forward the request to the node that owns the session."""
         driver_id = driver_of(http, named)
         point_id = point_of(session_id)
         if owner_of(point_id) != node.id:

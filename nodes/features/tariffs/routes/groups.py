@@ -131,7 +131,7 @@ def _own_point(node: Core, given: str) -> str:
 async def _run(
     handler: RequestHandler, http: HttpRequest, name: str, respond: Callable[[GroupVersion], Response]
 ) -> HttpResponse:
-    """Answer a request about a group at the group's node, or with ``unknown-group`` if the group doesn't exist."""
+    """Respond to a request about a group at the group's node, or with ``unknown-group`` if the group doesn't exist."""
     node = handler.node
 
     async def if_known(own: str) -> Response:

@@ -307,7 +307,7 @@ async def at_owner(
     *,
     is_public: bool = False,
 ) -> HttpResponse:
-    """Answer at the node that ``name`` begins with, once everything that the response says is on disk.
+    """Respond at the node that ``name`` begins with, once everything that the response says is on disk.
 
     ``respond`` gets the name without the node's id.
     """

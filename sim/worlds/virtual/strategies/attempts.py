@@ -114,13 +114,13 @@ class PointTransaction:
         return True
 
     def refuse(self, place: TracebackType) -> None:
-        """Answer with 429."""
+        """Respond with 429."""
         self.is_answered = True
         self.refusal_place = place
         self.fail(PointBusy(f"another transaction holds or has changed the row of {self._actor.point.id}"))
 
     def fail(self, error: Exception) -> None:
-        """Answer with an error, unless the request has its response or has expired."""
+        """Respond with an error, unless the request has its response or has expired."""
         if not self._envelope.reply.done():
             self._envelope.reply.set_exception(error)
 
