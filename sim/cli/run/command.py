@@ -221,7 +221,8 @@ def run(
     Exit code: 0 pass, 1 error or interrupted, 2 bad scenario or option,
     3 the run proves nothing (for example, the load generator was late),
     99 a promise was broken or a limit failed. In scenarios with `race`,
-    a broken promise gives 1, and a wrong target or adapter gives 2.
+    a broken promise gives 1, a wrong target or adapter 2, and an
+    interruption 3.
     """  # noqa: D301 - the backspace keeps typer from joining the examples' lines
     from sim.report.ci.ci_files import remove_earlier_results
     from sim.runs.run_folder import RunFolder
