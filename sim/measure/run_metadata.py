@@ -99,6 +99,8 @@ class RunEnd:
     """Number of actions of each client that acts at a rate, by the scenario's key of the rate."""
     aborted_at: tuple[float, float] | None = None
     """The values of both sides of ``aborted_by`` when that limit ended the run."""
+    outside_writes: list[str] = field(default_factory=list)
+    """Descriptions of the changes of points outside their mailboxes, in an exploration's run."""
 
     @property
     def is_early(self) -> bool:

@@ -159,8 +159,7 @@ def _violations_of_checks(folder: RunFolder, found: AuditResult) -> Iterator[Rep
 
 def _violations_of_mailboxes(result: VirtualResult) -> Iterator[ReportedViolation]:
     """Yield a violation for each change of a point outside its mailbox. The changed field stands in place of a check."""
-    for point_id, field in result.outside_writes:
-        text = f"the field {field} of {point_id} has changed between two messages, outside the point's mailbox"
+    for (point_id, field), text in result.outside_writes.items():
         yield ReportedViolation(MAILBOX, field, point_id, text, [], [text])
 
 

@@ -26,7 +26,7 @@ def follow(user: BrowserUser, link: str, **options: Any) -> Any:
 
 
 def invite(page: Any, name: str, response: str | None = None) -> str:
-    """Return the link of a new invitation. ``answer``: to the question about a similar name."""
+    """Return the link of a new invitation. ``response``: to the question about a similar name."""
     page.get_by_role("button", name="Invite a driver").click()
     page.locator("#invited-name").fill(name)
     page.get_by_role("button", name="Create the link").click()

@@ -6,7 +6,7 @@ Only explorations run this check, because it copies a point's state twice for ev
 from collections.abc import Callable
 from dataclasses import fields
 from operator import attrgetter
-from typing import Any, NamedTuple
+from typing import Any
 
 from nodes.actors.node_actor import NodeActor
 from nodes.domain.calendar import Calendar
@@ -23,30 +23,43 @@ _VALUES_OF: dict[type, Callable[[Any], object]] = {
 _MUTABLE = {dict, Calendar, *_VALUES_OF}
 
 
-class OutsideWrite(NamedTuple):
-    """A field of a point that has changed outside the point's mailbox."""
-
-    point_id: str
-    field: str
+OutsideWrites = dict[tuple[str, str], str]
+"""The first change of each field outside the mailbox, in words, by the point's id and the field's name."""
 
 
-def watch_mailboxes(node_actor: NodeActor, found: set[OutsideWrite]) -> None:
-    """Compare each point, at the start of a message, with its state at the end of the previous message.
+class MailboxCheck:
+    """Compares each point of a process with its state at the end of its last message.
 
-    Each difference is added to ``found``.
+    A point is compared at the start of its next message, and when the process ends. Differences go into ``found``.
     """
-    snapshots = {point.id: _snapshot(point) for point in node_actor.points()}
 
-    def remember(point: Point) -> None:
-        snapshots[point.id] = _snapshot(point)
+    def __init__(self, node_actor: NodeActor, now_s: Callable[[], float], found: OutsideWrites) -> None:
+        self._now_s = now_s
+        self._found = found
+        self._resting: dict[str, tuple[Point, float, list[object]]] = {}
+        """Each point that isn't handling a message, with the time and the state at which it came to rest."""
+        for point in node_actor.points():
+            self._remember(point)
+        node_actor.observe_messages(before=self._compare, after=self._remember)
 
-    def compare(point: Point) -> None:
-        before = snapshots.get(point.id)
-        if before is not None and (now := _snapshot(point)) != before:
-            compared = zip(_OWN_FIELDS, before, now, strict=True)
-            found.update(OutsideWrite(point.id, name) for name, old, new in compared if old != new)
+    def finish(self) -> None:
+        """Compare all points, because no further message will come."""
+        for point, _, _ in list(self._resting.values()):
+            self._compare(point)
 
-    node_actor.observe_messages(before=compare, after=remember)
+    def _remember(self, point: Point) -> None:
+        self._resting[point.id] = point, self._now_s(), _snapshot(point)
+
+    def _compare(self, point: Point) -> None:
+        if point.id not in self._resting:
+            return
+        _, since_s, before = self._resting.pop(point.id)
+        for name, old, new in zip(_OWN_FIELDS, before, _snapshot(point), strict=True):
+            if old != new:
+                values = f" from {old!r} to {new!r}" if isinstance(old, int | float | str) else ""
+                period = f"between {since_s:.3f} s and {self._now_s():.3f} s"
+                words = f"{point.id}: the field {name} changed{values} outside the point's mailbox, {period}"
+                self._found.setdefault((point.id, name), words)
 
 
 def _snapshot(point: Point) -> list[object]:

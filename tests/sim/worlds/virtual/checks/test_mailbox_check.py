@@ -1,11 +1,14 @@
 """An exploration fails if a point changes between two of its messages."""
 
+import json
+
 import pytest
 
 from nodes.actors.node_actor import NodeActor
 from sim.studies.explore.one_seed import play
 from sim.studies.explore.outcome import MAILBOX
 from sim.studies.explore.task import Task
+from tests.sim.cli.commands import command, recarga
 
 SCENARIO = {
     "name": "mailbox",
@@ -49,3 +52,25 @@ def test_a_write_outside_the_mailbox_is_found_with_its_point_and_field(monkeypat
 
 def test_a_load_run_is_not_checked(monkeypatch):
     assert outside_writes(monkeypatch, change_a_number, is_exploration=False) == []
+
+
+def test_a_write_that_no_message_follows_is_found(monkeypatch):
+    drain = NodeActor.drain
+
+    async def drain_and_write(self, *arguments, **options):
+        await drain(self, *arguments, **options)
+        for point in self.points():
+            change_a_number(point)
+
+    monkeypatch.setattr(NodeActor, "drain", drain_and_write)
+    assert [field for field, _ in outside_writes(monkeypatch, lambda _: None)] == ["station_changed_ms"]
+
+
+@pytest.mark.slow
+def test_the_run_of_a_finding_fails_and_its_report_says_why(tmp_path):
+    scenario = tmp_path / "mailbox.yaml"
+    scenario.write_text(json.dumps(SCENARIO | {"time": {"duration_s": 1800}, "virtual": {"exploration": True}}))
+    assert recarga("run", scenario, "--out", tmp_path / "sound").code == 0
+    with command(tmp_path, "run", scenario, "--planted", "written-outside-mailbox", "--out", "planted") as running:
+        assert running.end().code == 99
+    assert "the field updated_ms changed from" in (tmp_path / "planted" / "report.html").read_text("utf-8")
