@@ -41,7 +41,7 @@ from nodes.domain.session import Session
 from nodes.domain.tariffs.catalog import name_in
 from nodes.domain.tariffs.rules import gap_warnings
 from nodes.requests.actions import Action, Query, ReadCalendar, ReadReservation, ReadSession
-from nodes.responses.problems import KEY_REUSED, problem, refusal_response
+from nodes.responses.problems import KEY_REUSED, problem, refusal_answer
 from nodes.responses.record_json import affected_json, encode, json_bytes, point_json, reservation_json, windows_json
 from nodes.responses.response import CachedResponse, PointVersion, Response
 
@@ -118,11 +118,11 @@ def refused_response(
     a stopped session succeed, because the state that the caller wanted has been reached.
     """
     if ended is None or not _may_touch(command, ended):
-        return refusal_response(refusal, version)
+        return refusal_answer(refusal, version)
     if isinstance(ended, Session):
         if isinstance(command, Stop):
             return Response(200, encode(ended, now_ms), version)
-        return refusal_response(SessionOver(ended.id, ended.status), version)
+        return refusal_answer(SessionOver(ended.id, ended.status), version)
     if (
         isinstance(command, CommitStop)
         and ended.trip_id == command.trip_id
@@ -131,7 +131,7 @@ def refused_response(
         return Response(200, encode(ended, now_ms), version)
     if isinstance(command, Cancel) and ended.status is ReservationStatus.CANCELED:
         return Response(200, encode(ended, now_ms), version)
-    return refusal_response(ReservationOver(ended.id, ended.status), version)
+    return refusal_answer(ReservationOver(ended.id, ended.status), version)
 
 
 def naming_clock(response: Response, refusal: Refusal, point: Point) -> Response:
@@ -163,9 +163,9 @@ def query_response(
     if subject is not None and driver_id in (None, subject.driver_id):
         return Response(200, encode(subject, now_ms, point), version)
     if isinstance(query, ReadReservation):
-        return refusal_response(UnknownReservation(query.reservation_id), version)
+        return refusal_answer(UnknownReservation(query.reservation_id), version)
     if isinstance(query, ReadSession):
-        return refusal_response(UnknownSession(query.session_id), version)
+        return refusal_answer(UnknownSession(query.session_id), version)
     return Response(200, encode(point, now_ms), version)
 
 

@@ -26,7 +26,7 @@ from nodes.ports import Clock
 from nodes.requests.actions import ReadPoint
 from nodes.requests.request import Request
 from nodes.responses.problem_types import PROBLEM_TYPES
-from nodes.responses.problems import PRECONDITION_INVALID, problem, refusal_response
+from nodes.responses.problems import PRECONDITION_INVALID, problem, refusal_answer
 from nodes.responses.record_json import json_bytes
 from nodes.responses.response import Response
 
@@ -38,7 +38,7 @@ Refusals = list[tuple[Point, Refusal]]
 def unknown_place(site_id: str | None, point_id: str | None) -> Response:
     """Return the problem that a site or a point doesn't exist."""
     if point_id is not None:
-        return refusal_response(UnknownPoint(point_id), None)
+        return refusal_answer(UnknownPoint(point_id), None)
     return problem(PROBLEM_TYPES["unknown-site"], f"there is no site {site_id}")
 
 
@@ -158,7 +158,7 @@ class Chooser:
         booked = [reason for reason in reasons if isinstance(reason, AlreadyBooked)]
         taken = [reason for reason in reasons if isinstance(reason, TAKEN)]
         if booked or not taken:
-            return refusal_response([*booked, *reasons, NoPointFits()][0], None)
+            return refusal_answer([*booked, *reasons, NoPointFits()][0], None)
         until_ms = _wait_until_ms(wish, window, now_ms)
         if until_ms <= now_ms:
             return _not_free(wish, taken[0])
@@ -176,7 +176,7 @@ class Chooser:
 def _not_free(wish: ReserveAny, refusal: Refusal) -> Response:
     """Return the refusal for a driver who doesn't want to wait, or whose time to wait has passed."""
     if wish.point_id is not None:
-        return refusal_response(refusal, None)
+        return refusal_answer(refusal, None)
     detail = f"no point of {wish.site_id} is free for all of that time"
     if wish.wait:
         detail += ", and wait_until_ms has passed; its default is the window's middle"

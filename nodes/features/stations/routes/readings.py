@@ -25,7 +25,7 @@ from nodes.features.stations.schemas import ReadingsAnswer, SignedValuesAnswer
 from nodes.features.stations.transactions.signatures import checked, transparency_xml
 from nodes.requests.actions import CallApi
 from nodes.requests.request import Request
-from nodes.responses.problems import refusal_response
+from nodes.responses.problems import refusal_answer
 from nodes.responses.response import Response
 from nodes.store.queries import find_readings, find_session, find_signed_values
 from nodes.util.long_work import in_thread
@@ -56,7 +56,7 @@ def readings_router(handler: RequestHandler, gateway: StationGateway) -> APIRout
         with node.actor.count_request():
             session = await node.store.read(find_session, session_id)
             if session is None or driver_id not in (None, session.driver_id):
-                return refusal_response(UnknownSession(session_id), None)
+                return refusal_answer(UnknownSession(session_id), None)
             return ok(await read(session))
 
     async def readings(session: Session) -> dict[str, Any]:

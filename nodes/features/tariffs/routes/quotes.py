@@ -32,7 +32,7 @@ from nodes.domain.tariffs.rules import Offer, offer
 from nodes.errors import Forbidden
 from nodes.features.tariffs.schemas import QuoteAnswer
 from nodes.requests.principal import Role
-from nodes.responses.problems import refusal_response
+from nodes.responses.problems import refusal_answer
 from nodes.responses.response import Response
 from nodes.util.fair_queue import CHEAP_MS
 from nodes.util.long_work import Calculations
@@ -135,7 +135,7 @@ def quotes_router(handler: RequestHandler) -> APIRouter:
         async def of_own() -> Response:
             point = node.actor.point(identifier)
             if point is None:
-                return refusal_response(UnknownPoint(identifier), None)
+                return refusal_answer(UnknownPoint(identifier), None)
             offered = offer(point.context.tariffs, point.spec, driver, at_ms)
             tariff = (
                 simple_tariff(*offered[:2])

@@ -11,7 +11,7 @@ from nodes.errors import NodeBusy
 from nodes.features.trips.preparation import Failure, Preparation
 from nodes.features.trips.timing import TripTiming
 from nodes.requests.request import Request
-from nodes.responses.problems import error_response, refusal_response
+from nodes.responses.problems import error_response, refusal_answer
 from nodes.responses.response import Response
 from nodes.util.clocks import LiveClock
 from nodes.util.tasks import end
@@ -52,7 +52,7 @@ async def _prepare(says: dict[str, list[Response]]) -> tuple[tuple[HeldStop, ...
 
 
 _BUSY = error_response(NodeBusy("1 requests are under way"))
-_PAST = refusal_response(WindowInPast(1, 2), None)
+_PAST = refusal_answer(WindowInPast(1, 2), None)
 
 
 async def test_a_point_that_was_busy_is_asked_again_when_no_other_will_do() -> None:
