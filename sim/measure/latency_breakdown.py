@@ -7,7 +7,7 @@ from its request's sending, and includes the wait for admission before the mailb
 from array import array
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from heapq import nlargest
 from math import ceil
 
@@ -173,6 +173,8 @@ class Queues:
     nodes: list[Queue]
     waiting: list[float]
     """Mean queue length per bucket of the timeline, until the load's end."""
+    waiting_later: list[float] = field(default_factory=list)
+    """Mean queue length in the timeline's remaining buckets."""
 
 
 def queues(
@@ -193,14 +195,18 @@ def queues(
         _queue(node, operations, rows, load_s, deepest.get(node), bounds.get(node))
         for node, rows in sorted(rows_by_owner.items())
     ]
-    waits_us = (wait for rows in rows_by_owner.values() for wait in _waits_us(operations, rows, load_s))
-    buckets = min(buckets, ceil(load_s / bucket_s))
-    return Queues(nodes, mean_number(waits_us, 0, round(bucket_s * 1e6), buckets, digits=5))
+
+    def lengths(end_s: float) -> list[float]:
+        waits_us = (wait for rows in rows_by_owner.values() for wait in _waits_us(operations, rows, end_s))
+        return mean_number(waits_us, 0, round(bucket_s * 1e6), buckets, digits=5)
+
+    load_buckets = ceil(load_s / bucket_s)
+    return Queues(nodes, lengths(load_s)[:load_buckets], lengths(buckets * bucket_s)[load_buckets:])
 
 
-def _waits_us(operations: Operations, rows: Sequence[int], load_s: float) -> Iterator[Interval]:
-    """Yield the part of each request's wait that lies in the load."""
-    end_us = round(load_s * 1e6)
+def _waits_us(operations: Operations, rows: Sequence[int], end_s: float) -> Iterator[Interval]:
+    """Yield the part of each request's wait that lies before ``end_s``."""
+    end_us = round(end_s * 1e6)
     for row in rows:
         from_us = operations.sent_ns[row] // 1000
         if operations.queue_us[row] and from_us < end_us:

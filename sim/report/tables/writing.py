@@ -185,7 +185,8 @@ def _timeline(report: Report) -> list[Row]:
     columns |= {f"kind.{kind}": series.by_kind.get(kind, [0] * len(series.offered)) for kind in BOOKINGS}
     columns |= {"timed_out": series.timed_out, "retried": series.retried}
     columns |= {f"reason.{name}": counts for name, counts in series.by_reason.items()}
-    columns |= {"worst_view_ms": report.staleness.worst_ms, "waiting_in_mailboxes": report.queues.waiting}
+    waiting = [*report.queues.waiting, *report.queues.waiting_later]
+    columns |= {"worst_view_ms": report.staleness.worst_ms, "waiting_in_mailboxes": waiting}
     return [
         {
             "from_s": round(at * series.bucket_s, 3),

@@ -98,6 +98,7 @@ def check_queues(folder, report, slack_s):
     assert sum(node["mean_waiting"] for node in queues["nodes"]) == pytest.approx(by_little, rel=0.01, abs=1e-4)
     bucket_s = report["timeline"]["bucket_s"]
     assert sum(queues["waiting"]) * bucket_s / load_s == pytest.approx(by_little, rel=0.01, abs=1e-3)
+    assert len(queues["waiting"]) + len(queues["waiting_later"]) == len(report["timeline"]["offered"])
     for bucket, waiting in enumerate(queues["waiting"]):
         assert waiting <= len(under_way(requests, bucket * bucket_s, (bucket + 1) * bucket_s))
 
