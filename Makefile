@@ -1,8 +1,9 @@
-# Every target creates .venv if it is missing. The only requirement is Python 3.11 to 3.14.
-PYTHON ?= python3
+# Every target creates .venv if it is missing. The only requirement is the Python that .python-version names.
+PYTHON_VERSION := $(shell cat .python-version)
+PYTHON ?= python$(PYTHON_VERSION)
 VENV := .venv
 BIN := $(VENV)/bin
-# The versions that were tested, for Python 3.11 to 3.14 on Linux and macOS.
+# The versions that were tested, on Linux and macOS.
 LOCK := requirements.lock
 SCENARIO ?= scenarios/match_night.yaml
 # Only the default scenario gets a control run, because another scenario may be one that can have none.
@@ -77,8 +78,8 @@ install = @echo "installing $(1) into $(VENV)"; \
 DEV := .[test,dev]
 
 $(VENV)/bin/python:
-	@$(PYTHON) -c 'import sys; sys.exit(sys.version_info < (3, 11))' || \
-	  (echo "Recarga needs Python 3.11 or newer; say which: make PYTHON=/path/to/python3.12 $(MAKECMDGOALS)" >&2; exit 1)
+	@$(PYTHON) -c 'import sys; sys.exit(sys.version_info < (3, 14))' 2>/dev/null || \
+	  (echo "Recarga needs Python 3.14, because orjson has no build for 3.15. Install it, or say where it is: make PYTHON=/path/to/python3.14 $(MAKECMDGOALS)" >&2; exit 1)
 	$(PYTHON) -P -m venv $(VENV)
 	@$(UV) --version >/dev/null 2>&1 || $(PIP_INSTALL) --no-compile --only-binary :all: 'uv>=0.5,<1' || true
 

@@ -3,7 +3,7 @@
 install_debian_packages() {
   command -v apt-get >/dev/null || return 0
   local program missing=()
-  for program in mosquitto:mosquitto chromium-headless-shell:chromium-headless-shell ip:iproute2 promtool:prometheus node:nodejs npm:npm \
+  for program in mosquitto:mosquitto chromium-headless-shell:chromium-headless-shell ip:iproute2 promtool:prometheus \
     haproxy:haproxy nginx:nginx-light pgbouncer:pgbouncer mosquitto_sub:mosquitto-clients; do
     command -v "${program%%:*}" >/dev/null || [ -x "/usr/sbin/${program%%:*}" ] || missing+=("${program##*:}")
   done
@@ -18,29 +18,8 @@ from_conda_forge() {
   micromamba create --quiet --yes --override-channels --channel conda-forge --prefix "$@"
 }
 
-# The versions of Python that the classifiers name, oldest first.
-mapfile -t pythons < <(sed -n 's/.*"Programming Language :: Python :: \(3\.[0-9]*\)".*/\1/p' pyproject.toml)
-NEWEST_VENV=$work/newest
-
-# create_venv VERSION FOLDER. conda-forge's Python is built with profile-guided optimization, and needs a quarter less CPU time
-# than pyenv's.
-create_venv() {
-  local python=python$1
-  if command -v micromamba >/dev/null; then
-    [ -d "build/$python" ] || from_conda_forge "$PWD/build/$python" "python=$1"
-    python=$PWD/build/$python/bin/python
-  fi
-  make PYTHON="$python" VENV="$2" "$2/.dev"
-  if ! "$2/bin/python" --version | grep -qF "Python $1."; then
-    echo "$2 must have Python $1. Remove that folder." >&2
-    return 1
-  fi
-}
-
 install_python() {
-  create_venv "${pythons[0]}" .venv
-  create_venv "${pythons[-1]}" "$NEWEST_VENV"
-  make .venv/.docs
+  make .venv/.dev .venv/.docs
   # For tests/nodes/api/test_generated_clients.py. The generator needs an older Typer than Recarga's lock has.
   .venv/bin/python -m venv --without-pip "$work/generator"
   .venv/bin/python -m pip --python "$work/generator/bin/python" install --quiet --no-compile openapi-python-client==0.29.1
@@ -85,7 +64,25 @@ start_engine() {
   if ! docker info >/dev/null 2>&1 && [ -f "${DOCKER_UP:-}" ]; then
     engine_pid >"$work/engine.before"
     timeout --foreground 900 bash "$DOCKER_UP" >"$work/engine.env"
+    . "$work/engine.env"
+    provide_python_image
   fi
+}
+
+# Where no registry can be reached, the base image is made of this machine's Python, on the Debian of an image that DOCKER_UP has.
+provide_python_image() {
+  local version image prefix
+  version=$(cat .python-version)
+  image=python:$version-slim
+  if docker image inspect "$image" >/dev/null 2>&1 || timeout 20 docker pull --quiet "$image"; then return 0; fi
+  prefix=$("python$version" -c 'import sys; print(sys.base_prefix)')
+  cat >"$work/python.Dockerfile" <<DOCKERFILE
+FROM python:3.12-slim
+RUN rm -rf /usr/local/bin/* /usr/local/lib/* /usr/local/include/*
+COPY . $prefix
+ENV PATH=$prefix/bin:\$PATH
+DOCKERFILE
+  DOCKER_BUILDKIT=0 docker build --quiet --tag "$image" --file "$work/python.Dockerfile" "$prefix"
 }
 
 use_engine() {

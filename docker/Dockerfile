@@ -1,7 +1,7 @@
 # One image for nodes, web clients, the terminal client and the keeper (recarga access):
 #   docker build -f docker/Dockerfile -t recarga .          (with or without BuildKit)
 # docker/*.lock pin the tested version of every package by hash (`make lock`), so two builds are the same. `make sbom` lists them.
-ARG BASE=python:3.12-slim
+ARG BASE=python:3.14-slim
 
 FROM ${BASE} AS build
 LABEL org.opencontainers.image.title="recarga-build"

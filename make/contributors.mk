@@ -1,6 +1,6 @@
 # The targets for contributors (CONTRIBUTING.md). The Makefile includes this file.
 
-.PHONY: test-all test-slow test-long test-containers test-web test-rest test-nightly test-lowest test-newest mutants reach \
+.PHONY: test-all test-slow test-long test-containers test-web test-rest test-nightly test-newest mutants reach \
 	explore nightly bench soak rough check-web schemas docs lock
 
 ##@ Further tests
@@ -39,32 +39,14 @@ test-nightly: $(VENV)/.dev ## run the load tests and further seeds that CI leave
 	$(BIN)/python -m pytest -m nightly --ignore=tests/deploy $(PARALLEL) $(PYTEST_ARGS)
 	$(BIN)/python -m pytest -m nightly tests/deploy $(PYTEST_ARGS)
 
-test-lowest: $(VENV)/.dev ## run some tests with the lowest versions that pyproject.toml allows
-	$(LOWEST_PYTHON) -m venv --clear --without-pip $(LOWEST)
-	$(UV) pip install --quiet --python $(LOWEST)/bin/python --resolution lowest-direct -e '.[test]'
-	RECARGA_OTHER_PYTHON=$(BIN)/python $(LOWEST)/bin/python -m pytest -m 'not long' -W ignore::DeprecationWarning $(PARALLEL) $(LOWEST_TESTS) $(PYTEST_ARGS)
-
 test-newest: $(VENV)/.dev ## run the quick tests with the newest allowed versions; deprecations are errors
-	$(NEWEST_PYTHON) -m venv --clear --without-pip $(NEWEST)
+	$(BIN)/python -m venv --clear --without-pip $(NEWEST)
 	$(UV) pip install --quiet --python $(NEWEST)/bin/python -e '.[test]'
 	$(UV) pip install --quiet --python $(NEWEST)/bin/python --upgrade -e .
 	$(NEWEST)/bin/python -m pytest -m 'not (long or slow or system)' -W error::DeprecationWarning --ignore tests/repository/test_warning_filters.py $(PARALLEL) $(PYTEST_ARGS)
 
 # The second installation raises what only the tests' own tools hold back, because users of a wheel get those versions.
 NEWEST := build/newest
-NEWEST_PYTHON ?= $(BIN)/python
-LOWEST := build/lowest
-LOWEST_PYTHON ?= $(BIN)/python
-# A later Python, if there is one; those of pyenv are not on the path.
-LATER_PYTHON = $(shell for python in python3.14 python3.13 python3.12 "$$(pyenv root 2>/dev/null)"/versions/3.1[2-4].*/bin/python $(PYTHON); \
-	do "$$python" -c "" 2>/dev/null && echo "$$python" && break; done)
-# at least one file for each dependency
-LOWEST_TESTS := tests/repository/test_private_members.py $(addprefix tests/nodes/, api/test_points_and_sessions.py auth/test_keys.py \
-	auth/test_tokens.py clients/terminal/test_app.py::test_the_application_is_translated_to_portuguese contracts/test_bus_contract.py \
-	contracts/test_store_contract.py stations/test_gateway_16.py stations/test_keepalive.py ocpp/test_wire.py \
-	sites/test_optimum.py runtime/test_traces.py store/test_migrations.py test_metrics.py) \
-	$(addprefix tests/sim/, cli/test_run.py cli/test_show_workbooks.py cli/test_sweep_dask.py queueing/test_ciw.py report/test_tables.py \
-	runs/test_virtual_run.py scenario/test_load.py) tests/recarga/test_frames.py tests/repository/test_notebook.py
 
 mutants: $(VENV)/.dev ## list the guards (all, or in MUTANTS=PATH) whose removal fails no test
 	$(BIN)/python -m tests.mutants $(MUTANTS)
@@ -84,10 +66,9 @@ explore: $(VENV)/.run ## run 2,000 new seeds with random faults (or SEED_COUNT=N
 	$(BIN)/recarga explore scenarios/exploration.yaml $(SEED_OPTION)
 
 # The run of ten containers needs Docker, and the run of 50 real nodes needs RabbitMQ.
-nightly: $(VENV)/.dev ## run test-nightly, test-lowest, test-newest, mutants and the runs in .ci/nightly
+nightly: $(VENV)/.dev ## run test-nightly, test-newest, mutants and the runs in .ci/nightly
 	$(MAKE) test-nightly
-	$(MAKE) test-lowest LOWEST_PYTHON=$(LATER_PYTHON)
-	$(MAKE) test-newest NEWEST_PYTHON=$(LATER_PYTHON)
+	$(MAKE) test-newest
 	$(MAKE) mutants
 	BIN=$(BIN) TWICE_COUNT=$(TWICE_COUNT) .ci/nightly $(SEED_OPTION)
 
@@ -102,7 +83,7 @@ rough: $(VENV)/.run ## break broker, nodes and links under load; needs Linux, ro
 
 ##@ Scripts, documents and versions
 
-check-web: node_modules/.package-lock.json ## check the format, lint rules and types of browser scripts; needs Node.js
+check-web: node_modules/.package-lock.json ## check the format, lint rules and types of browser scripts; needs Node.js 26
 	node_modules/.bin/biome ci --error-on-warnings
 	node_modules/.bin/tsc
 
@@ -135,11 +116,11 @@ docs: $(VENV)/.docs ## build the manual as a site in build/site; a broken link i
 
 # The files in docker/ only add hashes to the versions in requirements.lock.
 lock: $(VENV)/bin/python ## update the versions in requirements.lock, and their hashes for the image
-	$(COMPILE) --python-version 3.11 --fork-strategy fewest --all-extras pyproject.toml docker/*.in -o $(LOCK)
+	$(COMPILE) --python-version $(PYTHON_VERSION) --fork-strategy fewest --all-extras pyproject.toml docker/*.in -o $(LOCK)
 	$(HASH) $(patsubst %,--extra %,$(IMAGE_EXTRAS)) pyproject.toml -o docker/requirements.lock
 	$(HASH) docker/requirements-build.in -o docker/requirements-build.lock
 	$(HASH) docker/requirements-pip.in -o docker/requirements-pip.lock
 
 COMPILE = $(UV) pip compile --quiet --universal --no-header --no-annotate --upgrade
-HASH = $(COMPILE) --python-version 3.12 --generate-hashes --constraint $(LOCK)
+HASH = $(COMPILE) --python-version $(PYTHON_VERSION) --generate-hashes --constraint $(LOCK)
 IMAGE_EXTRAS := otel client postgres ocmf

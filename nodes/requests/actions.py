@@ -2,10 +2,9 @@
 
 from collections.abc import Sequence
 from enum import StrEnum
-from typing import Annotated, Any, ClassVar, Literal, get_args
+from typing import Annotated, Any, ClassVar, Literal, TypeIs, get_args
 
 from pydantic import Field
-from typing_extensions import TypeIs
 
 from nodes.domain.cells import Area
 from nodes.domain.commands import Command, Meter, Stop

@@ -9,9 +9,7 @@ _AGAIN_S = 0.5
 async def end(task: asyncio.Task[Any] | None) -> None:
     """Cancel a task, if any, repeatedly until the task has ended. The result or exception stays in the task.
 
-    A single cancellation may not be enough: a library may turn a cancellation into another error, or call
-    ``asyncio.wait_for``, which before Python 3.12 loses a cancellation that coincides with a result
-    (https://github.com/python/cpython/issues/86296).
+    A single cancellation may not be enough: a library may turn a cancellation into another error.
     """
     while task is not None and not task.done():
         task.cancel()

@@ -3,10 +3,9 @@
 import asyncio
 import sys
 import threading
-import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
-from typing import Any, NoReturn, SupportsIndex
+from typing import Any, NoReturn
 
 from sim.engine.errors import RealIOError
 
@@ -54,6 +53,7 @@ _FORBIDDEN_AUDIT_EVENTS = frozenset(
         "socket.getaddrinfo",
         "subprocess.Popen",
         "time.sleep",
+        "_thread.start_joinable_thread",
         "_thread.start_new_thread",
     }
 )
@@ -62,25 +62,11 @@ _FORBIDDEN_AUDIT_EVENTS = frozenset(
 _GUARDED_THREAD: int | None = None
 """Id of the thread that runs in virtual time. Other threads, such as a notebook's, are not guarded."""
 _IS_INSTALLED = False
-_sleep = time.sleep
-_start_thread = threading.Thread.start
 
 
 def _audit_hook(event: str, _: tuple[Any, ...]) -> None:
     if _GUARDED_THREAD is not None and event in _FORBIDDEN_AUDIT_EVENTS and threading.get_ident() == _GUARDED_THREAD:
         raise RealIOError(f"{event}: forbidden in virtual time")
-
-
-def _forbidden_sleep(seconds: float | SupportsIndex, /) -> None:
-    if threading.get_ident() == _GUARDED_THREAD:
-        raise RealIOError("time.sleep: forbidden in virtual time")
-    _sleep(seconds)
-
-
-def _forbidden_thread_start(thread: threading.Thread) -> None:
-    if threading.get_ident() == _GUARDED_THREAD:
-        raise RealIOError("threading.Thread.start: forbidden in virtual time")
-    _start_thread(thread)
 
 
 def _forbidden_method(name: str) -> Callable[..., NoReturn]:
@@ -107,17 +93,10 @@ class RealIOGuard(asyncio.AbstractEventLoop):
             _IS_INSTALLED = True
         before = _GUARDED_THREAD
         _GUARDED_THREAD = threading.get_ident()
-        # CPython before 3.13 raises no audit events for these two, so they are replaced
-        sleep = time.sleep
-        time.sleep = _forbidden_sleep
-        start = threading.Thread.start
-        threading.Thread.start = _forbidden_thread_start  # type: ignore[method-assign, assignment]
         try:
             yield
         finally:
             _GUARDED_THREAD = before
-            time.sleep = sleep
-            threading.Thread.start = start  # type: ignore[method-assign]
 
     def run_in_executor(  # type: ignore[override]
         self, _executor: object, func: Callable[..., Any], *args: Any

@@ -11,7 +11,6 @@ crash; so nothing is ever left on the machine.
 """
 
 import asyncio
-import ctypes
 import os
 import shutil
 import subprocess
@@ -24,7 +23,6 @@ from sim.errors import LaboratoryError
 
 _PROGRAMS = {"ip": "iproute2", "unshare": "util-linux", "nsenter": "util-linux"}
 _HOSTS_MAX = 250
-_CLONE_NEWNET = 0x40000000
 _HOLDER_SCRIPT = "ip link set lo up && ip addr del 127.0.0.1/8 dev lo && ip addr add 127.0.0.1/32 dev lo && "
 _HOLDER_SCRIPT += "echo 1 > /proc/sys/net/ipv4/conf/all/route_localnet && echo ready && exec cat"
 _CREATE_COMMAND = ("unshare", "--net", "sh", "-c", _HOLDER_SCRIPT)
@@ -173,8 +171,8 @@ def _mac(number: int) -> str:
 
 
 def _set_namespace(namespace: int) -> None:
-    """Move this thread into a namespace, given by file descriptor (``os.setns`` needs Python 3.12)."""
-    libc = ctypes.CDLL(None, use_errno=True)
-    if libc.setns(namespace, _CLONE_NEWNET) != 0:
-        number = ctypes.get_errno()
-        raise NamespacesError(f"setns: {os.strerror(number)}")
+    """Move this thread into a network namespace, given by file descriptor."""
+    try:
+        os.setns(namespace, os.CLONE_NEWNET)
+    except OSError as error:
+        raise NamespacesError(f"setns: {error.strerror}") from error

@@ -47,7 +47,7 @@ def test_kills_tell_a_forgetful_container_from_a_durable_one_and_leave_it_runnin
         pytest.skip(reason)
     address = f"127.0.0.1:{free_port()}"
     service = {
-        "image": "python:3.12-slim",
+        "image": "python:3.14-slim",
         "command": ["python", "-c", SERVER, database],
         "ports": [f"{address}:8000"],
         "restart": "always",

@@ -39,12 +39,12 @@ def test_the_changelog_begins_with_the_version():
     assert heading == str(VERSION)
 
 
-def test_the_classifiers_the_readme_and_the_lock_name_the_same_pythons():
+def test_the_package_the_image_and_the_manual_name_the_same_python():
+    python = (ROOT / ".python-version").read_text().strip()
     project = (ROOT / "pyproject.toml").read_text()
-    minors = [int(minor) for minor in re.findall(r"Python :: 3\.(\d+)", project)]
-    assert minors == list(range(minors[0], minors[-1] + 1))
-    assert f'requires-python = ">=3.{minors[0]}"' in project
-    assert f"--python-version 3.{minors[0]} --fork-strategy" in (ROOT / "make/contributors.mk").read_text()
+    assert re.findall(r"Python :: (3\.\d+)", project) == [python]
+    assert f'requires-python = ">={python}"' in project
+    for name in ("docker/Dockerfile", "docker/services.yaml"):
+        assert f"python:{python}-slim" in (ROOT / name).read_text(), name
     for name in ("README.md", "CONTRIBUTING.md", "Makefile", "docs/guides/install.md"):
-        ranges = re.findall(r"Python 3\.(\d+) to\s3\.(\d+)", (ROOT / name).read_text())
-        assert set(ranges) == {(str(minors[0]), str(minors[-1]))}, name
+        assert f"Python {python}" in (ROOT / name).read_text(), name

@@ -43,8 +43,6 @@ class LimitedHttpProtocol(HttpToolsProtocol):
 
     Without limits, uvicorn accepts heads and trailers of any length and any number of pipelined requests, and never
     times out. This class also ignores offers of other protocols than WebSocket (RFC 9110, 7.8).
-
-    Methods that run for every request name the base class: ``super()`` is slow before Python 3.12.
     """
 
     limits = Limits()
@@ -221,7 +219,7 @@ class LimitedHttpProtocol(HttpToolsProtocol):
         self._framing_bytes = 0
         self._in_head = True
         self._awaited_s = self.loop.time()
-        HttpToolsProtocol.on_message_begin(self)
+        super().on_message_begin()
 
     def on_headers_complete(self) -> None:
         """Start handling a request, unless the request exceeds a limit or asks for an unsupported upgrade."""
@@ -244,7 +242,7 @@ class LimitedHttpProtocol(HttpToolsProtocol):
         self._in_head = False
         self._in_body = True
         if not self.transport.is_closing():
-            HttpToolsProtocol.on_headers_complete(self)
+            super().on_headers_complete()
         if not self.parser.should_upgrade():
             # Trailers go to a list that nobody reads. They must not change the headers that authentication has read.
             self.headers = []
@@ -280,7 +278,7 @@ class LimitedHttpProtocol(HttpToolsProtocol):
         """Pass a piece of the body to the application. The piece doesn't count towards ``head_bytes_max``."""
         self._framing_bytes -= len(body)
         if not self.transport.is_closing():
-            HttpToolsProtocol.on_body(self, body)
+            super().on_body(body)
 
     def on_message_complete(self) -> None:
         """End the request's timeout, and tell the application that the body is complete."""
@@ -289,7 +287,7 @@ class LimitedHttpProtocol(HttpToolsProtocol):
         self._awaited_s = None
         self._in_body = False
         if not self.transport.is_closing() and not self._declines_upgrade:
-            HttpToolsProtocol.on_message_complete(self)
+            super().on_message_complete()
 
     def on_response_complete(self) -> None:
         """Go on with the next request, or note that the connection is idle.

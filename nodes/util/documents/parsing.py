@@ -475,15 +475,12 @@ def _json_events(text: str) -> Iterator[_Event]:
 
 
 def json_flaw(error: json.JSONDecodeError, text: str) -> tuple[str, Mark]:
-    """Return the message and the position of a syntax error, the same in every version of Python."""
+    """Return the message and the position of a syntax error."""
     offset = error.pos
     message = (error.msg[:1].lower() + error.msg[1:]).removesuffix(" at")
-    # For a trailing comma, Python 3.13 and later report the comma, older versions the bracket behind it.
-    comma = offset if text[offset : offset + 1] == "," else len(text[:offset].rstrip(_JSON_SPACE)) - 1
-    after = text[comma + 1 :].lstrip(_JSON_SPACE)
-    if text[comma : comma + 1] == "," and after[:1] in ("}", "]"):
+    after = text[offset + 1 :].lstrip(_JSON_SPACE)
+    if text[offset : offset + 1] == "," and after[:1] in ("}", "]"):
         message = f"unexpected ',' before {after[0]!r}"
-        offset = comma
     line_start = text.rfind("\n", 0, offset) + 1
     for number in _COMMA_NUMBER.finditer(
         text, max(line_start, offset - _INTEGER_CHARS_MAX), offset + _INTEGER_CHARS_MAX

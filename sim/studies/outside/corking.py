@@ -37,7 +37,7 @@ class RacingSocket(socket.socket):
         return super().send(*arguments)
 
     def sendmsg(self, *arguments: Any) -> int:
-        """Write several buffers. Since Python 3.12, asyncio sends a request with a larger body in this way."""
+        """Write several buffers. asyncio sends a request with a larger body in this way."""
         self._cork_if_racing()
         return super().sendmsg(*arguments)
 

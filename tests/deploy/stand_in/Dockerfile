@@ -1,5 +1,5 @@
 # Stands in for the images `postgres` and `haproxy` where they are not at hand, with Debian's programs.
-FROM python:3.12-slim
+FROM python:3.14-slim
 RUN apt-get update -qq && mkdir -p /etc/postgresql-common \
  && echo 'create_main_cluster = false' > /etc/postgresql-common/createcluster.conf \
  && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends -o Dpkg::Options::=--force-confold \

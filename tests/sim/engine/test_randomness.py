@@ -4,7 +4,7 @@ from sim.engine.randomness import Randomness
 
 
 def test_the_same_seed_name_and_identity_give_the_same_draws() -> None:
-    """On every supported Python, because a seed must mean the same everywhere."""
+    """The numbers are fixed, because a seed must mean the same everywhere."""
     assert [Randomness(1).stream("plan", 7).random() for _ in range(2)] == [0.4242079066519695] * 2
 
 

@@ -63,20 +63,3 @@ def test_a_run_through_the_http_api_passes(tmp_path: Path) -> None:
     folder = RunFolder(tmp_path / "run")
     VirtualRun(load_scenario(Path("scenarios/smoke.yaml"), changes), folder, "test", lambda _: None).play()
     assert audit(folder.path).verdict is Verdict.PASS
-
-
-def test_another_python_gives_the_same_trace_hash(tmp_path: Path) -> None:
-    """A seed that fails in one place must fail everywhere, whatever the versions of Python and of all dependencies."""
-    python = os.environ.get("RECARGA_OTHER_PYTHON")
-    if python is None:
-        pytest.skip("no other Python is given in RECARGA_OTHER_PYTHON, as .ci/run and make test-lowest do")
-    path = scenario_of(5, tmp_path)
-    here = VirtualRun(load_scenario(path), RunFolder(tmp_path / "here"), "test", lambda _: None).play()
-    there = subprocess.run(
-        [python, "-c", _PLAY, str(path), str(tmp_path / "there")],
-        env={**os.environ, "PYTHONHASHSEED": "5", "PYTHONPATH": str(Path.cwd())},
-        capture_output=True,
-        text=True,
-        check=True,
-    )
-    assert there.stdout.strip() == here.trace_hash
