@@ -1,7 +1,5 @@
 """``python -m bench [name ...]``: run benchmarks and print each one's ratios and table, or everything as JSON."""
 
-from __future__ import annotations
-
 import argparse
 import dataclasses
 import json

@@ -1,7 +1,5 @@
 """Measures a contestant: a server process with the requests that are sent to it."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager

@@ -1,7 +1,5 @@
 """The baseline for HTTP: a FastAPI endpoint that validates a small body and returns a small dict."""
 
-from __future__ import annotations
-
 import sys
 from contextlib import AbstractContextManager
 from typing import Any

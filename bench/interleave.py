@@ -1,13 +1,8 @@
 """Measures in turns, A B, B A, A B, …, so that other load on the machine affects both alike; and ratios per round."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from statistics import median
-from typing import TypeVar
-
-T = TypeVar("T")
 
 
 @dataclass(frozen=True, slots=True)
@@ -25,7 +20,7 @@ class Ratio:
         return f"{self.name}: {median} ({low} to {high}; rounds: {self.rounds})"
 
 
-def interleave(measures: Mapping[str, Callable[[], T]], rounds: int) -> dict[str, list[T]]:
+def interleave[T](measures: Mapping[str, Callable[[], T]], rounds: int) -> dict[str, list[T]]:
     """Call every measure once per round, in reverse order in every second round. Return the results by name."""
     outcomes: dict[str, list[T]] = {name: [] for name in measures}
     for turn in range(rounds):

@@ -4,8 +4,6 @@ It runs in the benchmark's own process while the server has another, so that on 
 If ``LoadResult.cpu_share`` is near 1.0, the generator was the bottleneck.
 """
 
-from __future__ import annotations
-
 import asyncio
 import gc
 import time

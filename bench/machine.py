@@ -1,7 +1,5 @@
 """Facts about the machine that figures depend on, and CPU time and memory from ``/proc``."""
 
-from __future__ import annotations
-
 import os
 import platform
 import tempfile

@@ -1,7 +1,5 @@
 """Contestant: one node, with durable and idempotent reservations over HTTP."""
 
-from __future__ import annotations
-
 import itertools
 import json
 import os

@@ -4,8 +4,6 @@ A request takes a free keep-alive connection, or is dropped if all connections a
 with the server, so a request has neither a task nor a timer.
 """
 
-from __future__ import annotations
-
 import asyncio
 import time
 from array import array

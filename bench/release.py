@@ -11,6 +11,6 @@ def unpack(commit: str, folder: Path) -> bool:
     try:
         archive = subprocess.run(["git", "archive", commit], cwd=ROOT, check=True, capture_output=True).stdout
         subprocess.run(["tar", "-xf", "-"], cwd=folder, input=archive, check=True)
-    except (OSError, subprocess.CalledProcessError):
+    except OSError, subprocess.CalledProcessError:
         return False
     return True

@@ -18,8 +18,6 @@ Where there was a choice, it favours the baseline:
 ``SKIP LOCKED`` answers 409 for a posto that another request is just reserving: compare 2xx per second.
 """
 
-from __future__ import annotations
-
 import os
 import sys
 import tempfile

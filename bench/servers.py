@@ -1,7 +1,5 @@
 """Starts server processes, waits until their port accepts connections, measures their CPU time, and stops them."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import socket

@@ -1,7 +1,5 @@
 """Serves ASGI applications, all with the same settings of uvicorn."""
 
-from __future__ import annotations
-
 import uvicorn
 from fastapi import FastAPI
 

@@ -1,7 +1,5 @@
 """The speed of a core over time. On a shared host it halves for seconds or minutes, and CPU time grows with it."""
 
-from __future__ import annotations
-
 import json
 import os
 import subprocess

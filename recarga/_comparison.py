@@ -3,7 +3,7 @@
 import os
 from functools import cached_property
 from pathlib import Path
-from typing import Any, TypeAlias
+from typing import Any
 
 from recarga._errors import readable_errors
 from recarga._finished_run import Run, TemporaryFolder
@@ -13,7 +13,7 @@ from recarga._sweeps import Sweep
 from sim.studies.experiments import comparison
 from sim.studies.experiments.comparison_page import write_comparison
 
-Side: TypeAlias = Run | Sweep | str | os.PathLike[str]
+Side = Run | Sweep | str | os.PathLike[str]
 """One side of a comparison: a result of this package, or a folder."""
 
 

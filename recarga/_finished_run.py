@@ -35,7 +35,7 @@ class Run:
     scenario's clock. ``docs/reference/tables.md`` describes the columns.
     """
 
-    def __init__(self, folder: Path, report: "Report", temporary: TemporaryFolder | None = None) -> None:
+    def __init__(self, folder: Path, report: Report, temporary: TemporaryFolder | None = None) -> None:
         self.folder = folder
         """The run folder, with all files of the run. Without ``out=`` the folder disappears with this object."""
         self._report = report
@@ -64,7 +64,7 @@ class Run:
         return self._report.explanation
 
     @property
-    def notes(self) -> "list[Note]":
+    def notes(self) -> list[Note]:
         """Notes on limits and defaults that changed the figures, each with ``key``, ``text``, ``vehicles`` and ``is_warning``.
 
         ::
@@ -222,7 +222,7 @@ class Run:
         """
         return page_at(RunFolder(self.folder).report_html, self._temporary)
 
-    def save(self, folder: str | os.PathLike[str]) -> "Run":
+    def save(self, folder: str | os.PathLike[str]) -> Run:
         """Copy the run to a new folder, and return the run there.
 
         ::

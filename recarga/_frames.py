@@ -7,14 +7,14 @@ from datetime import datetime
 from html import escape
 from importlib.util import find_spec
 from pathlib import Path
-from typing import Any, Literal, TypeAlias, overload
+from typing import Any, Literal, overload
 
 from recarga._errors import Error
 from sim.report.tables.row_tables import COLUMNS
 from sim.util.wording import numeral
 
-Library: TypeAlias = Literal["pandas", "polars", "plain"]
-Columns: TypeAlias = Mapping[str, list[Any]]
+Library = Literal["pandas", "polars", "plain"]
+Columns = Mapping[str, list[Any]]
 
 _LIBRARIES: Sequence[Library] = ("pandas", "polars")
 _ROWS_SHOWN = 10
@@ -46,10 +46,10 @@ class Table(Sequence[dict[str, Any]]):
     @overload
     def __getitem__(self, place: int) -> dict[str, Any]: ...
     @overload
-    def __getitem__(self, place: slice) -> "Table": ...
+    def __getitem__(self, place: slice) -> Table: ...
     @overload
     def __getitem__(self, place: str) -> list[Any]: ...
-    def __getitem__(self, place: int | slice | str) -> "dict[str, Any] | Table | list[Any]":
+    def __getitem__(self, place: int | slice | str) -> dict[str, Any] | Table | list[Any]:
         """Return a row, some rows, or a column."""
         if isinstance(place, str):
             return self._columns[place]

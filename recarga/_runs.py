@@ -73,7 +73,7 @@ def run(
 
 
 def _play(loaded: LoadedScenario, folder: RunFolder, command: str, mode: str, line: ProgressLine) -> None:
-    def show(progress: "Progress") -> None:
+    def show(progress: Progress) -> None:
         share = f"{progress.civil_s / progress.total_s:.0%}, " if progress.total_s else ""
         line.show(f"{loaded.scenario.name}: {share}{progress.departed:,} of {count(progress.vehicles, 'vehicle')} done")
 

@@ -7,7 +7,7 @@ from datetime import timedelta
 from io import StringIO
 from pathlib import Path
 from tempfile import TemporaryDirectory
-from typing import Any, TypeAlias
+from typing import Any
 
 import orjson
 
@@ -77,7 +77,7 @@ def _is_saved_scenario(content: bytes) -> bool:
     return text.getvalue().encode() == content
 
 
-ScenarioLike: TypeAlias = str | os.PathLike[str] | Mapping[str, Any]
+ScenarioLike = str | os.PathLike[str] | Mapping[str, Any]
 """A scenario file, the name of a shipped scenario, or a scenario's content."""
 
 

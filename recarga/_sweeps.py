@@ -34,7 +34,7 @@ if TYPE_CHECKING:
 class Sweep:
     """A finished sweep, as returned by ``sweep``: the figures as data frames, and the HTML page."""
 
-    def __init__(self, folder: Path, report: "SweepReport", temporary: TemporaryFolder | None = None) -> None:
+    def __init__(self, folder: Path, report: SweepReport, temporary: TemporaryFolder | None = None) -> None:
         self.folder = folder
         """The sweep's folder. Without ``out=`` the folder disappears with this object."""
         self._report = report
@@ -121,7 +121,7 @@ class Sweep:
         """
         return f"{self._report.name}: {self.verdict}, {count(len(self._report.cells), 'setting')}, {count(self._report.runs, 'run')}"
 
-    def _settings(self, cell: "CellRow") -> dict[str, Any]:
+    def _settings(self, cell: CellRow) -> dict[str, Any]:
         return {axis.path: cell.settings.get(axis.path) for axis in self._report.axes}
 
 
@@ -230,7 +230,7 @@ def _display(line: ProgressLine) -> Any:
     return display
 
 
-def _estimates(cell: "CellRow", measures: Sequence[str]) -> dict[str, Any]:
+def _estimates(cell: CellRow, measures: Sequence[str]) -> dict[str, Any]:
     from sim.studies.experiments.payback import payback_columns
 
     found: dict[str, Any] = {"runs": len(cell.runs)}

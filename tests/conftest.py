@@ -14,7 +14,6 @@ from functools import cache
 from pathlib import Path
 from random import Random
 from types import ModuleType
-from typing import TypeVar
 
 import hypothesis.strategies
 import pytest
@@ -41,8 +40,6 @@ _OF_TESTS = re.compile(
 _MEMORY_FOLDER = Path("/dev/shm")
 _MEMORY_FOLDER_BYTES_MIN = 4_000_000_000
 """Room for the PostgreSQL servers of all workers. A container's folder has only 64 MB by default."""
-
-Report = TypeVar("Report", pytest.TestReport, pytest.CollectReport)
 
 
 # Property tests try the same examples in every run, and none fails because the machine is busy.
@@ -132,7 +129,7 @@ def _collected_garbage() -> Iterator[None]:
     gc.freeze()
 
 
-def _fail_if_skipped(report: Report) -> Report:
+def _fail_if_skipped[Report: (pytest.TestReport, pytest.CollectReport)](report: Report) -> Report:
     """Where everything is installed (``RECARGA_ALL_INSTALLED``, set in CI), a skipped test is a failure."""
     reason = str(report.longrepr)
     if os.environ.get("RECARGA_ALL_INSTALLED") and report.skipped and not any(each in reason for each in _MAY_SKIP):

@@ -1,7 +1,5 @@
 """CPU time of whole commands, compared with the first release on the same Python and libraries."""
 
-from __future__ import annotations
-
 import os
 import resource
 import subprocess

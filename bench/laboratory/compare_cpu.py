@@ -7,8 +7,6 @@ Other programs delay a node, but change the node's CPU time far less. So this be
 2. Each scenario runs in virtual time and on real processes. This part also checks the amount of work that virtual time charges.
 """
 
-from __future__ import annotations
-
 import asyncio
 import os
 import sys

@@ -1,7 +1,5 @@
 """A crowd at one real node, sent by Recarga, by k6 and by plain sockets; and the cost of a crowd in virtual time."""
 
-from __future__ import annotations
-
 import itertools
 import json
 import shutil

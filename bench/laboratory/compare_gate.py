@@ -1,7 +1,5 @@
 """How often the gate ``recarga compare --fail-on-regression`` fails unchanged real nodes, and a slowed node."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """The load generators of Recarga, Locust and k6: the same requests at the same rate, against the same node."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import subprocess

@@ -7,8 +7,6 @@ A shared machine changes its speed between the calibration and a step. A probe m
 corrected by that factor.
 """
 
-from __future__ import annotations
-
 import os
 import time
 from concurrent.futures import ProcessPoolExecutor

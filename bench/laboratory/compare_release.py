@@ -1,7 +1,5 @@
 """What a user waits for, compared with the last release on the same Python and libraries."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

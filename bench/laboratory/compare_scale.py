@@ -1,7 +1,5 @@
 """CPU time and memory per vehicle, by number of vehicles. Neither should grow with the total."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 import sys

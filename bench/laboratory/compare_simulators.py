@@ -1,7 +1,5 @@
 """The same vehicles in Recarga, in other charging simulators, and in a queueing simulator."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """Speed of virtual time, with and without nodes."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """Whether vehicles fare alike with and without nodes: the same seeds in both worlds, for several kinds of scenarios."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Any

@@ -5,8 +5,6 @@ audits these seeds of ``scenarios/exploration.yaml``. It prints its figures as J
 doesn't include importing them.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import sys

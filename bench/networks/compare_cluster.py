@@ -1,7 +1,5 @@
 """Fifty real nodes on a RabbitMQ cluster: their start, their cost, and the time until gossip flows after a member fails."""
 
-from __future__ import annotations
-
 import asyncio
 import tempfile
 import time

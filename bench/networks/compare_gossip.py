@@ -4,8 +4,6 @@ Points per node and requests per point are constant. It runs in virtual time and
 matter; rounds differ by their seeds.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from statistics import median
 

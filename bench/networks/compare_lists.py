@@ -1,7 +1,5 @@
 """What a driver's list costs each kind of node, in a network of real processes."""
 
-from __future__ import annotations
-
 import json
 import time
 from collections.abc import Mapping

@@ -1,7 +1,5 @@
 """One real node among a million points, beside the same node in a network of three. A script stands in for the others."""
 
-from __future__ import annotations
-
 import gc
 import json
 import time

@@ -1,7 +1,5 @@
 """Networks that one machine can't hold, in virtual time, with the CPU profile that comes with the package."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from tempfile import TemporaryDirectory
 

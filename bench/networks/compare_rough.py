@@ -1,7 +1,5 @@
 """Bookings while the broker, nodes and links of a real network fail, one after the other."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """Latency and CPU time of a trip with three stops on three nodes, compared with a single reservation."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 from functools import partial

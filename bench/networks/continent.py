@@ -1,7 +1,5 @@
 """A script that stands in for the other nodes of a large network: their retained messages, and their responses over HTTP."""
 
-from __future__ import annotations
-
 import heapq
 import socket
 import threading

@@ -4,8 +4,6 @@ For each point, a driver reserves and cancels in turns at the owner, so that no 
 gossip or anti-entropy. The counts depend on the seed only, not on the machine.
 """
 
-from __future__ import annotations
-
 import asyncio
 from dataclasses import dataclass
 from pathlib import Path

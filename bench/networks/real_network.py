@@ -1,7 +1,5 @@
 """Mosquitto and nodes as processes, and requests to them."""
 
-from __future__ import annotations
-
 import json
 import os
 import sys

@@ -5,8 +5,6 @@ a fault if all owners that it names were up and reachable, also from the node th
 itself down or isolated, drivers used another one.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 from pathlib import Path

@@ -1,7 +1,5 @@
 """A network of three nodes and the embedded broker, with requests for reservations and trips."""
 
-from __future__ import annotations
-
 import itertools
 import json
 import os

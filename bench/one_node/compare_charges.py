@@ -1,7 +1,5 @@
 """The list of charges on a year of 1,000 chargers: the time of each filter, and of reservations meanwhile."""
 
-from __future__ import annotations
-
 import itertools
 import statistics
 import sys

@@ -1,7 +1,5 @@
 """How long a driver's reservation waits beside a greedy caller, at a real node with keys."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import os

@@ -1,7 +1,5 @@
 """What ten times as much of something costs: time and memory, in one table."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 import sys

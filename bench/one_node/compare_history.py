@@ -1,7 +1,5 @@
 """A node with a year of history beside an empty one: start, memory and latency, also while retention runs."""
 
-from __future__ import annotations
-
 import itertools
 import signal
 import sys

@@ -1,7 +1,5 @@
 """Throughput and latency of a node, compared with an empty POST, with all load on one point, and with row locks."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Callable
 from contextlib import ExitStack

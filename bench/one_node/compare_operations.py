@@ -3,8 +3,6 @@
 Both nodes get the same requests: those of the benchmark ``stalls``, which a test compares with the OpenAPI document.
 """
 
-from __future__ import annotations
-
 import tempfile
 import time
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """Decisions per second at up to three times a node's capacity, beside release 0.9.0, row locks and an empty POST."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Sequence
 from contextlib import AbstractContextManager

@@ -1,7 +1,5 @@
 """Memory and start time of a node, and its lists, by size of its database."""
 
-from __future__ import annotations
-
 import asyncio
 import sys
 import tempfile

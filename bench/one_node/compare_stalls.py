@@ -1,7 +1,5 @@
 """How long each request and message holds a node's event loop, with the largest legal input, on a node at its limits."""
 
-from __future__ import annotations
-
 import http.client
 import json
 import sys
@@ -96,7 +94,7 @@ class _Client(HttpClient):
 
 
 @contextmanager
-def running_full_node(program: list[str], folder: Path, share: float) -> Generator[tuple[Server, int], None, None]:
+def running_full_node(program: list[str], folder: Path, share: float) -> Generator[tuple[Server, int]]:
     """Run a broker, and a node with that share of the most that it may hold. Yields the node and the broker's port."""
     port = free_port()
     broker_port = free_port()

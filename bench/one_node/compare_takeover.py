@@ -1,7 +1,5 @@
 """How long a standby takes to grant its first reservation, after the serving process is killed, frozen or stopped."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import signal

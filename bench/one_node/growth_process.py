@@ -4,8 +4,6 @@
 added to that of the imported modules, and the amount of work. What ``prepare_…`` leaves in the folder, others read.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import sys

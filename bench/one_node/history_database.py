@@ -1,7 +1,5 @@
 """Writes years of history quickly: the node's rules make one charge, and the database multiplies its rows."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The CPU time that a reservation costs the event loop, compared with the last release and with an empty POST."""
 
-from __future__ import annotations
-
 import tempfile
 from contextlib import ExitStack
 from functools import partial

@@ -1,7 +1,5 @@
 """Draws the chart of the benchmark ``overload``."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from itertools import cycle
 

@@ -1,7 +1,5 @@
 """The servers of the benchmark ``overload``, each with the requests of a crowd and of drivers at another point."""
 
-from __future__ import annotations
-
 import os
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence

@@ -1,7 +1,5 @@
 """What the adapters share. Standard library only: no simulator's environment has more in common with the others."""
 
-from __future__ import annotations
-
 import csv
 import json
 import os

@@ -1,7 +1,5 @@
 """The demands and the files of their sessions: a car park with short stays, and a commuters' garage under a limit."""
 
-from __future__ import annotations
-
 import csv
 from dataclasses import replace
 from datetime import datetime, timedelta

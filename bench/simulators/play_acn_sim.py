@@ -1,7 +1,5 @@
 """The demand in ACN-Sim. The queue is its ``StochasticNetwork``."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from datetime import datetime
 from statistics import fmean

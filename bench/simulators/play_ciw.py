@@ -1,7 +1,5 @@
 """The demand in Ciw: a queue with as many servers as there are points, with the recorded stays as service times."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from statistics import fmean
 from typing import Any

@@ -3,8 +3,6 @@
 Its policy ``FCFS`` sorts vehicles by departure, so it is ``earliest_deadline``.
 """
 
-from __future__ import annotations
-
 import os
 import tempfile
 from collections.abc import Callable

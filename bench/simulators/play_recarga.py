@@ -3,8 +3,6 @@
 ``model``: without nodes. ``full``: with nodes.
 """
 
-from __future__ import annotations
-
 import gc
 import sys
 from collections.abc import Callable

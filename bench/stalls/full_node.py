@@ -1,7 +1,5 @@
 """The data of a node that is at its limits: a points file and a database."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import time

@@ -1,7 +1,5 @@
 """Every operation of the API, and the messages of stations and of other nodes, each with the largest input that is legal."""
 
-from __future__ import annotations
-
 import json
 import time
 from datetime import UTC, datetime

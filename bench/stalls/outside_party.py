@@ -1,7 +1,5 @@
 """OCPI on a node that publishes all its points: a full push, and a full pull."""
 
-from __future__ import annotations
-
 import json
 import threading
 import time

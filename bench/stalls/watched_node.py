@@ -4,8 +4,6 @@ A task wakes every millisecond. The time between two wake-ups, without what the 
 includes waiting for the interpreter's lock. FILE holds the longest one in seconds, and its reader sets it to 0.
 """
 
-from __future__ import annotations
-
 import asyncio
 import mmap
 import os

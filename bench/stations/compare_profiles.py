@@ -1,7 +1,5 @@
 """How near ``fair`` comes to the optimum through OCPP in virtual time, and how many charging profiles that takes."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """Stations as load: memory and CPU time of one process with 5,000 of them, at a server that only answers."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import os

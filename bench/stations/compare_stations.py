@@ -1,7 +1,5 @@
 """Stations at a node: messages a second next to a server that only answers, and what a thousand stations cost."""
 
-from __future__ import annotations
-
 import json
 import sys
 import urllib.request

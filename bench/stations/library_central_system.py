@@ -1,7 +1,5 @@
 """Contestant: a central system made with the library ``ocpp``, which only answers and keeps nothing."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import sys

@@ -1,7 +1,5 @@
 """Stations that charge and report their meters, as a load for central systems. They run on a thread of their own."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import time
@@ -9,13 +7,12 @@ from collections.abc import Coroutine, Iterator
 from contextlib import contextmanager, suppress
 from datetime import UTC, datetime
 from threading import Thread
-from typing import Any, TypeVar
+from typing import Any
 
 import uvloop
 from websockets.asyncio.client import ClientConnection, connect
 from websockets.typing import Subprotocol
 
-T = TypeVar("T")
 _AT_ONCE = 50
 """Stations that connect at the same time."""
 
@@ -55,7 +52,7 @@ class Stations:
         """End the reports, each after its response."""
         self._run(self._pause())
 
-    def _run(self, work: Coroutine[Any, Any, T]) -> T:
+    def _run[T](self, work: Coroutine[Any, Any, T]) -> T:
         return asyncio.run_coroutine_threadsafe(work, self._loop).result()
 
     async def _connect_some(self, numbers: range) -> None:

@@ -28,7 +28,7 @@ class EventResponse(EventSourceResponse):
     node makes dozens of events in each turn.
     """
 
-    def __init__(self, events: AsyncGenerator[bytes, None]) -> None:
+    def __init__(self, events: AsyncGenerator[bytes]) -> None:
         super().__init__(self._chunks(), headers={"Cache-Control": "no-cache", "X-Accel-Buffering": "no"})
         self._events = events
         self._waiting: asyncio.Queue[bytes] = asyncio.Queue(_EVENTS_AT_ONCE)
@@ -47,7 +47,7 @@ class EventResponse(EventSourceResponse):
                 await self._waiting.put(event)
         await self._waiting.put(b"")
 
-    async def _chunks(self) -> AsyncGenerator[bytes, None]:
+    async def _chunks(self) -> AsyncGenerator[bytes]:
         has_ended = False
         while not has_ended:
             try:

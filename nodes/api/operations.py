@@ -13,7 +13,7 @@ A driver's access is limited to the driver's own bookings and bills where these 
 
 from collections.abc import Callable
 from functools import cache, cached_property, partial
-from typing import Any, TypeVar
+from typing import Any
 
 from fastapi import APIRouter
 from fastapi.dependencies.utils import get_flat_params
@@ -28,7 +28,6 @@ from nodes.api.server.route_table import RouteFacts
 from nodes.requests.principal import SIGNED_IN, Role
 
 Roles = frozenset[Role]
-Endpoint = TypeVar("Endpoint", bound=Callable[..., Any])
 
 NODES = frozenset({Role.NODE})
 OPERATORS = frozenset({Role.OPERATOR})
@@ -106,7 +105,7 @@ class Operations:
         self.patch = partial(self._declare, "PATCH")
         self.delete = partial(self._declare, "DELETE")
 
-    def _declare(
+    def _declare[Endpoint: Callable[..., Any]](
         self,
         method: str,
         path: str,

@@ -18,7 +18,7 @@ import secrets
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 from hashlib import sha256
-from typing import Any, Literal, TypeVar
+from typing import Any, Literal
 
 import orjson
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
@@ -43,9 +43,6 @@ class Signed(BaseModel):
     """The payload of a JWS. Unknown members are an error, so that no kind of payload can pass for another."""
 
     model_config = ConfigDict(extra="forbid", frozen=True, strict=True, defer_build=True)
-
-
-S = TypeVar("S", bound=Signed)
 
 
 class SignedGrant(Signed):
@@ -204,7 +201,7 @@ def read_chain(chain: str, keys: KeySet, cluster: str) -> SignedGrant:
     return invited
 
 
-def read_signed(kind: type[S], text: str, holder: SignedGrant) -> S:
+def read_signed[S: Signed](kind: type[S], text: str, holder: SignedGrant) -> S:
     """Verify and return a payload signed by the holder of a grant. Raises ``Unauthenticated``."""
     return _read(kind, text, _public(holder.key))
 
@@ -270,7 +267,7 @@ def _public(key: str) -> PyJWK:
     return PyJWK({"kty": "OKP", "crv": "Ed25519", "x": key})
 
 
-def _read_of_node(kind: type[S], text: str, keys: KeySet, node_ids: Iterable[str] | None) -> S:
+def _read_of_node[S: Signed](kind: type[S], text: str, keys: KeySet, node_ids: Iterable[str] | None) -> S:
     """Verify and return a payload signed by a node in ``node_ids``, or by any node if ``node_ids`` is None."""
     key = key_of(text, keys)
     if key is None or not any(key.is_for(Role.NODE, node_id) for node_id in node_ids or [key.sub or ""]):
@@ -283,7 +280,7 @@ def _jws(payload: Signed, key: PyJWK, headers: dict[str, str]) -> str:
     return api_jws.encode(text, key, headers={"typ": None, **headers})
 
 
-def _read(kind: type[S], text: str, key: PyJWK) -> S:
+def _read[S: Signed](kind: type[S], text: str, key: PyJWK) -> S:
     try:
         return kind.model_validate_json(api_jws.decode(text, key))
     except (InvalidTokenError, ValidationError, RecursionError) as error:

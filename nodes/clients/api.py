@@ -4,7 +4,7 @@ import asyncio
 import secrets
 from collections.abc import AsyncGenerator, Awaitable, Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
-from typing import Any, TypeVar
+from typing import Any
 
 from nodes.clients.company import visit_company
 from nodes.clients.errors import ClientError, InvalidResponse, NotFound, TemporaryFailure, Unreachable
@@ -24,9 +24,6 @@ from nodes.clients.objects import (
 )
 from nodes.domain.amounts import only_currency
 from nodes.domain.json_object import Json
-
-T = TypeVar("T", bound=ApiObject)
-Item = TypeVar("Item", bound=Identified)
 
 _PAGE_SIZE = 500
 _ITEMS_MAX = 10_000
@@ -76,7 +73,7 @@ class StopRequest:
             return window | {"near": self.near}
         return window | ({"point_id": self.points[0]} if len(self.points) == 1 else {"any_of": list(self.points)})
 
-    def moved(self, start_ms: int, end_ms: int) -> "StopRequest":
+    def moved(self, start_ms: int, end_ms: int) -> StopRequest:
         """Return the stop with another window."""
         return replace(self, start_ms=start_ms, end_ms=end_ms)
 
@@ -322,17 +319,17 @@ class Network:
         """Return the event stream of a point, of a node with its points, or of the whole network."""
         return EventStream(self.client, point_id=point_id, node_id=node_id)
 
-    async def read(
+    async def read[T: ApiObject](
         self, kind: type[T], method: str, path: str, body: Json | None = None, query: Query | None = None
     ) -> T:
         """Send a request without an idempotency key, and return the response as an object of the class ``kind``."""
         return kind.read((await self.client.ask(method, path, body=body, query=query)).data)
 
-    async def get(self, kind: type[T], path: str, **query: str | float | None) -> T:
+    async def get[T: ApiObject](self, kind: type[T], path: str, **query: str | float | None) -> T:
         """Return the object at a path."""
         return await self.read(kind, "GET", path, query=query)
 
-    async def items(self, kind: type[T], path: str, **query: str | None) -> list[T]:
+    async def items[T: ApiObject](self, kind: type[T], path: str, **query: str | None) -> list[T]:
         """Return the items of a list. Only the first page is read."""
         return read_items(kind, (await self.client.ask("GET", path, query=query)).data)
 
@@ -345,7 +342,7 @@ class Network:
             if query["cursor"] is None:
                 return
 
-    async def collect(
+    async def collect[Item: Identified](
         self, kind: type[Item], path: str, query: Mapping[str, str | bool | None], most: int = _ITEMS_MAX
     ) -> ListResult:
         """Return up to ``most`` items of a list that all nodes contribute to, reading page by page."""
@@ -362,18 +359,18 @@ class Network:
                 break
         return ListResult(found, list(errors.values()), list(errors))
 
-    async def list_everywhere(self, kind: type[T], path: str, order: Callable[[T], Any]) -> ListResult:
+    async def list_everywhere[T: ApiObject](self, kind: type[T], path: str, order: Callable[[T], Any]) -> ListResult:
         """Return the items that each node has at a path, sorted by the key ``order``."""
         found = await self.everywhere(lambda node_id: self.items(kind, path, node=node_id))
         found.items.sort(key=order)
         return found
 
-    async def everywhere(self, ask: Callable[[str], Awaitable[Sequence[T]]]) -> ListResult:
+    async def everywhere[T: ApiObject](self, ask: Callable[[str], Awaitable[Sequence[T]]]) -> ListResult:
         """Return the items that ``ask`` gets from each of the company's nodes, and an error for each missing node."""
         visit = (await visit_company(self, ask)).unrefused()
         return ListResult([item for items in visit.responses.values() for item in items], list(visit.missing))
 
-    async def _command(self, kind: type[T], method: str, path: str, body: Json, key: str | None) -> T:
+    async def _command[T: ApiObject](self, kind: type[T], method: str, path: str, body: Json, key: str | None) -> T:
         return kind.read((await self.client.ask(method, path, body=body, key=key or new_key())).data)
 
     async def _delete(self, path: str, driver_id: str | None, key: str | None) -> Reply:
@@ -400,7 +397,7 @@ def _missing_in(page: Any) -> dict[str, ClientError]:
     return {missing_node.node: Unreachable(f"{missing_node.node}: {missing_node.detail}") for missing_node in missing}
 
 
-def read_items(kind: type[T], page: Any) -> list[T]:
+def read_items[T: ApiObject](kind: type[T], page: Any) -> list[T]:
     """Return the items of a page. Raises ``InvalidResponse``."""
     items = page.get("items") if isinstance(page, dict) else None
     if not isinstance(items, list):

@@ -128,7 +128,7 @@ class Bills:
             data = (await self._client.ask("GET", f"/v1/sessions/{quote(bill.session_id, safe='')}/signed-values")).data
         except NotFound:  # an operator has given the bill to another driver than the session's
             return None, None
-        except (NotAllowed, TemporaryFailure, Unreachable):
+        except NotAllowed, TemporaryFailure, Unreachable:
             if "via" not in bill.raw:  # a partner's bill is shown without what only that partner can tell
                 raise
             return None, None

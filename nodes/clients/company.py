@@ -3,13 +3,11 @@
 import asyncio
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, field
-from typing import Generic, Protocol, TypeVar
+from typing import Protocol
 
 from nodes.clients.errors import ClientError, MissingNode, NotAllowed, NotFound, TemporaryFailure, Unreachable
 from nodes.clients.http_client import HttpClient
 from nodes.clients.objects import Identity, KnownNode
-
-R = TypeVar("R")
 
 _ABSENT = {"DEAD": "down", "LEFT": "shut_down"}
 """The states in which a node isn't asked, each with the reason why the node is missing."""
@@ -30,7 +28,7 @@ class _Network(Protocol):
 
 
 @dataclass(slots=True)
-class Visit(Generic[R]):
+class Visit[R]:
     """The outcome of a request at each node, in the order of the nodes' ids."""
 
     responses: dict[str, R] = field(default_factory=dict)
@@ -38,13 +36,13 @@ class Visit(Generic[R]):
     refusals: dict[str, ClientError] = field(default_factory=dict)
     """The errors of the nodes that have decided against the request."""
 
-    def unrefused(self) -> "Visit[R]":
+    def unrefused(self) -> Visit[R]:
         """Return the visit. Raises the first refusal, if there is one."""
         for refusal in self.refusals.values():
             raise refusal
         return self
 
-    def where_known(self) -> "Visit[R]":
+    def where_known(self) -> Visit[R]:
         """Return the visit without the refusals of nodes that don't know the object. Raises if no node has responded."""
         unknown = [node_id for node_id, error in self.refusals.items() if isinstance(error, NotFound)]
         not_found = [self.refusals.pop(node_id) for node_id in unknown]
@@ -60,7 +58,7 @@ class Visit(Generic[R]):
         return self.responses
 
 
-async def visit_company(
+async def visit_company[R](
     network: _Network, ask: Callable[[str], Awaitable[R]], *, own_only: bool = False, without: str = ""
 ) -> Visit[R]:
     """Call ``ask`` with the id of each node that the token is for. Raises ``NotAllowed`` if no node allows the request.

@@ -44,7 +44,7 @@ def style_of(status: str) -> str:
     return _STYLES.get(status, "dim" if status in _DIM else "red")
 
 
-def shown_status(point: "Point") -> str:
+def shown_status(point: Point) -> str:
     """Return the status to show for a point.
 
     ``INOPERATIVE`` without maintenance is replaced by the station's problem.
@@ -56,7 +56,7 @@ def shown_status(point: "Point") -> str:
     return point.status
 
 
-def session_status(session: "Session", localizer: Localizer) -> Text:
+def session_status(session: Session, localizer: Localizer) -> Text:
     """Return a session's status as text.
 
     There are special texts for an unconfirmed stop, and for a session never begun.
@@ -67,7 +67,7 @@ def session_status(session: "Session", localizer: Localizer) -> Text:
     return Text(localizer.status(status), style_of(status))
 
 
-def point_status(point: "Point", localizer: Localizer, now_ms: int, *, is_short: bool = False) -> Text:
+def point_status(point: Point, localizer: Localizer, now_ms: int, *, is_short: bool = False) -> Text:
     """Return a point's status and the time of the next change.
 
     ``is_short`` gives a form with an arrow, for a table's cell.
@@ -88,7 +88,7 @@ def point_status(point: "Point", localizer: Localizer, now_ms: int, *, is_short:
     return text.append(" ?", "yellow") if point.stale else text
 
 
-def point_clock(point: "Point", localizer: Localizer, now_ms: int) -> str:
+def point_clock(point: Point, localizer: Localizer, now_ms: int) -> str:
     """Return the time at a point if the point's clock differs from the user's, otherwise an empty text."""
     there = localizer.at(point.local_zone).clock(now_ms)
     if there == localizer.clock(now_ms):
@@ -96,7 +96,7 @@ def point_clock(point: "Point", localizer: Localizer, now_ms: int) -> str:
     return localizer("point_time", clock=there, zone=plain(point.local_zone))
 
 
-def price_of(item: "Point | Reservation | Session", localizer: Localizer) -> str:
+def price_of(item: Point | Reservation | Session, localizer: Localizer) -> str:
     """Return the price per kWh or the tariff's summary: a point's present price, or the price at which a booking
     was made.
     """
@@ -107,7 +107,7 @@ def price_of(item: "Point | Reservation | Session", localizer: Localizer) -> str
     return localizer.tariff(summary) if summary else localizer("by_tariff", price=price, name=plain(item.tariff_id))
 
 
-def point_notes(point: "Point", localizer: Localizer, now_ms: int) -> Text:
+def point_notes(point: Point, localizer: Localizer, now_ms: int) -> Text:
     """Return the warnings to show beside a point's status, a line each: faults, outdated data, a different clock."""
     notes = Text()
     if point.maintenance and point.status != "INOPERATIVE":  # there is a fault as well
@@ -123,14 +123,14 @@ def point_notes(point: "Point", localizer: Localizer, now_ms: int) -> Text:
     return notes
 
 
-def cost_so_far(session: "Session") -> int:
+def cost_so_far(session: Session) -> int:
     """Return a session's cost in the currency's minor unit. For a running session, this is the cost so far."""
     if session.is_open and session.tariff_id is None:
         return cost_minor(session.energy_wh, session.price_per_kwh_minor)
     return session.cost_minor
 
 
-def idle_note(session: "Session", localizer: Localizer, now_ms: int) -> str | None:
+def idle_note(session: Session, localizer: Localizer, now_ms: int) -> str | None:
     """Return a note on since when a vehicle takes no power, and from when an idle fee applies.
 
     None if the session isn't idle.
@@ -145,14 +145,14 @@ def idle_note(session: "Session", localizer: Localizer, now_ms: int) -> str | No
     return f"{since}; {fee}"
 
 
-def wanted_time(booking: "Reservation | Entry", localizer: Localizer, now_ms: int) -> str:
+def wanted_time(booking: Reservation | Entry, localizer: Localizer, now_ms: int) -> str:
     """Return the window of a reservation or waiting entry as text, or the length for an entry without a start."""
     if booking.start_ms is None or booking.end_ms is None:
         return localizer.duration(1000 * booking.raw["duration_s"])
     return localizer.span(booking.start_ms, booking.end_ms, now_ms)
 
 
-def outcome_text(outcome: "Reservation | Entry | Problem", localizer: Localizer, now_ms: int) -> str:
+def outcome_text(outcome: Reservation | Entry | Problem, localizer: Localizer, now_ms: int) -> str:
     """Return a line that describes a refusal, or the place, time and status of a reservation or waiting entry."""
     from nodes.clients.objects import Entry
 
@@ -168,7 +168,7 @@ def outcome_text(outcome: "Reservation | Entry | Problem", localizer: Localizer,
     return f"{plain(place)}, {wanted_time(outcome, localizer, now_ms)}: {status}"
 
 
-def point_sheet(point: "Point", localizer: Localizer, now_ms: int) -> Text:
+def point_sheet(point: Point, localizer: Localizer, now_ms: int) -> Text:
     """Return a point's full description: address, power, connector, price, status, faults and terms."""
     sheet = Text.assemble((plain(point.name), "bold"), f"\n{plain(point.id)}")
     if point.company:
@@ -195,7 +195,7 @@ def point_sheet(point: "Point", localizer: Localizer, now_ms: int) -> Text:
     return sheet
 
 
-def station_status(station: "Station", localizer: Localizer) -> Text:
+def station_status(station: Station, localizer: Localizer) -> Text:
     """Return a station's status as text: online or offline if the station is accepted, otherwise pending or
     rejected.
     """
@@ -207,13 +207,13 @@ def station_status(station: "Station", localizer: Localizer) -> Text:
     )
 
 
-def connector_text(number: str, connector: "StationConnector", localizer: Localizer) -> str:
+def connector_text(number: str, connector: StationConnector, localizer: Localizer) -> str:
     """Return a line about a connector, such as ``1: server1.centro-01, charging``."""
     point = plain(connector.point_id or localizer("no_point"))
     return f"{plain(number)}: {point}, {localizer.named('connector', connector.status)}"
 
 
-def station_sheet(station: "Station", localizer: Localizer, now_ms: int) -> Text:
+def station_sheet(station: Station, localizer: Localizer, now_ms: int) -> Text:
     """Return a station's full description: status, model, and the points and statuses of its connectors."""
     sheet = Text.assemble((plain(station.id), "bold"), f"\n{localizer('node')}: {plain(station.node)}\n")
     sheet.append_text(station_status(station, localizer))
@@ -237,7 +237,7 @@ def station_sheet(station: "Station", localizer: Localizer, now_ms: int) -> Text
     return sheet
 
 
-def _unassigned_text(report: "UnassignedReport", localizer: Localizer, now_ms: int) -> str:
+def _unassigned_text(report: UnassignedReport, localizer: Localizer, now_ms: int) -> str:
     """Return a line about an unassigned report, such as ``Not billed, no.
 
     1: today 10:05, connector 2, 0.7 kWh (…)``.

@@ -104,7 +104,7 @@ def parse_amount(text: str, decimals: int, example: float) -> Decimal:
     return amount
 
 
-def parse_series(days: str, start: str, end: str, first_day: str, last_day: str, zone_name: str | None) -> "Json":
+def parse_series(days: str, start: str, end: str, first_day: str, last_day: str, zone_name: str | None) -> Json:
     """Return the arguments of ``Waiting.weekly`` for a point's time zone. The node checks weekdays and times. Raises ``BadInput``."""
     return {
         "days": days.lower().replace(",", " ").split(),
@@ -121,7 +121,7 @@ _MINUTE_MS = 60_000
 _NEAR = re.compile(r"near:([^:]+):([\d.,]+)km", re.ASCII)
 
 
-def parse_stops(texts: list[str], from_ms: int) -> "list[StopRequest]":
+def parse_stops(texts: list[str], from_ms: int) -> list[StopRequest]:
     """Parse the stops of a trip.
 
     A time of day means the next occurrence after the previous stop. Raises ``BadInput``.
@@ -136,7 +136,7 @@ def parse_stops(texts: list[str], from_ms: int) -> "list[StopRequest]":
     return stops
 
 
-def parse_stop(text: str, from_ms: int) -> "StopRequest":
+def parse_stop(text: str, from_ms: int) -> StopRequest:
     """Parse a stop such as ``server1.centro-01@18:00/30m``, with times counted from ``from_ms``. Raises ``BadInput``.
 
     The place is a point's id, several ids separated by commas (the first available point is reserved), or a position
@@ -158,7 +158,7 @@ def parse_stop(text: str, from_ms: int) -> "StopRequest":
     return StopRequest(start_ms, end_ms, points)
 
 
-def _parse_near(place: str) -> "Json":
+def _parse_near(place: str) -> Json:
     found = _NEAR.fullmatch(place)
     if found is None:
         raise BadInput("bad.near", typed=place[:60])
@@ -169,7 +169,7 @@ def _parse_near(place: str) -> "Json":
 # The driver: --driver, else the token's subject, else the login name.
 
 
-async def resolve_driver(option: str | None, network: "Network") -> str:
+async def resolve_driver(option: str | None, network: Network) -> str:
     """Return the driver's id: ``option`` (the value of ``--driver``), else the token's driver, else the login name.
 
     Raises ``BadInput`` if ``--driver`` is needed and missing.
@@ -180,7 +180,7 @@ async def resolve_driver(option: str | None, network: "Network") -> str:
     return driver_of(option, await network.identity() if is_needed else Identity(authentication=False))
 
 
-def driver_of(option: str | None, identity: "Identity") -> str:
+def driver_of(option: str | None, identity: Identity) -> str:
     """Return the driver's id for a known identity. Raises ``BadInput`` as ``resolve_driver`` does."""
     if option is not None:
         return option
@@ -192,5 +192,5 @@ def driver_of(option: str | None, identity: "Identity") -> str:
         raise BadInput("bad.not_a_driver", role=plain(identity.role))
     try:
         return getpass.getuser()
-    except (OSError, KeyError):
+    except OSError, KeyError:
         raise BadInput("bad.no_login") from None

@@ -122,7 +122,7 @@ class Localizer:
         """
         return self("reservation.RESERVED") if status == "RESERVED" else self.status(status)
 
-    def reason(self, node: "KnownNode") -> str:
+    def reason(self, node: KnownNode) -> str:
         """Return the translated reason for a node's state. An unknown reason from a newer node stays in English.
 
         For the answering node, a problem with the broker replaces the usual reason, which only says that the client is
@@ -223,7 +223,7 @@ class Localizer:
 
     # times
 
-    def at(self, zone_name: str | None) -> "Localizer":
+    def at(self, zone_name: str | None) -> Localizer:
         """Return a localizer for a point's time zone, or this localizer if the zone is not known."""
         zone = None if zone_name is None else find_zone(zone_name)
         return self if zone is None else Localizer(self.language, zone)

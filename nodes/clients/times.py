@@ -48,7 +48,7 @@ def find_zone(name: str) -> ZoneInfo | None:
     """Return a time zone by IANA name, or None if this machine does not know the zone."""
     try:
         return ZoneInfo(name)
-    except (KeyError, ValueError, OSError):
+    except KeyError, ValueError, OSError:
         return None
 
 

@@ -124,7 +124,7 @@ class EventStream:
     @contextmanager
     def joined(
         self, whose: str | None = None, whose_max: int = 0, interest: Interest | None = None
-    ) -> Generator[NextItem, None, None]:
+    ) -> Generator[NextItem]:
         """Register a reader for the duration of the context, and provide a function that waits for the next item.
 
         The function returns None when the stream is closed or the reader is too slow. ``whose`` names the reader's
@@ -151,7 +151,7 @@ class EventStream:
                 del self._interests[number]
 
     @contextmanager
-    def _counted(self, whose: str | None) -> Generator[None, None, None]:
+    def _counted(self, whose: str | None) -> Generator[None]:
         if whose is None:
             yield
             return

@@ -288,7 +288,7 @@ class Core:
         self.dispatcher.on_changed_elsewhere.add(self.event_stream.on_booking)
 
     @cached_property
-    def metrics(self) -> "NodeMetrics":
+    def metrics(self) -> NodeMetrics:
         """The node's metrics. They are created when first used: a node without HTTP API needs no Prometheus client."""
         from nodes.core.metrics import NodeMetrics
 

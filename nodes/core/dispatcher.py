@@ -3,7 +3,7 @@
 import asyncio
 from collections.abc import Awaitable, Callable, Iterable
 from dataclasses import dataclass, field
-from typing import Any, TypeVar, get_args
+from typing import Any, get_args
 
 from nodes.actors.node_actor import NodeActor
 from nodes.cluster.gossip.replication import ReplicationEndpoint
@@ -47,8 +47,6 @@ from nodes.responses.problems import FORKED, MISDIRECTED, NOT_FOUND, error_respo
 from nodes.responses.response import Response
 from nodes.util.hooks import ExtensionPoint, Observers
 from nodes.util.trusted_clock import WAKING_S, TrustedClock
-
-Q = TypeVar("Q")
 
 Handler = Callable[[Request], Awaitable[Response]]
 Guard = Callable[[Request, str | None], Awaitable[None] | None]
@@ -169,7 +167,7 @@ class Dispatcher:
 
         return respond
 
-    def route_node_query(self, kind: type[Q], handler: Callable[[Q, str | None], Awaitable[Response]]) -> None:
+    def route_node_query[Q](self, kind: type[Q], handler: Callable[[Q, str | None], Awaitable[Response]]) -> None:
         """Register the handler of a query to the node as a whole.
 
         Unlike with ``route``, no guard runs: the handler gets the sender and must check the sender itself.

@@ -21,7 +21,7 @@ class Window(NamedTuple):
     start_ms: int
     end_ms: int
 
-    def overlaps(self, other: "Window") -> bool:
+    def overlaps(self, other: Window) -> bool:
         """Whether the two windows share an instant. Windows that only touch, end to start, do not overlap."""
         return self.start_ms < other.end_ms and other.start_ms < self.end_ms
 
@@ -58,7 +58,7 @@ class Calendar:
         self._size = 0
 
     @classmethod
-    def from_sorted(cls, entries: Sequence[Entry]) -> "Calendar":
+    def from_sorted(cls, entries: Sequence[Entry]) -> Calendar:
         """Build a calendar from disjoint entries in order of time, O(n)."""
         assert all(entry.start_ms < entry.end_ms for entry in entries), "an entry is empty"
         assert all(a.end_ms <= b.start_ms for a, b in pairwise(entries)), "entries overlap or are unordered"

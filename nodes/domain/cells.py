@@ -94,7 +94,7 @@ class Area:
     cells: frozenset[int]
 
     @staticmethod
-    def of(cells: Iterable[int]) -> "Area":
+    def of(cells: Iterable[int]) -> Area:
         """Return the area that some cells cover. Cells within other cells are dropped, and two halves are merged."""
         kept: set[int] = set()
         for cell in sorted(cells):  # larger cells come first
@@ -119,7 +119,7 @@ class Area:
         """Whether a point at these coordinates is in the area. A point without coordinates is only in ``WORLD``."""
         return self is WORLD or (lat is not None and lon is not None and self.covers(cell_at(lat, lon)))
 
-    def __and__(self, other: "Area") -> "Area":
+    def __and__(self, other: Area) -> Area:
         """Return the intersection of the two areas."""
         return Area.of([*filter(other.covers, self.cells), *filter(self.covers, other.cells)])
 

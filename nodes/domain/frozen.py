@@ -4,13 +4,11 @@ from collections.abc import Callable
 from dataclasses import dataclass, field, fields
 from functools import cache
 from operator import attrgetter
-from typing import Any, TypeVar, dataclass_transform
-
-T = TypeVar("T")
+from typing import Any, dataclass_transform
 
 
 @dataclass_transform(frozen_default=True, field_specifiers=(field,))
-def statically_frozen(cls: type[T]) -> type[T]:
+def statically_frozen[T](cls: type[T]) -> type[T]:
     """Make ``cls`` a dataclass with slots that type checkers treat as frozen.
 
     ``dataclass(frozen=True)`` sets each field through ``object.__setattr__``, which makes creating a record about three
@@ -24,7 +22,7 @@ def statically_frozen(cls: type[T]) -> type[T]:
     return dataclass(slots=True, unsafe_hash=True)(cls)
 
 
-def replaced(record: T, **changes: Any) -> T:
+def replaced[T](record: T, **changes: Any) -> T:
     """Return a copy of a record of ``statically_frozen`` with other values in some fields.
 
     ``dataclasses.replace`` does the same, but takes three times as long; several copies are made for every request.

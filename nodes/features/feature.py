@@ -47,18 +47,18 @@ class Feature:
     loaders: ClassVar[Iterable[Loader]] = ()
     """The queries that read the feature's state when the store is opened. ``NodeActor.recovered`` has their results."""
 
-    def routers(self, _handler: "RequestHandler", /) -> "Iterable[APIRouter]":
+    def routers(self, _handler: RequestHandler, /) -> Iterable[APIRouter]:
         """Return the feature's routes."""
         return ()
 
-    def applications(self) -> "Mapping[str, Callable[[], ASGIApp]]":
+    def applications(self) -> Mapping[str, Callable[[], ASGIApp]]:
         """Return factories of ASGI applications, by path prefix.
 
         Requests to these paths bypass the API and its authentication.
         """
         return {}
 
-    def metrics(self) -> "Iterable[Metric]":
+    def metrics(self) -> Iterable[Metric]:
         """Return the feature's current metrics.
 
         ``gauge`` and ``counter`` of ``nodes.core.metrics`` create simple metrics.

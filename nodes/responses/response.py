@@ -29,7 +29,7 @@ class Timing(NamedTuple):
     For a trip, also the time between the coordinator and the owners of the stops.
     """
 
-    def forwarded(self, taken_s: float) -> "Timing":
+    def forwarded(self, taken_s: float) -> Timing:
         """Return the timing of a forwarded request that took ``taken_s`` in total."""
         queue_s, decide_s, write_s, _ = self
         return Timing(queue_s, decide_s, write_s, max(0.0, taken_s - queue_s - decide_s - write_s))

@@ -56,7 +56,7 @@ async def find_serving_process(settings: Settings, brokers: Sequence[BrokerAddre
 class _Search:
     """The questions of one search. Each method returns an address at which the node is ready, or None."""
 
-    def __init__(self, settings: Settings, session: "aiohttp.ClientSession") -> None:
+    def __init__(self, settings: Settings, session: aiohttp.ClientSession) -> None:
         self._settings = settings
         self._node_id = settings.config.node_id
         self._session = session

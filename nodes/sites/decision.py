@@ -127,7 +127,7 @@ _BUILT_IN = tuple(SCHEDULERS.values())
 def _fall_back(situation: Situation, reason: str) -> Decision:
     try:
         return Decision(_checked(fair(situation), situation), f"The scheduler {reason}; fair is used instead.")
-    except (_Invalid, ArithmeticError, LookupError):  # the situation itself is wrong
+    except _Invalid, ArithmeticError, LookupError:  # the situation itself is wrong
         return Decision({}, f"The scheduler {reason}; no car gets power.")
 
 

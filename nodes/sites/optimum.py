@@ -9,7 +9,7 @@ from importlib.util import find_spec
 from itertools import pairwise
 from math import inf
 from operator import itemgetter
-from typing import NamedTuple, TypeVar
+from typing import NamedTuple
 
 from nodes.util.extras import install_command
 
@@ -23,8 +23,6 @@ _PEAK_WEIGHT_MAX = 100.0
 
 More would only strain the solver.
 """
-
-_Value = TypeVar("_Value")
 
 
 class Stay(NamedTuple):
@@ -46,7 +44,7 @@ def has_solver() -> bool:
     return find_spec("highspy") is not None
 
 
-def value_at(steps: Sequence[tuple[float, _Value]], time_s: float) -> _Value:
+def value_at[Value](steps: Sequence[tuple[float, Value]], time_s: float) -> Value:
     """Return the value of a step function at a time. Before the first step, the first step's value holds."""
     return steps[max(0, bisect_right(steps, time_s, key=itemgetter(0)) - 1)][1]
 
@@ -66,7 +64,7 @@ class Tiers(NamedTuple):
     premium: float = 0.0
 
     @classmethod
-    def of(cls, price: float, surplus_w: float, surplus_price: float) -> "Tiers":
+    def of(cls, price: float, surplus_w: float, surplus_price: float) -> Tiers:
         """Return the tiers of a price, and of solar power where that is cheaper."""
         is_cheaper = surplus_w > 0 and surplus_price < price
         return cls(surplus_price, surplus_w, price - surplus_price) if is_cheaper else cls(price)

@@ -92,7 +92,7 @@ class ExportedTable(StrEnum):
 
 def export_lines(
     connection: Connection, wanted: ExportedTable, now_ms: int, position: ExportPosition | None = None
-) -> Generator[bytes, None, None]:
+) -> Generator[bytes]:
     """Yield an export's lines, a few hundred at a time. The first chunk already has rows, if there are any.
 
     The journal comes last, and ends where it ended when the export began. The journal is by far the longest table and

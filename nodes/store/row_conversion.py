@@ -5,15 +5,13 @@ from dataclasses import is_dataclass
 from enum import Enum
 from functools import cache
 from operator import attrgetter
-from typing import Any, TypeVar, get_origin
+from typing import Any, get_origin
 
 import orjson
 
 from nodes.domain.fields import Member, members
 from nodes.ports import Snapshot
 from nodes.store.codec import decoder, json_text
-
-T = TypeVar("T")
 
 
 class RowFormat:
@@ -63,7 +61,7 @@ def _stored_fields(record: type, prefix: str = "") -> Iterator[tuple[str, Member
             yield f"{path}._value_" if _is_enum(member) and not member.is_optional else path, member
 
 
-def row_reader(record: type[T]) -> Callable[[Any], T]:
+def row_reader[T](record: type[T]) -> Callable[[Any], T]:
     """Return the function that makes a record from a row, or a model, whose attributes are the columns."""
     kind: type = record
     readers = [(member.name, _field_reader(member)) for member in members(kind) if member.layout.is_column]

@@ -115,7 +115,7 @@ class FairQueue:
         self._is_pausing = False
 
     @asynccontextmanager
-    async def turn(self, flow: Flow, cost_ms: float, *, may_refuse: bool = True) -> AsyncGenerator[None, None]:
+    async def turn(self, flow: Flow, cost_ms: float, *, may_refuse: bool = True) -> AsyncGenerator[None]:
         """Wait for the flow's turn, and run the context as the flow's one piece of work.
 
         Raises ``TooManyRequests`` if the flow has too much waiting, unless ``may_refuse`` is false.

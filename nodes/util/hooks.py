@@ -4,14 +4,9 @@
 """
 
 from collections.abc import Callable
-from typing import Generic, ParamSpec, TypeVar
-
-P = ParamSpec("P")
-R = TypeVar("R")
-T = TypeVar("T")
 
 
-class Observers(list[Callable[P, object]]):
+class Observers[**P](list[Callable[P, object]]):
     """The callbacks for a kind of event. Calling the list calls every callback, in the order of registration."""
 
     __slots__ = ()
@@ -26,7 +21,7 @@ class Observers(list[Callable[P, object]]):
             callback(*args, **kwargs)
 
 
-class Hook(Generic[P, R]):
+class Hook[**P, R]:
     """A function with a default implementation, which a single feature may replace.
 
     The default must be the right answer in a node without the feature. A hook that decides about access therefore
@@ -51,7 +46,7 @@ class Hook(Generic[P, R]):
         return self._answer(*args, **kwargs)
 
 
-class ExtensionPoint(Generic[T]):
+class ExtensionPoint[T]:
     """Holds the implementation of a Protocol: a null implementation, until one feature registers the real one.
 
     Components keep the extension point and read ``current`` for every call, because features are built after the core.

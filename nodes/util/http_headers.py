@@ -37,6 +37,6 @@ def retry_after_s(headers: Mapping[str, str]) -> int | None:
 def _date(text: str) -> datetime | None:
     try:
         found = parsedate_to_datetime(text)
-    except (ValueError, OverflowError):
+    except ValueError, OverflowError:
         return None
     return found.replace(tzinfo=found.tzinfo or UTC)

@@ -79,7 +79,7 @@ def set_up(level: int, log_format: LogFormat = LogFormat.TEXT, **members: str) -
         return
     try:
         handler: logging.Handler = LogBuffer(sys.stderr.fileno())
-    except (AttributeError, OSError):  # a program has replaced or closed the stream
+    except AttributeError, OSError:  # a program has replaced or closed the stream
         handler = logging.StreamHandler()
     logging.captureWarnings(True)
     handler.setFormatter(JsonLines(members) if log_format is LogFormat.JSON else logging.Formatter(_TEXT))

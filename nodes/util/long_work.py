@@ -8,12 +8,9 @@ import sys
 import time
 from collections.abc import AsyncIterator, Callable, Generator, Iterable
 from contextlib import contextmanager
-from typing import TypeVar, TypeVarTuple
 
 from nodes.errors import NodeBusy
 
-T = TypeVar("T")
-Ts = TypeVarTuple("Ts")
 _WAITING_MAX = 8
 """Maximum number of calculations waiting or running, each of up to two seconds."""
 _REST = 3
@@ -33,7 +30,7 @@ _calculating: set[object] = set()
 
 
 @contextmanager
-def threads_give_way() -> Generator[None, None, None]:
+def threads_give_way() -> Generator[None]:
     """Make threads hand the interpreter's lock to the loop sooner, while the context waits for a thread's long work."""
     marker = object()
     _calculating.add(marker)
@@ -46,7 +43,7 @@ def threads_give_way() -> Generator[None, None, None]:
             sys.setswitchinterval(_USUAL_SWITCH_S)
 
 
-async def in_thread(function: Callable[[*Ts], T], *arguments: *Ts, is_long: bool = True) -> T:
+async def in_thread[*Ts, T](function: Callable[[*Ts], T], *arguments: *Ts, is_long: bool = True) -> T:
     """Return a pure function's result: from a thread that gives way to the loop, or at once unless ``is_long``.
 
     A thread can't give way within one call of a compiled library.
@@ -62,7 +59,7 @@ async def let_others_run() -> None:
     await asyncio.sleep(_PAUSE_S)
 
 
-async def paced(items: Iterable[T], at_once: int = 500) -> AsyncIterator[T]:
+async def paced[T](items: Iterable[T], at_once: int = 500) -> AsyncIterator[T]:
     """Yield the items of a snapshot of ``items``, and let other requests go on after each ``at_once`` items."""
     for number, item in enumerate(list(items), 1):
         yield item
@@ -78,7 +75,7 @@ class Calculations:
         self._waiting = 0
         self._rested_s = 0.0
 
-    async def run(self, function: Callable[[*Ts], T], *arguments: *Ts) -> T:
+    async def run[*Ts, T](self, function: Callable[[*Ts], T], *arguments: *Ts) -> T:
         """Return the function's result. Raises ``NodeBusy`` if too many calculations are waiting."""
         if self._waiting >= _WAITING_MAX:
             raise NodeBusy("too many long calculations are waiting", retry_after_s=5)

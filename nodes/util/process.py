@@ -34,7 +34,7 @@ def cpu_times() -> CpuTimes:
     """Return the CPU times of this process."""
     try:
         waiting_s = int(Path("/proc/self/schedstat").read_bytes().split()[1]) / 1e9
-    except (OSError, IndexError, ValueError):
+    except OSError, IndexError, ValueError:
         waiting_s = 0.0
     return CpuTimes(time.process_time(), waiting_s, time.monotonic() - _STARTED_S)
 
@@ -109,7 +109,7 @@ class Hangups:
 
 
 @contextlib.contextmanager
-def stop_signals() -> Generator[asyncio.Event, None, None]:
+def stop_signals() -> Generator[asyncio.Event]:
     """Return an event that SIGTERM and SIGINT set. A second signal ends the process at once."""
     loop = asyncio.get_running_loop()
     stop_requested = asyncio.Event()

@@ -21,6 +21,6 @@ def checked_time_zone(name: str) -> str:
 def _is_known(name: str) -> bool:
     try:
         ZoneInfo(name)
-    except (LookupError, ValueError, OSError):  # OSError: the name of a folder, such as America
+    except LookupError, ValueError, OSError:  # OSError: the name of a folder, such as America
         return False
     return True

@@ -96,7 +96,7 @@ class _Endpoints:
         is_current = request.path_params["version"] == current.version
         return self._respond(request, asset, _IMMUTABLE if is_current else _REVALIDATE)
 
-    def _respond(self, request: Request, asset: "Asset", cache_control: str) -> Response:
+    def _respond(self, request: Request, asset: Asset, cache_control: str) -> Response:
         headers = self.headers | {"Cache-Control": cache_control, "ETag": asset.etag, "Vary": "Accept-Encoding"}
         if is_unmodified(asset.etag, request.headers.get("if-none-match", "")):
             return Response(status_code=304, headers=headers)

@@ -51,7 +51,7 @@ class StationTunnel(asyncio.StreamReaderProtocol):
         self,
         upstream: Upstream,
         root_path: str,
-        accepted: "WeakValueDictionary[tuple[str, bytes], StationTunnel]",
+        accepted: WeakValueDictionary[tuple[str, bytes], StationTunnel],
         *,
         server_state: Any,
         leave: Callable[[], None],
@@ -120,7 +120,7 @@ class StationTunnel(asyncio.StreamReaderProtocol):
             await self._copy_both(station, to_station, node, to_node)
         except _Refused as refusal:
             to_station.write(refusal.response)
-        except (OSError, EOFError, asyncio.LimitOverrunError):
+        except OSError, EOFError, asyncio.LimitOverrunError:
             to_station.write(_Refused(HTTPStatus.BAD_GATEWAY, "the station's node doesn't respond").response)
         finally:
             for writer in filter(None, (to_node, to_station)):

@@ -21,7 +21,7 @@ class WholeHistory:
         return iter(self._read())
 
     @cached_property
-    def downtimes(self) -> "Downtimes":
+    def downtimes(self) -> Downtimes:
         """The run's downtimes, which are found when a check first needs them."""
         return Downtimes(self)
 

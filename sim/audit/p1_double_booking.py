@@ -9,7 +9,6 @@ from collections import defaultdict
 from collections.abc import Iterable
 from dataclasses import dataclass
 from math import inf
-from typing import TypeVar
 
 from sim.audit.leaps import is_taken_back
 from sim.audit.point_model import PointLog
@@ -23,8 +22,6 @@ from sim.audit.windows import Windows
 
 _GRANTS = frozenset({"reservation.reserved", "session.started", "reservation.extended", "reservation.moved"})
 """Operations that can break the promise. Without any, the verdict is ``NO DATA``."""
-
-RowT = TypeVar("RowT", ReservationRow, SessionRow)
 
 
 def check_no_double_booking(audit_input: AuditInput, findings: Findings) -> None:
@@ -122,7 +119,7 @@ def _until_ms(session: SessionRow) -> float:
     return inf if session.ended_ms is None else session.ended_ms
 
 
-def _by_point(rows: Iterable[RowT]) -> dict[str, list[RowT]]:
+def _by_point[RowT: (ReservationRow, SessionRow)](rows: Iterable[RowT]) -> dict[str, list[RowT]]:
     found: dict[str, list[RowT]] = defaultdict(list)
     for row in rows:
         found[row.point_id].append(row)

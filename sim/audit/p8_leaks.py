@@ -80,7 +80,7 @@ def _is_excused(audit_input: AuditInput, log: PointLog, anomaly: Anomaly, findin
     return False
 
 
-def _check_end(audit_input: AuditInput, database: Database, log: PointLog, lived: "_Lived", findings: Findings) -> None:
+def _check_end(audit_input: AuditInput, database: Database, log: PointLog, lived: _Lived, findings: Findings) -> None:
     """Check that no reservation is overdue at the end, if the node was demonstrably up."""
     last = database.outline.last
     unused = [held for held in log.final.reservations.values() if held.status == "RESERVED"]

@@ -24,7 +24,7 @@ def civil(time_ms: int) -> str:
     """Return a time as date and time in UTC, or unchanged if it is out of range."""
     try:
         return datetime.fromtimestamp(time_ms / 1000, UTC).strftime("%Y-%m-%d %H:%M:%S.%f")[:-3]
-    except (OverflowError, OSError, ValueError):
+    except OverflowError, OSError, ValueError:
         return f"{time_ms} ms"
 
 

@@ -8,7 +8,7 @@ of the whole run in every part.
 
 from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
-from typing import Protocol, TypeVar
+from typing import Protocol
 
 from sim.audit.downtimes import WholeHistory
 from sim.audit.partners.companies import Companies
@@ -20,7 +20,6 @@ from sim.audit.site_power.sites import AuditedSite
 from sim.audit.verdicts import Findings
 from sim.records.archives import Archive
 
-T = TypeVar("T")
 Check = Callable[[AuditInput, Findings], None]
 
 
@@ -74,7 +73,7 @@ def of_run(check: Callable[[WholeRun, Findings], None]) -> Check:
     return once
 
 
-def of_run_with(
+def of_run_with[T](
     summarise: Callable[[AuditInput], T],
 ) -> Callable[[Callable[[WholeRun, Sequence[T], Findings], None]], Check]:
     """Declare a check of the whole run that also gets a summary of every part. A summary must stay small."""

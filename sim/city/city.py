@@ -220,7 +220,7 @@ def build_city(
     return city
 
 
-def _without_sites(read: "PointsFile") -> Json:
+def _without_sites(read: PointsFile) -> Json:
     """Return a points file as data, without its sites. Points keep their sites' tariffs and the tariffs' time zones."""
     from nodes.responses.record_json import spec_json
 

@@ -40,7 +40,7 @@ class Companies:
             self.homes[driver_id] = rng.choices(fitting, [company.share for company in fitting])[0]
         return self.homes[driver_id]
 
-    def through_home(self, node_id: str, request: "Request") -> "tuple[str, Request]":
+    def through_home(self, node_id: str, request: Request) -> tuple[str, Request]:
         """Route a request through the driver's company: return a company node, and the request with the driver's token.
 
         Readers go on using any node. Operators ask the node that owns the point, because responses to operators name

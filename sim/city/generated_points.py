@@ -30,7 +30,7 @@ class Place:
     lat: float
     lon: float
 
-    def distance_m(self, other: "Place") -> float:
+    def distance_m(self, other: Place) -> float:
         """Return the distance in metres."""
         return Near(self.lat, self.lon, 0).distance_m(other.lat, other.lon)
 

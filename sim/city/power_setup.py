@@ -297,7 +297,7 @@ def _wiring(site: PowerSite, power: Power, locate: Locate) -> Iterator[Json]:
         yield entry | {"circuit": circuits[slug]} if slug in circuits else entry
 
 
-def _take_limits(site: PowerSite, record: "Site", end_s: float) -> None:
+def _take_limits(site: PowerSite, record: Site, end_s: float) -> None:
     """Set the site's true limits, from the curves in the files and not from the weekly curves that nodes get."""
     from nodes.features.site_power.limits import SiteLimits
 

@@ -49,7 +49,7 @@ class PowerSite:
     """Amount per kWh that ``economics`` adds to the prices."""
     billing_periods: list[BillingPeriod] = field(default_factory=list)
     """The periods of the site's demand charge. The last period ends with ``time.duration_s``."""
-    wiring: "SiteLimits | None" = None
+    wiring: SiteLimits | None = None
     curves: dict[str, list[Step]] = field(default_factory=dict)
     """Steps of ``load`` and ``solar``, in watts. Times here and in the following fields are seconds after the start."""
     others: list[Step] = field(default_factory=list)

@@ -118,7 +118,7 @@ def _quirks(names: list[str], protocol: Protocol) -> tuple[Quirk, ...]:
     return tuple(quirks)
 
 
-def _tls_context(url: str, cert: Path | None, key: Path | None) -> "SSLContext | None":
+def _tls_context(url: str, cert: Path | None, key: Path | None) -> SSLContext | None:
     """Return a TLS context with the client certificate; None without a certificate. Raises ``BadOption``."""
     import ssl
 
@@ -147,7 +147,7 @@ async def _run(
     energy_wh: int | None,
     interval_s: int,
     speed: float,
-    tls: "SSLContext | None",
+    tls: SSLContext | None,
     quirks: tuple[Quirk, ...],
     *,
     once: bool,
@@ -196,14 +196,14 @@ async def _run(
             await asyncio.gather(*tasks, return_exceptions=True)
 
 
-async def _charge_always(station: "Station", drivers: "list[Driver]") -> None:
+async def _charge_always(station: Station, drivers: list[Driver]) -> None:
     await station.until(lambda: station.uplink.is_online)
     async with asyncio.TaskGroup() as group:
         for driver in drivers:
             group.create_task(driver.drive())
 
 
-async def _charge_once(station: "Station", driver: "Driver") -> None:
+async def _charge_once(station: Station, driver: Driver) -> None:
     await station.until(lambda: station.uplink.is_online)
     if not await driver.charge():
         raise CommandError("the card was refused")
@@ -211,7 +211,7 @@ async def _charge_once(station: "Station", driver: "Driver") -> None:
 
 
 @contextmanager
-def _typed_commands(console: "Console") -> Iterator[None]:
+def _typed_commands(console: Console) -> Iterator[None]:
     """Context manager that executes typed commands from standard input, if standard input is a terminal."""
     if not sys.stdin.isatty():
         yield

@@ -277,7 +277,7 @@ def _explained(priced: Priced, tariffs: Sequence[Tariff], zone: str | None, has_
         (f"Total in {currency}", money_text(priced.excl_minor, currency), "", money_text(priced.incl_minor, currency))
     )
     widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
-    table = ["  ".join([row[0].ljust(widths[0]), *map(str.rjust, row[1:], widths[1:])]) for row in rows]
+    table = ["  ".join([row[0].ljust(widths[0]), *map(str.rjust, row[1:], widths[1:], strict=False)]) for row in rows]
     notes = [
         f"{tax.name}{f' {tax.percent} %' if tax.percent else ''} of {money_text(tax.base_minor, currency)}: "
         f"{money_text(tax.amount_minor, currency)}"

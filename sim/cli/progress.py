@@ -77,7 +77,7 @@ class ProgressDisplay(Display):
         self._phase = ""
         self._has_shown_nodes = False
 
-    def show(self, progress: "RunProgress") -> None:
+    def show(self, progress: RunProgress) -> None:
         """Show the progress."""
         if progress.urls and not self._has_shown_nodes and not self._json:
             self._has_shown_nodes = True
@@ -128,7 +128,7 @@ class TimeLapse:
         return civil_s / passed_s if passed_s >= _SPEED_AFTER_S else None
 
 
-def _text(progress: "RunProgress", speed: float | None) -> str:
+def _text(progress: RunProgress, speed: float | None) -> str:
     if not progress.total_s:
         return ""
     if progress.stations and not progress.vehicles:
@@ -204,7 +204,7 @@ _START_S = 5.0
 class SweepDisplay(Display):
     """The progress of a sweep, with the estimated time left."""
 
-    def __init__(self, schedule: "Schedule", slots: int, *, json: bool, has_nodes: bool = True) -> None:
+    def __init__(self, schedule: Schedule, slots: int, *, json: bool, has_nodes: bool = True) -> None:
         from sim.studies.experiments.setting_names import shapes_contention
 
         columns = (
@@ -224,7 +224,7 @@ class SweepDisplay(Display):
         self._may_advise = has_nodes and not asks_nodes and not is_about_contention
         self._failed_words = "failed" if has_nodes else "missed a limit"
 
-    def show(self, task: "Task | None", result: "Result | None") -> None:
+    def show(self, task: Task | None, result: Result | None) -> None:
         """Show a result, or only the time if ``result`` is None."""
         if result is not None and result.failed:
             self._failed += 1
@@ -241,7 +241,7 @@ class SweepDisplay(Display):
             self._no_line_for_a_while()
             console().print(f"{self._schedule.done}/{count(self._schedule.wanted, 'replication')}, {text}".rstrip(", "))
 
-    def _say(self, task: "Task", result: "Result | None") -> None:
+    def _say(self, task: Task, result: Result | None) -> None:
         left_s = self._left_s()
         say(
             event="replication",

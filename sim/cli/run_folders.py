@@ -146,7 +146,7 @@ def replay(
         raise typer.Exit(int(ExitCode.PASS if replayed.same else ExitCode.VIOLATION))
 
 
-def _say(replayed: "ReplayResult") -> None:
+def _say(replayed: ReplayResult) -> None:
     difference = replayed.difference
     say(
         event="result",
@@ -160,7 +160,7 @@ def _say(replayed: "ReplayResult") -> None:
     )
 
 
-def _print(replayed: "ReplayResult") -> None:
+def _print(replayed: ReplayResult) -> None:
     from nodes.util.version import VERSION
 
     outcome = replayed.outcome

@@ -67,7 +67,7 @@ _PLAIN_WIDTH = 1_000
 """Width of output that doesn't go to a terminal. Rich would assume 80 columns, and cut the cells of tables."""
 
 
-def console() -> "Console":
+def console() -> Console:
     """Return the console for people: plain text without line breaks if the output is no terminal. Markup and emoji codes
     are off, because paths and names contain brackets and colons.
     """

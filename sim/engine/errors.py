@@ -30,7 +30,7 @@ def raise_location(error: BaseException | None) -> str:
     return f"{_short_path(frames[-1].filename)}:{frames[-1].lineno} in {frames[-1].name}"
 
 
-def _describe_task(task: "asyncio.Task[Any]") -> str:
+def _describe_task(task: asyncio.Task[Any]) -> str:
     coroutine: Any = task.get_coro()
     name = getattr(coroutine, "__qualname__", "?")
     places = []
@@ -68,7 +68,7 @@ class UnhandledError(LaboratoryError):
         self.place = place
 
     @classmethod
-    def of(cls, text: str, error: BaseException | None) -> "UnhandledError":
+    def of(cls, text: str, error: BaseException | None) -> UnhandledError:
         """Wrap an exception. If asyncio reports an error without an exception, wrap only the message."""
         where = raise_location(error)
         return cls(text if error is None else f"{text}: {type(error).__name__}: {error} ({where})", where)

@@ -100,7 +100,7 @@ class RealIOGuard(asyncio.AbstractEventLoop):
 
     def run_in_executor(  # type: ignore[override]
         self, _executor: object, func: Callable[..., Any], *args: Any
-    ) -> "asyncio.Future[Any]":
+    ) -> asyncio.Future[Any]:
         """Call the function in the loop's next turn."""
         future = self.create_future()
 

@@ -4,11 +4,9 @@ import asyncio
 from collections.abc import Callable
 from contextlib import suppress
 from contextvars import Context, ContextVar, copy_context
-from typing import Any, TypeVar
+from typing import Any
 
-T = TypeVar("T")
-
-CURRENT_PROCESS: ContextVar["SimulatedProcess | None"] = ContextVar("simulated_process", default=None)
+CURRENT_PROCESS: ContextVar[SimulatedProcess | None] = ContextVar("simulated_process", default=None)
 """The process whose code is running. Tasks, timers and callbacks inherit it through their context."""
 
 _PRUNE_MIN = 64
@@ -35,7 +33,7 @@ class SimulatedProcess:
         self.context.run(CURRENT_PROCESS.set, self)
         self._prune_at = _PRUNE_MIN
 
-    def run(self, function: Callable[..., T], *arguments: Any) -> T:
+    def run[T](self, function: Callable[..., T], *arguments: Any) -> T:
         """Call a function in the process's context."""
         return self.context.copy().run(function, *arguments)
 
@@ -64,5 +62,6 @@ class SimulatedProcess:
 
 def _close_coroutine(task: asyncio.Task[Any]) -> None:
     coroutine = task.get_coro()
+    assert coroutine is not None, "only a task that has ended eagerly has no coroutine"
     with suppress(Exception):  # a coroutine may raise or even await while it is closed; the process is dead anyway
         coroutine.close()

@@ -127,7 +127,7 @@ class Asker:
         read = yield from driver.send_with_retries("read", request, {"what": "reservation", "id": reservation_id})
         return dict(read.body) if read.kind == "ok" else None
 
-    def _pause(self, until_s: float) -> Generator[Event, Any, None]:
+    def _pause(self, until_s: float) -> Generator[Event, Any]:
         client = self._driver.client
         no_show_s = client.city.by_id[self._point_id].term_ms("no_show_s") / 1000
         shortest_s, longest_s = _PAUSE_S

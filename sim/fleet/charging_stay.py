@@ -153,7 +153,7 @@ class Stay:
         """Energy that the driver would charge, if a point and time are available."""
         return self.charge_of("").target_wh
 
-    def charge_and_leave(self, session: Json, end_civil_s: float, waited_s: float) -> Generator[Event, Any, None]:
+    def charge_and_leave(self, session: Json, end_civil_s: float, waited_s: float) -> Generator[Event, Any]:
         """Charge in a session that has begun, unplug, and record the vehicle's outcome."""
         driver = self.driver
         target_wh = self.charge_of(session["point_id"]).target_wh
@@ -320,7 +320,7 @@ class Stay:
         window_end_s: float,
         leaves_s: float,
         when_full: bool,
-    ) -> Generator[Event, Any, None]:
+    ) -> Generator[Event, Any]:
         """Send meter readings until the driver leaves, the session is over, or the run closes.
 
         With a ``supply``, the time at which the vehicle is full changes with its share.

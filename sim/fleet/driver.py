@@ -281,16 +281,16 @@ class Driver:
             }
         return ids
 
-    def wait(self, duration_s: float) -> Generator[Event, Any, None]:
+    def wait(self, duration_s: float) -> Generator[Event, Any]:
         """Wait, at most until the run closes."""
         if duration_s > 0:
             yield from self.client.pause(duration_s)
 
-    def think(self) -> Generator[Event, Any, None]:
+    def think(self) -> Generator[Event, Any]:
         """Wait as long as drivers of this class do after a refusal, at most until the run closes."""
         yield from self.wait(self.kind.think_s.draw(self.rng))
 
-    def take_over(self, lane: "Driver") -> None:
+    def take_over(self, lane: Driver) -> None:
         """Add what the driver of a further lane has noted for the vehicle's outcome."""
         self.limited_by |= lane.limited_by
         self.barred_by = lane.barred_by or self.barred_by

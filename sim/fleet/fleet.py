@@ -157,7 +157,7 @@ class Fleet:
         plans = _drawn_ahead(self._plans(range(index, self.numbers, count)))
         self._prepared = chain(list(islice(plans, 1)), plans)
 
-    def start(self, client: "FleetClient") -> Event:
+    def start(self, client: FleetClient) -> Event:
         """Start every vehicle at its arrival time. The event triggers when all have finished."""
         for steered in self._scenario.fleet.classes:
             if steered.behaviour is not None:  # loaded only now, because a worker process gets this object as a pickle
@@ -168,7 +168,7 @@ class Fleet:
             return Users(client, partial(self._visit, client), *self._part).start()
         return client.environment.process(self._send_off(client))
 
-    def _visit(self, client: "FleetClient", plan: Plan) -> Generator[Event, Any, None]:
+    def _visit(self, client: FleetClient, plan: Plan) -> Generator[Event, Any]:
         yield from _new_vehicle(plan, client).run()
         self.departed += 1
 
@@ -205,7 +205,7 @@ class Fleet:
         at = bisect_right(self._visitors, vehicle, key=lambda visitors: visitors.vehicles.start)
         return self._visitors[at - 1] if at else None
 
-    def _send_off(self, client: "FleetClient") -> Generator[Event, Any, None]:
+    def _send_off(self, client: FleetClient) -> Generator[Event, Any]:
         def come_back(plan: Plan, previous: Process | None) -> Generator[Event, Any, tuple[Plan, int]]:
             """Run one stay of a site's own vehicle, after the vehicle's previous stay is over."""
             if previous is not None:
@@ -244,7 +244,7 @@ def _drawn_ahead(plans: Iterator[Plan]) -> Iterator[Plan]:
         yield from some
 
 
-def _new_vehicle(plan: Plan, client: "FleetClient") -> "Vehicle":
+def _new_vehicle(plan: Plan, client: FleetClient) -> Vehicle:
     from sim.fleet.vehicle import Vehicle  # with all requests of nodes, which checking a scenario does not need
 
     return Vehicle(plan, client)

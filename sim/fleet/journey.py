@@ -121,7 +121,7 @@ class Journey:
         self._rng: Random = driver.client.randomness.stream("journey", driver.plan.vehicle)
         self._stay = Stay(driver)
 
-    def make(self) -> Generator[Event, Any, None]:
+    def make(self) -> Generator[Event, Any]:
         """Plan the trip; then travel, cancel it or not show up, as the driver's plan says."""
         driver = self._driver
         plan = self._driver.plan
@@ -193,7 +193,7 @@ class Journey:
             outcome = yield from driver.send_with_retries("cancel_trip", request, value)
         return outcome
 
-    def _visit_stops(self, trip: Json, wished_s: float) -> Generator[Event, Any, None]:
+    def _visit_stops(self, trip: Json, wished_s: float) -> Generator[Event, Any]:
         """Charge at each stop in turn, or cancel it on the way there. A driver who cancels the trip does so after one stop."""
         driver = self._driver
         rng = self._rng
@@ -213,7 +213,7 @@ class Journey:
             yield from self._cancel_trip(trip)
         driver.end(results.outcome, attempts=driver.attempts, stops=len(trip["stops"]), **results.facts)
 
-    def _visit(self, stop: Json, wished_s: float, results: "_StopResults") -> Generator[Event, Any, None]:
+    def _visit(self, stop: Json, wished_s: float, results: _StopResults) -> Generator[Event, Any]:
         """Charge at one stop. If the point cannot be used, continue to the next stop."""
         until_s = self._driver.simulated_s((stop["start_ms"] + stop["end_ms"]) // 2)
         results.wanted_wh += self._wanted_wh
@@ -231,14 +231,14 @@ class Journey:
         """Energy that the driver would charge at one stop, if a point and time are available."""
         return self._stay.charge_of("").target_wh
 
-    def _cancel_stop(self, stop: Json) -> Generator[Event, Any, None]:
+    def _cancel_stop(self, stop: Json) -> Generator[Event, Any]:
         """Cancel one stop; the others remain reserved."""
         driver = self._driver
         yield from self._wait_until_random_time_before(stop)
         request = Request(stop["point_id"], Cancel(stop["id"], driver.id), driver.new_key())
         yield from driver.send_with_retries("cancel", request, {"id": stop["id"]})
 
-    def _wait_until_random_time_before(self, stop: Json) -> Generator[Event, Any, None]:
+    def _wait_until_random_time_before(self, stop: Json) -> Generator[Event, Any]:
         left_s = max(0.0, self._driver.simulated_s(stop["start_ms"]) - self._driver.now_s)
         yield from self._driver.wait(self._rng.random() * left_s)
 

@@ -32,7 +32,7 @@ _LAST_STAY_S = 86_400
 """Length of the stay of a vehicle that has no further duty."""
 
 
-def timetables_of(scenario: Scenario) -> dict[str, "Timetable"]:
+def timetables_of(scenario: Scenario) -> dict[str, Timetable]:
     """Return the timetables of the scenario's sites, by site name. Raises ``DocumentError``."""
     found = {}
     for site in scenario.network.sites:
@@ -43,7 +43,7 @@ def timetables_of(scenario: Scenario) -> dict[str, "Timetable"]:
     return found
 
 
-def with_timetables(bounds: VisitBounds, timetables: Mapping[str, "Timetable"]) -> VisitBounds:
+def with_timetables(bounds: VisitBounds, timetables: Mapping[str, Timetable]) -> VisitBounds:
     """Return bounds of visits that include the stays between duties."""
     stays_s: list[float] = [_LAST_STAY_S] if timetables else []
     for duties in (duties for timetable in timetables.values() for duties in timetable.duties.values()):
@@ -57,7 +57,7 @@ def with_timetables(bounds: VisitBounds, timetables: Mapping[str, "Timetable"]) 
 
 
 def own_plans(
-    scenario: Scenario, city: City, randomness: Randomness, first: int, timetables: Mapping[str, "Timetable"]
+    scenario: Scenario, city: City, randomness: Randomness, first: int, timetables: Mapping[str, Timetable]
 ) -> list[Plan]:
     """Return a plan for each return of each site's own vehicles, by arrival, numbered from ``first``.
 
@@ -133,7 +133,7 @@ def _plans_at(site: CitySite, spec: Site, scenario: Scenario, city: City, random
 
 
 def _plans_by_timetable(
-    site: CitySite, spec: Site, scenario: Scenario, city: City, randomness: Randomness, timetable: "Timetable"
+    site: CitySite, spec: Site, scenario: Scenario, city: City, randomness: Randomness, timetable: Timetable
 ) -> Iterator[Plan]:
     """Yield a plan for each return from a duty. Every vehicle begins its first duty full."""
     time = scenario.time
@@ -158,7 +158,7 @@ def _plans_by_timetable(
             yield _as_own(plan, usual, f"{site.name} {name}", duty.back_s + stay_s)
 
 
-def _joined(duties: Sequence["Duty"], kind: VehicleClass, rng: Random) -> list["Duty"]:
+def _joined(duties: Sequence[Duty], kind: VehicleClass, rng: Random) -> list[Duty]:
     """Return the duties with their energy, merging duties that have too short a break between them."""
     joined: list[Duty] = []
     for duty in duties:

@@ -44,7 +44,7 @@ class OwnVisit:
             raise Forbidden(BEHAVIOUR_FORM.format(self._group.address.rpartition(":")[2]) + place_of(behaviour))
         return (yield from steps)
 
-    def make(self) -> Generator[Event, Any, None]:
+    def make(self) -> Generator[Event, Any]:
         """Wait until all of the behaviour's processes and calls have ended. The run's closing stops the processes."""
         client = self._driver.client
         if not client.closing.triggered:

@@ -30,7 +30,7 @@ class ReservedVisit:
         self._wished_s = driver.now_s + driver.plan.lead_s
         """When the driver wants to plug in."""
 
-    def make(self) -> Generator[Event, Any, None]:
+    def make(self) -> Generator[Event, Any]:
         """Play the visit from the driver's decision to charge until the vehicle has left."""
         reservation = yield from self._search_and_reserve()
         if reservation is None:
@@ -134,7 +134,7 @@ class ReservedVisit:
             return None
         return point_id, next_s
 
-    def _cancel(self, reservation: Json) -> Generator[Event, Any, None]:
+    def _cancel(self, reservation: Json) -> Generator[Event, Any]:
         """Cancel the reservation at a random time before its start."""
         driver = self._driver
         wait_s = max(0.0, driver.simulated_s(reservation["start_ms"]) - driver.now_s)

@@ -17,7 +17,7 @@ _DELIVERY_S = (1.0, 2.0, 4.0, 8.0)
 """Pauses that a driver makes after unplugging, until the station has reported the end."""
 
 
-def wait_for_bay(driver: Driver, point_id: str) -> Generator[Event, Any, None]:
+def wait_for_bay(driver: Driver, point_id: str) -> Generator[Event, Any]:
     """Wait while another car is plugged in without a charge, or is the next to plug in.
 
     A start by app would charge the other car at this driver's cost.
@@ -63,7 +63,7 @@ class StationStay:
 
     def run(
         self, leaves_s: float, *, when_full: bool, leaves_idle_s: Callable[[float], float] | None = None
-    ) -> Generator[Event, Any, None]:
+    ) -> Generator[Event, Any]:
         """Plug in, and stay until that time, until the vehicle is full if ``when_full``, or until the run closes. Unplug.
 
         ``leaves_idle_s`` returns when to leave instead, from the time at which the vehicle was full.
@@ -97,7 +97,7 @@ class StationStay:
         station.unplug(_CONNECTOR)
         self._visitors.update((charge.transaction, driver.id) for charge in station.charges[before:])
 
-    def wait_for_bill(self) -> Generator[Event, Any, None]:
+    def wait_for_bill(self) -> Generator[Event, Any]:
         """Give the station some seconds to report the end."""
         for pause_s in _DELIVERY_S:
             if self._station.memory.messages:

@@ -53,7 +53,7 @@ class LimitFollower:
         """Stop following limits, because the vehicle is unplugged."""
         self._is_plugged = False
 
-    def _follow(self) -> Generator[Event, Any, None]:
+    def _follow(self) -> Generator[Event, Any]:
         client = self._driver.client
         while self._is_plugged:
             power = yield client.bridge.event_of(self._ask())
@@ -74,7 +74,7 @@ class LimitFollower:
             node_id, request = client.city.companies.through_home(node_id, request)
         try:
             outcome = read_response(await client.target.ask(node_id, request, client.scenario.client.timeout_ms))
-        except (NotSentError, NoResponseError):
+        except NotSentError, NoResponseError:
             return None
         power: Json | None = outcome.body["power"] if outcome.kind == "ok" else None
         return power
@@ -114,7 +114,7 @@ class Supply:
         self._full = full
         """Triggered when the vehicle has its energy."""
 
-    def wait(self, duration_s: float) -> Generator[Event, Any, None]:
+    def wait(self, duration_s: float) -> Generator[Event, Any]:
         """Wait, at most until the run closes or the vehicle becomes full."""
         if self._full is None or self._full.triggered:
             return self._driver.wait(duration_s)
@@ -131,7 +131,7 @@ class _ModelSupply(Supply):
         self,
         driver: Driver,
         full: Event | None,
-        shared: "SharedPower",
+        shared: SharedPower,
         point_id: str,
         intake: Intake,
         departure_s: float,

@@ -62,7 +62,7 @@ class Tab:
         if not self._woken.triggered:
             self._woken.succeed()
 
-    def _run(self) -> Generator[Event, Any, None]:
+    def _run(self) -> Generator[Event, Any]:
         client = self._client
         page_size = int(client.scenario.virtual.limits.get("page_size", Limits().page_size))
         while self._is_outdated or (self._is_open and not client.closing.triggered):

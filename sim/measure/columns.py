@@ -55,7 +55,7 @@ class Tally:
     unknown: int = 0
 
     @classmethod
-    def of(cls, counts: Sequence[int]) -> "Tally":
+    def of(cls, counts: Sequence[int]) -> Tally:
         """Return the tally of four counts, in the order of ``Outcome``."""
         accepted, refused, unavailable, unknown = counts
         return cls(sum(counts), accepted, refused, unavailable, unknown)
@@ -86,8 +86,8 @@ class Stops:
     row.
     """
 
-    point: "array[int]" = column("I")
-    stop_outcome: "array[int]" = column("B")
+    point: array[int] = column("I")
+    stop_outcome: array[int] = column("B")
     """Outcome of each stop: a value of ``Outcome``, or ``ELSEWHERE``."""
 
     def __len__(self) -> int:
@@ -191,29 +191,29 @@ class Operations:
     points: Names = field(default_factory=Names)
     errors: Names = field(default_factory=Names)
     classes: Names = field(default_factory=Names)
-    function: "array[int]" = column("B")
-    node: "array[int]" = column("I")
-    owner: "array[int]" = column("I")
+    function: array[int] = column("B")
+    node: array[int] = column("I")
+    owner: array[int] = column("I")
     """Holds numbers from ``nodes``."""
-    is_forwarded: "array[int]" = column("B")
-    point: "array[int]" = column("I")
-    error: "array[int]" = column("I")
-    outcome: "array[int]" = column("B")
-    intended_ns: "array[int]" = column("q")
-    sent_ns: "array[int]" = column("q")
-    done_ns: "array[int]" = column("q")
+    is_forwarded: array[int] = column("B")
+    point: array[int] = column("I")
+    error: array[int] = column("I")
+    outcome: array[int] = column("B")
+    intended_ns: array[int] = column("q")
+    sent_ns: array[int] = column("q")
+    done_ns: array[int] = column("q")
     """Time of the completion, or -1 if the request was never completed."""
-    completed: "array[int]" = column("I")
+    completed: array[int] = column("I")
     """The rows that have a completion, in the order of the completions."""
-    vehicle: "array[int]" = column("q")
+    vehicle: array[int] = column("q")
     """The sender's number: the vehicle's, or else that of the client's process."""
-    vehicle_class: "array[int]" = column("H")
-    retried: "array[int]" = column("B")
+    vehicle_class: array[int] = column("H")
+    retried: array[int] = column("B")
     """1 if the request is a retry under the same idempotency key, else 0."""
-    queue_us: "array[int]" = column("i")
-    decide_us: "array[int]" = column("i")
-    write_us: "array[int]" = column("i")
-    forward_us: "array[int]" = column("i")
+    queue_us: array[int] = column("i")
+    decide_us: array[int] = column("i")
+    write_us: array[int] = column("i")
+    forward_us: array[int] = column("i")
     stops: Stops = field(default_factory=Stops)
     """Stops of the trips."""
     retry_of: dict[int, int] = field(default_factory=dict)
@@ -296,7 +296,7 @@ class Operations:
         self.stops.set_outcomes(first, len(wishes), stop_outcomes)
 
     @property
-    def _timings(self) -> "tuple[array[int], array[int], array[int], array[int]]":
+    def _timings(self) -> tuple[array[int], array[int], array[int], array[int]]:
         return self.queue_us, self.decide_us, self.write_us, self.forward_us
 
     @property

@@ -31,7 +31,7 @@ class GossipCounts:
     counters: list[Counters] = field(default_factory=list)
 
     @classmethod
-    def read(cls, path: Path) -> "GossipCounts":
+    def read(cls, path: Path) -> GossipCounts:
         """Read a run's samples; none if the run took none. Raises ``MeasureError``."""
         try:
             return cls(**orjson.loads(path.read_bytes())) if path.exists() else cls()

@@ -69,7 +69,7 @@ def latencies(operations: Operations) -> dict[str, dict[str, LatencyPair]]:
     return found
 
 
-def _joined(pairs: Iterable[tuple["array[int]", "array[int]"]]) -> tuple["array[int]", "array[int]"]:
+def _joined(pairs: Iterable[tuple[array[int], array[int]]]) -> tuple[array[int], array[int]]:
     """Return the durations of several outcomes: percentiles need raw durations."""
     from_intended = array("q")
     from_sent = array("q")
@@ -79,7 +79,7 @@ def _joined(pairs: Iterable[tuple["array[int]", "array[int]"]]) -> tuple["array[
     return from_intended, from_sent
 
 
-def _pair(intended_ns: "array[int]", sent_ns: "array[int]") -> LatencyPair:
+def _pair(intended_ns: array[int], sent_ns: array[int]) -> LatencyPair:
     return LatencyPair(len(intended_ns), latency_of(intended_ns), latency_of(sent_ns))
 
 

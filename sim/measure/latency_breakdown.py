@@ -136,7 +136,7 @@ def _parts_ms(operations: Operations, row: int) -> tuple[float, float, float, fl
     return late_ms, queue_us / 1000, decide_us / 1000, write_us / 1000, forward_us / 1000, rest_ms
 
 
-def _spread(values: "array[float]") -> Spread:
+def _spread(values: array[float]) -> Spread:
     ordered = sorted(values)
     mean_ms = sum(ordered) / len(ordered)
     return Spread(mean_ms, percentile(ordered, 0.5), percentile(ordered, 0.99), ordered[-1])

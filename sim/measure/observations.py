@@ -39,7 +39,7 @@ class Series:
     labels: list[Label] = field(default_factory=list)
 
     @classmethod
-    def of(cls, rows: Iterable[tuple[float, int, float, tuple[str, ...]]]) -> "Series":
+    def of(cls, rows: Iterable[tuple[float, int, float, tuple[str, ...]]]) -> Series:
         """Return the series of observations that are given as time, driver, value and label."""
         series = cls()
         indexes: dict[tuple[str, ...], int] = {}
@@ -76,7 +76,7 @@ class Observations:
         return zlib.compress(orjson.dumps(self))
 
     @classmethod
-    def from_bytes(cls, stored: bytes) -> "Observations":
+    def from_bytes(cls, stored: bytes) -> Observations:
         """Read the result of ``to_bytes``. Raises ``zlib.error`` for a damaged file."""
         members = orjson.loads(zlib.decompress(stored))
         totals = members.pop("totals")

@@ -135,7 +135,7 @@ class OcppMeasures:
     """The figures for the report, and all latencies for limits."""
 
     load: StationLoad
-    latencies_ms: dict[str, "array[float]"]
+    latencies_ms: dict[str, array[float]]
 
     def value(self, figure: Figure) -> float | None:
         """Return a figure of ``sim.scenario.limits.parser.OF_STATIONS``; its ``kind`` is an action. None: no data."""
@@ -163,7 +163,7 @@ class OcppMeasures:
 class _Tally:
     outcomes: Counter[str] = field(default_factory=Counter)
     reasons: Counter[str] = field(default_factory=Counter)
-    times_ms: "array[float]" = field(default_factory=lambda: array("d"))
+    times_ms: array[float] = field(default_factory=lambda: array("d"))
 
     def add(self, line: Json) -> None:
         self.outcomes[line["outcome"]] += 1

@@ -87,7 +87,7 @@ class Demand:
     """Number of trip stops that were refused because of another stop."""
 
     @classmethod
-    def of(cls, counts: Sequence[int]) -> "Demand":
+    def of(cls, counts: Sequence[int]) -> Demand:
         """Return the demand of five counts, in the order of ``Outcome``; the last is ``elsewhere``."""
         return cls(sum(counts), *counts)
 

@@ -178,7 +178,7 @@ class SharedReading:
                     self._recorder = Recorder(line)
                 else:
                     self._recorder.take(line)
-        except (KeyError, TypeError, ValueError, OverflowError):
+        except KeyError, TypeError, ValueError, OverflowError:
             self._is_valid = False
 
 

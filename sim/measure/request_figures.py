@@ -30,7 +30,7 @@ class Percentiles:
     max_ms: float | None = None
 
     @classmethod
-    def of(cls, durations_ns: Iterable[int]) -> "Percentiles":
+    def of(cls, durations_ns: Iterable[int]) -> Percentiles:
         """Return the percentiles of durations."""
         ordered = sorted(durations_ns)
         return cls(*(percentile(ordered, share) / 1e6 for share in (0.5, 0.95, 0.99, 1) if ordered))

@@ -2,7 +2,7 @@
 
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import Any, TypeVar
+from typing import Any
 
 from pydantic import TypeAdapter, ValidationError
 
@@ -15,8 +15,6 @@ VIRTUAL = "virtual"
 
 MODEL = "model"
 """Mode of runs without nodes: requests take no time, and the nodes' promises don't apply."""
-
-FactsT = TypeVar("FactsT", "RunBegin", "RunEnd")
 
 
 @dataclass(frozen=True, slots=True)
@@ -108,7 +106,7 @@ class RunEnd:
         return self.aborted_by is not None or self.is_ended_by_hand
 
 
-def facts_from(kind: type[FactsT], value: Any) -> FactsT:
+def facts_from[FactsT: ("RunBegin", "RunEnd")](kind: type[FactsT], value: Any) -> FactsT:
     """Parse the ``value`` of a line and ignore unknown members. Raises ``ValueError`` with a one-line message."""
     members = {name: value[name] for name in kind.__dataclass_fields__ if name in value} if _is_json(value) else value
     try:
@@ -119,7 +117,7 @@ def facts_from(kind: type[FactsT], value: Any) -> FactsT:
         raise ValueError(f"{where}: {first['msg']}" if where else first["msg"]) from error
 
 
-def _adapter(kind: type[FactsT]) -> TypeAdapter[FactsT]:
+def _adapter[FactsT: ("RunBegin", "RunEnd")](kind: type[FactsT]) -> TypeAdapter[FactsT]:
     """Return the pydantic adapter of a class. Cached, because building an adapter takes several milliseconds."""
     if kind not in _ADAPTERS:
         _ADAPTERS[kind] = TypeAdapter(kind)
@@ -191,7 +189,7 @@ class Agreed:
     max_ms: float | None
 
     @classmethod
-    def of(cls, value: Mapping[str, Any]) -> "Agreed":
+    def of(cls, value: Mapping[str, Any]) -> Agreed:
         """Return the figures of the history's ``agreement`` line."""
         after_ms = sorted(value["after_ms"])
         late = len(value.get("late", ()))
@@ -199,7 +197,7 @@ class Agreed:
         return cls(len(after_ms) + late, late, int(value["within_ms"]), p50_ms, max_ms)
 
     @classmethod
-    def of_calm(cls, value: Mapping[str, Any]) -> "Agreed":
+    def of_calm(cls, value: Mapping[str, Any]) -> Agreed:
         """Return the figures of the ``calm`` line of a local run, which measures only when all views agreed."""
         agreed_ms = value["agreed_ms"]
         late = len(value.get("late") or ())

@@ -6,11 +6,9 @@ from dataclasses import dataclass
 from inspect import CORO_CREATED, getcoroutinestate
 from random import Random
 from types import TracebackType
-from typing import Any, Protocol, TypeVar
+from typing import Any, Protocol
 
 from nodes.domain.reservation import Reservation
-
-T = TypeVar("T")
 
 
 @dataclass(frozen=True, slots=True, eq=False)
@@ -106,7 +104,7 @@ class Attempt:
         if self._transaction.is_answered:
             raise RuntimeError("the request has its answer already; a strategy commits or refuses only once")
 
-    def _noted(self, call: Coroutine[Any, Any, T]) -> Coroutine[Any, Any, T]:
+    def _noted[T](self, call: Coroutine[Any, Any, T]) -> Coroutine[Any, Any, T]:
         """Remember the line of the strategy that makes a call, in case the call is never awaited."""
         self._calls.append((call, _place_of_call(depth=2)))
         return call

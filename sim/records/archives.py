@@ -64,7 +64,7 @@ def _read_files(root: Path, node_id: str, archive: Archive) -> tuple[dict[int, l
                 archive.missing.append(f"{name} has {len(lines)} rows, and its last line says {end['rows']}")
             own = [[line["row"][column] for column in _COLUMNS] for line in lines if line["table"] == "journal"]
             readings.update((name, line["row"]["session_id"]) for line in lines if line["table"] == "reading")
-        except (gzip.BadGzipFile, EOFError, zlib.error, ValueError, KeyError, TypeError):
+        except gzip.BadGzipFile, EOFError, zlib.error, ValueError, KeyError, TypeError:
             archive.missing.append(f"{name} is damaged")
             continue
         if twice := [event[0] for event in own if event[0] in events]:

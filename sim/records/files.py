@@ -2,15 +2,13 @@
 
 from collections.abc import Callable
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
 import orjson
 from pydantic import ValidationError
 
 from nodes.util.files import replacing
 from sim.errors import LaboratoryError
-
-T = TypeVar("T")
 
 
 def replace_file(path: Path, content: bytes, error: type[LaboratoryError]) -> None:
@@ -22,7 +20,7 @@ def replace_file(path: Path, content: bytes, error: type[LaboratoryError]) -> No
         raise error(f"{path}: cannot be written: {failure.strerror}") from failure
 
 
-def read_versioned(
+def read_versioned[T](
     path: Path, version: int, read: Callable[[Any], T], error: type[LaboratoryError], advice: str = ""
 ) -> T:
     """Read a JSON file whose ``schema_version`` must be ``version``, and return the data as converted by ``read``.

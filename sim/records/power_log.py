@@ -40,7 +40,7 @@ class PowerLog:
 
     @classmethod
     @contextmanager
-    def open(cls, path: Path) -> Iterator["PowerLog"]:
+    def open(cls, path: Path) -> Iterator[PowerLog]:
         """Context manager with a log that writes to a new file."""
         with path.open("wb", buffering=1 << 16) as file:
             yield cls(lambda record: file.write(orjson.dumps(record, option=orjson.OPT_APPEND_NEWLINE)))

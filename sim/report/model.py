@@ -181,7 +181,7 @@ class Note(BaseModel):
         return is_of_file and not any(words in self.text for words in doubts)
 
     @staticmethod
-    def assumption(key: str, text: str, vehicles: int | None = None) -> "Note":
+    def assumption(key: str, text: str, vehicles: int | None = None) -> Note:
         """Return a note that is no warning."""
         return Note(key=key, text=text, vehicles=vehicles, is_warning=False)
 

@@ -23,7 +23,7 @@ class Run(Protocol):
 
 
 def run_in_mode(
-    mode: str, loaded: "LoadedScenario", folder: "RunFolder", command: str, on_progress: "OnProgress", **options: Any
+    mode: str, loaded: LoadedScenario, folder: RunFolder, command: str, on_progress: OnProgress, **options: Any
 ) -> Run:
     """Plan a run in the mode ``virtual``, ``model``, ``local`` or ``compose``. ``options`` go to the run's class.
 

@@ -4,9 +4,7 @@ import asyncio
 from collections.abc import Coroutine
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
-from typing import Any, TypeVar
-
-T = TypeVar("T")
+from typing import Any
 
 
 def run_loop(playing: Coroutine[Any, Any, None]) -> None:
@@ -46,7 +44,7 @@ def _run_in_thread(playing: Coroutine[Any, Any, None]) -> None:
             raise
 
 
-async def uninterrupted(work: Coroutine[Any, Any, T]) -> T:
+async def uninterrupted[T](work: Coroutine[Any, Any, T]) -> T:
     """Await the work to completion, even if the caller is cancelled once meanwhile; then pass the cancellation on."""
     task = asyncio.create_task(work)
     try:

@@ -120,7 +120,7 @@ class ModelRun:
             power_log=power_log,
         )
 
-    def _phases(self, client: ModelClient, record: RunRecord) -> Generator[Event, Any, None]:
+    def _phases(self, client: ModelClient, record: RunRecord) -> Generator[Event, Any]:
         """Run the vehicles until the scenario's end, then make the unfinished vehicles leave."""
         environment = self._environment
         time_spec = self._scenario.time

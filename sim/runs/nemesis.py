@@ -61,7 +61,7 @@ class Nemesis:
         """Return an event that triggers when all faults so far have ended."""
         return self._environment.all_of([*self._planned, *(injection.mended for injection in self._injections)])
 
-    def follow_orders(self, spectator: Spectator, closing: Event) -> Generator[Event, Any, None]:
+    def follow_orders(self, spectator: Spectator, closing: Event) -> Generator[Event, Any]:
         """SimPy process that carries out or refuses each order of a spectator, and answers the order."""
         while True:
             for order in spectator.take_orders():
@@ -87,7 +87,7 @@ class Nemesis:
         else:
             self._begin(order.fault(at_s, for_s), respond)
 
-    def _play_planned(self, fault: Fault) -> Generator[Event, Any, None]:
+    def _play_planned(self, fault: Fault) -> Generator[Event, Any]:
         yield self._limits.or_aborted(self._environment.timeout(fault.at_s))
         while earlier := [other.mended for other in self._under_way(_host_of(fault)) if other.holds_up(fault)]:
             yield earlier[0]  # a process can't be started twice

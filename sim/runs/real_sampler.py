@@ -106,7 +106,7 @@ class RealSampler:
         try:
             async with session.get(self._world.urls[node_id] + path, raise_for_status=True) as response:
                 return await response.text()
-        except (aiohttp.ClientError, TimeoutError, ValueError):
+        except aiohttp.ClientError, TimeoutError, ValueError:
             return ""
 
     def _counters_in(self, text: str) -> Counters | None:
@@ -115,5 +115,5 @@ class RealSampler:
             cpu_s = metrics["cpu_seconds_total"]
             memory_bytes = metrics.get("resident_memory_bytes")
             return Counters(self._now_s(), metrics.get("start_time_seconds"), cpu_s, counters_in(text), memory_bytes)
-        except (KeyError, ValueError):
+        except KeyError, ValueError:
             return None

@@ -64,7 +64,7 @@ async def remote_stations(
         warn(await uninterrupted(registry.remove()))
 
 
-def keep_time(client: FleetClient) -> Generator[Event, Any, None]:
+def keep_time(client: FleetClient) -> Generator[Event, Any]:
     """SimPy process that keeps the simulated time advancing.
 
     SimPy's time only advances with events, and the stations' drivers read the time from coroutines.

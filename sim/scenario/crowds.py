@@ -39,7 +39,7 @@ class Crowd(ScenarioModel):
     ``separate``: no two windows overlap, so all drivers can win."""
 
     @model_validator(mode="after")
-    def _has_valid_end(self) -> "Crowd":
+    def _has_valid_end(self) -> Crowd:
         if self.until_s is not None and self.every_s is None:
             raise ValueError("until_s: expected every_s too, because the crowd comes only once without it")
         if self.until_s is not None and self.until_s <= self.at_s:

@@ -71,7 +71,7 @@ class Distribution(ScenarioModel):
         return {"description": description, "anyOf": [number, written]}
 
     @model_validator(mode="after")
-    def _is_one_distribution(self) -> "Distribution":
+    def _is_one_distribution(self) -> Distribution:
         given = [name for name in _KINDS if getattr(self, name) is not None]
         if len(given) != 1:
             names = ", ".join(_KINDS)

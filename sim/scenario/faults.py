@@ -7,7 +7,7 @@ play ``crash``, ``pause``, ``broker_crash``, ``broker_pause`` and ``partition``.
 """
 
 from collections.abc import Iterator
-from typing import Annotated, Any, Literal, NamedTuple, TypeAlias
+from typing import Annotated, Any, Literal, NamedTuple
 
 from pydantic import Field, model_validator
 
@@ -60,7 +60,7 @@ class BaseFault(ScenarioModel):
     """The node at which ``moment`` is awaited. Default: the fault's ``node``."""
 
     @model_validator(mode="after")
-    def _has_a_node_for_the_moment(self) -> "BaseFault":
+    def _has_a_node_for_the_moment(self) -> BaseFault:
         if self.moment is None and self.moment_node is not None:
             raise ValueError("moment_node: has no effect without moment")
         if self.moment is not None and (self.moment_node or self.on_node) is None:
@@ -187,7 +187,7 @@ class Partition(BaseFault):
     """Groups of node ids, ``broker``, and ``vehicles`` for all vehicles together."""
 
     @model_validator(mode="after")
-    def _are_apart(self) -> "Partition":
+    def _are_apart(self) -> Partition:
         seen: set[str] = set()
         for path, host in self.named_hosts():
             if host in seen:
@@ -219,7 +219,7 @@ class OneWay(BaseFault):
     """Receivers that the senders' messages don't reach."""
 
     @model_validator(mode="after")
-    def _are_apart(self) -> "OneWay":
+    def _are_apart(self) -> OneWay:
         for path, host in _each("to", self.to):
             if host in self.from_:
                 raise ValueError(f"{path}: {host} is under 'from' already")
@@ -386,7 +386,7 @@ class GossipForge(BaseFault):
     """Forged messages per second of civil time, on average."""
 
 
-Fault: TypeAlias = Annotated[
+Fault = Annotated[
     Crash
     | Pause
     | Takeover

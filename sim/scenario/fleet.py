@@ -159,7 +159,7 @@ class Fleet(ScenarioModel):
         return {"vehicles": 0} | data if isinstance(data, dict) and data.get("crowds") else data
 
     @model_validator(mode="after")
-    def _is_consistent(self) -> "Fleet":
+    def _is_consistent(self) -> Fleet:
         if self.only is not None and len(set(self.only)) != len(self.only):
             raise ValueError("only: expected different numbers")
         names = [vehicle_class.name for vehicle_class in self.classes]
@@ -179,7 +179,7 @@ class Fleet(ScenarioModel):
         return self
 
     @model_validator(mode="after")
-    def _suits_users(self) -> "Fleet":
+    def _suits_users(self) -> Fleet:
         if not self.user_ramp:
             return self
         if self.only is not None:

@@ -60,7 +60,7 @@ class TermsModel(ModelOf[ScenarioModel, Terms, _terms_field]):
     """
 
     @model_validator(mode="after")
-    def _are_terms(self) -> "TermsModel":
+    def _are_terms(self) -> TermsModel:
         self.terms()
         return self
 
@@ -206,7 +206,7 @@ class Network(ScenarioModel):
         return {"nodes": nodes} | ({"points_per_node": None} if sites else {}) | area_around(sites) | data
 
     @model_validator(mode="after")
-    def _has_valid_sites(self) -> "Network":
+    def _has_valid_sites(self) -> Network:
         if not self.sites and self.points_per_node is None:
             raise ValueError("points_per_node: expected a whole number, found nothing (null)")
         names: set[str] = set()
@@ -230,7 +230,7 @@ class Network(ScenarioModel):
         return self
 
     @model_validator(mode="after")
-    def _points_have_one_connection(self) -> "Network":
+    def _points_have_one_connection(self) -> Network:
         first: dict[tuple[str, str], Site] = {}
         for number, site in enumerate(self.sites):
             for place, point in enumerate(site.points or ()):
@@ -243,7 +243,7 @@ class Network(ScenarioModel):
         return self
 
     @model_validator(mode="after")
-    def _is_consistent(self) -> "Network":
+    def _is_consistent(self) -> Network:
         ids = self.node_ids
         if len(set(ids)) != len(ids):
             raise ValueError("nodes: expected different ids")
@@ -257,7 +257,7 @@ class Network(ScenarioModel):
         return self
 
     @model_validator(mode="after")
-    def _has_valid_parties(self) -> "Network":
+    def _has_valid_parties(self) -> Network:
         names = self.node_ids
         for number, party in enumerate(self.parties):
             if party.name in names:

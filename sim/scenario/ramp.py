@@ -35,7 +35,7 @@ class RampPoint(ScenarioModel):
         return self.rate_per_s or self.users or 0.0
 
     @model_validator(mode="after")
-    def _has_one_level(self) -> "RampPoint":
+    def _has_one_level(self) -> RampPoint:
         if (self.rate_per_s is None) == (self.users is None):
             raise ValueError("expected either rate_per_s or users")
         return self

@@ -50,7 +50,7 @@ class ReplayColumns(ScenarioModel):
     """Column with the station's site, which tells stations of the same name apart."""
 
     @model_validator(mode="after")
-    def _have_one_meaning(self) -> "ReplayColumns":
+    def _have_one_meaning(self) -> ReplayColumns:
         if self.energy_kwh is not None and self.energy_wh is not None:
             raise ValueError("energy_wh: expected energy_kwh or energy_wh, not both")
         return self
@@ -113,7 +113,7 @@ class Replay(ScenarioModel):
     """
 
     @model_validator(mode="after")
-    def _waits_at_a_site(self) -> "Replay":
+    def _waits_at_a_site(self) -> Replay:
         if self.site is None and (self.patience_s is not None or self.leaves_when_full):
             key = "leaves_when_full" if self.leaves_when_full else "patience_s"
             raise ValueError(f"{key}: expected site, too; without it each vehicle has its recorded station and times")

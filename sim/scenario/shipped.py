@@ -86,5 +86,5 @@ def exists(path: Path) -> bool:
     """Whether the path exists."""
     try:
         return path.exists()
-    except (OSError, ValueError):  # invalid as a file name, such as one with a null byte
+    except OSError, ValueError:  # invalid as a file name, such as one with a null byte
         return False

@@ -191,13 +191,13 @@ class VehicleClass(ScenarioModel):
         return _REQUEST_S + self.lead_s.middle * (1 - self.walk_up_share) + self.usual_stay_s
 
     @model_validator(mode="after")
-    def _has_one_kind_of_visit(self) -> "VehicleClass":
+    def _has_one_kind_of_visit(self) -> VehicleClass:
         if self.looks_only and self.behaviour is not None:
             raise ValueError("looks_only: not possible with a behaviour, which decides itself what its drivers do")
         return self
 
     @model_validator(mode="after")
-    def _has_simple_trips(self) -> "VehicleClass":
+    def _has_simple_trips(self) -> VehicleClass:
         given = next((key for key in ("connectors", "ready_by") if getattr(self, key) is not None), None)
         if self.trip_share and self.accepted_price_per_kwh is not None:
             raise ValueError(

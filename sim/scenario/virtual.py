@@ -140,7 +140,7 @@ class Virtual(ScenarioModel):
     """How long nothing is sent near the end of the run, to measure how fast the nodes' views converge."""
 
     @model_validator(mode="after")
-    def _is_known(self) -> "Virtual":
+    def _is_known(self) -> Virtual:
         for number, place in enumerate(self.buggify):
             if place not in FAULT_POINTS:
                 raise ValueError(f"buggify[{number}]: there is no place {place!r}{_suggestion(place, FAULT_POINTS)}")
@@ -191,5 +191,5 @@ def _check_limit(name: str, value: float) -> None:
         raise ValueError(f"limits.{name}: expected a {'whole ' if whole else ''}number above 0, found {value}")
 
 
-def _suggestion(word: str, known: "dict[str, Any]") -> str:
+def _suggestion(word: str, known: dict[str, Any]) -> str:
     return suggestion(word, known) or f"; there are {', '.join(known)}"

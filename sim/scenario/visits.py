@@ -45,7 +45,7 @@ class VisitBounds:
     """Longest time from the end of ``time.duration_s`` until the last vehicle has left."""
 
     @classmethod
-    def of(cls, classes: Sequence[VehicleClass]) -> "VisitBounds":
+    def of(cls, classes: Sequence[VehicleClass]) -> VisitBounds:
         """Return the bounds of generated drivers."""
         of_classes = [_of_class(kind) for kind in classes]
         return cls(

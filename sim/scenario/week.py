@@ -10,7 +10,7 @@ from datetime import date, datetime, time, timedelta, tzinfo
 from functools import lru_cache
 from itertools import count, pairwise
 from math import ceil
-from typing import Annotated, TypeVar
+from typing import Annotated
 
 from pydantic import AfterValidator, Field
 
@@ -120,11 +120,10 @@ def _check_days(text: str) -> str:
     return text
 
 
-Number = TypeVar("Number", int, float)
 Amount = Annotated[float, Field(ge=0, le=1_000_000, allow_inf_nan=False)]
 
 
-def check_overlaps(amounts: dict[str, Number]) -> dict[str, Number]:
+def check_overlaps[Number: (int, float)](amounts: dict[str, Number]) -> dict[str, Number]:
     """Reject overlapping periods, unless a period lies wholly within the other and so is an exception to the outer
     period.
     """

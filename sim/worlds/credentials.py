@@ -96,5 +96,5 @@ class _Issuer:
         now_ms = time.time_ns() // 1_000_000 + self._ahead_ms
         return sign(self._keys[role], Grant(self._cluster, role, sub), now_ms, _LIFETIME_S)
 
-    def __reduce__(self) -> tuple[type["_Issuer"], tuple[Path, str, int]]:
+    def __reduce__(self) -> tuple[type[_Issuer], tuple[Path, str, int]]:
         return _Issuer, (self._path, self._cluster, self._ahead_ms)

@@ -79,7 +79,7 @@ class HttpClient:
 
     def prepare(
         self, method: str, path: str, headers: Mapping[str, str], body: bytes, timeout_s: float
-    ) -> "PreparedRequest":
+    ) -> PreparedRequest:
         """Encode a request that is due within ``LEAD_S_MAX``, and set a connection aside for it, or begin to open one."""
         prepared = PreparedRequest(self._encode(method, path, headers, body), timeout_s, self._give_back)
         prepared.connection = self._take_idle(time.monotonic())
@@ -94,13 +94,13 @@ class HttpClient:
         if self._opening:
             await asyncio.wait(self._opening, timeout=LEAD_S_MAX / 2)
 
-    async def _open_for(self, prepared: "PreparedRequest") -> None:
+    async def _open_for(self, prepared: PreparedRequest) -> None:
         with suppress(OSError):
             prepared.connection = await self._connect()
         # The task's callback comes a turn later, and until then the connection would count twice towards the limit.
         self._opening.discard(prepared.opening)
 
-    def _give_back(self, connection: "_Connection") -> None:
+    def _give_back(self, connection: _Connection) -> None:
         if connection.is_reusable:
             self._idle.append(connection)
         else:
@@ -124,7 +124,7 @@ class HttpClient:
             + body
         )
 
-    def _take_idle(self, now_s: float) -> "_Connection | None":
+    def _take_idle(self, now_s: float) -> _Connection | None:
         while self._idle:
             connection = self._idle.pop()
             if connection.is_reusable and now_s - connection.answered_s < _IDLE_S:
@@ -132,7 +132,7 @@ class HttpClient:
             connection.abort()
         return None
 
-    async def _wait_for_connection(self, timeout_s: float) -> "_Connection":
+    async def _wait_for_connection(self, timeout_s: float) -> _Connection:
         """Take a slot, and return an idle connection or a new one. Raises ``NotSentError``."""
         try:
             async with asyncio.timeout(timeout_s):
@@ -145,7 +145,7 @@ class HttpClient:
         except OSError as error:  # also timeouts and errors of TLS
             raise NotSentError(f"cannot connect to {self._host}: {str(error) or 'timeout'}") from error
 
-    async def _connect(self) -> "_Connection":
+    async def _connect(self) -> _Connection:
         url = self._url
         assert url.raw_host is not None and url.port is not None
         new = partial(_Connection, self._header_names, self._open)
@@ -162,8 +162,8 @@ class PreparedRequest:
 
     message: bytes
     timeout_s: float
-    give_back: "Callable[[_Connection], None]"
-    connection: "_Connection | None" = None
+    give_back: Callable[[_Connection], None]
+    connection: _Connection | None = None
     opening: asyncio.Task[None] | None = None
     written_ns: int | None = None
     """Monotonic time of the write, or None if the request has not left."""
@@ -202,7 +202,7 @@ class _Connection(asyncio.Protocol):
     transport: asyncio.Transport
     _timer: asyncio.TimerHandle
 
-    def __init__(self, header_names: Mapping[bytes, str], open_connections: set["_Connection"]) -> None:
+    def __init__(self, header_names: Mapping[bytes, str], open_connections: set[_Connection]) -> None:
         self.is_reusable = True
         self.answered_s = 0.0
         self._loop = asyncio.get_running_loop()
@@ -218,14 +218,14 @@ class _Connection(asyncio.Protocol):
         self._ends_by_close = True
         """Whether the body has neither a length nor chunks."""
 
-    def send(self, message: bytes, timeout_s: float) -> "asyncio.Future[Response]":
+    def send(self, message: bytes, timeout_s: float) -> asyncio.Future[Response]:
         """Send a request; return the future of its response."""
         if not self.is_reusable or timeout_s <= 0:
             raise NotSentError("the new connection was closed, or came too late")
         self.transport.write(message)
         return self.expect_response(timeout_s)
 
-    def expect_response(self, timeout_s: float) -> "asyncio.Future[Response]":
+    def expect_response(self, timeout_s: float) -> asyncio.Future[Response]:
         """Start the timeout of the request that has just been written; return the future of its response."""
         self.is_reusable = False
         self._received = self._status = 0
@@ -251,7 +251,7 @@ class _Connection(asyncio.Protocol):
             return
         try:
             self._parser.feed_data(data)
-        except (HttpParserError, HttpParserUpgrade):
+        except HttpParserError, HttpParserUpgrade:
             self.abort()
 
     def eof_received(self) -> None:
@@ -289,7 +289,7 @@ class _Connection(asyncio.Protocol):
             self.answered_s = time.monotonic()
             response.set_result((self._status, self._headers, b"".join(self._chunks)))
 
-    def _take_future(self) -> "asyncio.Future[Response] | None":
+    def _take_future(self) -> asyncio.Future[Response] | None:
         """End the request under way, and return the request's future unless the future was cancelled."""
         response = self._response
         self._response = None

@@ -78,7 +78,7 @@ class _MeasuredClient(Client):
 class _StationTime:
     """The ``CivilTime`` of a station."""
 
-    stations: "LiveStations"
+    stations: LiveStations
     skew_ms: float
     scale: float
 

@@ -63,7 +63,7 @@ async def stops_in_doubt(session: aiohttp.ClientSession, urls: Mapping[str, str]
         try:
             async with session.get(f"{url}/metrics") as response:
                 lines = (await response.text()).splitlines()
-        except (aiohttp.ClientError, TimeoutError):
+        except aiohttp.ClientError, TimeoutError:
             return None
         total += sum(int(float(line.removeprefix(_IN_DOUBT))) for line in lines if line.startswith(_IN_DOUBT))
     return total
@@ -102,5 +102,5 @@ async def _read_points(session: aiohttp.ClientSession, url: str) -> PointVersion
             if not page.get("next_cursor"):
                 return known
             cursor = f"&cursor={page['next_cursor']}"
-    except (aiohttp.ClientError, TimeoutError, KeyError):
+    except aiohttp.ClientError, TimeoutError, KeyError:
         return None

@@ -10,14 +10,12 @@ from contextlib import suppress
 from enum import StrEnum
 from pathlib import Path
 from random import SystemRandom
-from typing import Any, TypeVar
+from typing import Any
 
 import psutil
 
 from sim.engine.processes.python import child_environment, module_command
 from sim.errors import LaboratoryError
-
-T = TypeVar("T")
 
 _PORT_MIN = 10_240
 _PORT_MAX = 32_767
@@ -268,7 +266,7 @@ async def wait_until_listening(process: asyncio.subprocess.Process, host: str, p
     return False
 
 
-async def gather_all(steps: Iterable[Awaitable[T]]) -> list[T]:
+async def gather_all[T](steps: Iterable[Awaitable[T]]) -> list[T]:
     """Await all concurrently, also if one fails; then raise the first exception."""
     results = await asyncio.gather(*steps, return_exceptions=True)
     for result in results:

@@ -53,7 +53,7 @@ defaults
 class _Proxy(Child):
     """HAProxy, which forwards each node's port to the node's ready process."""
 
-    def __init__(self, program: str, backends: Mapping[int, Sequence["_Supervised"]], folder: Path) -> None:
+    def __init__(self, program: str, backends: Mapping[int, Sequence[_Supervised]], folder: Path) -> None:
         super().__init__("proxy", (), folder / "proxy.log")
         self._program = program
         self._port = max(backends)

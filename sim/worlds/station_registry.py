@@ -5,7 +5,6 @@ import secrets
 from collections.abc import Awaitable, Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from itertools import count
-from typing import TypeVar
 from urllib.parse import quote
 from uuid import uuid4
 
@@ -20,8 +19,6 @@ from sim.scenario.stations.section import Stations
 from sim.util.http_sessions import direct_session
 from sim.worlds.remote import RemoteError, points_of
 from sim.worlds.stations import StationAccount, driver_numbers, has_card
-
-T = TypeVar("T")
 
 POINT_NAME = "Load test of recarga run"
 """Name of the points that remote runs create.
@@ -168,7 +165,9 @@ class StationRegistry:
     def _session(self) -> aiohttp.ClientSession:
         return direct_session(timeout=aiohttp.ClientTimeout(_TIMEOUT_S), headers=self._headers)
 
-    async def _for_all(self, items: Iterable[T], step: Callable[[aiohttp.ClientSession, T], Awaitable[None]]) -> None:
+    async def _for_all[T](
+        self, items: Iterable[T], step: Callable[[aiohttp.ClientSession, T], Awaitable[None]]
+    ) -> None:
         """Run ``step`` for each item, several at a time.
 
         After an error, running steps finish and the error is raised.

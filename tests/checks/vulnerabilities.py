@@ -39,7 +39,7 @@ def ask(where: str, options: Sequence[str]) -> int:
         return 0
     try:
         packages = json.loads(asked.stdout)["dependencies"]
-    except (json.JSONDecodeError, KeyError, TypeError):
+    except json.JSONDecodeError, KeyError, TypeError:
         reason = (asked.stderr.strip().splitlines() or ["no answer"])[-1]
         print(f"vulnerabilities {where}: could not be asked for: {reason[:200]}")
         return 0

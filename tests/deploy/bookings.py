@@ -69,7 +69,7 @@ class Driver:
         while time.monotonic() < until_s:
             try:
                 reply = await self.rng.choice(self.servers).post("/v1/reservations", wish, Idempotency_Key=key)
-            except (aiohttp.ClientError, TimeoutError, ConnectionError):
+            except aiohttp.ClientError, TimeoutError, ConnectionError:
                 self.ledger.asked_again += 1
             else:
                 if reply.status == 201:

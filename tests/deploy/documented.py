@@ -17,7 +17,7 @@ def blocks(heading: str) -> list[str]:
     return re.findall(r"^```\n(.*?)^```$", section[1], re.MULTILINE | re.DOTALL)
 
 
-def follow(block: str, project: Project, folder: Path) -> "subprocess.CompletedProcess[str]":
+def follow(block: str, project: Project, folder: Path) -> subprocess.CompletedProcess[str]:
     """Run a block in a folder, by whichever version of Compose there is, and stop at what fails."""
     commands = block.replace("docker compose ", f"{' '.join(compose_command())} ")
     return subprocess.run(

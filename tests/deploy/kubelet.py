@@ -39,7 +39,7 @@ class Pod:
     folder: Path
     ports: dict[int, int]
     """The real port of each container port."""
-    containers: dict[str, "Container"] = field(default_factory=dict)
+    containers: dict[str, Container] = field(default_factory=dict)
     is_ready: bool = False
     deleted: asyncio.Event = field(default_factory=asyncio.Event)
 

@@ -25,7 +25,7 @@ _PATIENCE_S = 240
 class RemoteRun:
     """A run under way. ``folder``: its run folder."""
 
-    def __init__(self, process: "subprocess.Popen[str]", folder: Path) -> None:
+    def __init__(self, process: subprocess.Popen[str], folder: Path) -> None:
         self._process = process
         self.folder = folder
 

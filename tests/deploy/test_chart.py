@@ -301,7 +301,7 @@ async def _in_use(release: Release, operator: str) -> AsyncIterator[None]:
     assert (await kept(ledger, release.node("server1", operator)), ledger.overlaps()) == ([], [])
 
 
-def _template(values: dict[str, Any]) -> "subprocess.CompletedProcess[str]":
+def _template(values: dict[str, Any]) -> subprocess.CompletedProcess[str]:
     require("helm")
     command = ["helm", "template", "recarga", CHART, "--values=-"]
     return subprocess.run(command, input=json.dumps(_LEAST | values), capture_output=True, text=True)

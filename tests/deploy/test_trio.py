@@ -246,7 +246,7 @@ def _entries(name: str) -> list[str]:
     return [line for line in (ROOT / "data" / f"{name}.yaml").read_text().splitlines() if line.startswith("  - id:")]
 
 
-async def _booked(ledger: Ledger, more: int, working: "asyncio.Future[list[None]]") -> None:
+async def _booked(ledger: Ledger, more: int, working: asyncio.Future[list[None]]) -> None:
     """Wait until so many more bookings have been made."""
     wanted = len(ledger.booked) + more
     async with asyncio.timeout(240):

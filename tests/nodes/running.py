@@ -30,7 +30,7 @@ class Reply:
     """What came back."""
 
     status: int
-    headers: "aiohttp.typedefs.LooseHeaders | Any"
+    headers: aiohttp.typedefs.LooseHeaders | Any
     body: Any
 
     @property
@@ -80,7 +80,7 @@ class Client:
 @asynccontextmanager
 async def running_node(
     folder: Path, node_id: str = "server1", *, limits: Limits | None = None, **settings: Any
-) -> AsyncGenerator[Client, None]:
+) -> AsyncGenerator[Client]:
     """Have a node and a client for it."""
     config = NodeConfig(node_id, limits=limits or Limits())
     port = settings.pop("port", 0) or free_port()  # not an ephemeral port: some tests restart the node on it

@@ -246,7 +246,7 @@ async def test_aiomqtts_client_has_pahos_and_a_future_for_each_end_of_a_connecti
 
 def test_amqtts_broker_has_the_methods_that_are_overridden_and_called():
     methods = {
-        "_initialize_client_session": ["reader", "writer", "remote_address", "remote_port"],
+        "_initialize_client_session": ["reader", "writer", "remote_address", "remote_port", "listener_name"],
         "_publish_retained_messages_for_subscription": ["subscription", "session"],
         "_del_all_subscriptions": ["session"],
     }

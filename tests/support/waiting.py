@@ -4,7 +4,7 @@ import asyncio
 import inspect
 import time
 from collections.abc import Callable
-from typing import Any, TypeVar
+from typing import Any
 
 from sim.engine.loop import VirtualLoop
 
@@ -14,8 +14,6 @@ VIRTUAL_PATIENCE_S = 20
 """A busy machine doesn't slow virtual time down, so there the limit is part of what a test asserts."""
 PROCESS_PATIENCE_S = 240
 """For other processes, which may have to start first."""
-
-Found = TypeVar("Found")
 
 
 async def until(condition: Callable[[], Any], within_s: float | None = None, every_s: float = 0.01) -> None:
@@ -36,7 +34,9 @@ async def until(condition: Callable[[], Any], within_s: float | None = None, eve
             await asyncio.sleep(every_s)
 
 
-def wait_until(condition: Callable[[], Found], within_s: float = PROCESS_PATIENCE_S, every_s: float = 0.02) -> Found:
+def wait_until[Found](
+    condition: Callable[[], Found], within_s: float = PROCESS_PATIENCE_S, every_s: float = 0.02
+) -> Found:
     """Block until the condition returns a true value, and return that; or raise ``TimeoutError``."""
     deadline_s = time.monotonic() + within_s
     while not (found := condition()):

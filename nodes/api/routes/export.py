@@ -80,7 +80,7 @@ def export_router(handler: RequestHandler) -> APIRouter:
     return api.router
 
 
-async def _all(first: Iterable[bytes], rest: AsyncGenerator[bytes, None]) -> AsyncIterator[bytes]:
+async def _all(first: Iterable[bytes], rest: AsyncGenerator[bytes]) -> AsyncIterator[bytes]:
     for some in first:
         yield some
     async with aclosing(rest):

@@ -127,7 +127,7 @@ class PointBody(ModelOf[_NewPoint, PointSpec, _point_field]):
 
     @model_validator(mode="wrap")
     @classmethod
-    def _with_only_a_tariff(cls, given: Any, validate: Callable[[Any], "PointBody"]) -> "PointBody":
+    def _with_only_a_tariff(cls, given: Any, validate: Callable[[Any], PointBody]) -> PointBody:
         if not isinstance(given, dict) or "price_per_kwh_minor" in given or given.get("tariff") in (None, NO_TARIFF):
             return validate(given)
         body = validate(given | {"price_per_kwh_minor": 0})
@@ -135,7 +135,7 @@ class PointBody(ModelOf[_NewPoint, PointSpec, _point_field]):
         return body
 
     @model_validator(mode="after")
-    def _describes_a_point(self) -> "PointBody":
+    def _describes_a_point(self) -> PointBody:
         self.spec()
         return self
 
@@ -187,7 +187,7 @@ class PointPatchBody(Body):
     )
 
     @model_validator(mode="after")
-    def _is_consistent(self) -> "PointPatchBody":
+    def _is_consistent(self) -> PointPatchBody:
         others = [value for name, value in self if name != "fault"]
         if self.fault is not None and any(value is not None for value in others):
             raise ValueError("fault cannot be combined with other changes")
@@ -251,7 +251,7 @@ class PlaceBody(Body):
         return point_id
 
     @model_validator(mode="after")
-    def _has_connector_only_with_site(self) -> "PlaceBody":
+    def _has_connector_only_with_site(self) -> PlaceBody:
         if self.connector is not None and self.site_id is None:
             raise ValueError("expected connector only with site_id")
         return self
@@ -278,7 +278,7 @@ class ReservationBody(_WithNeeds, PlaceBody):
     )
 
     @model_validator(mode="after")
-    def _has_one_window(self) -> "ReservationBody":
+    def _has_one_window(self) -> ReservationBody:
         starts = (self.start_ms is not None) + (self.start is not None)
         ends = (self.end_ms is not None) + (self.end is not None)
         if (starts, ends, self.duration_s is not None) not in ((1, 1, False), (0, 0, True)):
@@ -328,7 +328,7 @@ class MoveBody(Body):
     end: DateTime | None = None
 
     @model_validator(mode="after")
-    def _has_a_time(self) -> "MoveBody":
+    def _has_a_time(self) -> MoveBody:
         starts = (self.start_ms is not None) + (self.start is not None)
         ends = (self.end_ms is not None) + (self.end is not None)
         if max(starts, ends) != 1:
@@ -361,7 +361,7 @@ class PlugInBody(_WithNeeds):
     max_energy_wh: EnergyWh | None = Field(default=None, description="the most energy that the battery can take, in Wh")
 
     @model_validator(mode="after")
-    def _has_one_end(self) -> "PlugInBody":
+    def _has_one_end(self) -> PlugInBody:
         if self.end_ms is not None and self.duration_s is not None:
             raise ValueError("expected only one of end_ms and duration_s")
         return self

@@ -48,7 +48,7 @@ class AdmittingHttpProtocol(LimitedHttpProtocol):
         self._awaits_body = False
         """Whether the waiting request is enqueued only with its next bytes, or at the next check of timeouts."""
 
-    def data_received(self, data: bytes) -> None:
+    def data_received(self, data: bytes) -> None:  # type: ignore[override] # a transport passes only bytes
         """Parse bytes that belong to an admitted request, and hold other bytes back."""
         if self._unparsed is not None:
             self._unparsed += data

@@ -136,7 +136,7 @@ class LimitedHttpProtocol(HttpToolsProtocol):
             self.address = None
         super().connection_lost(exc)
 
-    def data_received(self, data: bytes) -> None:
+    def data_received(self, data: bytes) -> None:  # type: ignore[override] # a transport passes only bytes
         """Parse received data in pieces, and close the connection if a request's head is too large.
 
         Bytes count towards ``head_bytes_max`` only if the request is still incomplete afterwards; ``on_body`` subtracts

@@ -56,7 +56,7 @@ class Listener:
         for _ in range(_ACCEPTS_PER_TURN):
             try:
                 connection, peer = self._listener.accept()
-            except (BlockingIOError, ConnectionAbortedError):
+            except BlockingIOError, ConnectionAbortedError:
                 return
             except OSError as error:
                 _log.error("cannot accept connections: %s", error)

@@ -155,7 +155,7 @@ class HttpServer(uvicorn.Server):
         self._stop_requested.set()
 
     @contextlib.contextmanager
-    def capture_signals(self) -> Generator[None, None, None]:
+    def capture_signals(self) -> Generator[None]:
         """Install no signal handlers."""
         yield
 

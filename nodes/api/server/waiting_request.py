@@ -99,7 +99,7 @@ class _Framing:
         self._parser = httptools.HttpRequestParser(self)
         try:
             self._parser.feed_data(data)
-        except (httptools.HttpParserError, httptools.HttpParserUpgrade):
+        except httptools.HttpParserError, httptools.HttpParserUpgrade:
             return False
         finally:
             del self._parser  # a reference cycle

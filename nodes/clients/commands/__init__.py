@@ -134,7 +134,7 @@ def open_application(settings: Settings) -> None:
     raise typer.Exit(application.return_code or 0)
 
 
-def _run(application: "ClientApp") -> None:
+def _run(application: ClientApp) -> None:
     import asyncio  # imported here, so that --help starts faster
 
     async def main() -> None:

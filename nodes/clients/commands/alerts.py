@@ -82,7 +82,7 @@ async def _confirm_clock(context: CommandContext) -> None:
     context.fail_if_missing(found.errors)
 
 
-def _alerts_table(items: "Sequence[Alert]", localizer: Localizer, now_ms: int) -> Table:
+def _alerts_table(items: Sequence[Alert], localizer: Localizer, now_ms: int) -> Table:
     table = _table(localizer, "alert.since", "node", "alert.subject", "alert.kind")
     for item in items:
         kind = localizer.named("alert", item.kind)

@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from enum import IntEnum
 from functools import cached_property
 from pathlib import Path
-from typing import TYPE_CHECKING, Annotated, Any, Concatenate, NoReturn, ParamSpec, TypeVar, get_type_hints
+from typing import TYPE_CHECKING, Annotated, Any, Concatenate, NoReturn, get_type_hints
 
 import typer
 
@@ -39,9 +39,6 @@ if TYPE_CHECKING:
     from nodes.clients.api import Network
     from nodes.clients.company import Visit
     from nodes.clients.objects import ApiObject, Point, Reservation
-
-T = TypeVar("T", bound="ApiObject")
-P = ParamSpec("P")
 
 
 class ExitCode(IntEnum):
@@ -161,7 +158,7 @@ class Settings:
     json: bool = False
     is_driver_from_environment: bool = False
 
-    def with_defaults(self, defaults: "Settings | None") -> "Settings":
+    def with_defaults(self, defaults: Settings | None) -> Settings:
         """Return the settings with missing values taken from ``defaults``, the options before the subcommand."""
         if defaults is None:
             return self
@@ -235,7 +232,7 @@ def localizer_from(settings: Settings) -> Localizer:
     return Localizer(language)
 
 
-def open_network(settings: Settings) -> "Network":
+def open_network(settings: Settings) -> Network:
     """Return an API client for the nodes in the settings. Raises ``BadInput``."""
     from nodes.clients.api import Network
     from nodes.clients.http_client import HttpClient, RetryPolicy, Token
@@ -256,7 +253,7 @@ def is_asked(yes: bool) -> bool:
 class CommandContext:
     """First argument of every command's function: the settings, the API client, and methods for printing results."""
 
-    def __init__(self, settings: Settings, network: "Network") -> None:
+    def __init__(self, settings: Settings, network: Network) -> None:
         self.settings = settings
         self.network = network
         self.localizer = localizer_from(settings)
@@ -271,24 +268,24 @@ class CommandContext:
         """Return the driver's id: the option, else the token's driver, else the login name."""
         return await resolve_driver(self.settings.driver, self.network)
 
-    async def learn_tariff(self, item: "Point | Reservation") -> None:
+    async def learn_tariff(self, item: Point | Reservation) -> None:
         """Read the tariff of an item that is about to be printed as text."""
         from nodes.clients.tariff_api import learn_tariffs
 
         if not self.json:
             await learn_tariffs(self.network, self.localizer.tariffs, [item])
 
-    def print_object(self, item: "ApiObject", text: str) -> None:
+    def print_object(self, item: ApiObject, text: str) -> None:
         """Print an object as JSON, or else print ``text``. Then print the warnings in the object."""
         self.print_line(json_line(item.raw) if self.json else text)
         self.print_warnings(item)
 
-    def print_warnings(self, item: "ApiObject") -> None:
+    def print_warnings(self, item: ApiObject) -> None:
         """Print the warnings that a node has included in an object."""
         for warning in item.raw.get("warnings") or ():
             self.warn(plain(warning))
 
-    def print_list(
+    def print_list[T: ApiObject](
         self,
         items: Sequence[T],
         errors: Iterable[ClientError],
@@ -340,7 +337,7 @@ class CommandContext:
         if errors:
             raise errors[-1]
 
-    def end_change(self, visit: "Visit[Any]", *, arrives_by_itself: bool = False) -> None:
+    def end_change(self, visit: Visit[Any], *, arrives_by_itself: bool = False) -> None:
         """Say where a change of several nodes was made, and what becomes of the change at each other node.
 
         Raises unless the change is made at all nodes, or ``arrives_by_itself`` at the nodes that are away.
@@ -370,7 +367,7 @@ class CommandContext:
         return Console(highlight=False, markup=False, emoji=False)
 
 
-CommandFunction = Callable[Concatenate[CommandContext, P], Awaitable[None]]
+type CommandFunction[**P] = Callable[Concatenate[CommandContext, P], Awaitable[None]]
 
 
 def add_command(app: typer.Typer, function: CommandFunction[...], name: str | None = None) -> None:

@@ -104,7 +104,7 @@ async def _contact(
         context.fail_if_missing(visit.unrefused().missing)
 
 
-def _contact_line(node_id: str, contact: "Contact") -> str:
+def _contact_line(node_id: str, contact: Contact) -> str:
     parts = [contact.email or "no address", contact.language]
     if contact.staff_number:
         parts.append(f"staff number: {contact.staff_number}")
@@ -226,7 +226,7 @@ async def _erasure(context: CommandContext, name: _Name) -> None:
     _print_erasure(context, await context.network.get(Erasure, "/v1/erasures", driver_id=name))
 
 
-def _print_erasure(context: CommandContext, erasure: "Erasure", *, has_begun_now: bool = False) -> None:
+def _print_erasure(context: CommandContext, erasure: Erasure, *, has_begun_now: bool = False) -> None:
     def said(word: str, **values: str) -> str:
         return context.localizer(key, **values) if find_text(key := f"erasure.{word}") else plain(word)
 
@@ -251,7 +251,7 @@ async def _notify(
     context.print_object(notice, context.localizer(key))
 
 
-def _drivers_table(drivers: "Iterable[Driver]", localizer: Localizer, _now_ms: int) -> Table:
+def _drivers_table(drivers: Iterable[Driver], localizer: Localizer, _now_ms: int) -> Table:
     table = _table(localizer, "name", "driver_devices", "driver_cards", "state")
     for driver in drivers:
         devices = sum(device.signed_in_ms is not None for device in driver.devices)
@@ -260,7 +260,7 @@ def _drivers_table(drivers: "Iterable[Driver]", localizer: Localizer, _now_ms: i
     return table
 
 
-def _devices_table(devices: "Iterable[Device]", localizer: Localizer, now_ms: int) -> Table:
+def _devices_table(devices: Iterable[Device], localizer: Localizer, now_ms: int) -> Table:
     table = _table(localizer, "id", "name", "device_since", "device_until")
     for device in devices:
         since = (

@@ -83,7 +83,7 @@ async def import_drivers(
         await _invite(context, drivers, known, url, mail=mail)
 
 
-def _read(file: Path) -> "DriverTable":
+def _read(file: Path) -> DriverTable:
     from nodes.features.driver_files.table import read_drivers
     from nodes.util.documents import DocumentError
 
@@ -93,7 +93,7 @@ def _read(file: Path) -> "DriverTable":
         raise BadInput("bad.document", reason=error) from error
 
 
-async def _read_nodes(network: "Network") -> list[_NodeData]:
+async def _read_nodes(network: Network) -> list[_NodeData]:
     """Return the data of all nodes. Raises if a node is missing, because that node may have other holders for the cards."""
     from nodes.clients.company import visit_company
 
@@ -111,7 +111,7 @@ async def _read_nodes(network: "Network") -> list[_NodeData]:
     return list((await visit_company(network, read_node)).complete().values())
 
 
-def _known_drivers(drivers: list["Driver"], nodes: list[_NodeData]) -> "KnownDrivers":
+def _known_drivers(drivers: list[Driver], nodes: list[_NodeData]) -> KnownDrivers:
     from nodes.features.driver_files.plan import KnownDrivers
 
     known = KnownDrivers(driver.id for driver in drivers)
@@ -123,7 +123,7 @@ def _known_drivers(drivers: list["Driver"], nodes: list[_NodeData]) -> "KnownDri
     return known
 
 
-def _compare(drivers: list["PlannedDriver"], node: _NodeData) -> _Additions:
+def _compare(drivers: list[PlannedDriver], node: _NodeData) -> _Additions:
     """Return the contacts, cards and group members of the planned drivers that a node lacks."""
     additions = _Additions(node.node_id, groups=node.groups)
     members = {name: set(group["drivers"]) for name, group in node.groups.items()}
@@ -140,7 +140,7 @@ def _compare(drivers: list["PlannedDriver"], node: _NodeData) -> _Additions:
     return additions
 
 
-async def _write(network: "Network", additions: _Additions) -> None:
+async def _write(network: Network, additions: _Additions) -> None:
     """Write the additions to a node. Cards and groups are written conditionally, to keep concurrent changes."""
     from nodes.clients.driver_api import contact_path
 
@@ -171,7 +171,7 @@ def _report(context: CommandContext, additions: _Additions, *, dry_run: bool) ->
 
 
 async def _invite(
-    context: CommandContext, drivers: list["PlannedDriver"], known: list["Driver"], url: str | None, *, mail: bool
+    context: CommandContext, drivers: list[PlannedDriver], known: list[Driver], url: str | None, *, mail: bool
 ) -> None:
     """Invite the drivers without a device. A link that can't be mailed is printed, so that nobody is left out."""
     from nodes.clients.driver_api import Invitation

@@ -20,7 +20,7 @@ New = Annotated[
 
 async def check_name(
     context: CommandContext, typed: str, *, is_new: bool = False
-) -> tuple[str, list["Driver"], list[ClientError]]:
+) -> tuple[str, list[Driver], list[ClientError]]:
     """Return the name to use, the drivers with the same or a similar name, and the errors of missing nodes.
 
     Raises ``BadInput`` if only different spellings are found, unless ``is_new``.
@@ -48,7 +48,7 @@ def _chosen(typed: str, similar: Sequence[str], *, is_new: bool) -> str:
     return name
 
 
-async def find_drivers(context: CommandContext, **query: str | None) -> tuple[list["Driver"], list[ClientError]]:
+async def find_drivers(context: CommandContext, **query: str | None) -> tuple[list[Driver], list[ClientError]]:
     """Return the drivers of all nodes that fit a query of ``/v1/drivers``, and the errors of missing nodes."""
     from nodes.clients.driver_api import Driver
 

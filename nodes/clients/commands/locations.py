@@ -114,11 +114,11 @@ def _path(location_id: str) -> str:
     return f"/v1/locations/{quote(location_id, safe='')}"
 
 
-async def _published(context: CommandContext, node_id: str | None) -> "list[Json]":
+async def _published(context: CommandContext, node_id: str | None) -> list[Json]:
     return [item async for page in context.network.pages("/v1/locations", node=node_id) for item in page["items"]]
 
 
-def _print(context: CommandContext, locations: "list[Json]") -> None:
+def _print(context: CommandContext, locations: list[Json]) -> None:
     table = _table(context.localizer, "id", "address", "points")
     for location in locations:
         definition = location["definition"]

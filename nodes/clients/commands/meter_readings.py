@@ -32,7 +32,7 @@ async def readings(context: CommandContext, session: SessionArgument) -> None:
             context.print_line(line)
 
 
-def _readings_table(found: "Readings", localizer: Localizer, now_ms: int) -> Table:
+def _readings_table(found: Readings, localizer: Localizer, now_ms: int) -> Table:
     """Return a row for each reading and each change of state."""
     table = _table(localizer, "window", "energy", "power", "reading.current", "reading.soc", "state")
     readings_at = {reading.at_ms: reading for reading in found.readings}
@@ -51,7 +51,7 @@ def _readings_table(found: "Readings", localizer: Localizer, now_ms: int) -> Tab
     return table
 
 
-def _signed_lines(signed: "SignedValues", localizer: Localizer) -> list[str]:
+def _signed_lines(signed: SignedValues, localizer: Localizer) -> list[str]:
     if signed.verdict is None:
         return []
     lines = ["", localizer.named("signed", signed.verdict)]

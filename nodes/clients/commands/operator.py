@@ -211,7 +211,7 @@ async def fault(
     _print_changed(context, await operator.report_fault(check_point_id(point), what or "", key=key))
 
 
-async def _warn_if_far(context: CommandContext, point: "Point") -> None:
+async def _warn_if_far(context: CommandContext, point: Point) -> None:
     """Warn if a point is far from all other points, since the position may be wrong.
 
     The point stays saved in any case.
@@ -233,7 +233,7 @@ async def _warn_if_far(context: CommandContext, point: "Point") -> None:
         context.warn(context.localizer("far_swapped" if is_swapped else "far", km=_FAR_KM, at=f"{lon},{lat}"))
 
 
-def _print_changed(context: CommandContext, point: "Point") -> None:
+def _print_changed(context: CommandContext, point: Point) -> None:
     from nodes.clients.objects import affected_reservations
 
     text = point_sheet(point, context.localizer, context.now_ms).plain

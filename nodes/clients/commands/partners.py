@@ -276,7 +276,7 @@ def _path(partner: str) -> str:
 
 
 async def _change(
-    context: CommandContext, partner: str, server: str | None, change: "Callable[[str], Awaitable[Partner]]"
+    context: CommandContext, partner: str, server: str | None, change: Callable[[str], Awaitable[Partner]]
 ) -> None:
     """Change an agreement at the named node, or else at each of the company's nodes that knows the partner."""
     from nodes.clients.company import visit_company
@@ -289,7 +289,7 @@ async def _change(
     context.end_change(visit)
 
 
-def _print(context: CommandContext, partners: list["Partner"]) -> None:
+def _print(context: CommandContext, partners: list[Partner]) -> None:
     localizer = context.localizer
     for partner in partners:
         name = plain(f"{partner.node} ({partner.company})" if partner.company else partner.node)
@@ -305,7 +305,7 @@ def _print(context: CommandContext, partners: list["Partner"]) -> None:
         context.print_line(localizer("no_partners"))
 
 
-def _print_party(context: CommandContext, party: "Json") -> None:
+def _print_party(context: CommandContext, party: Json) -> None:
     localizer = context.localizer
     unconfirmed = party["unconfirmed_cdrs"]
     refused = party["refused_cdrs"]
@@ -325,7 +325,7 @@ def _print_party(context: CommandContext, party: "Json") -> None:
 
 async def read_statement(
     context: CommandContext, partner: str | None, month: str | None, server: str | None
-) -> "Statement":
+) -> Statement:
     """Return a node's statement of a month, and print its notes as warnings."""
     from nodes.clients.partner_api import Statement
 

@@ -81,7 +81,7 @@ def _local(at_ms: int, zone: tzinfo, form: str) -> str:
     return datetime.fromtimestamp(at_ms / 1000, zone).strftime(form)
 
 
-def _row(name: str, found: "FiguresAnswer", localizer: Localizer) -> list[Text]:
+def _row(name: str, found: FiguresAnswer, localizer: Localizer) -> list[Text]:
     revenue = "\n".join(localizer.money(total.incl_minor, total.currency) for total in found.revenue)
     share = "–" if found.utilisation is None else f"{localizer.number(100 * found.utilisation, 1)} %"
     return [Text(cell) for cell in (name, str(found.charges), localizer.energy(found.energy_wh), revenue or "–", share)]

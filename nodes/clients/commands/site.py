@@ -29,7 +29,7 @@ _Kw = Annotated[str | None, typer.Option(metavar="KW", help="The limit in kW, on
 _Amperes = Annotated[str | None, typer.Option(metavar="A", help="The limit in amperes on each phase.")]
 
 
-def _sites(context: CommandContext, site_id: str | None = None) -> "Sites":
+def _sites(context: CommandContext, site_id: str | None = None) -> Sites:
     """Return the client for sites.
 
     ``site_id`` must name the site's node, because any of several nodes may get the request.
@@ -214,7 +214,7 @@ async def _check(context: CommandContext, site: _Site) -> None:
         context.print_line(localizer("check.none"))
 
 
-def read(file: Path) -> "Document":
+def read(file: Path) -> Document:
     """Read a file that a command names."""
     from nodes.util.documents import DocumentError, read_document
 
@@ -224,7 +224,7 @@ def read(file: Path) -> "Document":
         raise BadInput("bad.document", reason=error) from error
 
 
-def _site_in(document: "Document") -> tuple[tuple[str | int, ...], dict[str, Any]]:
+def _site_in(document: Document) -> tuple[tuple[str | int, ...], dict[str, Any]]:
     """Return the path of the only site in a file, and the site's definition. Raises ``BadInput``."""
     match document.data:
         case {"sites": [dict(definition)]}:
@@ -249,14 +249,14 @@ def _signed_thousandths(text: str) -> int:
     return -parse_thousandths(text[1:]) if text.startswith("-") else parse_thousandths(text)
 
 
-def _print(context: CommandContext, site: "SiteRecord") -> None:
+def _print(context: CommandContext, site: SiteRecord) -> None:
     if context.json:
         context.print_line(json_line(site.raw))
     else:
         context.print_tables(_sites_table([site], context.localizer, context.now_ms))
 
 
-def _sites_table(sites: "Iterable[SiteRecord]", localizer: Localizer, now_ms: int) -> Table:
+def _sites_table(sites: Iterable[SiteRecord], localizer: Localizer, now_ms: int) -> Table:
     table = _table(localizer, "site", "site_limit", "owned", "scheduler", "grid_limits")
     for site in sites:
         grid_limits = (
@@ -269,7 +269,7 @@ def _sites_table(sites: "Iterable[SiteRecord]", localizer: Localizer, now_ms: in
     return table
 
 
-def _limit_text(limited: "SiteRecord | GridLimit", localizer: Localizer) -> str:
+def _limit_text(limited: SiteRecord | GridLimit, localizer: Localizer) -> str:
     amperes = None if limited.limit_a is None else f"3 × {limited.limit_a:g} A".replace(".", localizer.separator)
     return ", ".join(filter(None, (amperes, None if limited.limit_w is None else localizer.power(limited.limit_w))))
 

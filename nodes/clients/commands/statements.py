@@ -83,7 +83,7 @@ async def _show(
         _print_statement(context, statement, partner)
 
 
-def _print_statement(context: CommandContext, statement: "Statement", partner: str | None) -> None:
+def _print_statement(context: CommandContext, statement: Statement, partner: str | None) -> None:
     localizer = context.localizer
     for side in ("receivable", "payable") if partner else ("payable",):
         amounts = [
@@ -101,7 +101,7 @@ def _print_statement(context: CommandContext, statement: "Statement", partner: s
             _print_providers(context, statement)
 
 
-def _print_providers(context: CommandContext, statement: "Statement") -> None:
+def _print_providers(context: CommandContext, statement: Statement) -> None:
     """Print each provider's part of the amount owed, if the partner is a platform with several providers."""
     localizer = context.localizer
     by_provider = statement.raw.get("receivable_by_provider", {})
@@ -185,7 +185,7 @@ async def _withdraw(context: CommandContext, bill: _Bill, server: _Server = None
     await _set_dispute(context, "DELETE", bill, None, {"node": server, "issued_ms": issued_ms})
 
 
-async def _set_dispute(context: CommandContext, method: str, bill: str, body: "Json | None", query: "Json") -> None:
+async def _set_dispute(context: CommandContext, method: str, bill: str, body: Json | None, query: Json) -> None:
     _bills(context, bill)  # checks the id
     reply = await context.network.client.ask(method, f"/v1/statements/disputes/{bill}", body=body, query=query)
     state = context.localizer("statement.disputed" if body else "statement.withdrawn")

@@ -25,7 +25,7 @@ if TYPE_CHECKING:
 _NAME_WIDTH = 24
 
 
-def points_table(points: "Iterable[Point]", localizer: Localizer, now_ms: int) -> Table:
+def points_table(points: Iterable[Point], localizer: Localizer, now_ms: int) -> Table:
     """Return a table of points, two lines each; with distances, if the points were searched near a position."""
     shown = list(points)
     table = _table(localizer, "point", "status", "power", "kwh_price")
@@ -45,7 +45,7 @@ def points_table(points: "Iterable[Point]", localizer: Localizer, now_ms: int) -
 
 
 def reservations_table(
-    reservations: "Iterable[Reservation]",
+    reservations: Iterable[Reservation],
     localizer: Localizer,
     now_ms: int,
     time_zones: Mapping[str, str | None] = MappingProxyType({}),
@@ -69,7 +69,7 @@ def reservations_table(
     return table
 
 
-def sessions_table(sessions: "Iterable[Session]", localizer: Localizer, now_ms: int) -> Table:
+def sessions_table(sessions: Iterable[Session], localizer: Localizer, now_ms: int) -> Table:
     """Return a table of charging sessions."""
     table = _table(localizer, "charge", "started", "status", "energy", "cost")
     notes = []
@@ -89,7 +89,7 @@ def sessions_table(sessions: "Iterable[Session]", localizer: Localizer, now_ms: 
     return table
 
 
-def nodes_table(nodes: "Iterable[KnownNode]", localizer: Localizer, now_ms: int) -> Table:
+def nodes_table(nodes: Iterable[KnownNode], localizer: Localizer, now_ms: int) -> Table:
     """Return a table of nodes."""
     table = _table(localizer, "node", "state", "owned", "lag", "since", "reason")
     for node in nodes:
@@ -104,7 +104,7 @@ def nodes_table(nodes: "Iterable[KnownNode]", localizer: Localizer, now_ms: int)
     return table
 
 
-def stations_table(stations: "Iterable[Station]", localizer: Localizer, now_ms: int) -> Table:
+def stations_table(stations: Iterable[Station], localizer: Localizer, now_ms: int) -> Table:
     """Return a table of charging stations, with a line for each connector."""
     table = _table(localizer, "station", "status", "connectors", "model")
     for station in stations:
@@ -125,14 +125,14 @@ def stations_table(stations: "Iterable[Station]", localizer: Localizer, now_ms: 
     return table
 
 
-def card_status(card: "Card", localizer: Localizer) -> Text:
+def card_status(card: Card, localizer: Localizer) -> Text:
     """Return whether a card can charge, which also depends on its driver."""
     if card.status == "ACCEPTED" and card.driver_blocked:
         return Text(localizer("card_of_blocked"), "red")
     return Text(localizer.named("card", card.status), "green" if card.status == "ACCEPTED" else "red")
 
 
-def cards_table(cards: "Iterable[Card]", localizer: Localizer, now_ms: int) -> Table:
+def cards_table(cards: Iterable[Card], localizer: Localizer, now_ms: int) -> Table:
     """Return a table of drivers' cards."""
     table = _table(localizer, "card", "driver", "status", "expires", "card_group", "card_at_once")
     for card in cards:
@@ -147,7 +147,7 @@ def cards_table(cards: "Iterable[Card]", localizer: Localizer, now_ms: int) -> T
     return table
 
 
-def _price(item: "Point | Reservation", localizer: Localizer) -> Text:
+def _price(item: Point | Reservation, localizer: Localizer) -> Text:
     """Return a cell with the price per kWh and, on a second line, the name of the tariff, which may have further
     prices.
     """

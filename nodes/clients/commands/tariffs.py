@@ -31,7 +31,7 @@ _Group = Annotated[str, typer.Argument(metavar="GROUP", help="The group's name, 
 _Drivers = Annotated[list[str], typer.Argument(metavar="DRIVER...", help="Drivers' ids.")]
 
 
-def _api(context: CommandContext, name: str | None = None) -> "Tariffs":
+def _api(context: CommandContext, name: str | None = None) -> Tariffs:
     """Return the client for tariffs.
 
     ``name`` must begin with a node's id, because any of several nodes may get the request.
@@ -192,11 +192,11 @@ async def _quote(
     context.print_object(quote, "\n".join(lines))
 
 
-def _print(context: CommandContext, tariff: "Tariff") -> None:
+def _print(context: CommandContext, tariff: Tariff) -> None:
     context.print_list([tariff], (), _tariffs_table, "no_tariffs")
 
 
-def _tariffs_table(tariffs: "Iterable[Tariff]", localizer: Localizer, now_ms: int) -> Table:
+def _tariffs_table(tariffs: Iterable[Tariff], localizer: Localizer, now_ms: int) -> Table:
     table = _table(localizer, "tariff_version", "price", "owned")
     for tariff in tariffs:
         made = filter(None, (localizer.moment(tariff.created_ms, now_ms), plain(tariff.created_by or "")))
@@ -266,11 +266,11 @@ async def _delete_group(context: CommandContext, group: _Group) -> None:
     context.print_object(deleted, context.localizer("site_deleted", site=group))
 
 
-def _print_group(context: CommandContext, group: "Group") -> None:
+def _print_group(context: CommandContext, group: Group) -> None:
     context.print_list([group], (), _groups_table, "no_groups")
 
 
-def _groups_table(groups: "Iterable[Group]", localizer: Localizer, _now_ms: int) -> Table:
+def _groups_table(groups: Iterable[Group], localizer: Localizer, _now_ms: int) -> Table:
     table = _table(localizer, "card_group", "group_drivers")
     for group in groups:
         members = ", ".join(map(plain, group.drivers)) or "–"

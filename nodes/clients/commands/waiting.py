@@ -21,14 +21,14 @@ AnyOption = Annotated[bool, typer.Option("--any", help="Take any point of the sa
 WaitOption = Annotated[bool, typer.Option("--wait", help="If nothing is free, wait in line.")]
 
 
-def waiting_api(context: CommandContext) -> "Waiting":
+def waiting_api(context: CommandContext) -> Waiting:
     """Return the client for waiting lists. The import is deferred, because ``--help`` doesn't need the client."""
     from nodes.clients.waiting_api import Waiting
 
     return Waiting(context.network)
 
 
-async def find_place(context: CommandContext, point_id: str, is_any: bool) -> "Json":
+async def find_place(context: CommandContext, point_id: str, is_any: bool) -> Json:
     """Return the place that a point's id and ``--any`` stand for. Raises ``BadInput``."""
     from nodes.clients.waiting_api import any_point_like
 

@@ -3,7 +3,6 @@
 from collections.abc import Awaitable, Callable
 from contextlib import suppress
 from dataclasses import dataclass, replace
-from typing import Generic, TypeVar
 
 from rich.text import Text
 from textual import work
@@ -17,7 +16,6 @@ from nodes.clients.output import Localizer, plain
 from nodes.clients.terminal.widgets import Dialog, show_text, text_widget
 from nodes.clients.times import local_time, now_ms, parse_duration_ms, parse_time_ms
 
-T = TypeVar("T")
 _WAITABLE = frozenset({"site-full", "window-taken", "others-waiting"})
 """The refusals after which a driver can wait."""
 
@@ -34,7 +32,7 @@ class WindowRequest:
     wait: bool = False
 
 
-class BookingScreen(Dialog[T], Generic[T]):
+class BookingScreen[T](Dialog[T]):
     """Dialog that asks for a window and passes the window to ``send``. Returns the result, or None if the user leaves.
 
     ``start`` and ``length`` are the initial texts of the fields, and ``label`` is the text of the submit button. If

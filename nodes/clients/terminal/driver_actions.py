@@ -2,7 +2,7 @@
 
 import asyncio
 from collections.abc import Awaitable, Callable
-from typing import Any, TypeVar
+from typing import Any
 
 from nodes.clients.api import Network, StopRequest
 from nodes.clients.descriptions import outcome_text, price_of
@@ -18,8 +18,6 @@ from nodes.clients.terminal.panes import TripPane
 from nodes.clients.terminal.state import STOPS_MAX, AppState
 from nodes.clients.times import local_time, next_minute_ms, now_ms
 from nodes.clients.waiting_api import Waiting, any_point_like
-
-T = TypeVar("T")
 
 _DEFAULT_DURATION = "30m"
 _DEFAULT_CHARGE = "2h"
@@ -52,7 +50,7 @@ class Actions:
         """Ask the user a yes-no question."""
         return await self.choose(question, ("yes", self._localizer("yes"))) == "yes"
 
-    async def call(self, request: Awaitable[T]) -> T | None:
+    async def call[T](self, request: Awaitable[T]) -> T | None:
         """Return the result of an API call. On failure, show the error, refresh the state and return None."""
         try:
             return await request
@@ -302,7 +300,7 @@ async def resolve_user(option: str | None, network: Network, state: AppState) ->
     while state.identity is None:
         try:
             state.identity = await network.identity()
-        except (TemporaryFailure, Unreachable):  # the status bar shows it
+        except TemporaryFailure, Unreachable:  # the status bar shows it
             await asyncio.sleep(_IDENTITY_RETRY_S)
     if option is not None or state.identity.role != "operator":
         state.driver_id = driver_of(option, state.identity)

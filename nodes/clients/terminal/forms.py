@@ -2,7 +2,6 @@
 
 from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass
-from typing import TypeVar
 
 from rich.text import Text
 from textual import work
@@ -17,7 +16,6 @@ from nodes.clients.output import Localizer, plain
 from nodes.clients.terminal.widgets import Dialog, text_widget
 from nodes.clients.times import now_ms
 
-T = TypeVar("T")
 Values = dict[str, str]
 """Text in each field of a form."""
 
@@ -65,7 +63,7 @@ class InvalidField(BadInput):
         self.field = field
 
 
-class FormScreen(Dialog[T]):
+class FormScreen[T](Dialog[T]):
     """A form that creates or changes an object, such as a point. Returns the result of ``send``, or None if the user leaves.
 
     ``values`` holds the initial texts and is updated as the user types, so that a caller can show the same input again.

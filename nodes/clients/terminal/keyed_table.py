@@ -76,7 +76,7 @@ class KeyedTable(DataTable[Text]):
         columns = zip(*(map(Text, headers), *rows.values()) if rows else (map(Text, headers),), strict=True)
         natural = tuple(max(cell.cell_len for cell in column) for column in columns)
         if tuple(headers) == self._headers and list(rows) == list(self._shown):  # don't rearrange it for narrower texts
-            natural = tuple(map(max, natural, self._natural))
+            natural = tuple(map(max, natural, self._natural, strict=False))
         room = self.scrollable_content_region.width or self.app.size.width
         widths = fit_columns([width + 2 * self.cell_padding for width in natural], flexible, room, needed)
         widths = tuple(width - 2 * self.cell_padding for width in widths)

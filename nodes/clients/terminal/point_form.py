@@ -3,7 +3,6 @@
 import re
 import unicodedata
 from collections.abc import Callable, Sequence
-from typing import TypeVar
 
 from textual.widgets import Input
 
@@ -17,8 +16,6 @@ from nodes.clients.texts import find_text
 from nodes.clients.times import duration_text, parse_duration_s
 from nodes.domain.amounts import NO_CURRENCY
 from nodes.domain.ids import is_point_id
-
-T = TypeVar("T")
 
 _SLUG_CHARS_MAX = 64
 _NEW_POINT_FIELDS = (
@@ -126,7 +123,7 @@ def change_from(point: Point, values: Values) -> PointChange:
     )
 
 
-def _parse(values: Values, name: str, parse: Callable[[str], T]) -> T:
+def _parse[T](values: Values, name: str, parse: Callable[[str], T]) -> T:
     try:
         return parse(values[name])
     except BadInput as error:

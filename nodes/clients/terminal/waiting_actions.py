@@ -1,7 +1,6 @@
 """Actions of the terminal application that leave a line, repeat a window every week, and cancel a range of days."""
 
 from collections.abc import Awaitable, Callable, Sequence
-from typing import TypeVar
 
 from nodes.clients.api import ListResult
 from nodes.clients.descriptions import outcome_text
@@ -12,8 +11,6 @@ from nodes.clients.terminal.driver_actions import Actions
 from nodes.clients.terminal.forms import ConfirmScreen, Field, FormScreen, Values
 from nodes.clients.times import now_ms
 from nodes.clients.waiting_api import DayResult, Waiting, any_point_like
-
-T = TypeVar("T")
 
 
 class WaitingActions(Actions):
@@ -80,7 +77,7 @@ class WaitingActions(Actions):
                 lines.append(outcome_text(outcome, localizer, now_ms()))
             self._report(lines)
 
-    async def _ask(
+    async def _ask[T](
         self, title: str, fields: Sequence[Field], values: Values, send: Callable[[str], Awaitable[T]]
     ) -> T | None:
         if not self._has_driver():

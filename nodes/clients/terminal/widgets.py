@@ -1,6 +1,6 @@
 """Base classes and helpers for the panes and dialogs of the terminal application."""
 
-from typing import ClassVar, TypeVar
+from typing import ClassVar
 
 from rich.text import Text
 from textual.containers import Vertical
@@ -13,7 +13,6 @@ from nodes.clients.terminal.keyed_table import KeyedTable
 from nodes.clients.terminal.state import AppState
 from nodes.clients.times import now_ms
 
-T = TypeVar("T")
 _NAMED_NODES = 2
 
 
@@ -67,7 +66,7 @@ class Pane(Vertical):
         return [self._localizer("count_missing", nodes=named)] if node_ids else []
 
 
-class Dialog(ModalScreen[T | None]):
+class Dialog[T](ModalScreen[T | None]):
     """Base class of modal dialogs above the panes. A dialog returns None if the user leaves."""
 
     def action_leave(self) -> None:

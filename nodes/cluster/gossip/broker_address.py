@@ -44,7 +44,7 @@ class BrokerAddress:
         return f"{self.host}:{self.port}"
 
     @classmethod
-    def parse(cls, url: str) -> "BrokerAddress":
+    def parse(cls, url: str) -> BrokerAddress:
         """Parse a broker's URL. Raises ``ConfigError``."""
         hint = "; write / ? # [ ] and % in a password as %2F %3F %23 %5B %5D and %25" if "@" in url else ""
         expected = "mqtt://host:port, mqtts://host:port, ws://host:port/path or wss://host:port/path"
@@ -65,7 +65,7 @@ class BrokerAddress:
         path = quote(target, safe="/?%:!$&'()*+,;=") if is_websocket else None
         return cls(parts.hostname, port, username, password, parts.scheme in ("mqtts", "wss"), path)
 
-    def with_password_of(self, file: Path) -> "BrokerAddress":
+    def with_password_of(self, file: Path) -> BrokerAddress:
         """Return the address with the password from a file. Raises ``ConfigError``."""
         try:
             return replace(self, password=read_secret(file))
@@ -73,7 +73,7 @@ class BrokerAddress:
             reason = error.strerror  # not the name, which may be the password
             raise ConfigError(f"the broker's password: cannot read --broker-password-file: {reason}") from None
 
-    def with_certificate(self, certificate: Path, key: Path | None) -> "BrokerAddress":
+    def with_certificate(self, certificate: Path, key: Path | None) -> BrokerAddress:
         """Return the address with a client certificate. Raises ``ConfigError`` if the certificate can't be used."""
         if not self.is_tls:
             raise ConfigError(f"--broker-cert needs mqtts:// or wss://, but the URL of {self.name} has no TLS")

@@ -8,7 +8,7 @@ import ssl
 import time
 from collections.abc import Callable, Sequence
 from contextlib import suppress
-from typing import Any, TypeVar, cast
+from typing import Any, cast
 
 import aiomqtt
 from aiomqtt import MqttError
@@ -42,8 +42,6 @@ _LOGIN_REFUSALS = {
 _log = logging.getLogger(__name__)
 _library_log = logging.getLogger(f"{__name__}.aiomqtt")
 _library_log.setLevel(logging.CRITICAL)  # it warns of every batch ("pending publish calls"); the bus logs failures
-
-_T = TypeVar("_T")
 
 
 class LoginRefused(MqttError):
@@ -89,7 +87,7 @@ class BrokerConnection:
     @classmethod
     def to(
         cls, address: BrokerAddress, on_message: Callable[[Message], None], limits: Limits, **options: Any
-    ) -> "BrokerConnection":
+    ) -> BrokerConnection:
         """Return a connection with the login and transport of an address, not opened yet. Raises ``OSError``."""
         return cls(
             on_message,
@@ -182,7 +180,7 @@ class BrokerConnection:
         self._paho._sock_close()
         self._socket.close()
 
-    async def _unless_ended(self, call: asyncio.Future[_T]) -> _T:
+    async def _unless_ended[T](self, call: asyncio.Future[T]) -> T:
         call.add_done_callback(_retrieve)
         try:
             either: list[asyncio.Future[Any]] = [call, self.ended]

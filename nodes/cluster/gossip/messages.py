@@ -8,7 +8,7 @@ from collections.abc import Iterable
 from datetime import UTC, datetime
 from enum import Enum
 from functools import lru_cache
-from typing import Annotated, Any, Generic, Literal, TypeVar
+from typing import Annotated, Any, Literal
 from urllib.parse import urlsplit
 
 import orjson
@@ -23,8 +23,6 @@ from nodes.domain.reservation import ReservationStatus
 from nodes.domain.session import SessionStatus
 from nodes.responses.record_json import json_bytes
 from nodes.responses.record_models import ModelOf, TypedAs, or_none
-
-D = TypeVar("D", bound=BaseModel)
 
 _COUNT_MAX = 2**53 - 1
 Count = Annotated[int, Field(ge=0, le=_COUNT_MAX)]
@@ -44,7 +42,7 @@ class Strict(BaseModel):
     model_config = ConfigDict(strict=True, extra="ignore", frozen=True, defer_build=True)
 
 
-def read_strictly(model: type[D], text: bytes) -> D:
+def read_strictly[D: BaseModel](model: type[D], text: bytes) -> D:
     """Parse JSON into a model. Raises ``ValueError``.
 
     pydantic's own parser would copy an object once for each missing member.
@@ -250,7 +248,7 @@ _Line = Annotated[str, Field(min_length=1, max_length=200, pattern=r"^[^\r\n]*$"
 """Text of a single line. A line break would end an event in the streams that relay the text."""
 
 
-class Event(Strict, Generic[D]):
+class Event[D: BaseModel](Strict):
     """A CloudEvents envelope."""
 
     specversion: Literal["1.0"]

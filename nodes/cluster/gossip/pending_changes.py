@@ -70,7 +70,7 @@ class PendingPointChanges:
                 self._session(event.session_id, event.status, seq, event.energy_wh)
         self._trim(limit)
 
-    def follow(self, later: "PendingPointChanges", limit: int) -> None:
+    def follow(self, later: PendingPointChanges, limit: int) -> None:
         """Add later changes."""
         self.reservations |= later.reservations
         self.sessions |= later.sessions

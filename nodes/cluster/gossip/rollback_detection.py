@@ -124,5 +124,5 @@ class RollbackDetector:
         try:
             response = await self._peers.ask(node.node_id, node.url, request, self._limits.fork_check_ms)
             return read_strictly(ConfirmedPosition, response.body) if response.status == 200 else None
-        except (RequestError, ValueError):
+        except RequestError, ValueError:
             return None

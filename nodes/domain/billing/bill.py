@@ -117,7 +117,7 @@ class Corrections:
         """Return the energy to bill."""
         return metered_wh + self.assigned_wh if self.energy_wh is None else self.energy_wh
 
-    def more(self, assigned_wh: int) -> "Corrections":
+    def more(self, assigned_wh: int) -> Corrections:
         """Return the corrections after further energy was assigned."""
         energy_wh = None if self.energy_wh is None else self.energy_wh + assigned_wh
         return replace(self, energy_wh=energy_wh, assigned_wh=self.assigned_wh + assigned_wh)

@@ -31,7 +31,7 @@ class RetentionState:
     jumped_ms: Millis | None = None
     """The time at which the clock was found far ahead of ``clock_ms``."""
 
-    def at(self, now_ms: int, jump_ms: int) -> "RetentionState":
+    def at(self, now_ms: int, jump_ms: int) -> RetentionState:
         """Return the state after a check of the clock.
 
         A clock that has jumped by more than ``jump_ms`` is believed once it has run for another ``jump_ms``.

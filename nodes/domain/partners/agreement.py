@@ -76,7 +76,7 @@ class Partner:
         """
         return 1000 * min((side or Terms()).offline_cards_s for side in (self.own, self.theirs))
 
-    def is_of_company(self, other: "Partner") -> bool:
+    def is_of_company(self, other: Partner) -> bool:
         """Whether two partners belong to one company: each partner lists the other among its company's nodes."""
         return self.id == other.id or (_names_as_own_node(self, other) and _names_as_own_node(other, self))
 

@@ -75,11 +75,11 @@ class PartnerBill:
         """The id of the authorization that the bill has used up."""
         return self.spent and self.spent.partition(" ")[0]
 
-    def disputed(self, reason: str | None) -> "PartnerBill":
+    def disputed(self, reason: str | None) -> PartnerBill:
         """Return the copy with ``reason`` as its dispute. None ends the dispute."""
         return self if reason == self.dispute else replace(self, dispute=reason, is_told=False)
 
-    def refused(self, reason: str) -> "PartnerBill":
+    def refused(self, reason: str) -> PartnerBill:
         """Return the copy, marked as disputed and not owed."""
         return replace(self.disputed(reason), is_refused=True)
 

@@ -101,7 +101,7 @@ class Authorization:
     tariff_digest: Annotated[str | None, Layout(since=15)] = None
     """The digest of the confirmed tariff, as it was published."""
 
-    def at(self, point: PublishedPoint | None) -> "Authorization":
+    def at(self, point: PublishedPoint | None) -> Authorization:
         """Return the authorization with the power and the price that its point has now."""
         if point is None:
             return self
@@ -114,7 +114,7 @@ class Authorization:
             is_price_published=True,
         )
 
-    def joined(self, earlier: "Authorization") -> "Authorization":
+    def joined(self, earlier: Authorization) -> Authorization:
         """Return the authorization, extended to the times of an earlier authorization for the same booking."""
         from_ms = None if earlier.from_ms is None or self.from_ms is None else min(earlier.from_ms, self.from_ms)
         return replace(self, from_ms=from_ms, until_ms=max(earlier.until_ms, self.until_ms))

@@ -135,7 +135,7 @@ def overcharge(bill: Bill, tariff: Tariff | None) -> str | None:
         periods = [period.period() for period in bill.periods]
         try:
             due_minor = price(tariff, periods, bill.time_zone or "UTC").incl_minor
-        except (ArithmeticError, AssertionError, LookupError, OSError, TypeError, ValueError):
+        except ArithmeticError, AssertionError, LookupError, OSError, TypeError, ValueError:
             return "it can't be priced from its tariff and periods"
     if bill.incl_minor <= due_minor + 1:
         return None

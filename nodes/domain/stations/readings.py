@@ -30,7 +30,7 @@ class Reading(NamedTuple):
     soc: int | None = None
     """State of charge in percent."""
 
-    def over(self, earlier: "Reading") -> "Reading":
+    def over(self, earlier: Reading) -> Reading:
         """Return this reading, with missing values filled in from an earlier report of the same moment."""
         return Reading(
             self.at_ms, *(old if new is None else new for new, old in zip(self[1:], earlier[1:], strict=True))

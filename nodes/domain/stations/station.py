@@ -250,7 +250,7 @@ class Card:
         """The card's key in the store."""
         return self.id_tag
 
-    def at(self, now_ms: int) -> "Card":
+    def at(self, now_ms: int) -> Card:
         """Return the card with its status at ``now_ms``, by when the card may have expired."""
         is_over = self.expires_ms is not None and self.expires_ms <= now_ms and self.status is CardStatus.ACCEPTED
         return replace(self, status=CardStatus.EXPIRED) if is_over else self

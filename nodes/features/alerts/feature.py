@@ -55,13 +55,13 @@ class AlertsFeature(AlertMonitor, Feature):
         history.eraser.text_rewriters.append(self._rewrite_texts)
         self._bill_doubts = BillDoubts(core, self, stations.registry, billing.issuer)
 
-    def routers(self, handler: "RequestHandler") -> "Iterable[APIRouter]":
+    def routers(self, handler: RequestHandler) -> Iterable[APIRouter]:
         """Return the routes for alerts and for testing webhooks."""
         from nodes.features.alerts.routes import alerts_router
 
         return [alerts_router(handler, self)]
 
-    def metrics(self) -> "Iterable[Metric]":
+    def metrics(self) -> Iterable[Metric]:
         """Return the metrics of alerts, webhooks and disks."""
         from nodes.features.alerts.metrics import alert_metrics
 

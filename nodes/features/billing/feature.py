@@ -27,13 +27,13 @@ class BillingFeature(Billing, Feature):
         ask = core.dispatcher.ask
         super().__init__(core.actor, core.store, core.clock, sites, stations, tariffs.find, core.fan_out, ask)
 
-    def routers(self, handler: "RequestHandler") -> "Iterable[APIRouter]":
+    def routers(self, handler: RequestHandler) -> Iterable[APIRouter]:
         """Return the routes for bills, charges, totals and figures."""
         from nodes.features.billing.routes import bills_router
 
         return [bills_router(handler, self)]
 
-    def metrics(self) -> "Iterable[Metric]":
+    def metrics(self) -> Iterable[Metric]:
         """Return the metrics of bills."""
         from nodes.features.billing.metrics import bill_metrics
 

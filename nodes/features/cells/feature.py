@@ -56,7 +56,7 @@ class CellsFeature(Feature):
         core.network_search.register(lambda: self.search if self.search.is_needed else None)
         core.events.durable.add(self.summaries.on_durable)
 
-    def routers(self, handler: "RequestHandler") -> "Iterable[APIRouter]":
+    def routers(self, handler: RequestHandler) -> Iterable[APIRouter]:
         """Return the routes for forwarded searches and for the summaries of map cells."""
         from nodes.features.cells.routes import cells_router
 

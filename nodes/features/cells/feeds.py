@@ -148,7 +148,7 @@ class Feeds:
             self._sort_changes()
             try:
                 await self._flush(publisher)
-            except (BusError, StoreError):  # holders ask for what they lack when this node is back
+            except BusError, StoreError:  # holders ask for what they lack when this node is back
                 publisher.failed += 1
             await self._clock.sleep_s(self._limits.feed_ms / 1000)
 

@@ -12,7 +12,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from functools import partial
 from itertools import count
-from typing import Any, NamedTuple, TypeVar
+from typing import Any, NamedTuple
 
 import orjson
 
@@ -36,9 +36,6 @@ from nodes.requests.request import Ask, Request
 from nodes.responses.problems import AREA_MISSING, error_response, problem
 from nodes.responses.response import Response, Timing
 from nodes.store.journal import Journal
-
-K = TypeVar("K")
-V = TypeVar("V")
 
 _ASK_MS = 1_000
 """Time for a node to respond before the next holder is asked. A search takes a node about a millisecond."""
@@ -309,7 +306,7 @@ class NetworkSearch:
         try:
             reply = read_reply(response.body, search)
             results.add(reply.items, reply.next_cursor, node_id, is_owner=not cells)
-        except (LookupError, TypeError, ValueError):
+        except LookupError, TypeError, ValueError:
             return error_response(PeerTimeout(node_id, "its response doesn't match the request"))
         if reply.lacks is None:
             return _NOT_HELD
@@ -320,7 +317,7 @@ _NOT_HELD = problem(AREA_MISSING, "the node does not hold the points of this are
 _NOT_LOADED = problem(AREA_MISSING, "the holders of this area have not got this node's points")
 
 
-def _remember(cache: dict[K, V], key: K, value: V) -> None:
+def _remember[K, V](cache: dict[K, V], key: K, value: V) -> None:
     """Store something about a cursor, and forget the oldest entry of a full cache."""
     cache[key] = value
     if len(cache) > _CURSORS_MAX:

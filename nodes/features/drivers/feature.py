@@ -26,7 +26,7 @@ class DriversFeature(Blocks, Feature):
         core.events.keys_given.add(self._on_keys)
         core.events.member_changed.add(self.wake)
 
-    def routers(self, handler: "RequestHandler") -> "Iterable[APIRouter]":
+    def routers(self, handler: RequestHandler) -> Iterable[APIRouter]:
         """Return the routes for signing in, and for drivers and their invitations, devices and blocks."""
         from nodes.features.drivers.routes.accounts import drivers_router
         from nodes.features.drivers.routes.sign_in import session_router
@@ -41,5 +41,5 @@ class DriversFeature(Blocks, Feature):
         """Stop passing notices on, and wait until the task has ended."""
         await self.stop()
 
-    def _on_keys(self, authenticator: "Authenticator") -> None:
+    def _on_keys(self, authenticator: Authenticator) -> None:
         authenticator.check_principal.register(self.check_principal)

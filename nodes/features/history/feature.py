@@ -57,13 +57,13 @@ class HistoryFeature(Feature):
         blocks.on_change.add(self.eraser.on_notices)
         core.replication.removed_ver.register(lambda: self.archiver.state.removed_ver)
 
-    def routers(self, handler: "RequestHandler") -> "Iterable[APIRouter]":
+    def routers(self, handler: RequestHandler) -> Iterable[APIRouter]:
         """Return the routes that export and erase a driver's data."""
         from nodes.features.history.routes import privacy_router
 
         return [privacy_router(handler, self.eraser, self._blocks, self._stations.registry)]
 
-    def metrics(self) -> "Iterable[Metric]":
+    def metrics(self) -> Iterable[Metric]:
         """Return the metrics of the archive."""
         from nodes.features.history.metrics import archive_metrics
 

@@ -19,7 +19,7 @@ class LoadTestsFeature(Feature):
     def __init__(self, core: Core) -> None:
         self.activity = ActivityLog(core)
 
-    def routers(self, handler: "RequestHandler", /) -> "Iterable[APIRouter]":
+    def routers(self, handler: RequestHandler, /) -> Iterable[APIRouter]:
         """Return the routes."""
         from nodes.features.load_tests.routes import load_tests_router
 

@@ -70,7 +70,7 @@ class MailFeature(Feature):
                 self.sender.review(reservation.point_id)
             self.sender.on_records(self._node_actor.context.line.of_driver(driver_id))
 
-    def routers(self, handler: "RequestHandler") -> "Iterable[APIRouter]":
+    def routers(self, handler: RequestHandler) -> Iterable[APIRouter]:
         """Return the routes for drivers' contacts and for the preview of a driver import."""
         from nodes.features.driver_files.routes import import_router
         from nodes.features.mail.routes import contacts_router

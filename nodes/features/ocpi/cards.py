@@ -240,8 +240,8 @@ class PartyCards:
                     break
             return [(party, task.result()) for task, party in questions.items() if task.done()]
         finally:
-            for question in questions:
-                question.cancel()
+            for task in questions:
+                task.cancel()
 
     async def _ask_after(
         self, first: asyncio.Task[Decision | None] | None, party: Party, id_tag: str, to: str | None, place: Json

@@ -141,7 +141,7 @@ class Commands:
             evses = [evse for evse in evses if evse.uid.upper() == asked.evse_uid.upper()]
         return evses[0].point_id if len(evses) == 1 else None
 
-    def _expect(self, command: str, session_id: str) -> "asyncio.Future[str]":
+    def _expect(self, command: str, session_id: str) -> asyncio.Future[str]:
         return self._responses.setdefault((command, session_id), asyncio.get_running_loop().create_future())
 
     def _on_response(self, command: str, session_id: str, status: str) -> None:
@@ -149,7 +149,7 @@ class Commands:
         if answered is not None and not answered.done():
             answered.set_result(status)
 
-    async def _result_of(self, command: str, session_id: str, answered: "asyncio.Future[str]") -> str:
+    async def _result_of(self, command: str, session_id: str, answered: asyncio.Future[str]) -> str:
         await asyncio.wait([answered], timeout=_STATION_S)
         self._responses.pop((command, session_id), None)
         if not answered.done():
@@ -157,7 +157,7 @@ class Commands:
         return "ACCEPTED" if answered.result() in ACCEPTING else "REJECTED"
 
     async def _follow_start(
-        self, name: str, asked: StartSession, session_id: str, answered: "asyncio.Future[str]"
+        self, name: str, asked: StartSession, session_id: str, answered: asyncio.Future[str]
     ) -> None:
         result = await self._result_of("start", session_id, answered)
         session = self._session(session_id)
@@ -168,7 +168,7 @@ class Commands:
         await self._send_result(name, asked.response_url, asked.token.owner, result)
 
     async def _follow_stop(
-        self, name: str, asked: StopSession, owner: str, session_id: str, answered: "asyncio.Future[str]"
+        self, name: str, asked: StopSession, owner: str, session_id: str, answered: asyncio.Future[str]
     ) -> None:
         result = await self._result_of("stop", session_id, answered)
         session = self._session(session_id)

@@ -57,17 +57,17 @@ class OcpiFeature(Ocpi, Feature):
         partners.agreements.on_ended.add(self.parties.on_ended)
         partners.books.on_change.add(self.on_bill)
 
-    def routers(self, handler: "RequestHandler") -> "Iterable[APIRouter]":
+    def routers(self, handler: RequestHandler) -> Iterable[APIRouter]:
         """Return the routes with which an operator connects outside parties and publishes locations."""
         from nodes.features.ocpi.routes.connections import connections_router
         from nodes.features.ocpi.routes.locations import locations_router
 
         return [connections_router(handler, self), locations_router(handler, self.publication)]
 
-    def applications(self) -> "Mapping[str, Callable[[], ASGIApp]]":
+    def applications(self) -> Mapping[str, Callable[[], ASGIApp]]:
         """Return the factory of the application that serves the OCPI modules under ``/ocpi/``."""
 
-        def create() -> "ASGIApp":
+        def create() -> ASGIApp:
             from nodes.features.ocpi.routes.modules import ocpi_application
 
             return ocpi_application(self._core, self)

@@ -2,14 +2,13 @@
 
 from datetime import UTC, datetime, timedelta
 from enum import IntEnum
-from typing import Annotated, Literal, TypeVar
+from typing import Annotated, Literal
 
 from pydantic import AfterValidator, BaseModel, ConfigDict, Field, StrictBool, ValidationError
 
 from nodes.domain.ocpi import EMSP, HUB
 from nodes.util.iso_time import iso_time
 
-M = TypeVar("M", bound=BaseModel)
 _EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 _MILLISECOND = timedelta(milliseconds=1)
 SECRET_PATTERN = r"^[!-~]{1,255}$"  # noqa: S105 - OCPI allows 64 characters, and some platforms use more
@@ -64,7 +63,7 @@ _Url = Annotated[str, Field(max_length=2_000)]
 _Code = Annotated[str, Field(pattern=r"^[A-Za-z0-9_]{1,40}$")]
 
 
-def read(model: type[M], data: object) -> M:
+def read[M: BaseModel](model: type[M], data: object) -> M:
     """Validate data as a model, unwrapping a list with a single item. Raises ``Refused``."""
     try:
         return model.model_validate(data[0] if isinstance(data, list) and len(data) == 1 else data)

@@ -26,7 +26,7 @@ class Price(NamedTuple):
         """The price's tariff id in OCPI, which CDRs use too."""
         return ocpi_id(self.tariff_id or flat_tariff_id(self.per_kwh_minor, self.currency))
 
-    def for_party(self, catalog: Catalog, name: str) -> "Price":
+    def for_party(self, catalog: Catalog, name: str) -> Price:
         """Return what a party's drivers pay in place of this public price."""
         if self.tariff_id is None:
             return self

@@ -51,7 +51,7 @@ class _Progress:
     pulls_of_changes: int = 0
     """Number of pulls since the last pull of the whole list."""
 
-    def from_the_start(self) -> "_Progress":
+    def from_the_start(self) -> _Progress:
         """Return the progress of the same pull before its first page."""
         return _Progress(self.from_ms, pulls_of_changes=self.pulls_of_changes)
 

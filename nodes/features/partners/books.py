@@ -21,7 +21,7 @@ from nodes.features.partners.contracts import Contracts
 from nodes.features.partners.disputes import Disputes
 from nodes.features.partners.messages import REASON_CHARS_MAX, Entry
 from nodes.features.partners.publications import Publications, digest_of, tariff_from
-from nodes.ports import Query, Store, T, Ts
+from nodes.ports import Query, Store
 from nodes.store.codec import json_text
 from nodes.store.journal import Journal
 from nodes.util.hooks import ExtensionPoint, Observers
@@ -61,12 +61,12 @@ class Books:
         self._find_tariff = find_tariff
         self._lock = asyncio.Lock()
 
-    async def read(self, query: Query[*Ts, T], *arguments: *Ts) -> T:
+    async def read[*Ts, T](self, query: Query[*Ts, T], *arguments: *Ts) -> T:
         """Run a query after all writes so far have been committed."""
         await self._journal.flushed()
         return await self._store.read(query, *arguments)
 
-    async def read_long(self, query: Query[*Ts, T], *arguments: *Ts) -> T:
+    async def read_long[*Ts, T](self, query: Query[*Ts, T], *arguments: *Ts) -> T:
         """Run a query that may take long, after all writes so far have been committed."""
         await self._journal.flushed()
         return await self._store.read_long(query, *arguments)

@@ -74,7 +74,7 @@ class PartnersFeature(Partners, Feature):
         stations.registry.other_cards.append(self.partner_cards)
         billing.issuer.on_numbered.add(self.books.enter)
 
-    def routers(self, handler: "RequestHandler") -> "Iterable[APIRouter]":
+    def routers(self, handler: RequestHandler) -> Iterable[APIRouter]:
         """Return the routes for agreements with partners, roaming and monthly statements."""
         from nodes.features.partners.routes.partners import partners_router
         from nodes.features.partners.routes.statements import statements_router

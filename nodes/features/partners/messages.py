@@ -1,7 +1,7 @@
 """Messages between partners. A partner may be dishonest, so everything that is stored or shown is validated here."""
 
 from collections.abc import Awaitable, Callable
-from typing import Annotated, Any, Self, TypeVar
+from typing import Annotated, Any, Self
 
 from pydantic import BaseModel, ConfigDict, Field, model_validator
 
@@ -153,10 +153,9 @@ class CardVouched(Message):
     contract_id: Annotated[str, Field(pattern=CONTRACT_PATTERN)] | None = None
 
 
-Reply = TypeVar("Reply", bound=Message)
-
-
-async def send(ask: Ask, partner: str, message: Message, reply: type[Reply], timeout_ms: int) -> Reply | Response:
+async def send[Reply: Message](
+    ask: Ask, partner: str, message: Message, reply: type[Reply], timeout_ms: int
+) -> Reply | Response:
     """Send a message to a partner, and return the response, or the problem if the request fails."""
     action = AskPartner(type(message).__name__, message.model_dump(mode="json"))
     response = await ask(Request(partner, action, timeout_ms=timeout_ms))

@@ -237,7 +237,7 @@ class Vouching:
         try:
             reservations = listed.json()["items"]
             _, first = min((reservation["start_ms"], str(reservation["id"])) for reservation in reservations)
-        except (LookupError, TypeError, ValueError):
+        except LookupError, TypeError, ValueError:
             return refusal
         if not is_reservation_id(first):
             return refusal

@@ -4,7 +4,7 @@ import re
 import unicodedata
 from decimal import Decimal
 from functools import lru_cache
-from typing import Literal, NamedTuple, TypeAlias
+from typing import Literal, NamedTuple
 
 from nodes.domain.point import Connector
 from nodes.features.points_files.draft import connector_from, exact
@@ -12,7 +12,7 @@ from nodes.util.documents import Plain
 from nodes.util.documents.problems import found
 from nodes.util.documents.tables import DecimalMark, Table, number, simplified
 
-Combo: TypeAlias = Literal[Connector.IEC_62196_T1_COMBO, Connector.IEC_62196_T2_COMBO]
+Combo = Literal[Connector.IEC_62196_T1_COMBO, Connector.IEC_62196_T2_COMBO]
 """The connectors that ``CCS`` alone can mean: CCS1 in North America, CCS2 in Europe."""
 
 _SEPARATORS = re.compile(r"[;|+&\n]|(?<![Gg][Bb])/|,| and | e | et | und | y ")  # GB/T is one name

@@ -68,7 +68,7 @@ def read_sites(document: Document, given: Plain, slugs: Collection[str], warning
 
 
 def import_sites(
-    entries: Sequence[SiteEntry], registry: "SiteRegistry", node_id: str, own_schedulers: Collection[str]
+    entries: Sequence[SiteEntry], registry: SiteRegistry, node_id: str, own_schedulers: Collection[str]
 ) -> None:
     """Create new sites, and replace changed sites. If this raises ``DocumentError``, nothing has changed.
 

@@ -188,7 +188,7 @@ def _is_workbook(name: str) -> bool:
     try:
         with open_file(name) as file:
             return is_workbook(file.read(8))
-    except (OSError, ValueError):  # the other readers say why
+    except OSError, ValueError:  # the other readers say why
         return False
 
 

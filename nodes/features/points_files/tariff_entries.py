@@ -66,7 +66,7 @@ class CatalogEntries:
         if problems:
             raise DocumentError(problems)
 
-    def import_into(self, tariffs: "TariffCatalog", node_id: str, was_erased: Callable[[str], object]) -> None:
+    def import_into(self, tariffs: TariffCatalog, node_id: str, was_erased: Callable[[str], object]) -> None:
         """Make new versions of the tariffs and groups whose entry has changed.
 
         If this raises ``DocumentError``, nothing has changed. A change made through the API stays for as long as the

@@ -120,7 +120,7 @@ class Reader:
             series.notes.append(summary.spike)
         return Trial(keys, series, summary)
 
-    def _sampling(self, recognition: Recognition) -> "Reader":
+    def _sampling(self, recognition: Recognition) -> Reader:
         """Return a reader of some blocks of rows from all over a large file, unless the file's rows are to be chosen."""
         rows = recognition.rows
         if len(rows) < _SAMPLED_ROWS_MIN or recognition.file.rows or recognition.file.header_line:

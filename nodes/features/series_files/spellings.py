@@ -59,7 +59,7 @@ def split_units(rows: list[Row]) -> tuple[Row | None, list[Row]]:
     units = [_unit_of(rows, at) for at in range(len(rows[0].cells))]
     if not any(units):
         return None, rows
-    bare = [Row(row.line, list(map(_without_unit, row.cells, units))) for row in rows]
+    bare = [Row(row.line, list(map(_without_unit, row.cells, units, strict=False))) for row in rows]
     return Row(rows[0].line, units), bare
 
 

@@ -261,7 +261,7 @@ class SiteController:
     async def _tell_supply(self, slot: Slot, change: ReportChargeState) -> None:
         try:
             await self._ask(Request(slot.id, change))
-        except (RequestError, StoreUnreadable):  # the point or the database is busy
+        except RequestError, StoreUnreadable:  # the point or the database is busy
             await self.clock.sleep_s(RETRY_MS[0] / 1000)
             slot.supply_w = None
             self.wake(decides=False)

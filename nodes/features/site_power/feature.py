@@ -53,13 +53,13 @@ class PowerFeature(PowerControl, Feature):
         core.dispatcher.take_over([ReadSession, FollowPower], core.dispatcher.with_deadline(self.respond))
         core.events.durable.add(self.on_durable)
 
-    def routers(self, handler: "RequestHandler") -> "Iterable[APIRouter]":
+    def routers(self, handler: RequestHandler) -> Iterable[APIRouter]:
         """Return the routes for sites, grid limits and meter values."""
         from nodes.features.site_power.routes import sites_router
 
         return [sites_router(handler, self._sites, self)]
 
-    def metrics(self) -> "Iterable[Metric]":
+    def metrics(self) -> Iterable[Metric]:
         """Return the metrics of the sites' power."""
         from nodes.features.site_power.metrics import site_metrics
 

@@ -67,7 +67,7 @@ class SiteLimits:
         self._starts, self._week = self._weekly()
         try:
             self._zone = ZoneInfo(site.time_zone) if site.time_zone else UTC
-        except (LookupError, OSError):  # stored on a machine that knew it: the worst hour of the week holds always
+        except LookupError, OSError:  # stored on a machine that knew it: the worst hour of the week holds always
             scheduled_w = _lowest(stretch.scheduled_w for stretch in self._week)
             load_w = max(stretch.load_w for stretch in self._week)
             self._zone = UTC

@@ -57,11 +57,11 @@ class Share(NamedTuple):
     tail_w: int
 
     @classmethod
-    def of(cls, power_w: int, until_ms: int | None = None, tail_w: int = 0) -> "Share":
+    def of(cls, power_w: int, until_ms: int | None = None, tail_w: int = 0) -> Share:
         """Return a share, which has an ``until_ms`` only if its power falls."""
         return cls(power_w, None, power_w) if until_ms is None or tail_w >= power_w else cls(power_w, until_ms, tail_w)
 
-    def lower(self, other: "Share") -> "Share":
+    def lower(self, other: Share) -> Share:
         """Return a share that is at no time higher than either."""
         until_ms = min((share.until_ms for share in (self, other) if share.until_ms is not None), default=None)
         return Share.of(min(self.power_w, other.power_w), until_ms, min(self.tail_w, other.tail_w))
@@ -78,7 +78,7 @@ class Slot:
     loads: Loads = ()
     least_w: int = 0
     reserved_w: int = 0
-    save: Callable[["Slot"], None] = lambda _: None
+    save: Callable[[Slot], None] = lambda _: None
     """Writes the allotment."""
     state: State = State.OFFLINE
     session: Session | None = None

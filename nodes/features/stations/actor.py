@@ -133,7 +133,7 @@ class StationHost(Protocol):
     def limit_w(self, point_id: str) -> int | None:
         """Return the power that a point's site grants the point now, or None if the point is in no site."""
 
-    def on_report(self, actor: "StationActor", report: TransactionReport, payload: Json) -> None:
+    def on_report(self, actor: StationActor, report: TransactionReport, payload: Json) -> None:
         """Called when the station has reported on a transaction, or has sent a connector's readings."""
 
     def on_car_stopped(self, point_id: str) -> None:

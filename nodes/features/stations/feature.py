@@ -47,7 +47,7 @@ class StationsFeature(StationGateway, Feature):
         self._blocks = blocks
         self._card_notices = CardNotices(self, blocks)
 
-    def routers(self, handler: "RequestHandler") -> "Iterable[APIRouter]":
+    def routers(self, handler: RequestHandler) -> Iterable[APIRouter]:
         """Return the routes for stations, cards, and sessions' readings and signed values."""
         from nodes.features.stations.routes.cards import cards_router
         from nodes.features.stations.routes.readings import readings_router
@@ -59,7 +59,7 @@ class StationsFeature(StationGateway, Feature):
             readings_router(handler, self),
         ]
 
-    def metrics(self) -> "Iterable[Metric]":
+    def metrics(self) -> Iterable[Metric]:
         """Return the metrics of stations."""
         from nodes.features.stations.metrics import station_metrics
 

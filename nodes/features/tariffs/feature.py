@@ -24,7 +24,7 @@ class TariffsFeature(TariffCatalog, Feature):
         super().__init__(core.actor, core.store, core.clock, sites)
         sites.settled.register(self.settled)  # a site may bring a tariff for its points
 
-    def routers(self, handler: "RequestHandler") -> "Iterable[APIRouter]":
+    def routers(self, handler: RequestHandler) -> Iterable[APIRouter]:
         """Return the routes for quotes, tariffs, groups of drivers and the company."""
         from nodes.features.tariffs.routes.groups import groups_router
         from nodes.features.tariffs.routes.quotes import quotes_router

@@ -94,7 +94,7 @@ class TimekeepingFeature(Feature):
             for point in self._node_actor.points():
                 self._node_actor.actors[point.id].reprice()
 
-    def routers(self, handler: "RequestHandler") -> "Iterable[APIRouter]":
+    def routers(self, handler: RequestHandler) -> Iterable[APIRouter]:
         """Return the route by which an operator confirms the clock."""
         from nodes.features.timekeeping.routes import clock_router
 

@@ -44,13 +44,13 @@ class TripsFeature(Trips, Feature):
         route_trips(core.dispatcher, self, core.actor, core.membership)
         core.events.durable.add(self.in_doubt.on_durable)
 
-    def routers(self, handler: "RequestHandler") -> "Iterable[APIRouter]":
+    def routers(self, handler: RequestHandler) -> Iterable[APIRouter]:
         """Return the routes for trips, and for the two-phase commit of their stops."""
         from nodes.features.trips.routes import stops_router, trips_router
 
         return [stops_router(handler), trips_router(handler)]
 
-    def metrics(self) -> "Iterable[Metric]":
+    def metrics(self) -> Iterable[Metric]:
         """Return the metrics of trips."""
         from nodes.features.trips.metrics import trip_metrics
 

@@ -4,7 +4,7 @@ The other node may be another company's, and any exception in a trip's task stop
 as a lost reply.
 """
 
-from typing import Annotated, TypeVar
+from typing import Annotated
 
 from pydantic import BaseModel, ConfigDict, Field
 
@@ -59,10 +59,7 @@ class _Refusal(_Reply):
     next_free_start_ms: _Millis | None = None
 
 
-Reply = TypeVar("Reply", bound=_Reply)
-
-
-def read_reply(response: Response, reply: type[Reply]) -> Reply | None:
+def read_reply[Reply: _Reply](response: Response, reply: type[Reply]) -> Reply | None:
     """Parse a response's body as the model ``reply``. Returns None if the body is invalid or too large."""
     try:
         return reply.model_validate_json(response.body) if len(response.body) <= _REPLY_BYTES_MAX else None

@@ -63,7 +63,7 @@ class StopWishBody(Body):
     end: DateTime | None = None
 
     @model_validator(mode="after")
-    def _has_one_place_and_window(self) -> "StopWishBody":
+    def _has_one_place_and_window(self) -> StopWishBody:
         if sum(place is not None for place in (self.point_id, self.any_of, self.near)) != 1:
             raise ValueError("expected one of point_id, any_of, near")
         if self.any_of is not None and len(dict.fromkeys(self.any_of)) < len(self.any_of):

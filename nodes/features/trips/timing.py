@@ -51,7 +51,7 @@ class TripTiming:
         return self.waiting(Part.WRITE if owner_of(point_id) == self._node_id else Part.FORWARD)
 
     @contextmanager
-    def waiting_with(self, other: "TripTiming") -> Iterator[None]:
+    def waiting_with(self, other: TripTiming) -> Iterator[None]:
         """Count the time within the context for the same parts as another timing."""
         self._add_up()
         before_s = other.spent_s()

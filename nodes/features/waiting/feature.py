@@ -58,13 +58,13 @@ class WaitingFeature(Entries, Feature):
         """Forget the days that a driver has used, because the driver is being erased."""
         self._node_actor.context.used_days.forget(person.name or "")
 
-    def routers(self, handler: "RequestHandler") -> "Iterable[APIRouter]":
+    def routers(self, handler: RequestHandler) -> Iterable[APIRouter]:
         """Return the routes for the waiting list, and for reservations on several days or at several points."""
         from nodes.features.waiting.routes import reservations_router, waiting_router
 
         return [reservations_router(handler, self._sites), waiting_router(handler, self)]
 
-    def metrics(self) -> "Iterable[Metric]":
+    def metrics(self) -> Iterable[Metric]:
         """Return the number of waiting entries as a gauge."""
         from nodes.core.metrics import gauge
 

@@ -38,7 +38,7 @@ class WeeklyBody(PlaceBody):
     wanted_wh: EnergyWh | None = Field(default=None, description="the energy that the driver wants on each day, in Wh")
 
     @model_validator(mode="after")
-    def _has_few_days(self) -> "WeeklyBody":
+    def _has_few_days(self) -> WeeklyBody:
         if not 0 <= (self.last_day - self.first_day).days < DAYS_MAX:
             raise ValueError(f"expected 1 to {DAYS_MAX} days from first_day to last_day")
         days = (self.first_day + timedelta(number) for number in range((self.last_day - self.first_day).days + 1))

@@ -38,7 +38,7 @@ def attribute_docstrings(cls: type) -> dict[str, str]:
     cls = getattr(cls, "__pydantic_generic_metadata__", {}).get("origin") or cls
     try:
         source = inspect.getsource(cls)
-    except (OSError, TypeError):  # made by a function, or built in
+    except OSError, TypeError:  # made by a function, or built in
         return {}
     (definition,) = ast.parse(dedent(source)).body
     assert isinstance(definition, ast.ClassDef)

@@ -32,7 +32,7 @@ class PostgresBatchWriter:
     """A ``BatchWriter`` on a connection in autocommit mode."""
 
     def __init__(
-        self, connection: "psycopg.Connection[Any]", node_id: str, epoch: int, check_commit: Callable[[], None]
+        self, connection: psycopg.Connection[Any], node_id: str, epoch: int, check_commit: Callable[[], None]
     ) -> None:
         """Create this version's function in the node's schema.
 

@@ -21,7 +21,7 @@ def parse_database_url(text: str) -> URL:
     """Parse a PostgreSQL URL. Raises ``ConfigError``, without the URL in its text: it may contain a password."""
     try:
         url = _read(text)
-    except (ArgumentError, ValueError):  # SQLAlchemy would quote what it cannot read
+    except ArgumentError, ValueError:  # SQLAlchemy would quote what it cannot read
         raise ConfigError(_UNREADABLE) from None
     if "@" in f"{url.host}{url.database}" and text.count("@") > 1:
         raise ConfigError(_UNREADABLE)  # the rest of a password with an @ would be printed as the host
@@ -37,7 +37,7 @@ def parse_database_url(text: str) -> URL:
     _load_driver()
     try:
         each_host(url)
-    except (ArgumentError, ValueError):
+    except ArgumentError, ValueError:
         raise ConfigError("--database-url: expected several hosts as host1:port1,host2:port2") from None
     return url
 

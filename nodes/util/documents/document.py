@@ -5,11 +5,13 @@ import os
 from collections.abc import Callable, Iterable
 from typing import Any
 
+from pydantic import BaseModel
+
 from nodes.util.documents.opened_files import open_file
 from nodes.util.documents.parsing import Mark, Positions, fail, json_flaw, parse_json, parse_yaml
 from nodes.util.documents.problems import DocumentError, Path, Plain, Problem, dotted, one_line
 from nodes.util.documents.text import open_text
-from nodes.util.documents.validation import Model, check
+from nodes.util.documents.validation import check
 
 BYTES_MAX = 32 * 1024 * 1024  # 20,000 OCPI locations with every optional field
 JSON_SUFFIXES = (".json", ".geojson")
@@ -30,7 +32,7 @@ class Document:
         path: str,
         data: Plain,
         positions: Positions | Callable[[], Positions],
-        base: "Document | None" = None,
+        base: Document | None = None,
     ) -> None:
         self.path = path
         self.data = data
@@ -44,7 +46,7 @@ class Document:
             self._positions = self._positions()
         return self._positions
 
-    def with_data(self, data: Plain, base: "Document | None" = None) -> "Document":
+    def with_data(self, data: Plain, base: Document | None = None) -> Document:
         """Return a document with changed data and the same positions, which stay valid for unchanged paths.
 
         ``base`` is the document extended by this document. ``locate`` looks there for paths missing from this file.
@@ -82,7 +84,7 @@ class Document:
         """Return an error with a single problem at a path."""
         return DocumentError([self.problem(path, message, on_key=on_key)])
 
-    def validate(self, model: type[Model]) -> Model:
+    def validate[Model: BaseModel](self, model: type[Model]) -> Model:
         """Return the data as an instance of the model.
 
         Raises ``DocumentError`` with every problem. An unknown key is located at the key, a missing key at the

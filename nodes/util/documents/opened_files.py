@@ -18,7 +18,7 @@ def open_file(name: str) -> BinaryIO:
 
 
 @contextmanager
-def recorded_files() -> Generator[list[str], None, None]:
+def recorded_files() -> Generator[list[str]]:
     """Provide a list that gets the name of each file that is opened, or found missing, within the context."""
     record: list[str] = []
     token = _records.set((*_records.get(), record))

@@ -12,6 +12,7 @@ import shutil
 import sys
 import traceback
 import zlib
+from annotationlib import Format
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
 from functools import cache
@@ -84,7 +85,7 @@ def address_of(function: Callable[..., Any]) -> str:
 def takes_one_argument(function: Callable[..., Any]) -> bool:
     """Whether a function can be called with a single argument."""
     try:
-        inspect.signature(function).bind(None)
+        inspect.signature(function, annotation_format=Format.FORWARDREF).bind(None)
     except TypeError:
         return False
     except ValueError:  # compiled functions may have no signature

@@ -82,7 +82,7 @@ class Positions:
 
     mark: Mark
     keys: dict[str, Mark] = field(default_factory=dict)
-    values: dict[str | int, "Positions | Mark"] = field(default_factory=dict)
+    values: dict[str | int, Positions | Mark] = field(default_factory=dict)
 
     def find(self, path: Path, *, on_key: bool = False) -> Mark | None:
         """Return the position of the value at a path; with ``on_key``, of the path's last key. None: there is no such path."""
@@ -396,7 +396,7 @@ def _yaml_events(text: str, file: str) -> Iterator[_Event]:
         fail(file, "not YAML: found a tag with an invalid escape", mark)
 
 
-def _yaml_flaw(error: "MarkedYAMLError", text: str) -> tuple[str, Mark]:
+def _yaml_flaw(error: MarkedYAMLError, text: str) -> tuple[str, Mark]:
     """Return the message and the position of a syntax error."""
     where = error.problem_mark
     mark = Lines(text).mark(where.index)  # libyaml's own line for the end of a text may not exist

@@ -5,14 +5,13 @@ import json
 import re
 from collections.abc import Iterable
 from dataclasses import dataclass
-from typing import TypeAlias
 
 from nodes.errors import RecargaError
 
-Plain: TypeAlias = "bool | int | float | str | list[Plain] | dict[str, Plain] | None"
+type Plain = bool | int | float | str | list[Plain] | dict[str, Plain] | None
 """The data of a document. Numbers are finite, whole numbers fit in 64 bits, text is valid Unicode."""
 
-Path: TypeAlias = tuple[str | int, ...]
+Path = tuple[str | int, ...]
 """The keys and indices from the root to a value; empty for the root."""
 
 WHOLE_DOCUMENT = "(document)"
@@ -58,7 +57,7 @@ class DocumentError(RecargaError):
         super().__init__(self.problems)
 
     @classmethod
-    def of(cls, file: str, line: int, column: int, path: Path, message: str) -> "DocumentError":
+    def of(cls, file: str, line: int, column: int, path: Path, message: str) -> DocumentError:
         """Return an error with a single problem; line and column from 1."""
         return cls([Problem(file, line, column, dotted(path), one_line(message))])
 

@@ -9,14 +9,14 @@ import unicodedata
 from collections.abc import Iterable
 from contextlib import suppress
 from datetime import UTC, datetime, timedelta, timezone, tzinfo
-from typing import Literal, TypeAlias
+from typing import Literal
 from zoneinfo import ZoneInfo
 
 from nodes.util.documents.problems import found
 from nodes.util.iso_time import iso_time
 
-DecimalMark: TypeAlias = Literal[".", ","]
-DateOrder: TypeAlias = Literal["dmy", "mdy"]
+DecimalMark = Literal[".", ","]
+DateOrder = Literal["dmy", "mdy"]
 """The order of day and month in a date such as ``3/2/2026``."""
 
 _NOT_SIGNS = re.compile("[^\u00a8-\u00be\u02da\u2026\u2033\u2070-\u218f]+")
@@ -277,5 +277,5 @@ def time_zone(name: str) -> tzinfo:
             return timezone(-away if offset[1] == "-" else away)
     try:
         return ZoneInfo(name)
-    except (OSError, ValueError, KeyError):  # what ZoneInfo raises for folders, bad names and unknown names
+    except OSError, ValueError, KeyError:  # what ZoneInfo raises for folders, bad names and unknown names
         raise ValueError(f"expected a time zone such as Europe/Lisbon, found {found(name)}") from None

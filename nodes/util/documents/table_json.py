@@ -34,7 +34,7 @@ class JsonTable(Table):
     nested: tuple[Path, ...] = ()
     """The paths, within an object, of the values of the last columns, which ``with_nested`` adds."""
 
-    def with_nested(self, names: Iterable[str]) -> "JsonTable":
+    def with_nested(self, names: Iterable[str]) -> JsonTable:
         """Return the table with a column for each name such as ``location.evses.0.uid`` that leads to a value in some object."""
         paths = {
             name: tuple(int(key) if key.isdecimal() else key for key in name.split("."))

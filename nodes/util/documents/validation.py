@@ -6,7 +6,7 @@ import types
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
-from typing import Annotated, Literal, TypeVar, Union, get_args, get_origin
+from typing import Annotated, Literal, Union, get_args, get_origin
 
 from pydantic import BaseModel, ValidationError
 from pydantic_core import ErrorDetails
@@ -21,8 +21,6 @@ from nodes.util.documents.problems import (
     suggestion,
     without_comma,
 )
-
-Model = TypeVar("Model", bound=BaseModel)
 
 _TYPES = {
     kind: text
@@ -85,7 +83,7 @@ class _Location:
     """The keys of the model to which the path, or the path's unknown last key, belongs."""
 
 
-def check(model: type[Model], data: Plain) -> Model | list[Finding]:
+def check[Model: BaseModel](model: type[Model], data: Plain) -> Model | list[Finding]:
     """Return the model's instance for the data, or else all findings.
 
     The data is validated as JSON, so that a strict model still takes text for an enumeration and a list for a tuple.

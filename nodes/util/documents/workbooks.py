@@ -181,7 +181,7 @@ def _fail_to_read(name: str, error: Exception) -> NoReturn:
     )
 
 
-def _table(sheet: "CalamineSheet", merged_ranges: Sequence[_CellRange], path: str) -> _Sheet | None:
+def _table(sheet: CalamineSheet, merged_ranges: Sequence[_CellRange], path: str) -> _Sheet | None:
     """Return the table of a sheet. The header is the fullest of the first rows without numbers or dates.
 
     A sheet without such a row gets the columns' numbers as its header, in line 0.

@@ -117,7 +117,7 @@ class Stage(NamedTuple):
                 if (a, b) in flowing:
                     yield max(a, time[0]), min(b, time[1], max(a, time[0]) + spare_ms)
 
-    def until_last_reading(self) -> "Stage":
+    def until_last_reading(self) -> Stage:
         """Return the stage as a bill sees the session: a charge that may still run doesn't pay for the wait."""
         return self._replace(event=self.event._replace(at_ms=self.row.metered_ms or 0), lag_ms=0)
 

@@ -199,7 +199,7 @@ class Tried:
     end_ms: int = 0
     reservation_id: str = ""
 
-    def overlaps(self, other: "Tried") -> bool:
+    def overlaps(self, other: Tried) -> bool:
         """Whether the windows overlap."""
         return self.start_ms < other.end_ms and other.start_ms < self.end_ms
 

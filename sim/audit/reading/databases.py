@@ -7,7 +7,7 @@ from functools import cache
 from itertools import chain
 from pathlib import Path
 from types import NoneType
-from typing import Any, TypeVar, get_args, get_type_hints
+from typing import Any, get_args, get_type_hints
 
 import orjson
 
@@ -174,27 +174,6 @@ def _expect(where: str, data: Any, members: dict[str, tuple[type, ...]]) -> None
             raise AuditError(f"{where}: {name} is missing or wrong: {data.get(name)!r}")
 
 
-T = TypeVar(
-    "T",
-    NodeRow,
-    PointRow,
-    ReservationRow,
-    SessionRow,
-    TripRow,
-    EntryRow,
-    SiteRow,
-    JournalRow,
-    ResponseRow,
-    TariffRow,
-    GroupRow,
-    BillRow,
-    DueRow,
-    PartnerBillRow,
-    AuthorizationRow,
-    PassRow,
-)
-
-
 def node_of(point_id: str) -> str:
     """Return the id of the node that owns a point."""
     return point_id.partition(".")[0]
@@ -293,11 +272,49 @@ def _read(path: Path, connection: sqlite3.Connection, keep: Keep) -> Database:
     tables = {name for (name,) in connection.execute("SELECT name FROM sqlite_master WHERE type = 'table'")}
     archive = attach_archive(path, connection)
 
-    def rows(name: str, row_type: type[T]) -> list[T]:
+    def rows[
+        T: (
+            NodeRow,
+            PointRow,
+            ReservationRow,
+            SessionRow,
+            TripRow,
+            EntryRow,
+            SiteRow,
+            JournalRow,
+            ResponseRow,
+            TariffRow,
+            GroupRow,
+            BillRow,
+            DueRow,
+            PartnerBillRow,
+            AuthorizationRow,
+            PassRow,
+        )
+    ](name: str, row_type: type[T]) -> list[T]:
         """Return the rows of a table that older schemas lack."""
         return list(_table(path, connection, name, row_type)) if name in tables else []
 
-    def large(name: str, row_type: type[T]) -> list[T]:
+    def large[
+        T: (
+            NodeRow,
+            PointRow,
+            ReservationRow,
+            SessionRow,
+            TripRow,
+            EntryRow,
+            SiteRow,
+            JournalRow,
+            ResponseRow,
+            TariffRow,
+            GroupRow,
+            BillRow,
+            DueRow,
+            PartnerBillRow,
+            AuthorizationRow,
+            PassRow,
+        )
+    ](name: str, row_type: type[T]) -> list[T]:
         return keep(node.id, _table(path, connection, name, row_type))
 
     books = Books(
@@ -340,7 +357,26 @@ _ROWS_AT_ONCE = 2_000
 _type_hints: Callable[[type], dict[str, Any]] = cache(get_type_hints)
 
 
-def _table(path: Path, connection: sqlite3.Connection, name: str, row_type: type[T]) -> Iterator[T]:
+def _table[
+    T: (
+        NodeRow,
+        PointRow,
+        ReservationRow,
+        SessionRow,
+        TripRow,
+        EntryRow,
+        SiteRow,
+        JournalRow,
+        ResponseRow,
+        TariffRow,
+        GroupRow,
+        BillRow,
+        DueRow,
+        PartnerBillRow,
+        AuthorizationRow,
+        PassRow,
+    )
+](path: Path, connection: sqlite3.Connection, name: str, row_type: type[T]) -> Iterator[T]:
     """Yield the rows of a table in the order of its key, with checked types.
 
     An older table may lack the last columns if these have defaults.
@@ -358,7 +394,7 @@ def _table(path: Path, connection: sqlite3.Connection, name: str, row_type: type
                 raise AuditError(f"{path}: table {name}, {columns[0]} {row[0]!r}: {columns[at]} holds {value!r}")
             if hints[columns[at]] is bool:
                 by_column[at] = [bool(value) for value in values]
-        yield from map(row_type, *by_column)
+        yield from map(row_type, *by_column, strict=False)
 
 
 def _storage_types(hint: Any) -> frozenset[type]:

@@ -19,13 +19,13 @@ class Outline:
     breaks: list[tuple[Event, Event]] = field(default_factory=list)
     """The neighbouring events between which the epoch changes, or ``ver`` doesn't rise by one."""
     event_types: set[str] = field(default_factory=set)
-    last_epoch_ms: "array[int]" = field(default_factory=_numbers)
+    last_epoch_ms: array[int] = field(default_factory=_numbers)
     """The times of the events since the epoch last changed, in order."""
-    changes_ms: "array[int]" = field(default_factory=_numbers)
+    changes_ms: array[int] = field(default_factory=_numbers)
     """The times of all events about the node's points."""
-    responses_ms: "array[int]" = field(default_factory=_numbers)
+    responses_ms: array[int] = field(default_factory=_numbers)
     """The times of the cached responses."""
-    bill_numbers: "array[int]" = field(default_factory=_numbers)
+    bill_numbers: array[int] = field(default_factory=_numbers)
     """The numbers of all bills and credits, rising."""
     credited: dict[int, str] = field(default_factory=dict)
     """The bill that each credit cancels, by the credit's number."""

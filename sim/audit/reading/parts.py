@@ -41,7 +41,7 @@ def count_parts(folder: Path) -> int:
     return 1
 
 
-def read_parts(folder: Path, on_line: OnLine, parts: int) -> Generator[tuple[AuditInput, bool], None, None]:
+def read_parts(folder: Path, on_line: OnLine, parts: int) -> Generator[tuple[AuditInput, bool]]:
     """Yield each part of a run, and whether further parts follow. Raises ``AuditError``."""
     if parts == 1:
         yield read_audit_input(folder, on_line), False

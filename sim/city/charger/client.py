@@ -190,7 +190,7 @@ class Client:
                 close_timeout=_CLOSE_MAX_S,
                 ping_interval=self._station.configuration.number("WebSocketPingInterval") or None,
             )
-        except (InvalidProxy, ImportError):  # the first quotes the password; SOCKS needs a further package
+        except InvalidProxy, ImportError:  # the first quotes the password; SOCKS needs a further package
             raise self._proxy_failed("expected http://[user:password@]host:port") from None
         except ProxyError as error:
             raise self._proxy_failed(str(error)) from error
@@ -215,7 +215,7 @@ class Client:
             raise ConnectError(message) from error
         except OSError as error:
             raise self._unreachable(error) from error
-        except (InvalidURI, ValueError):  # their texts quote the URL
+        except InvalidURI, ValueError:  # their texts quote the URL
             raise ConnectError(f"{self._shown}: expected ws://host:port/path or wss://host:port/path") from None
         if socket.subprotocol != protocol:
             await socket.close(1002, "no common subprotocol")

@@ -94,7 +94,7 @@ class MeasuredConnection(Connection):
         except TimeoutError:
             reason = "timeout"
             raise
-        except (Disconnected, asyncio.CancelledError):
+        except Disconnected, asyncio.CancelledError:
             reason = "unanswered at the end" if self._log.is_over else "connection lost"
             if self._end_outcome == "closed" and not self._log.is_over:
                 outcome = "interrupted"

@@ -81,7 +81,7 @@ class Station:
         self,
         model: Model,
         clock: Clock,
-        dialect: Callable[["Station"], Dialect],
+        dialect: Callable[[Station], Dialect],
         tell: Callable[[str], None] = lambda _: None,
     ) -> None:
         """Create the station. ``dialect`` is ``Dialect16`` or ``Dialect201``. ``tell`` gets a line for each event."""
@@ -244,7 +244,7 @@ class Station:
         self.on_unplug(self.connectors[connector])
         self.charging.unplug(self.connectors[connector])
 
-    def present_card(self, connector: int, card: str) -> "asyncio.Task[bool]":
+    def present_card(self, connector: int, card: str) -> asyncio.Task[bool]:
         """Present a card, to begin or end a transaction. The task's result is whether the station accepts the card."""
         return self.start(self._present_card(connector, card))
 
@@ -349,7 +349,7 @@ class Station:
 
         self.timers.at_ms(("reservation", reservation_id), expires_ms, expire)
 
-    def start(self, coroutine: Coroutine[Any, Any, Any]) -> "asyncio.Task[Any]":
+    def start(self, coroutine: Coroutine[Any, Any, Any]) -> asyncio.Task[Any]:
         """Run a coroutine in the background, as long as the station has power."""
         task = asyncio.create_task(coroutine)
         self._tasks[task] = None

@@ -176,7 +176,7 @@ class Uplink:
             return None
         try:
             return await self._connection.call(action, payload, _RESPONSE_MAX_S)
-        except (Disconnected, TimeoutError, CallFailed):
+        except Disconnected, TimeoutError, CallFailed:
             return None
 
     def beat(self) -> None:

@@ -5,7 +5,7 @@ from collections.abc import Mapping
 from contextlib import suppress
 from dataclasses import dataclass
 from itertools import islice
-from typing import Literal, TypeAlias, get_args
+from typing import Literal, get_args
 
 from nodes.util.documents import DocumentError
 from nodes.util.documents.columns import ColumnRule, named_column
@@ -13,7 +13,7 @@ from nodes.util.documents.table_json import JsonTable
 from nodes.util.documents.tables import DateOrder, Table
 from sim.scenario.schema import ReplayColumns
 
-Meaning: TypeAlias = Literal[
+Meaning = Literal[
     "arrival",
     "departure",
     "duration",
@@ -35,7 +35,7 @@ _NECESSARY: tuple[tuple[Meaning, ...], ...] = (
     ("energy_kwh", "energy_wh"),
     ("station",),
 )
-_Names: TypeAlias = str | ColumnRule | tuple[str, str]
+_Names = str | ColumnRule | tuple[str, str]
 """The name of a column, a rule for it, or the names of two: date and time of day, or a meter's readings at the start and at the end."""
 TIME_OF_DAY = re.compile(
     r"\d{1,2}:\d{2}(:\d{2}([.,]\d+)?)?(\s?[AP]\.?M\.?)?( ?(Z|UTC|[-+]\d{2}(:?\d{2})?))?", re.IGNORECASE

@@ -238,7 +238,7 @@ class SharedPower:
         if self._battery is not None:
             with_battery_w = self._battery.added_to(limits_w)
             is_needed = _need_battery(self._battery, plugs, now_s)
-            limits_w = with_battery_w if is_needed else tuple(map(min, limits_w, with_battery_w))
+            limits_w = with_battery_w if is_needed else tuple(map(min, limits_w, with_battery_w, strict=False))
         cars = []
         for plug in plugs:
             intake = plug.intake

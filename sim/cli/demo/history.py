@@ -25,7 +25,7 @@ from nodes.features.points_files import read_points_file
 from nodes.features.stations.ocpp.connection import Connection
 from nodes.features.stations.operator import StationOperator
 from nodes.node import Node
-from nodes.ports import Batch, Loader, Query, Recovered, T, Ts
+from nodes.ports import Batch, Loader, Query, Recovered
 from nodes.requests.request import Request
 from nodes.responses.response import Response
 from nodes.store.database import SqliteDatabase
@@ -299,7 +299,7 @@ class _Store:
     async def close(self) -> None:
         self._database.close()
 
-    async def read(self, query: Query[*Ts, T], *arguments: *Ts) -> T:
+    async def read[*Ts, T](self, query: Query[*Ts, T], *arguments: *Ts) -> T:
         return self._database.read(query, *arguments)
 
     read_long = read

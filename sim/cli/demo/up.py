@@ -116,7 +116,7 @@ def _mark_as_empty(data: Path, *, is_new: bool) -> None:
     mark.touch()
 
 
-def _empty_city(nodes: int) -> "City":
+def _empty_city(nodes: int) -> City:
     from sim.city.city import City
     from sim.scenario.schema import Network
 
@@ -125,7 +125,7 @@ def _empty_city(nodes: int) -> "City":
     return City(network.node_ids, network.area, [], files, zipf_s=1.0)
 
 
-def _city(nodes: int, points_per_node: int) -> "City":
+def _city(nodes: int, points_per_node: int) -> City:
     from sim.city.city import build_city
     from sim.city.places import place_points
     from sim.cli.demo.tariffs import add_tariffs
@@ -139,7 +139,7 @@ def _city(nodes: int, points_per_node: int) -> "City":
     return city
 
 
-def _write_history(city: "City", data: Path, *, json: bool, has_stations: bool) -> None:
+def _write_history(city: City, data: Path, *, json: bool, has_stations: bool) -> None:
     from sim.cli.demo.history import write_history
 
     if not json:
@@ -147,7 +147,7 @@ def _write_history(city: "City", data: Path, *, json: bool, has_stations: bool) 
     write_history(city, data, _stations(city, dict.fromkeys(city.node_ids, "")) if has_stations else ())
 
 
-def _stations(city: "City", urls: dict[str, str]) -> list["StationPlan"]:
+def _stations(city: City, urls: dict[str, str]) -> list[StationPlan]:
     from sim.city.charger.background import plan_stations
 
     points = {
@@ -157,7 +157,7 @@ def _stations(city: "City", urls: dict[str, str]) -> list["StationPlan"]:
     return plan_stations(urls, points)
 
 
-def _quiet_stations(city: "City", urls: dict[str, str], others: list["StationPlan"]) -> list["StationPlan"]:
+def _quiet_stations(city: City, urls: dict[str, str], others: list[StationPlan]) -> list[StationPlan]:
     """Plan a station for each point that the ``others`` leave out. Beyond the limit, each node's first points get one."""
     from sim.city.charger.background import plan_quiet_station
 
@@ -170,7 +170,7 @@ def _quiet_stations(city: "City", urls: dict[str, str], others: list["StationPla
     ]
 
 
-async def _up(city: "City", port: int, data: Path, *, json: bool, has_stations: bool) -> None:
+async def _up(city: City, port: int, data: Path, *, json: bool, has_stations: bool) -> None:
     from sim.cli.demo.mail import printing_mail
 
     async with printing_mail(json=json) as variables:
@@ -178,7 +178,7 @@ async def _up(city: "City", port: int, data: Path, *, json: bool, has_stations: 
 
 
 async def _run_network(
-    city: "City", port: int, data: Path, *, json: bool, has_stations: bool, variables: dict[str, str]
+    city: City, port: int, data: Path, *, json: bool, has_stations: bool, variables: dict[str, str]
 ) -> None:
     from nodes.util.process import stop_signals
     from sim.cli.demo.mail import give_addresses
@@ -231,7 +231,7 @@ async def _make_partners(urls: dict[str, str]) -> None:
                 (await session.put(f"{url}/v1/partners/{other}", json=terms)).release()
 
 
-async def _charge(city: "City", urls: dict[str, str], *, json: bool) -> None:
+async def _charge(city: City, urls: dict[str, str], *, json: bool) -> None:
     """Run the stations, and let drivers charge at some points of each node, until cancelled."""
     from sim.city.charger.background import charge_in_background
 

@@ -301,7 +301,7 @@ def run(
         raise typer.Exit(int(exit_code))
 
 
-def _warn_before_run(loaded: "LoadedScenario", mode: Mode, remote: RemoteOptions, *, json: bool) -> None:
+def _warn_before_run(loaded: LoadedScenario, mode: Mode, remote: RemoteOptions, *, json: bool) -> None:
     warn(loaded.warnings(mode.value), json=json)
     starts_servers = loaded.scenario.race is not None and loaded.scenario.race.servers
     if mode in (Mode.LOCAL, Mode.COMPOSE) or starts_servers:
@@ -316,14 +316,14 @@ def _size_changes(duration: str | None, vehicles: str | None) -> list[str]:
     return [f"{key}={value}" for key, value in given.items() if value is not None]
 
 
-def _nodes_of(project: "RunningProject | None") -> list[str]:
+def _nodes_of(project: RunningProject | None) -> list[str]:
     """Return the override that gives a scenario the nodes of a running project."""
     node_ids = [] if project is None else [f'"{node_id}"' for node_id in project.nodes()]
     return [f"network.nodes=[{', '.join(node_ids)}]"] if node_ids else []
 
 
 def _check_scenario(
-    loaded: "LoadedScenario", mode: Mode, remote: RemoteOptions, spread: Spread, *, control: bool, watch: bool
+    loaded: LoadedScenario, mode: Mode, remote: RemoteOptions, spread: Spread, *, control: bool, watch: bool
 ) -> None:
     """Raise ``BadOption`` or ``DocumentError`` if a scenario doesn't suit the options, before anything starts."""
     from sim.scenario.advice.modes import check_compose, check_local
@@ -353,7 +353,7 @@ def _check_scenario(
 
 
 @contextmanager
-def _reporting_if_interrupted(folder: "RunFolder", *, json: bool, details: bool) -> Iterator[None]:
+def _reporting_if_interrupted(folder: RunFolder, *, json: bool, details: bool) -> Iterator[None]:
     """Context manager that reports on the played part of an interrupted run, which still ends as an error."""
     try:
         yield
@@ -364,12 +364,12 @@ def _reporting_if_interrupted(folder: "RunFolder", *, json: bool, details: bool)
 
 
 def report_on(
-    folder: "RunFolder",
+    folder: RunFolder,
     *,
     json: bool,
     details: bool = False,
     runs_checks: bool = False,
-    audited: "Audited | None" = None,
+    audited: Audited | None = None,
 ) -> ExitCode:
     """Audit a run, write the report, print the summary, and return the exit code. See ``audit_and_report``."""
     from sim.report.audited import audit_and_report

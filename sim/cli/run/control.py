@@ -21,7 +21,7 @@ if TYPE_CHECKING:
 _PHASE = "control run"
 
 
-def check_control(scenario: "Scenario", *, is_virtual: bool) -> None:
+def check_control(scenario: Scenario, *, is_virtual: bool) -> None:
     """Raise ``BadOption`` if the run can't have a control run."""
     if not is_virtual or scenario.race is not None:
         raise BadOption("--control is for virtual runs: only simulated nodes can do without concurrency control")
@@ -38,7 +38,7 @@ class ControlRun:
     worker: Child | None
     """The process that plays the control run beside the main run; None on a machine with a single core."""
 
-    def finish(self, folder: "RunFolder", on_progress: OnProgress) -> None:
+    def finish(self, folder: RunFolder, on_progress: OnProgress) -> None:
         """Wait for the control run, or play the control run now, and write ``control.json`` into the main run's
         folder.
         """

@@ -3,15 +3,13 @@
 import asyncio
 from collections.abc import Coroutine
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any
 
 from sim.cli.terminal import BadOption, warn
 
 if TYPE_CHECKING:
     from sim.scenario.schema import Scenario
     from sim.worlds.containers.running_project import RunningProject
-
-T = TypeVar("T")
 
 
 def prepare_docker(*, json: bool) -> None:
@@ -23,7 +21,7 @@ def prepare_docker(*, json: bool) -> None:
     warn(_ask(undo_dead_runs()), json=json)
 
 
-def running_project(file: Path, *, json: bool) -> "RunningProject":
+def running_project(file: Path, *, json: bool) -> RunningProject:
     """Return the project of ``--compose FILE``, after ``prepare_docker``. Raises ``BadOption``."""
     from sim.worlds.containers.running_project import RunningProject
 
@@ -32,7 +30,7 @@ def running_project(file: Path, *, json: bool) -> "RunningProject":
     return _ask(RunningProject.started_from(file))
 
 
-def check_docker_plays(scenario: "Scenario", *, creates_containers: bool) -> None:
+def check_docker_plays(scenario: Scenario, *, creates_containers: bool) -> None:
     """Raise ``BadOption`` if the engine lacks an ability that the scenario needs."""
     from sim.worlds.containers.docker import check_abilities
 
@@ -41,7 +39,7 @@ def check_docker_plays(scenario: "Scenario", *, creates_containers: bool) -> Non
     _ask(check_abilities(pauses=pauses, limits_cpus=limits_cpus))
 
 
-def _ask(asking: Coroutine[Any, Any, T]) -> T:
+def _ask[T](asking: Coroutine[Any, Any, T]) -> T:
     from sim.worlds.containers.docker import DockerError
 
     try:

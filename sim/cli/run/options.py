@@ -59,7 +59,7 @@ class RemoteOptions:
         if self.live_nodes:
             yield "--live-nodes"
 
-    def credentials(self) -> "Credentials":
+    def credentials(self) -> Credentials:
         """Return the credentials for the nodes. Raises ``RemoteError`` or ``ConfigError`` for invalid files."""
         from sim.runs.remote_run import read_token
         from sim.worlds.credentials import Credentials, token_issuer

@@ -34,7 +34,7 @@ class Interrupted(CommandError):
 
 
 def play_stations(
-    path: Path, changes: Sequence[str], remote: RemoteOptions, folder: "RunFolder", command: str, *, json: bool
+    path: Path, changes: Sequence[str], remote: RemoteOptions, folder: RunFolder, command: str, *, json: bool
 ) -> None:
     """Play a scenario's stations at another central system."""
     from sim.runs.ocpp_run import OcppRun
@@ -56,13 +56,13 @@ def play_remote(
     path: Path,
     changes: Sequence[str],
     remote: RemoteOptions,
-    folder: "RunFolder",
+    folder: RunFolder,
     command: str,
     spread: Spread,
     *,
     json: bool,
-    project: "RunningProject | None",
-    spectator: "Spectator | None",
+    project: RunningProject | None,
+    spectator: Spectator | None,
 ) -> None:
     """Play a scenario on nodes that already run: the targets, or those of a Compose project."""
     from sim.runs.remote_run import RemoteRun
@@ -100,7 +100,7 @@ def play_remote(
             raise _interrupted(folder) from None
 
 
-def _credentials_of(project: "RunningProject", cleanup: ExitStack) -> "Credentials | None":
+def _credentials_of(project: RunningProject, cleanup: ExitStack) -> Credentials | None:
     """Return credentials that sign with a project's keys. A ledger has the keys' copy until ``cleanup`` is closed."""
     from sim.worlds.containers.ledger import Ledger
 
@@ -109,7 +109,7 @@ def _credentials_of(project: "RunningProject", cleanup: ExitStack) -> "Credentia
     return asyncio.run(project.credentials(ledger.folder))
 
 
-def _interrupted(folder: "RunFolder") -> CommandError:
+def _interrupted(folder: RunFolder) -> CommandError:
     """Return the error that ends an interrupted run."""
     if not folder.scenario.exists():
         return CommandError("interrupted")
@@ -117,8 +117,8 @@ def _interrupted(folder: "RunFolder") -> CommandError:
 
 
 def play(
-    loaded: "LoadedScenario",
-    folder: "RunFolder",
+    loaded: LoadedScenario,
+    folder: RunFolder,
     command: str,
     mode: Mode,
     broker: BrokerKind,
@@ -126,7 +126,7 @@ def play(
     *,
     json: bool,
     planted: str | None,
-    spectator: "Spectator | None",
+    spectator: Spectator | None,
 ) -> None:
     """Play a scenario on a network of the run's own, or without nodes."""
     from sim.scenario.advice.modes import warnings_in_mode
@@ -147,8 +147,8 @@ def play(
 
 
 def play_with_control(
-    loaded: "LoadedScenario", path: Path, changes: Sequence[str], folder: "RunFolder", command: str, *, json: bool
-) -> "Audited":
+    loaded: LoadedScenario, path: Path, changes: Sequence[str], folder: RunFolder, command: str, *, json: bool
+) -> Audited:
     """Play a virtual run and its control run, and audit the main run while the control run goes on.
 
     ``command`` repeats the main run alone.
@@ -174,8 +174,8 @@ def play_with_control(
 
 
 def _play_simulated(
-    loaded: "LoadedScenario",
-    folder: "RunFolder",
+    loaded: LoadedScenario,
+    folder: RunFolder,
     command: str,
     mode: Mode,
     display: ProgressDisplay,

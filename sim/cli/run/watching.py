@@ -16,7 +16,7 @@ _REPLAY = "#replay"
 
 
 @contextmanager
-def watching(folder: "RunFolder", mode: Mode, *, json: bool) -> Iterator["Spectator | None"]:
+def watching(folder: RunFolder, mode: Mode, *, json: bool) -> Iterator[Spectator | None]:
     """Serve the live view while a run on real nodes is played and reported. In virtual time, open the replay afterwards."""
     from sim.report.watch.live_view import LiveView, open_in_browser
 
@@ -30,7 +30,7 @@ def watching(folder: "RunFolder", mode: Mode, *, json: bool) -> Iterator["Specta
     open_in_browser(folder.report_html, _REPLAY)
 
 
-def _read_result(folder: "RunFolder") -> dict[str, Any]:
+def _read_result(folder: RunFolder) -> dict[str, Any]:
     """Return the report's ``verdict`` with its reasons, and the report's ``totals``. Without a report, both are empty."""
     from sim.report.files import read_report
     from sim.report.load_summary import verdict_words

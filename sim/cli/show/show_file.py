@@ -6,7 +6,7 @@ from dataclasses import replace
 from itertools import islice
 from json import loads
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, Literal, TypeAlias
+from typing import TYPE_CHECKING, Any, Literal
 
 import typer
 
@@ -17,7 +17,7 @@ if TYPE_CHECKING:
     from nodes.util.documents import Problem
     from nodes.util.documents.tables import Table
 
-_Kind: TypeAlias = Literal["scenario", "points", "sessions", "series"]
+_Kind = Literal["scenario", "points", "sessions", "series"]
 _SCENARIO_KEYS = {"time", "fleet", "network", "extends"}
 _POINTS_KEYS = {"points", "defaults", "file", "features", "evses", "locations", "coordinates"}
 _OF_POINTS = r"lat|breit|coord|power|puissance|leistung|connect|price"
@@ -114,7 +114,7 @@ def _show_table(path: Path, kind: _Kind, changes: list[str], *, json: bool) -> N
         raise DocumentError([replace(first, message=f"{first.message}; {_KIND_ADVICE}"), *others]) from None
 
 
-def _lacks_columns(path: Path, kind: _Kind, problem: "Problem") -> bool:
+def _lacks_columns(path: Path, kind: _Kind, problem: Problem) -> bool:
     """Whether a table was refused for want of the columns of its guessed kind, so that the guess may be wrong."""
     from nodes.util.documents import DocumentError
     from nodes.util.documents.table_json import read_records
@@ -185,7 +185,7 @@ def _json_keys(text: str) -> set[str]:
     """Return the keys of a JSON object; for damaged JSON, the keys near the beginning."""
     try:
         data = loads(text)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return set(re.findall(r"\"(\w+)\"\s*:", text[:10_000]))
     return set(data) if isinstance(data, dict) else set()
 
@@ -220,7 +220,7 @@ def _kind_of_table(path: Path) -> _Kind:
     return _kind_of_rows(table.without_broken_rows())
 
 
-def _kind_of_rows(table: "Table") -> _Kind:
+def _kind_of_rows(table: Table) -> _Kind:
     """Recognise the kind of a table by the columns. With unknown column names, times and energy indicate sessions."""
     from nodes.features.points_files.columns import fields_of
     from nodes.features.points_files.registers import register_of

@@ -148,7 +148,7 @@ def capacity(
         raise typer.Exit(int(ExitCode.ERROR if is_outside and report.limited_by is None else code))
 
 
-def _find(plan: "CapacityPlan", listener: "Listener") -> tuple["CapacityReport", bool]:
+def _find(plan: CapacityPlan, listener: Listener) -> tuple[CapacityReport, bool]:
     """Search for the capacity. Also returns whether the servers were tested from outside."""
     from sim.cli.run.outside import are_seed_servers, check_race_options, use_seed_race
     from sim.scenario.load import load_scenario

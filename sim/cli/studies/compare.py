@@ -101,7 +101,7 @@ def remove_earlier_comparison(page: Path) -> None:
 
 
 def _write_page(
-    found: "Comparison", before: Path, after: Path, page: Path, *, is_required: bool, json: bool
+    found: Comparison, before: Path, after: Path, page: Path, *, is_required: bool, json: bool
 ) -> Path | None:
     """Write the page and return the path. If the default path can't be written, only warn: the result matters more."""
     from sim.errors import ExperimentError
@@ -119,14 +119,14 @@ def _write_page(
     return page
 
 
-def _exit_code(found: "Comparison") -> ExitCode:
+def _exit_code(found: Comparison) -> ExitCode:
     from sim.studies.experiments.comparison import ComparisonOutcome
 
     codes = {ComparisonOutcome.WORSE: ExitCode.VIOLATION, ComparisonOutcome.INVALID: ExitCode.INVALID}
     return codes.get(found.outcome, ExitCode.PASS)
 
 
-def _say(found: "Comparison", page: Path | None) -> None:
+def _say(found: Comparison, page: Path | None) -> None:
     for change in found.changes:
         say(
             event="change",
@@ -170,7 +170,7 @@ def _say(found: "Comparison", page: Path | None) -> None:
     )
 
 
-def _print(found: "Comparison", *, fail_on_regression: bool) -> None:
+def _print(found: Comparison, *, fail_on_regression: bool) -> None:
     from sim.report.terminal.summary import print_tables
     from sim.report.wording import count
     from sim.studies.experiments.changes import SAME
@@ -206,7 +206,7 @@ def _print(found: "Comparison", *, fail_on_regression: bool) -> None:
     _print_result(found)
 
 
-def _print_result(found: "Comparison") -> None:
+def _print_result(found: Comparison) -> None:
     from sim.studies.experiments.changes import SAME
     from sim.studies.experiments.load_comparison_page import load_sentences
 
@@ -222,7 +222,7 @@ def _print_result(found: "Comparison") -> None:
         console().print(f"{which} are the same" if same else "no regression")
 
 
-def _print_verdicts(found: "Comparison") -> None:
+def _print_verdicts(found: Comparison) -> None:
     """Print the verdicts of both sides."""
     lines = [f"{label}: fails, and did not before: {why}" for label, why in found.newly_broken.items()]
     lines = [] if found.is_of_load_tests else [*lines, *found.invalid_runs]  # the gate's sentences have these
@@ -233,7 +233,7 @@ def _print_verdicts(found: "Comparison") -> None:
         console().print(line, markup=False)
 
 
-def _table(changes: "list[Change]", columns: tuple[str, str] = ("before", "after")) -> "Table":
+def _table(changes: list[Change], columns: tuple[str, str] = ("before", "after")) -> Table:
     from rich.table import Table
 
     from sim.studies.experiments.comparison_page import result_words

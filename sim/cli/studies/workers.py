@@ -47,7 +47,7 @@ class Spread:
     engine: str = LOCAL
 
     @classmethod
-    def checked(cls, count: int | None, engine: str, *, is_live: bool) -> "Spread":
+    def checked(cls, count: int | None, engine: str, *, is_live: bool) -> Spread:
         """Return the validated options. Raises ``BadOption``."""
         check_engine(engine)
         if not is_live and (count not in (None, 1) or engine != LOCAL):
@@ -61,7 +61,7 @@ class Spread:
         if self.engine != LOCAL:
             yield from ("--engine", self.engine)
 
-    def workers(self) -> "AbstractContextManager[list[Worker] | None]":
+    def workers(self) -> AbstractContextManager[list[Worker] | None]:
         """Return a context manager that starts and ends the worker processes that the options ask for.
 
         The context manager yields None for a single local worker: the main process then plays the vehicles.

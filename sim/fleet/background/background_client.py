@@ -26,13 +26,13 @@ class BackgroundClient(ABC):
         self._until_s = until_s
         self._identities = SingleUseIdentities(self.class_name)
 
-    def run(self) -> Generator[Event, Any, None]:
+    def run(self) -> Generator[Event, Any]:
         """The SimPy process. One action is completed before the next begins."""
         return self._repeat(self._act, self._rng, self._per_hour, self.rate_key)
 
     def _repeat(
-        self, act: Callable[[], Generator[Event, Any, None]], rng: Random, per_hour: float, rate_key: str
-    ) -> Generator[Event, Any, None]:
+        self, act: Callable[[], Generator[Event, Any]], rng: Random, per_hour: float, rate_key: str
+    ) -> Generator[Event, Any]:
         """Act at random times, and count the actions."""
         if per_hour <= 0:
             return
@@ -44,5 +44,5 @@ class BackgroundClient(ABC):
             yield from act()
 
     @abstractmethod
-    def _act(self) -> Generator[Event, Any, None]:
+    def _act(self) -> Generator[Event, Any]:
         """Perform one action, as a part of the SimPy process."""

@@ -30,7 +30,7 @@ _CANCELS_AT_ONCE = 32
 """Number of a crowd's winners who cancel together. Thousands at once would be a second crowd, which nobody wrote."""
 _MS = 1000
 
-_Process = Generator[Event, Any, None]
+_Process = Generator[Event, Any]
 
 
 @dataclass(frozen=True, slots=True)
@@ -93,7 +93,7 @@ class Crowds:
         """Triggers when all drivers of the latest crowd have finished; None: there was none yet."""
 
     @classmethod
-    def of_scenario(cls, client: RequestClient, volleys: Volleys | None = None) -> "Crowds":
+    def of_scenario(cls, client: RequestClient, volleys: Volleys | None = None) -> Crowds:
         """Return the crowds that the client's scenario asks for."""
         scenario = client.scenario
         return cls(

@@ -20,13 +20,13 @@ class GreedyCaller(BackgroundClient):
     rate_key: ClassVar = "fleet.greedy_bursts_per_hour"
 
     @classmethod
-    def of_scenario(cls, client: FleetClient) -> "GreedyCaller":
+    def of_scenario(cls, client: FleetClient) -> GreedyCaller:
         """Return the greedy caller that the client's scenario asks for."""
         scenario = client.scenario
         rng = client.randomness.stream("greedy")
         return cls(client, rng, per_hour=scenario.fleet.greedy_bursts_per_hour, until_s=scenario.time.duration_s)
 
-    def _act(self) -> Generator[Event, Any, None]:
+    def _act(self) -> Generator[Event, Any]:
         """Send one burst, and wait for all its responses. A refused list is not repeated."""
         client = self._client
         if client.closing.triggered:

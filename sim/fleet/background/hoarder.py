@@ -34,7 +34,7 @@ class Hoarder(BackgroundClient):
         self._held: list[str] = []
         self._keys = count()
 
-    def _act(self) -> Generator[Event, Any, None]:
+    def _act(self) -> Generator[Event, Any]:
         """Ask for a point, or now and then cancel the oldest reservation."""
         client = self._client
         if self._held and self._rng.random() < _CANCEL_SHARE:

@@ -33,7 +33,7 @@ class LateRepeater(BackgroundClient):
         """Keep a request that has got a decision, with the operation's name and arguments in the history."""
         self._answered.append((f, request, value))
 
-    def _act(self) -> Generator[Event, Any, None]:
+    def _act(self) -> Generator[Event, Any]:
         if self._answered:
             f, request, value = self._rng.choice(self._answered)
             node_id = self._rng.choice(self._client.city.node_ids)

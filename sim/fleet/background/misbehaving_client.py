@@ -33,7 +33,7 @@ _CONDITIONAL_SHARE = 0.4
 _PAGES_MAX = 5
 """Maximum number of pages read of one list, so that a cursor that doesn't advance can't prolong a visit."""
 
-_Process = Generator[Event, Any, None]
+_Process = Generator[Event, Any]
 
 
 class MisbehavingClient(BackgroundClient):

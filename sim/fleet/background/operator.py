@@ -57,7 +57,7 @@ class Operator(BackgroundClient):
         self._taken_out: dict[tuple[str, str], None] = {}
         """Points that were out of service, with the kind of outage."""
 
-    def take_out(self, outage: Outage) -> Generator[Event, Any, None]:
+    def take_out(self, outage: Outage) -> Generator[Event, Any]:
         """Take a point out of service for an outage that the scenario plans, at most until the run closes."""
         client = self._client
         kind = "fault" if outage.is_failure else "maintenance"
@@ -73,12 +73,12 @@ class Operator(BackgroundClient):
         yield from self._send(outage.point_id, *_UNDO[kind])
         client.queue.freed(outage.point_id)
 
-    def retire_points(self, rng: Random, per_hour: float) -> Generator[Event, Any, None]:
+    def retire_points(self, rng: Random, per_hour: float) -> Generator[Event, Any]:
         """Retire a point and bring it back after a while, ``per_hour`` times on average."""
         client = self._client
         environment = self._client.environment
 
-        def retire() -> Generator[Event, Any, None]:
+        def retire() -> Generator[Event, Any]:
             point_id = self._choose_point(rng)
             self._taken_out[point_id, "retirement"] = None
             yield from self._send(point_id, ChangePoint(retired=True), {"maintenance": True, "retired": True})
@@ -88,11 +88,11 @@ class Operator(BackgroundClient):
 
         return self._repeat(retire, rng, per_hour, "virtual.retirements_per_hour")
 
-    def relocate_points(self, rng: Random, per_hour: float) -> Generator[Event, Any, None]:
+    def relocate_points(self, rng: Random, per_hour: float) -> Generator[Event, Any]:
         """Give a point new coordinates, ``per_hour`` times on average."""
         client = self._client
 
-        def relocate() -> Generator[Event, Any, None]:
+        def relocate() -> Generator[Event, Any]:
             place = place_in(client.scenario.network.area, rng)
             location = {"lat": place.lat, "lon": place.lon}
             move = ChangePoint(location=tuple(location.items()))
@@ -105,14 +105,14 @@ class Operator(BackgroundClient):
         is_of_station = bool(city.station_points) and rng.random() < _STATIONS_SHARE
         return (rng.choice(city.station_points) if is_of_station else city.favourite(rng)).id
 
-    def restore_points(self) -> Generator[Event, Any, None]:
+    def restore_points(self) -> Generator[Event, Any]:
         """Put every point that was out of service back into service: a delayed duplicate may have taken it out
         again.
         """
         for point_id, kind in self._taken_out:
             yield from self._send(point_id, *_UNDO[kind])
 
-    def _act(self) -> Generator[Event, Any, None]:
+    def _act(self) -> Generator[Event, Any]:
         """Change a price, or take a point out of service for a while."""
         point_id = self._client.city.favourite(self._rng).id
         kind = self._rng.choice(_KINDS)
@@ -135,7 +135,7 @@ class Operator(BackgroundClient):
 
     def _send(
         self, point_id: str, action: ChangePoint | ReportFault | ClearFault, value: Json
-    ) -> Generator[Event, Any, None]:
+    ) -> Generator[Event, Any]:
         """Send a request, and retry with the same key through random nodes until the request is decided or time runs
         out.
         """
@@ -167,7 +167,7 @@ class Watcher:
     def __init__(self, client: FleetClient) -> None:
         self._client = client
 
-    def watch_views(self, rng: Random, per_hour: float) -> Generator[Event, Any, None]:
+    def watch_views(self, rng: Random, per_hour: float) -> Generator[Event, Any]:
         """Read a random node's view of another node's point, ``per_hour`` times on average. In a large network, search
         around it too.
         """
@@ -185,7 +185,7 @@ class Watcher:
                 place = client.city.by_id[point_id].place
                 yield client.bridge.event_of(client.search_circle(reader, rng.choice(nodes), place))
 
-    def watch_points(self, rng: Random, per_hour: float) -> Generator[Event, Any, None]:
+    def watch_points(self, rng: Random, per_hour: float) -> Generator[Event, Any]:
         """Read a point through any node at the moment at which a request to change it is sent.
 
         Such a read can meet a change that is not durable yet. A read at a random time would hardly ever do so.

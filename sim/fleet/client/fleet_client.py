@@ -22,13 +22,13 @@ class FleetClient(RequestClient):
     queue: PointQueue = field(default_factory=PointQueue)
     """Drivers without a reservation who wait for a point."""
     power_log: PowerLog = field(default_factory=PowerLog, kw_only=True)
-    stations: "dict[str, tuple[Station, dict[str, str]]]" = field(default_factory=dict, kw_only=True)
+    stations: dict[str, tuple[Station, dict[str, str]]] = field(default_factory=dict, kw_only=True)
     """The simulated station at which vehicles plug in, and the driver of each of the station's transactions,
     by point.
     """
     behind_bays: list[str] = field(default_factory=list, kw_only=True)
     """Points at which a driver has started by app and waits for the previous car to leave, once per driver."""
-    watch: "Callable[[str, list[str]], AbstractContextManager[None]] | None" = field(default=None, kw_only=True)
+    watch: Callable[[str, list[str]], AbstractContextManager[None]] | None = field(default=None, kw_only=True)
     """Lets a node receive some points' events for a tab, within the context. Only in virtual time."""
     behaviours: dict[str, tuple[str, Callable[..., Any]]] = field(default_factory=dict, init=False)
     """The address and the function of the user's own behaviour, by the name of the vehicles' class."""
@@ -51,7 +51,7 @@ class FleetClient(RequestClient):
         del window_left_s
         return self.scenario.fleet.meter_every_s
 
-    def shared_power(self, site: "PowerSite") -> "SharedPower | None":
+    def shared_power(self, site: PowerSite) -> SharedPower | None:
         """Return the model that shares the power of a site with a limit. None: the site's node shares the power."""
         del site
         return None

@@ -205,12 +205,12 @@ class RequestClient:
         """Return the scenario's civil time."""
         return self.start_ms + int(self.environment.now * 1000)
 
-    def pause(self, duration_s: float) -> Generator[Event, Any, None]:
+    def pause(self, duration_s: float) -> Generator[Event, Any]:
         """Wait that long, at most until the run closes."""
         if not self.closing.triggered:
             yield from self.waits.for_any(self.environment.timeout(duration_s))
 
-    def pause_until(self, event: Event, duration_s: float) -> Generator[Event, Any, None]:
+    def pause_until(self, event: Event, duration_s: float) -> Generator[Event, Any]:
         """Wait for an event, at most that long or until the run closes. A run that has closed before ends no wait."""
         return self.waits.for_any(event, self.environment.timeout(duration_s))
 

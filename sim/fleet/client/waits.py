@@ -17,7 +17,7 @@ class Waits:
         self._waiting: dict[Event, None] = {}
         closing.callbacks.append(self._end_all)
 
-    def for_any(self, *events: Event) -> Generator[Event, Any, None]:
+    def for_any(self, *events: Event) -> Generator[Event, Any]:
         """Wait for one of the events, at most until the run closes. A run that has closed before ends no wait."""
         closing = self._environment.event()
         self._waiting[closing] = None

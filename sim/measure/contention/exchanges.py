@@ -133,7 +133,7 @@ class Exchange:
         """The point's version in the response; empty if the response has none."""
         return tuple(self.completion.get("witness") or ())
 
-    def overlaps(self, other: "Exchange") -> bool:
+    def overlaps(self, other: Exchange) -> bool:
         """Whether both requests ask for windows, and the windows overlap."""
         start = self.asked.get("start_ms")
         end = self.asked.get("end_ms")

@@ -41,10 +41,10 @@ class Claim(NamedTuple):
 class Claims:
     """The windows that reservations, stops of trips and charges without a reservation asked for, in the order of sending."""
 
-    row: "array[int]" = column("I")
-    point: "array[int]" = column("I")
-    start_ms: "array[float]" = column("d")
-    end_ms: "array[float]" = column("d")
+    row: array[int] = column("I")
+    point: array[int] = column("I")
+    start_ms: array[float] = column("d")
+    end_ms: array[float] = column("d")
 
     def add(self, operations: Operations, row: int, invoked: Json, now_ms: int) -> None:
         """Add the windows that a request asks for, from the request's ``invoke`` line."""
@@ -58,7 +58,7 @@ class Claims:
         return Claim(self.row[at], self.point[at], self.start_ms[at], self.end_ms[at])
 
     def __iter__(self) -> Iterator[Claim]:
-        return map(Claim, self.row, self.point, self.start_ms, self.end_ms)
+        return map(Claim, self.row, self.point, self.start_ms, self.end_ms, strict=False)
 
 
 def _windows(invoked: Json) -> list[tuple[str, Mapping[str, Any]]]:

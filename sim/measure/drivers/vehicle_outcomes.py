@@ -202,8 +202,8 @@ class ClassOutcomes:
 @dataclass(slots=True)
 class _Sums:
     fates: Counter[str] = field(default_factory=Counter)
-    waited_s: "array[float]" = field(default_factory=lambda: array("d"))
-    waited_at: defaultdict[str, "array[float]"] = field(default_factory=lambda: defaultdict(lambda: array("d")))
+    waited_s: array[float] = field(default_factory=lambda: array("d"))
+    waited_at: defaultdict[str, array[float]] = field(default_factory=lambda: defaultdict(lambda: array("d")))
     """Waiting times of served vehicles, by site."""
     attempts: int = 0
     attempted: int = 0

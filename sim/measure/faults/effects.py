@@ -67,7 +67,7 @@ def details(kind: str, parameters: Mapping[str, Any]) -> str:
     describe = _DETAILS.get(kind)
     try:
         return "" if describe is None else describe(parameters)
-    except (KeyError, TypeError, ValueError):  # another version's history, or one that was changed by hand
+    except KeyError, TypeError, ValueError:  # another version's history, or one that was changed by hand
         return ""
 
 
@@ -194,7 +194,7 @@ class Fault:
 
     reasons: dict[str, int] = field(default_factory=dict)
     """Counts of the errors of the unavailable and unknown requests in ``meanwhile``, most frequent first."""
-    views: "ViewsMeanwhile | None" = None
+    views: ViewsMeanwhile | None = None
     """Staleness of views during the fault, or None if no view was read."""
     parameters: dict[str, Any] = field(default_factory=dict)
     """The fault's parameters in the scenario: ``share``, ``groups``, …"""
@@ -259,7 +259,7 @@ class Fault:
         hosts = [host for group in lists if isinstance(group, list) for host in group]
         return not hosts or node_id in hosts
 
-    def ends_while_down(self, faults: Sequence["Fault"]) -> bool:
+    def ends_while_down(self, faults: Sequence[Fault]) -> bool:
         """Whether another of the run's ``faults`` kept the fault's node down when the fault was mended."""
         if self.node is None or self.mended is None:
             return False

@@ -402,7 +402,7 @@ def _at_the_meter(site: SitePower, meter: Meter, *, is_compared: bool) -> SitePo
         solar_used_wh=max(0, balance.solar_wh - round(bill.fed_in_wh)),
         curtailed_wh=round(bill.curtailed_wh),
         fed_in_wh=round(bill.fed_in_wh),
-        battery_losses_wh=round(fsum(map(mul, meter.battery_w, meter.hours)) - meter.stored_wh()),
+        battery_losses_wh=round(fsum(map(mul, meter.battery_w, meter.hours, strict=False)) - meter.stored_wh()),
         overload_w=_overload_w(log, peak_w),
     )
 

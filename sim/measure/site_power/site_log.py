@@ -94,7 +94,7 @@ class SiteLog:
     def others_w(self, edges: Sequence[float]) -> list[float]:
         """Return the building's load less the solar power, in intervals in which neither changes."""
         load_w, solar_w = (values_at(self.curves.get(key, ()), edges[:-1]) for key in ("load", "solar"))
-        return list(map(sub, load_w, solar_w))
+        return list(map(sub, load_w, solar_w, strict=False))
 
     def others_range_w(self) -> tuple[float, float]:
         """Return the lowest and the highest of the building's load less the solar power."""
@@ -125,7 +125,7 @@ class SiteLog:
         profile = LoadProfile(
             start_ms=self.civil_ms(edges[0]),
             step_s=step_s,
-            mean_w=list(map(min, means, peaks)),
+            mean_w=list(map(min, means, peaks, strict=False)),
             peak_w=peaks,
             limit_w=[round(highest) for _, _, highest in limits],
             lowest_limit_w=[round(lowest) for lowest, _, _ in limits],

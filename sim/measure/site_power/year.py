@@ -107,11 +107,12 @@ class Year:
             segments = (segment for segment in visit["segments"] if segment[1] > segment[0])
             by_weight[round(self.weight_of(visit), 9)] += segments
         # Vehicles that charge at the same time share the added cost by their energy.
-        charged_wh = map(mul, meter.chargers_w, meter.hours)
+        charged_wh = map(mul, meter.chargers_w, meter.hours, strict=False)
         intervals = zip(meter.costs_minor(grid_w), meter.costs_minor(meter.others_w), charged_wh, strict=True)
         per_wh = [(cost - before) / wh if wh else 0.0 for cost, before, wh in intervals]
         return fsum(
-            weight * fsum(map(mul, per_wh, energies_wh(charges, meter.edges))) for weight, charges in by_weight.items()
+            weight * fsum(map(mul, per_wh, energies_wh(charges, meter.edges), strict=False))
+            for weight, charges in by_weight.items()
         )
 
     def battery_minor(self, meter: Meter, grid_w: Sequence[float], without_w: Sequence[float]) -> float:
@@ -410,7 +411,7 @@ def _kinds_of_days(inputs: Sequence[_Input], hours: int = 24) -> list[int]:
     shares = [share for _, share in inputs]
     kinds: list[int] = []
     for day in range(7):
-        alike = (kind for kind in kinds if all(map(_are_alike, days[day], days[kind], shares)))
+        alike = (kind for kind in kinds if all(map(_are_alike, days[day], days[kind], shares, strict=False)))
         kinds.append(next(alike, day))
     return kinds
 

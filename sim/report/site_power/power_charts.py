@@ -47,12 +47,12 @@ def balance_figure(run: Run, profile: LoadProfile, currency: str, size: Size, la
     bottom = _TOP + (240 if size.wide else 200)
     charging, giving = ([pick(0, power_w) for power_w in profile.battery_w] for pick in (max, min))
     solar = [-power_w for power_w in profile.solar_w]
-    with_chargers = list(map(add, profile.building_w, profile.mean_w))
+    with_chargers = list(map(add, profile.building_w, profile.mean_w, strict=False))
     layers = (  # each is drawn over the one before
-        (list(map(add, with_chargers, charging)), "fill-idle"),
+        (list(map(add, with_chargers, charging, strict=False)), "fill-idle"),
         (with_chargers, "fill-charging"),
         (profile.building_w, "fill-building"),
-        (list(map(add, solar, giving)), "fill-idle"),
+        (list(map(add, solar, giving, strict=False)), "fill-idle"),
         (solar, "fill-refused"),
     )
     high_kw = _HEADROOM * max(*layers[0][0], *profile.connection_w) / 1000

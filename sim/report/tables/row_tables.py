@@ -13,7 +13,7 @@ from heapq import merge
 from itertools import zip_longest
 from operator import itemgetter
 from pathlib import Path
-from typing import Any, Literal, TypeAlias
+from typing import Any, Literal
 
 from nodes.domain.amounts import NO_CURRENCY
 from nodes.domain.ids import owner_of
@@ -34,8 +34,8 @@ from sim.runs.run_folder import RunFolder
 from sim.scenario.load import load_scenario
 from sim.scenario.vehicle_class import is_satisfied
 
-Row: TypeAlias = Sequence[Any]
-Columns: TypeAlias = Mapping[str, Literal["integer", "number", "text", "time"]]
+Row = Sequence[Any]
+Columns = Mapping[str, Literal["integer", "number", "text", "time"]]
 """Names and kinds of a table's columns (``docs/reference/tables.md``). ``time``: date and time of day in the time zone of the
 scenario's start, in whole seconds. An empty cell means that there is no value.
 """

@@ -5,7 +5,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from functools import cache
 from pathlib import Path
-from typing import Any, TypeAlias
+from typing import Any
 
 import yaml
 
@@ -18,7 +18,7 @@ from sim.scenario.schema import Scenario
 from sim.scenario.shipped import shipped_scenarios
 from sim.scenario.site_power.power import FILE_KEYS
 
-Schema: TypeAlias = dict[str, Any]
+Schema = dict[str, Any]
 
 QUANTITY = "QUANTITY"
 """Placeholder in paths for every key whose value is a ``Distribution``."""

@@ -358,7 +358,7 @@ class Limit(ScenarioModel):
         return {"limit": data} if isinstance(data, str) else data
 
     @model_validator(mode="after")
-    def _is_valid(self) -> "Limit":
+    def _is_valid(self) -> Limit:
         try:
             comparison = parse_limit(self.limit)
         except ValueError as error:

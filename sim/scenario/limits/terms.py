@@ -226,8 +226,8 @@ class Term:
     """A binary operation."""
 
     operator: Operator
-    left: "Value"
-    right: "Value"
+    left: Value
+    right: Value
     is_error_rate: bool = field(default=False, compare=False)
     """Whether the limit writes this term as ``error_rate``."""
 

@@ -49,7 +49,7 @@ class Company(ScenarioModel):
         """Whether a proxy alters the replies of the company's nodes before partners receive them."""
         return bool(self.lies) or self.restored_after_bills is not None
 
-    def offers_to(self, other: "Company") -> bool:
+    def offers_to(self, other: Company) -> bool:
         """Whether this company offers an agreement to ``other``."""
         return other.name != self.name and (self.partners is None or other.name in self.partners)
 

@@ -59,7 +59,7 @@ class _Limited(ScenarioModel):
         return self.limit_w is not None or self.limit_a is not None
 
     @model_validator(mode="after")
-    def _has_one_unit(self) -> "_Limited":
+    def _has_one_unit(self) -> _Limited:
         if self.limit_w is not None and self.limit_a is not None:
             raise ValueError("limit_a: expected limit_w or limit_a, found both")
         return self
@@ -76,7 +76,7 @@ class Circuit(_Limited):
     """Chargers connected directly to this circuit: their numbers in the site, from 1, or point ids without the node."""
 
     @model_validator(mode="after")
-    def _has_a_limit(self) -> "Circuit":
+    def _has_a_limit(self) -> Circuit:
         if not self.has_limit:
             raise ValueError("expected limit_w or limit_a")
         return self
@@ -104,7 +104,7 @@ class SiteBattery(ScenarioModel):
         return sqrt(self.efficiency)
 
     @model_validator(mode="after")
-    def _is_in_watt_hours(self) -> "SiteBattery":
+    def _is_in_watt_hours(self) -> SiteBattery:
         if 0 < self.capacity_wh < _LIMIT_W_MIN:
             raise ValueError(
                 f"capacity_wh: the unit is watt-hours, so {self.capacity_wh} kWh are {self.capacity_wh * 1000}"
@@ -190,7 +190,7 @@ class Power(_Limited):
         return any(limited.limit_a for limited in (self, *self.circuits))
 
     @model_validator(mode="after")
-    def _limits_need_a_connection(self) -> "Power":
+    def _limits_need_a_connection(self) -> Power:
         for key in ("schedule", "load", "solar", "battery", "circuits"):
             if getattr(self, key) and not self.has_limit:
                 raise ValueError(f"{key}: expected limit_w or limit_a too, the limit of the grid connection")
@@ -203,7 +203,7 @@ class Power(_Limited):
         return self
 
     @model_validator(mode="after")
-    def _circuits_are_a_tree(self) -> "Power":
+    def _circuits_are_a_tree(self) -> Power:
         names: list[str] = []
         for number, circuit in enumerate(self.circuits):
             if circuit.name in names:
@@ -214,7 +214,7 @@ class Power(_Limited):
         return self
 
     @model_validator(mode="after")
-    def _scheduler_can_work(self) -> "Power":
+    def _scheduler_can_work(self) -> Power:
         if not self.has_limit and (self.scheduler == "cheapest" or ":" in self.scheduler):
             raise ValueError("scheduler: expected limit_w or limit_a too; without a limit nothing is scheduled")
         if self.scheduler == "cheapest" and self.prices is None:

@@ -101,7 +101,7 @@ class SiteChargers(ChargerKind):
     that began before go on."""
 
     @model_validator(mode="after")
-    def _has_as_many(self) -> "SiteChargers":
+    def _has_as_many(self) -> SiteChargers:
         most = max((self.out_of_service or {"": 0}).values())
         if most > self.count:
             raise ValueError(
@@ -121,7 +121,7 @@ class SiteLocation(ScenarioModel):
     """Human-readable address."""
 
     @model_validator(mode="after")
-    def _has_both_coordinates(self) -> "SiteLocation":
+    def _has_both_coordinates(self) -> SiteLocation:
         if (self.lat is None) != (self.lon is None):
             raise ValueError("lat: expected lat and lon, or neither")
         return self
@@ -181,7 +181,7 @@ class OwnVehicles(ScenarioModel):
     """
 
     @model_validator(mode="after")
-    def _has_returns_or_duties(self) -> "OwnVehicles":
+    def _has_returns_or_duties(self) -> OwnVehicles:
         if [self.count is None, self.returns is None] != [self.duties is not None] * 2:
             raise ValueError("expected count and returns, or else duties")
         return self
@@ -236,7 +236,7 @@ class Site(ScenarioModel):
     """
 
     @model_validator(mode="after")
-    def _has_chargers(self) -> "Site":
+    def _has_chargers(self) -> Site:
         if (self.chargers is None) == (self.points is None):
             found = "neither" if self.chargers is None else "both"
             raise ValueError(f"expected chargers, or points of the node's points file; found {found}")
@@ -245,7 +245,7 @@ class Site(ScenarioModel):
         return self
 
     @model_validator(mode="after")
-    def _has_one_demand(self) -> "Site":
+    def _has_one_demand(self) -> Site:
         if self.vehicles_per_day is not None and self.vehicles_per_h is not None:
             raise ValueError("vehicles_per_h: expected vehicles_per_day or vehicles_per_h, found both")
         if self.own_vehicles is not None and self.classes is not None and not self.has_visitors:
@@ -266,7 +266,7 @@ class Site(ScenarioModel):
         return self
 
     @model_validator(mode="after")
-    def _has_the_costs_of_its_chargers(self) -> "Site":
+    def _has_the_costs_of_its_chargers(self) -> Site:
         if self.economics is not None:
             self.economics.check_covers(kind.max_power_w for kind in self.charger_kinds)
         return self

@@ -80,7 +80,7 @@ class Quirk(StrEnum):
         """Whether some of the station's readings count from the beginning of the charge."""
         return self in _SCALES
 
-    def excluded_by(self, others: Iterable["Quirk"]) -> "Quirk | None":
+    def excluded_by(self, others: Iterable[Quirk]) -> Quirk | None:
         """Return the first of ``others`` that a station can't have together with this quirk, or None."""
         rivals = {quirk for group in _EXCLUSIVE if self in group for quirk in group} - {self}
         return next((other for other in others if other in rivals), None)

@@ -50,4 +50,4 @@ def misfit(observations: Sequence[Observation], costs: Mapping[str, float]) -> f
 
 
 def _dot(one: Sequence[float], other: Sequence[float]) -> float:
-    return sum(map(float.__mul__, one, other))
+    return sum(map(float.__mul__, one, other, strict=False))

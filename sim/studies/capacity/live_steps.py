@@ -175,7 +175,7 @@ async def _scrape(session: aiohttp.ClientSession, url: str) -> CpuTimes | None:
             families = text_string_to_metric_families(await answer.text())
         values = {sample.name: sample.value for family in families for sample in family.samples}
         return CpuTimes(*(values[name] for name in CPU_METRICS))
-    except (aiohttp.ClientError, TimeoutError, KeyError, ValueError):
+    except aiohttp.ClientError, TimeoutError, KeyError, ValueError:
         return None
 
 

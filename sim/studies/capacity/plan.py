@@ -58,7 +58,7 @@ class CapacityPlan:
     """Whether targets that are in real use are tested too."""
     where_words: Sequence[str] = ()
     """The options that name targets, credentials and workers, for ``command``."""
-    workers: "Sequence[Worker] | None" = None
+    workers: Sequence[Worker] | None = None
     """Workers that play the vehicles of every step (``load_workers``), or None to use this process."""
     out: Path | None = None
     step_s: float = STEP_S

@@ -32,7 +32,7 @@ class Change:
     """The finding of the gate for load tests that this change stands for, if any."""
 
     @classmethod
-    def of_finding(cls, cell: str, finding: Finding, verdict: str) -> "Change":
+    def of_finding(cls, cell: str, finding: Finding, verdict: str) -> Change:
         """Return a harm or a gain as a change."""
         measure = Measure(finding.name, finding.title, finding.unit, 0, finding.words)
         difference = Estimate(finding.after - finding.before, None, 1)

@@ -88,7 +88,7 @@ class Side:
         results = [result for result in found if result is not None]
         return pooled_percentile(what, results) if len(results) == len(found) else None
 
-    def has_load_of(self, other: "Side") -> bool:
+    def has_load_of(self, other: Side) -> bool:
         """Whether both sides were asked for the same load. The names of classes don't count."""
         return self.scale == other.scale and not self.load_hashes.isdisjoint(other.load_hashes)
 
@@ -101,7 +101,7 @@ class Side:
             return None
         return Played(observed, round(sum(values_by_seed(runs, DOUBLE_BOOKINGS).values())), self.load_s)
 
-    def of_seeds(self, seeds: Collection[int] | None) -> "Side":
+    def of_seeds(self, seeds: Collection[int] | None) -> Side:
         """Return the side with only the replications of these seeds; with all replications if ``seeds`` is None."""
         runs = [run for run in self.runs if seeds is None or run.seed in seeds]
         return self if len(runs) == len(self.runs) else replace(self, runs=runs, pooled={})
@@ -122,13 +122,13 @@ class Side:
         """Number of runs whose verdict is ``INVALID``, unless their sweep has passed."""
         return 0 if self.is_of_passed_sweep else sum(run.verdict == _INVALID for run in self.runs)
 
-    def newly_failed(self, before: "Side") -> RunRow | None:
+    def newly_failed(self, before: Side) -> RunRow | None:
         """Return the first failing run whose seed passed before. If no run failed before, any failing run counts."""
         passed = {run.seed for run in before.runs} - set(before.failed)
         new = (run for seed, run in sorted(self.failed.items()) if seed in passed or not before.failed)
         return next(new, None)
 
-    def why_newly_broken(self, before: "Side") -> str:
+    def why_newly_broken(self, before: Side) -> str:
         """Return why a run newly fails, or else, in a load test, what newly fails in a run that failed before too."""
         if (run := self.newly_failed(before)) is not None:
             return run.why_failed

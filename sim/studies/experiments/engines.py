@@ -33,7 +33,7 @@ class Engine(Protocol):
     slots: int
     """Number of parallel tasks."""
 
-    def submit(self, task: Task) -> "Future[Result]":
+    def submit(self, task: Task) -> Future[Result]:
         """Start a task. Raises ``BrokenExecutor`` after a worker has died."""
 
     def restart(self) -> None:
@@ -81,7 +81,7 @@ class _Pool:
         self._idle: list[_Worker] = []
         self._busy: set[_Worker] = set()
 
-    def submit(self, task: Task) -> "Future[Result]":
+    def submit(self, task: Task) -> Future[Result]:
         """Start a task. Raises ``BrokenExecutor``."""
         future: Future[Result] = Future()
         with self._lock:
@@ -154,7 +154,7 @@ class LocalEngine:
         self.slots = workers
         self._pool = _Pool(self.slots)
 
-    def submit(self, task: Task) -> "Future[Result]":
+    def submit(self, task: Task) -> Future[Result]:
         """Queue a task for the pool. Raises ``BrokenExecutor`` after the death of a busy worker, or after ``close``."""
         return self._pool.submit(task)
 
@@ -177,7 +177,7 @@ class ExecutorEngine:
         self._close = close
         self._futures: list[Future[Result]] = []
 
-    def submit(self, task: Task) -> "Future[Result]":
+    def submit(self, task: Task) -> Future[Result]:
         """Submit a task to the executor, which runs the task in a new subprocess."""
         future = self._executor.submit(play_in_subprocess, task)
         self._futures = [earlier for earlier in self._futures if not earlier.done()] + [future]

@@ -46,13 +46,13 @@ class Measure:
     has_two_clocks: bool = False
     """Whether the drivers' clock of the runs at hand differs from the real time, by which a rate of requests counts."""
 
-    def for_load(self, duration_s: float | None, scale: float) -> "Measure":
+    def for_load(self, duration_s: float | None, scale: float) -> Measure:
         """Return the measure for runs of this length and ``time.scale``, which decide the unit of a rate of requests."""
         if duration_s is None or not self.name.endswith((GOODPUT, DECIDED, "granted_per_h")):
             return self
         return replace(self, load_s=duration_s / scale, has_two_clocks=scale != 1)
 
-    def in_currency(self, currency: str | None) -> "Measure":
+    def in_currency(self, currency: str | None) -> Measure:
         """Return the measure for values in this currency. Measures other than money are returned unchanged."""
         return replace(self, currency=currency) if self.is_money else self
 

@@ -33,7 +33,7 @@ class Interval:
             return True
         return isclose(self.value, (self.low + self.high) / 2, abs_tol=1e-9)
 
-    def is_below(self, other: "Interval") -> bool:
+    def is_below(self, other: Interval) -> bool:
         """Whether both intervals are known, and this interval ends before the other begins."""
         return self.high is not None and other.low is not None and self.high < other.low
 
@@ -126,7 +126,7 @@ class CellRow:
         """Return a measure with the currency and the unit in which the cell's values are shown."""
         return measure.in_currency(self.currency).for_load(self.load_s, self.scale)
 
-    def exceeds(self, other: "CellRow", name: str, *, factor: float = 1, by: float = 0) -> bool:
+    def exceeds(self, other: CellRow, name: str, *, factor: float = 1, by: float = 0) -> bool:
         """Whether a figure is higher than in another cell beyond chance, judged by the runs of the same seeds.
 
         The other cell's figure is multiplied by ``factor``, and the whole interval of the difference must be above ``by``.

@@ -125,7 +125,7 @@ class Result:
         }
 
     @classmethod
-    def from_json(cls, data: dict[str, Any]) -> "Result":
+    def from_json(cls, data: dict[str, Any]) -> Result:
         """Return the result of ``to_json``. Raises ``KeyError``, ``TypeError`` or ``ValueError`` for other data."""
         histograms = {str(name): Histogram.from_json(histogram) for name, histogram in data["histograms"].items()}
         plain = {name: data[name] for name in _PLAIN if name in data}  # older versions lack members that have a default
@@ -205,7 +205,7 @@ def read_result(folder: Path, key: str) -> Result | None:
     """Return a result from a sweep's folder; None if the file is missing, truncated or of another version."""
     try:
         result = Result.from_json(orjson.loads(_result_path(folder, key).read_bytes()))
-    except (OSError, ValueError, KeyError, TypeError, AttributeError):
+    except OSError, ValueError, KeyError, TypeError, AttributeError:
         return None
     return result if result.key == key else None
 
@@ -214,7 +214,7 @@ def read_observations(folder: Path, key: str) -> Observations | None:
     """Return a replication's observations from a sweep's folder; None if the file is missing or damaged."""
     try:
         return Observations.from_bytes(_observations_path(folder, key).read_bytes())
-    except (OSError, zlib.error):
+    except OSError, zlib.error:
         return None
 
 

@@ -76,7 +76,7 @@ class SweepRunner:
             if self._suspects:
                 return
 
-    def _end(self, future: "Future[Result]") -> None:
+    def _end(self, future: Future[Result]) -> None:
         try:
             result = future.result(0)
         except BrokenExecutor:
@@ -92,7 +92,7 @@ class SweepRunner:
         self._schedule.take(task, result)
         self._on_progress(task, result)
 
-    def _recover_pool(self, broken: "Future[Result]") -> None:
+    def _recover_pool(self, broken: Future[Result]) -> None:
         """Sort the tasks in flight after a worker died into finished tasks and suspects."""
         wait(self._playing, _BREAKING_S)
         if len(self._playing) == 1:

@@ -45,7 +45,7 @@ class _ClusterWorkers(Workers):
         self._ended: SimpleQueue[Any] = SimpleQueue()
         """Queue of Dask's finished futures; gets None after ``kill``."""
 
-    def play(self, tasks: Iterable[Task]) -> Generator[tuple[Task, SeedOutcome], None, None]:
+    def play(self, tasks: Iterable[Task]) -> Generator[tuple[Task, SeedOutcome]]:
         """Run tasks on the cluster, up to ``count`` at a time, and yield each task with its outcome on arrival.
 
         Dask repeats the task of a lost worker on another worker.

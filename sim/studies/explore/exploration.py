@@ -135,7 +135,7 @@ class RepeatedSeed:
 
 def explore_twice(
     plan: Plan, workers: int, python: str | None, planted: str | None, new_workers: NewWorkers = Workers
-) -> Generator[RepeatedSeed, None, None]:
+) -> Generator[RepeatedSeed]:
     """Run all seeds, then all again with another hash seed and optionally another interpreter (``python``).
 
     Yield the result of every run on arrival.

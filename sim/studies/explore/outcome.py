@@ -116,7 +116,7 @@ class SeedOutcome:
             found.append(self.mistake.suspects)
         return [group for groups in found[:_SUSPECTED_MAX] for group in groups]
 
-    def same_as(self, other: "SeedOutcome") -> bool:
+    def same_as(self, other: SeedOutcome) -> bool:
         """Whether another run of the same seed had an identical result. CPU times are ignored."""
         return _without_cpu_time(self) == _without_cpu_time(other)
 
@@ -125,7 +125,7 @@ class SeedOutcome:
         return asdict(self)
 
     @classmethod
-    def from_json(cls, members: dict[str, Any]) -> "SeedOutcome":
+    def from_json(cls, members: dict[str, Any]) -> SeedOutcome:
         """Return the outcome of ``to_json``."""
         mistake = members.pop("mistake")
         violations = members.pop("violations")

@@ -62,7 +62,7 @@ class BugSearch:
         self._lock = Lock()
         self._stopped = False
 
-    def run(self, bugs: Sequence[PlantedBug]) -> Generator[BugResult, None, None]:
+    def run(self, bugs: Sequence[PlantedBug]) -> Generator[BugResult]:
         """Yield each bug's result when the search ends. Closing the generator ends all searches."""
         executor = ThreadPoolExecutor(self._count)
         # Not ``concurrent.futures.wait``: Ctrl-C within it can leave a future locked, and its thread would never end.

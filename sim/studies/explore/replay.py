@@ -164,7 +164,7 @@ def _mistake(path: Path) -> Mistake | None:
     """Return the error that ended the run, from the outcome that the exploration saved."""
     try:
         return SeedOutcome.from_json(orjson.loads(path.read_bytes())).mistake
-    except (OSError, ValueError, KeyError, TypeError):
+    except OSError, ValueError, KeyError, TypeError:
         return None
 
 

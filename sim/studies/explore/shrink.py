@@ -3,20 +3,17 @@
 from collections.abc import Callable, Iterator, Sequence
 from hashlib import blake2b
 from itertools import pairwise
-from typing import TypeVar
 
 import orjson
 
 from sim.records.history import Json
 from sim.studies.explore import simplify
 
-T = TypeVar("T")
-
-FirstThatFails = Callable[[Sequence[list[T]]], int | None]
+type FirstThatFails[T] = Callable[[Sequence[list[T]]], int | None]
 """Test function: given lists, returns the index of the first list that still fails, or None."""
 
 
-def ddmin(items: Sequence[T], first_that_fails: FirstThatFails[T]) -> list[T]:
+def ddmin[T](items: Sequence[T], first_that_fails: FirstThatFails[T]) -> list[T]:
     """Return a 1-minimal part of ``items`` that still fails: no single item can be left out. The order is kept.
 
     The algorithm is *ddmin* (Zeller and Hildebrandt, Simplifying and Isolating Failure-Inducing Input, IEEE TSE 28(2),
@@ -42,7 +39,7 @@ def ddmin(items: Sequence[T], first_that_fails: FirstThatFails[T]) -> list[T]:
     return kept
 
 
-def _chunks(items: list[T], parts: int) -> list[list[T]]:
+def _chunks[T](items: list[T], parts: int) -> list[list[T]]:
     """Split into ``parts`` chunks of almost equal length."""
     bounds = [len(items) * part // parts for part in range(parts + 1)]
     return [items[start:end] for start, end in pairwise(bounds)]
@@ -117,7 +114,7 @@ class Shrinker:
                 [simplify.with_vehicles(candidate, group) for group in fewer for candidate in raised]
             )
 
-    def _minimise(self, items: list[T], with_items: Callable[[Json, list[T]], Json]) -> None:
+    def _minimise[T](self, items: list[T], with_items: Callable[[Json, list[T]], Json]) -> None:
         """Reduce ``items`` with ddmin. ``with_items`` returns the scenario with a subset of the items."""
         start = self.smallest
         ddmin(items, lambda lists: self._first_that_fails([with_items(start, kept) for kept in lists]))

@@ -68,7 +68,7 @@ class Task:
         return orjson.dumps(asdict(self), option=orjson.OPT_APPEND_NEWLINE)
 
     @classmethod
-    def from_line(cls, line: bytes) -> "Task":
+    def from_line(cls, line: bytes) -> Task:
         """Return the task of ``to_line``."""
         members: dict[str, Any] = orjson.loads(line)
         return cls(**members)

@@ -142,7 +142,7 @@ class Workers:
             worker.end()
         self._workers.clear()
 
-    def play(self, tasks: Iterable[Task]) -> Generator[tuple[Task, SeedOutcome], None, None]:
+    def play(self, tasks: Iterable[Task]) -> Generator[tuple[Task, SeedOutcome]]:
         """Run tasks, and yield each task with its outcome on arrival. The next task is taken when a worker is idle.
 
         Close the generator to abandon the tasks in flight. Raises ``WorkerDied`` and ``ExploreError``.

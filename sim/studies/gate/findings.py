@@ -34,14 +34,14 @@ class Finding:
     """The kind and the tags that all observations of the finding share."""
 
     @classmethod
-    def of_total(cls, name: str, title: str, unit: str, before: float, after: float) -> "Finding":
+    def of_total(cls, name: str, title: str, unit: str, before: float, after: float) -> Finding:
         """Return the finding about a figure of the whole run."""
         was, now = (
             percent(value) if unit == "share" else f"{figure(value)} {unit}".strip() for value in (before, after)
         )
         return cls(name, title, unit, before, after, f"The {title} went from {was} to {now}")
 
-    def reversed(self) -> "Finding":
+    def reversed(self) -> Finding:
         """Return a finding of ``of_total`` with the two sides exchanged."""
         return self.of_total(self.name, self.title, self.unit, self.after, self.before)
 

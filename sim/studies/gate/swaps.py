@@ -41,7 +41,7 @@ def _reach(terms: Terms) -> float:
     return sum(map(abs, terms.values()))
 
 
-def _sums(terms: Terms) -> "array[int]":
+def _sums(terms: Terms) -> array[int]:
     """Return a question's score in each swap, scaled and with the offset.
 
     One big integer holds all swaps, with 32 bits for each, because a loop over the swaps takes 19 times as long.

@@ -4,10 +4,11 @@ import ast
 import re
 import runpy
 import traceback
+from annotationlib import Format
 from collections.abc import Awaitable, Callable, Iterator
 from dataclasses import dataclass
 from datetime import timedelta
-from functools import lru_cache
+from functools import lru_cache, partial
 from inspect import iscoroutinefunction, isfunction, signature
 from pathlib import Path
 from typing import Any
@@ -16,6 +17,8 @@ from sim.errors import TargetError
 from sim.studies.outside.windows import DAY, FREE_WINDOWS, NIGHTS, Calendar
 
 Function = Callable[..., Awaitable[Any]]
+_signature = partial(signature, annotation_format=Format.FORWARDREF)
+"""Reads a signature whose annotations may name types that the adapter imports only for a type checker."""
 _PARAMETERS = {
     "create": ("http", "name"),
     "points": ("http",),
@@ -83,7 +86,7 @@ class Adapter:
 @lru_cache  # asked before each request
 def takes_window(function: Function) -> bool:
     """Whether ``reserve`` or ``trip`` has the parameters ``start`` and ``end``."""
-    return list(signature(function).parameters)[3:5] == ["start", "end"]
+    return list(_signature(function).parameters)[3:5] == ["start", "end"]
 
 
 def load_adapter(file: str) -> Adapter:
@@ -131,7 +134,7 @@ def _is_called(file: str, name: str) -> bool:
 
 def _route_test(file: str, function: Any) -> Callable[[Any, Any], Any] | None:
     """Return the adapter's ``is_route``. A private helper with the same name is ignored."""
-    if isfunction(function) and not iscoroutinefunction(function) and len(signature(function).parameters) == 2:
+    if isfunction(function) and not iscoroutinefunction(function) and len(_signature(function).parameters) == 2:
         return function
     if function is None or _is_called(file, "is_route"):
         return None
@@ -174,7 +177,7 @@ def _fits(name: str, function: Any) -> bool:
         return False
     window = ("start", "end") if takes_window(function) and name != "move" else ()
     try:
-        signature(function).bind(*_PARAMETERS[name], *window)
+        _signature(function).bind(*_PARAMETERS[name], *window)
     except TypeError:
         return False
     return True

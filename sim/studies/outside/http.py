@@ -153,7 +153,7 @@ class Http:
         self._broker = broker
         self._refusals = refusals
 
-    def for_call(self, exchanges: list[Exchange], timeout_s: float) -> "Http":
+    def for_call(self, exchanges: list[Exchange], timeout_s: float) -> Http:
         """Return a copy of the client with a separate record, because one driver's calls may overlap."""
         http = copy.copy(self)
         http.exchanges = exchanges

@@ -38,7 +38,7 @@ class Broker:
         self.unanswered: set[str] = set()
         """Reply topics on which the reply to an earlier request may still come."""
 
-    def asker(self, exchanges: list[Exchange], timeout_s: float) -> "Asker":
+    def asker(self, exchanges: list[Exchange], timeout_s: float) -> Asker:
         """Return ``http.mqtt`` for one call."""
         return Asker(self, exchanges, timeout_s)
 

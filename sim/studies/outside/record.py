@@ -30,7 +30,7 @@ class Point:
     name: str
     owner: str
     id: Any
-    creation: "Call | None" = None
+    creation: Call | None = None
     """The call that created the point; None if the point existed before the run."""
     places: int = 1
     day: date | None = None
@@ -40,7 +40,7 @@ class Point:
     """Whether a place may be held by somebody who isn't in ``bookings``."""
     is_reused: bool = False
     """Whether a created point has served an earlier race, perhaps on another day."""
-    bookings: list["Call"] = field(default_factory=list)
+    bookings: list[Call] = field(default_factory=list)
     """The reservations and trips that asked for the point, or were granted the point."""
 
     @property
@@ -58,7 +58,7 @@ class Point:
         """Whether the run has created the point for the point's present race."""
         return self.creation is not None and not self.is_reused
 
-    def holders(self, from_s: float = inf, to_s: float = inf) -> list["Call"]:
+    def holders(self, from_s: float = inf, to_s: float = inf) -> list[Call]:
         """Return the bookings that certainly held a place throughout a period, at most one per driver.
 
         The default period is from now on.
@@ -90,7 +90,7 @@ class Point:
         bookings = sorted(self.bookings, key=attrgetter("sent_s"))
         return any(later.sent_s < earlier.done_s for earlier, later in pairwise(bookings))
 
-    def overbookings(self) -> Iterator[list["Call"]]:
+    def overbookings(self) -> Iterator[list[Call]]:
         """Yield the certain holders, the newest last, after each grant that exceeded the available places.
 
         The model gets the point's history in the order that favours the server most: each grant as late as possible,
@@ -136,10 +136,10 @@ class Call:
     """The time at which the driver first sent any cancellation that wasn't refused: some servers then cancel all of the
     driver's bookings.
     """
-    cancellations: dict[Point, "Call"] = field(default_factory=dict)
-    booking: "Call | None" = None
+    cancellations: dict[Point, Call] = field(default_factory=dict)
+    booking: Call | None = None
     """The booking that this call cancels, moves or repeats."""
-    grant: "Call | None" = None
+    grant: Call | None = None
     """The booking or move whose id this cancellation or move sends; by default the booking's newest."""
     is_repeated: bool = False
     sent_hash: int | None = None
@@ -147,7 +147,7 @@ class Call:
     anonymous_hash: int | None = None
     """The same hash without the cookies and headers that the driver sends with every request."""
 
-    def follow_up(self, function: str, window: Window | None = None, *, is_repeated: bool = False) -> "Call":
+    def follow_up(self, function: str, window: Window | None = None, *, is_repeated: bool = False) -> Call:
         """Return a call with which this booking's driver cancels, moves or repeats the booking."""
         call = Call(function, self.target, self.points, self.driver, window=window, name=self.name, booking=self)
         call.is_repeated = is_repeated
@@ -247,7 +247,7 @@ class Reading:
     most: int
 
     @classmethod
-    def of(cls, call: Call, point: Point) -> "Reading":
+    def of(cls, call: Call, point: Point) -> Reading:
         """Compare a list that has just arrived with the record."""
         shown = call.shown(point)
         if shown is not None:

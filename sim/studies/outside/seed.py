@@ -107,7 +107,7 @@ async def _list(http: Http, path: str) -> dict[str, bool]:
     response = await http.get(path)
     try:
         return {point["nome"]: not int(point["disponivel"]) for point in _points_in(response.json())}
-    except (ValueError, KeyError, TypeError):
+    except ValueError, KeyError, TypeError:
         problem = (
             "expected a list of points with nome and disponivel; if the routes are below a path, add it to --target"
         )

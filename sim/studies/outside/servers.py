@@ -16,7 +16,7 @@ from functools import partial
 from http import HTTPStatus
 from itertools import count
 from math import inf
-from typing import Any, TypeVar
+from typing import Any
 
 import aiohttp
 
@@ -29,7 +29,6 @@ from sim.studies.outside.hiding import HIDDEN, Secrets
 from sim.studies.outside.http import OPTIONS, OWN_PROTOCOL, Broker, Exchange, Http, NoDecision
 from sim.studies.outside.record import Call, Point, Reading, letter
 
-T = TypeVar("T")
 _REQUESTS_PER_CALL = 3
 """Time limit of a call, in timeouts: an adapter may wait for something other than a response."""
 _READER = "reader"
@@ -44,7 +43,7 @@ All numbers fit a signed 32-bit integer.
 """
 
 
-async def together(coroutines: Iterable[Coroutine[Any, Any, T]]) -> list[T]:
+async def together[T](coroutines: Iterable[Coroutine[Any, Any, T]]) -> list[T]:
     """Run coroutines concurrently.
 
     The first exception cancels the others, and is raised without an ``ExceptionGroup``.

@@ -1,7 +1,5 @@
 """Bugs in prices and bills."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 from fractions import Fraction

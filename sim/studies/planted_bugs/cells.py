@@ -1,7 +1,5 @@
 """Planted bugs in the cells of a large network."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Any
 

@@ -1,7 +1,5 @@
 """Bugs between nodes: ownership, gossip, anti-entropy, membership, fencing, circuit breakers, and the booking directory."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Coroutine, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any

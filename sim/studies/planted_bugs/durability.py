@@ -1,7 +1,5 @@
 """Bugs in the journal, the store and the idempotency cache: acknowledged changes are lost, or made twice."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from contextlib import suppress
 from dataclasses import replace

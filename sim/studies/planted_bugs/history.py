@@ -1,7 +1,5 @@
 """Bugs in the archiving of old history."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable
 from typing import TYPE_CHECKING
 

@@ -1,7 +1,5 @@
 """Bugs in moving a reservation, and in the limits on a driver's reservations."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import TYPE_CHECKING
 

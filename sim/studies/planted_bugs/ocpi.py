@@ -1,7 +1,5 @@
 """Planted bugs in a node's dealings with outside parties (OCPI)."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable
 from dataclasses import replace

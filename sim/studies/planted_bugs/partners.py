@@ -1,7 +1,5 @@
 """Bugs in the exchange of drivers and bills between companies."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any

@@ -13,6 +13,7 @@ address that no longer exists breaks one bug, not the import of all.
 """
 
 import sys
+from annotationlib import Format
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from functools import wraps
@@ -228,5 +229,6 @@ def _parameters(function: Callable[..., Any]) -> list[str]:
     """Return the parameters' names; ``*`` for ``*args`` and ``**kwargs``."""
     variadic = (Parameter.VAR_POSITIONAL, Parameter.VAR_KEYWORD)
     return [
-        "*" if parameter.kind in variadic else parameter.name for parameter in signature(function).parameters.values()
+        "*" if parameter.kind in variadic else parameter.name
+        for parameter in signature(function, annotation_format=Format.FORWARDREF).parameters.values()
     ]

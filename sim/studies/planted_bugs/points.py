@@ -1,7 +1,5 @@
 """Bugs in the rules and the mailbox of one charging point: windows, no-shows, bills, permissions, backpressure."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any, NamedTuple

@@ -1,7 +1,5 @@
 """Bugs that show a driver's name, card or trip, or a token, to others."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import fields, replace
 from typing import TYPE_CHECKING, Any

@@ -1,7 +1,5 @@
 """Bugs in the safety rule of shared power: a point may draw more than the node counts."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING

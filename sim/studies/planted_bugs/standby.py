@@ -1,7 +1,5 @@
 """Bugs in the lease, which let a frozen process wake up and go on answering beside its successor."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable
 from math import inf
 from typing import TYPE_CHECKING

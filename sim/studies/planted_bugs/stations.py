@@ -2,8 +2,6 @@
 that only show with the quirks of real firmware.
 """
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import replace
 from itertools import count

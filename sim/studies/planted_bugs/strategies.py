@@ -1,7 +1,5 @@
 """Planted bugs in the strategies that the laboratory compares with the mailbox."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable
 from typing import TYPE_CHECKING
 

@@ -1,7 +1,5 @@
 """Bugs in the two-phase commit of trips: a trip is reserved in part or twice, or a stop stays in doubt."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Coroutine
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any

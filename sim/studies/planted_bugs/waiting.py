@@ -1,7 +1,5 @@
 """Planted bugs in the waiting list, and in asking a site for any point."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable, Iterable, Sequence
 from typing import TYPE_CHECKING, Any

@@ -1,7 +1,5 @@
 """Bugs of shared power that only show with the quirks of real stations and cars."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable
 from typing import TYPE_CHECKING, Any
 

@@ -101,21 +101,21 @@ class Estimate:
     """The lowest and the highest value that the quantity can have."""
 
     @classmethod
-    def between(cls, low: float, high: float, count: int) -> "Estimate":
+    def between(cls, low: float, high: float, count: int) -> Estimate:
         """Return the estimate in the middle of an interval."""
         return cls((low + high) / 2, (high - low) / 2, count)
 
-    def around(self, value: float) -> "Estimate":
+    def around(self, value: float) -> Estimate:
         """Return an estimate with another value and the same interval, which is widened if it doesn't hold that value."""
         low = min(self.low, value)
         high = max(self.high, value)
         return Estimate(value, max(value - low, high - value), self.count, (low, high))
 
-    def at_least(self, rounding: float) -> "Estimate":
+    def at_least(self, rounding: float) -> Estimate:
         """Return the estimate with an interval that reaches at least as far as the value may have been rounded."""
         return self if self.half_width is None else replace(self, half_width=max(self.half_width, rounding))
 
-    def within(self, lowest: float, highest: float) -> "Estimate":
+    def within(self, lowest: float, highest: float) -> Estimate:
         """Return the estimate with its interval cut to the possible values.
 
         The confidence stays the same, because only impossible values are removed. A bound that the value itself

@@ -111,7 +111,7 @@ class Histogram:
         return {"zeros": self.zeros, "sum": self.sum, "buckets": buckets}
 
     @classmethod
-    def from_json(cls, data: "dict[str, object]") -> Self:
+    def from_json(cls, data: dict[str, object]) -> Self:
         """Return the histogram of ``to_json``. Raises ``ValueError``, ``TypeError`` or ``KeyError`` for other data."""
         made = cls()
         zeros = data["zeros"]
@@ -125,7 +125,7 @@ class Histogram:
         return made
 
     @classmethod
-    def merged(cls, histograms: "Iterable[Histogram]") -> Self:
+    def merged(cls, histograms: Iterable[Histogram]) -> Self:
         """Return a histogram of the values of all given histograms."""
         made = cls()
         for histogram in histograms:

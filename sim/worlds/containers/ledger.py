@@ -43,7 +43,7 @@ class Ledger:
             raise
 
     @classmethod
-    async def new(cls) -> "Ledger":
+    async def new(cls) -> Ledger:
         """Return an empty ledger. Raises ``DockerError``."""
         name = f"{_PREFIX}{token_hex(4)}"
         draft = await _ledgers_folder() / f"new-{name}"  # no other run may find the ledger before it is locked
@@ -89,7 +89,7 @@ async def undo_dead_runs() -> list[str]:
     for folder in sorted((await _ledgers_folder()).glob(f"{_PREFIX}*")):
         try:
             await Ledger(folder).undo()
-        except (BlockingIOError, FileNotFoundError):  # the run is alive, or has just ended
+        except BlockingIOError, FileNotFoundError:  # the run is alive, or has just ended
             continue
         except DockerError as error:
             messages.append(f"what a killed run has left in Docker ({folder.name}) can't be undone: {error}")

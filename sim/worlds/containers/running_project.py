@@ -36,12 +36,12 @@ class RunningProject:
     containers: list[Container]
 
     @classmethod
-    async def named(cls, name: str) -> "RunningProject":
+    async def named(cls, name: str) -> RunningProject:
         """Return the project with a name, including its stopped containers."""
         return cls(name, await containers_with(f"{PROJECT_LABEL}={name}"))
 
     @classmethod
-    async def started_from(cls, file: Path) -> "RunningProject":
+    async def started_from(cls, file: Path) -> RunningProject:
         """Return the running project that was started from a Compose file, or from the file in a folder.
 
         The project may have any name. Among several, ``COMPOSE_PROJECT_NAME`` chooses. Raises ``DockerError``.

@@ -68,7 +68,7 @@ class ModelClient(FleetClient):
     _items: dict[str, Json] = field(init=False)
     """The item that a search returns for each point, by point id."""
     _chargers_fail: bool = field(init=False)
-    _shared: "dict[str, SharedPower]" = field(init=False, default_factory=dict)
+    _shared: dict[str, SharedPower] = field(init=False, default_factory=dict)
     """The shared power of each site, by the site's name."""
 
     def __post_init__(self) -> None:
@@ -110,7 +110,7 @@ class ModelClient(FleetClient):
         self._record(caller, "read", node_id, None, _SEARCH, outcome, {"count": len(items), "stale": 0})
         return Answered(outcome)
 
-    def shared_power(self, site: "PowerSite") -> "SharedPower":
+    def shared_power(self, site: PowerSite) -> SharedPower:
         """Return the model that shares a site's power among the vehicles, created on first use."""
         if site.name not in self._shared:
             from sim.city.site_power.shared_power import SharedPower  # runs without a limit don't import the schedulers

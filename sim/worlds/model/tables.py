@@ -49,7 +49,7 @@ class ModelTables:
 
     @classmethod
     @contextmanager
-    def open(cls, folder: Path, node_ids: Iterable[str], now_ms: int) -> "Iterator[ModelTables]":
+    def open(cls, folder: Path, node_ids: Iterable[str], now_ms: int) -> Iterator[ModelTables]:
         """Context manager that creates the databases, and writes and closes them at the end."""
         tables = cls(folder, node_ids, now_ms)
         try:

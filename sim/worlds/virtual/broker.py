@@ -10,7 +10,6 @@ from collections import deque
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 from functools import lru_cache, partial
-from typing import TypeVarTuple, Unpack
 
 from nodes.config import Limits
 from nodes.errors import BusError
@@ -21,8 +20,6 @@ from sim.scenario.quantities import BROKER
 from sim.worlds.virtual.connections import Stream
 from sim.worlds.virtual.cpu import Cpu
 from sim.worlds.virtual.network import Network
-
-Ts = TypeVarTuple("Ts")
 
 KEEPALIVE_S = 15.0
 """Silence after which either side closes the connection: 1.5 times the keep-alive of ``nodes.cluster.gossip.mqtt``,
@@ -81,7 +78,7 @@ class VirtualBroker:
         self._is_behind = False
         self._serial = 0
 
-    def act(self, action: Callable[[Unpack[Ts]], None], *arguments: *Ts) -> None:
+    def act[*Ts](self, action: Callable[[*Ts], None], *arguments: *Ts) -> None:
         """Run an action of the broker: at once, after a hang or a backlog, or never if it is down."""
         if self._is_hung or self._is_behind:
             self._deferred.append(partial(action, *arguments))
@@ -238,7 +235,7 @@ class VirtualBroker:
             ]
         return list({session: None for topic_filter in filters for session in self._subscribers.get(topic_filter, ())})
 
-    def _after_keepalive(self, check: Callable[[Unpack[Ts]], None], *arguments: *Ts) -> None:
+    def _after_keepalive[*Ts](self, check: Callable[[*Ts], None], *arguments: *Ts) -> None:
         self._network.loop.call_later(KEEPALIVE_S, check, *arguments, context=self._network.context)
 
     def _close_if_hung(self, session: Session, hang: int) -> None:
@@ -359,9 +356,7 @@ class VirtualBus:
         finally:
             waiting.cancel()
 
-    def _receive_publish(
-        self, session: Session, messages: Sequence[Message], confirmed: "asyncio.Future[bool]"
-    ) -> None:
+    def _receive_publish(self, session: Session, messages: Sequence[Message], confirmed: asyncio.Future[bool]) -> None:
         """Publish and confirm messages on arrival at the broker."""
         if session.is_open:
             for message in messages:
@@ -414,7 +409,7 @@ class VirtualBus:
             pauses += 1
 
     async def _connect(
-        self, listener: BusListener, subscriptions: Sequence[str], closed: "asyncio.Future[bool]"
+        self, listener: BusListener, subscriptions: Sequence[str], closed: asyncio.Future[bool]
     ) -> Session | None:
         """Return a session once the broker has confirmed it; None if the broker is not reachable."""
         network = self._network
@@ -472,10 +467,10 @@ class VirtualBus:
         elif self._attempt is session:
             self._early_messages.append(message)
 
-    def _new_future(self) -> "asyncio.Future[bool]":
+    def _new_future(self) -> asyncio.Future[bool]:
         return asyncio.get_running_loop().create_future()
 
 
-def _set_result(future: "asyncio.Future[bool]", value: bool = True) -> None:
+def _set_result(future: asyncio.Future[bool], value: bool = True) -> None:
     if not future.done():
         future.set_result(value)

@@ -193,7 +193,7 @@ class VirtualDisk:
         """Whether a commit is in progress."""
         return self._writing is not None
 
-    def write(self, batch: Batch) -> "asyncio.Future[None]":
+    def write(self, batch: Batch) -> asyncio.Future[None]:
         """Begin a commit. The future completes when the batch is durable, or gets a ``StoreError``."""
         assert self._writing is None, "one commit at a time"
         done: asyncio.Future[None] = self._loop.create_future()
@@ -213,7 +213,7 @@ class VirtualDisk:
             timer.cancel()
             self._sync_after(left_s / factor, batch, self._done)
 
-    def _sync_after(self, takes_s: float, batch: Batch, done: "asyncio.Future[None]") -> None:
+    def _sync_after(self, takes_s: float, batch: Batch, done: asyncio.Future[None]) -> None:
         timer = self._loop.call_later(takes_s, self._synced, batch, done, context=self._context)
         self._writing = (batch, timer)
         self._synced_s = self._loop.time() + takes_s
@@ -302,7 +302,7 @@ class VirtualDisk:
         self.flush()
         self.database.close()
 
-    def _synced(self, batch: Batch, done: "asyncio.Future[None]") -> None:
+    def _synced(self, batch: Batch, done: asyncio.Future[None]) -> None:
         self._writing = None
         if self.is_full:
             if not done.done():

@@ -14,7 +14,7 @@ from functools import partial
 from hashlib import blake2b
 from random import Random
 from struct import Struct
-from typing import Generic, Protocol, TypeVar, TypeVarTuple, Unpack
+from typing import Protocol
 from zlib import crc32
 
 from sim.engine.loop import VirtualLoop
@@ -71,9 +71,6 @@ def number_of(label: str, start: int = 0) -> int:
     return crc32(label.encode(), start)
 
 
-Ts = TypeVarTuple("Ts")
-
-
 class Cut(Protocol):
     """A partition between machines. (Faults of scenarios are between nodes, which may have had several machines.)"""
 
@@ -127,12 +124,12 @@ class Network:
         self._has_lossy_links = any(link.loss_share or link.duplicate_share for link in virtual.links)
         self.chance = chance
 
-    def carry(
+    def carry[*Ts](
         self,
         sender: str,
         receiver: str,
         label: str,
-        arrive: Callable[[Unpack[Ts]], None],
+        arrive: Callable[[*Ts], None],
         *arguments: *Ts,
         reliable: bool = False,
         on_copy: Callable[[], None] | None = None,
@@ -157,8 +154,8 @@ class Network:
             deliver = partial(arrive, *arguments)
             self._carry_with_faults(sender, receiver, label_at_time, deliver, reliable, on_copy, after_s)
 
-    def carry_undisturbed(
-        self, pair: int, which: int, arrive: Callable[[Unpack[Ts]], None], *arguments: *Ts, after_s: float = 0.0
+    def carry_undisturbed[*Ts](
+        self, pair: int, which: int, arrive: Callable[[*Ts], None], *arguments: *Ts, after_s: float = 0.0
     ) -> None:
         """Deliver a message like ``carry``, but faster, between two hosts while the network ``is_undisturbed``.
 
@@ -260,7 +257,7 @@ class Network:
                 self.counts["reordered"] += 1
         return delay_ms / 1000
 
-    def _share(self, kind: type[Loss] | type[Duplicate], share: float, sender: str, receiver: str) -> float:
+    def _share(self, kind: type[Loss | Duplicate], share: float, sender: str, receiver: str) -> float:
         if self.is_healed:
             return 0.0
         for fault in self.faults:
@@ -278,12 +275,11 @@ def _affects(hosts: Sequence[str] | None, sender: str, receiver: str) -> bool:
     return not hosts or sender in hosts or receiver in hosts
 
 
-H = TypeVar("H")
 _STALE_SHARE = 0.5
 """Share of lookups that return a name's previous target after a change, as from a stale DNS cache."""
 
 
-class Addresses(Generic[H]):
+class Addresses[H]:
     """Name resolution from URLs to machines. After a change, some lookups return the previous machine."""
 
     def __init__(self, rng: Random) -> None:

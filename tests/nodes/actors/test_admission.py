@@ -15,7 +15,7 @@ TURN_S = 0.01
 
 @dataclass
 class Caller:
-    loop: "Loop"
+    loop: Loop
     has_left: bool = False
     ends: list = field(default_factory=list)
     ended_s: float | None = None

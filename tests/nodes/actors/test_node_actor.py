@@ -52,11 +52,11 @@ class Bench:
     durable: list[JournalEvent] = field(default_factory=list)
     failures: list[Exception] = field(default_factory=list)
 
-    def ask(self, action: Command | Query, key: str | None = None, **more: object) -> "asyncio.Task[Response]":
+    def ask(self, action: Command | Query, key: str | None = None, **more: object) -> asyncio.Task[Response]:
         request = replace(Request(POINT, action, key), **more)  # type: ignore[arg-type]
         return asyncio.create_task(self.actor.handle(request))
 
-    def reserve(self, minute: int, key: str | None = None, driver: str = "ana") -> "asyncio.Task[Response]":
+    def reserve(self, minute: int, key: str | None = None, driver: str = "ana") -> asyncio.Task[Response]:
         start_ms = self.clock.now_ms() + minute * MINUTE
         return self.ask(Reserve(driver, start_ms, start_ms + 30 * MINUTE), key)
 

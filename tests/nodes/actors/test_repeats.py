@@ -34,10 +34,10 @@ class Bench:
 
     def ask(
         self, action: Command | Query, key: str | None = None, point: str = "server1.a", **more: int
-    ) -> "asyncio.Task[Response]":
+    ) -> asyncio.Task[Response]:
         return asyncio.create_task(self.actor.handle(Request(point, action, key, **more)))  # type: ignore[arg-type]
 
-    def reserve(self, minute: int, key: str, **more: int) -> "asyncio.Task[Response]":
+    def reserve(self, minute: int, key: str, **more: int) -> asyncio.Task[Response]:
         start_ms = 1_000_000_000_000 + minute * MINUTE
         return self.ask(Reserve("ana", start_ms, start_ms + 30 * MINUTE), key, **more)
 

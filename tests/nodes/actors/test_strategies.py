@@ -34,7 +34,7 @@ class Bench:
     store: GatedStore = field(default_factory=GatedStore)
     durable: list[JournalEvent] = field(default_factory=list)
 
-    async def start(self) -> "Bench":
+    async def start(self) -> Bench:
         config = NodeConfig("server1", limits=self.limits, strategy=self.strategy)
         self.actor = NodeActor(
             config,
@@ -49,10 +49,10 @@ class Bench:
         assert (await self.ask(CreatePoint(PointSpec("A", Location(), 22_000, None, 100)))).status == 201
         return self
 
-    def ask(self, action: Command | ReadPoint, key: str | None = None) -> "asyncio.Task[Response]":
+    def ask(self, action: Command | ReadPoint, key: str | None = None) -> asyncio.Task[Response]:
         return asyncio.create_task(self.actor.handle(Request(POINT, action, key)))
 
-    def reserve(self, minute: int, driver: str, key: str | None = None) -> "asyncio.Task[Response]":
+    def reserve(self, minute: int, driver: str, key: str | None = None) -> asyncio.Task[Response]:
         start_ms = self.clock.now_ms() + minute * MINUTE
         return self.ask(Reserve(driver, start_ms, start_ms + 30 * MINUTE), key)
 

@@ -79,7 +79,7 @@ class Pair:
 
 
 @asynccontextmanager
-async def pair(folder: Path, patch: pytest.MonkeyPatch, ring: Ring | None = None) -> AsyncGenerator[Pair, None]:
+async def pair(folder: Path, patch: pytest.MonkeyPatch, ring: Ring | None = None) -> AsyncGenerator[Pair]:
     ClockRate(wall_ms=0, civil_ms=NOW_MS, factor=0).write(folder / "time.json")
     urls = []
     async with AsyncExitStack() as stack:

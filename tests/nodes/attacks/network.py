@@ -87,7 +87,7 @@ class NodesWithKeys:
 @asynccontextmanager
 async def network(
     folder: Path, *node_ids: str, limits: Limits | None = None, metering: Metering = Metering.CHARGERS, **settings: Any
-) -> AsyncGenerator[NodesWithKeys, None]:
+) -> AsyncGenerator[NodesWithKeys]:
     """Have nodes with the same keys, ``server1`` if none is named."""
     node_ids = node_ids or ("server1",)
     ring = Ring(folder / "keys.json")

@@ -108,7 +108,11 @@ async def test_requests_that_wait_for_the_answer_before_them_are_few(net: NodesW
 
 async def test_a_refusal_is_not_taken_for_the_answer_to_the_request_before(net: NodesWithKeys) -> None:
     """Who sends rubbish behind a reservation hears nothing rather than that the reservation was rubbish."""
-    for rubbish in (b"?\r\n\r\n", b"GET / HTTP/1.1\r\n" + b"X: y\r\n" * 101 + b"\r\n", b"GET /" + b"x" * 70_000):
+    for rubbish in (
+        b"?\r\n\r\n",
+        b"GET / HTTP/1.1\r\nHost: localhost\r\n" + b"X: y\r\n" * 101 + b"\r\n",
+        b"GET /" + b"x" * 70_000,
+    ):
         reader, writer = await connect(net)
         writer.write(b"GET /healthz HTTP/1.1\r\nHost: x\r\n\r\n" + rubbish)
         said = await rest(reader)

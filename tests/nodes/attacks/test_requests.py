@@ -43,7 +43,7 @@ async def test_ten_megabytes_are_no_request(net: NodesWithKeys, told: bool, role
             async with net.session.post(net.nodes["server1"].url + path, data=data, headers=headers) as response:
                 assert response.status in (401, 403, 413), path
                 assert response.status == 413 or role is None or path in ("/v1/points", "/reservar")
-        except (aiohttp.ClientOSError, aiohttp.ServerDisconnectedError):
+        except aiohttp.ClientOSError, aiohttp.ServerDisconnectedError:
             pass  # it closed the connection while we were still talking
     assert net.nodes["server1"].actor.journal.ver == before
 

@@ -28,7 +28,7 @@ class Reader:
     """A reader that listens from now on."""
 
     def __init__(self, event_stream: EventStream) -> None:
-        self.stream: AsyncGenerator[StreamItem, None] = read(event_stream)
+        self.stream: AsyncGenerator[StreamItem] = read(event_stream)
         self._first = asyncio.ensure_future(anext(self.stream, None))
 
     async def rest(self) -> list[int | None]:

@@ -124,7 +124,7 @@ class Outside:
     def send(self, text: str) -> None:
         self.sent.append(text)
 
-    def close(self, code: int = 0, reason: str = "") -> "asyncio.Future[None]":
+    def close(self, code: int = 0, reason: str = "") -> asyncio.Future[None]:
         self.closed.append(code)
         done = asyncio.get_running_loop().create_future()
         done.set_result(None)

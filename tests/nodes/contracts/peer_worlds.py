@@ -164,7 +164,7 @@ class VirtualOwner(Owner):
     starts: int = 1
     requests: list[tuple[Request, int, str | None]] = field(default_factory=list)
     _dies: bool = False
-    _tasks: list["asyncio.Task[Response]"] = field(default_factory=list)
+    _tasks: list[asyncio.Task[Response]] = field(default_factory=list)
 
     def __post_init__(self) -> None:
         self.url = f"http://{self.id}.test:9000"
@@ -178,7 +178,7 @@ class VirtualOwner(Owner):
     def adapter(self) -> Any:
         return self
 
-    def spawn(self, coroutine: Coroutine[Any, Any, Response]) -> "asyncio.Task[Response]":
+    def spawn(self, coroutine: Coroutine[Any, Any, Response]) -> asyncio.Task[Response]:
         self._tasks.append(self.network.loop.create_task(coroutine))
         return self._tasks[-1]
 

@@ -40,10 +40,10 @@ class CountedTime(int):
         CountedTime.comparisons += 1
         return int(self) >= int(other)
 
-    def __add__(self, other: int) -> "CountedTime":
+    def __add__(self, other: int) -> CountedTime:
         return CountedTime(int(self) + int(other))
 
-    def __sub__(self, other: int) -> "CountedTime":
+    def __sub__(self, other: int) -> CountedTime:
         return CountedTime(int(self) - int(other))
 
 

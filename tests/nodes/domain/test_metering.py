@@ -34,7 +34,7 @@ def test_a_reading_is_taken_with_the_time_it_was_read() -> None:
     ("reading_wh", "billed_wh", "implausible_wh"), [(1_040, 1_040, None), (1_200, 1_200, None), (5_000, 1_200, 3_800)]
 )
 def test_a_reading_above_nominal_power_is_billed_as_far_as_it_is_plausible(
-    ask: type[Meter] | type[Stop], reading_wh: int, billed_wh: int, implausible_wh: int | None
+    ask: type[Meter | Stop], reading_wh: int, billed_wh: int, implausible_wh: int | None
 ) -> None:
     """60 kW for one minute are 1000 Wh; mains voltage, meters and losses may add a fifth. The rest is kept for the operator."""
     point = new_point(spec(max_power_w=60_000, price_per_kwh_minor=1_000))
@@ -85,7 +85,7 @@ def test_power_counts_from_the_plug_and_not_from_the_windows_start() -> None:
 
 @pytest.mark.parametrize("ask", [Meter, Stop])
 @pytest.mark.parametrize("reading_wh", [499, 0, -1])
-def test_a_meter_never_goes_back(ask: type[Meter] | type[Stop], reading_wh: int) -> None:
+def test_a_meter_never_goes_back(ask: type[Meter | Stop], reading_wh: int) -> None:
     """Readings may overtake each other on the way; the lower one is old."""
     point = new_point()
     session = plugged_in(point, at(0), at(60))
@@ -137,7 +137,7 @@ def test_the_bill_is_rounded_half_up_once(energy_wh: int, cost_minor: int) -> No
 
 
 @pytest.mark.parametrize("ask", [Meter, Stop])
-def test_a_session_that_is_over_or_another_drivers_is_unknown(ask: type[Meter] | type[Stop]) -> None:
+def test_a_session_that_is_over_or_another_drivers_is_unknown(ask: type[Meter | Stop]) -> None:
     """Nobody can bill energy to a stranger's session, nor to one that has its bill."""
     point = new_point()
     first = plugged_in(point, at(0), at(10))
@@ -174,9 +174,7 @@ def ended_by(reason: str) -> tuple[RecordedPoint, Session]:
 
 @pytest.mark.parametrize("ask", [Meter, Stop])
 @pytest.mark.parametrize(("reason", "cost_minor"), [("driver", 10_600), ("window-over", 10_600), ("fault", 0)])
-def test_a_reading_after_the_end_completes_the_bill_once(
-    ask: type[Meter] | type[Stop], reason: str, cost_minor: int
-) -> None:
+def test_a_reading_after_the_end_completes_the_bill_once(ask: type[Meter | Stop], reason: str, cost_minor: int) -> None:
     """The app, or the end of the window, was faster than the charger. After a fault nothing is billed."""
     point, session = ended_by(reason)
     ended_ms = session.ended_ms

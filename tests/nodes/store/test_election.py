@@ -19,7 +19,7 @@ from tests.support import refusing
 from tests.support.waiting import until
 
 
-async def still_waits(task: "asyncio.Task[LockSession]") -> bool:
+async def still_waits(task: asyncio.Task[LockSession]) -> bool:
     """Whether it waits after several looks at the holder."""
     await asyncio.wait([task], timeout=1.5)
     return not task.done()

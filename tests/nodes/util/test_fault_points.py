@@ -200,7 +200,7 @@ class Deaf:
 
     async def set_subscriptions(self, subscriptions: object) -> None: ...
 
-    async def publish(self, *messages: "nodes.ports.Message") -> None:
+    async def publish(self, *messages: nodes.ports.Message) -> None:
         self.topics += [message.topic for message in messages]
 
     async def stop(self) -> None: ...

@@ -60,7 +60,7 @@ class RunFolder:
     nodes: dict[str, dict[str, list[Row]]] = field(default_factory=dict)
     """Node, table, rows."""
 
-    def copy(self) -> "RunFolder":
+    def copy(self) -> RunFolder:
         return deepcopy(self)
 
     def audit_in(self, folder: Path) -> AuditResult:

@@ -26,7 +26,7 @@ class Script:
     run: RunFolder
     ids: dict[str, str]
 
-    def copy(self) -> "Script":
+    def copy(self) -> Script:
         return Script(self.run.copy(), self.ids)
 
     def held(self, name: str) -> Row:

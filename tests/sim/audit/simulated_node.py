@@ -47,7 +47,7 @@ class SimulatedNode:
     id: str
     epoch: int = 1
     ver: int = 0
-    points: dict[str, "SimulatedPoint"] = field(default_factory=dict)
+    points: dict[str, SimulatedPoint] = field(default_factory=dict)
     tables: dict[str, list[Row]] = field(default_factory=dict)
     replies: dict[str, Reply] = field(default_factory=dict)
 
@@ -56,7 +56,7 @@ class SimulatedNode:
         self.tables[NODE].append({"id": self.id, "schema_version": 2, "created_ms": 0, "started_ms": 0})
         self._keep()
 
-    def add_point(self, slug: str, now_ms: int, **spec: Any) -> "SimulatedPoint":
+    def add_point(self, slug: str, now_ms: int, **spec: Any) -> SimulatedPoint:
         point = SimulatedPoint(self, f"{self.id}.{slug}", now_ms, spec)
         self.points[point.id] = point
         return point
@@ -91,7 +91,7 @@ class SimulatedNode:
         row = {"key": key, "fingerprint": "f", "status": reply.status, "body": reply.body, "created_ms": now_ms}
         self.tables[RESPONSE].append(row | {"epoch": reply.version[0], "seq": reply.version[1]})
 
-    def write(self, point: "SimulatedPoint", kind: str, data: Row, now_ms: int) -> tuple[int, int]:
+    def write(self, point: SimulatedPoint, kind: str, data: Row, now_ms: int) -> tuple[int, int]:
         self.ver += 1
         point.seq += 1
         point.changed_ms = now_ms

@@ -117,7 +117,7 @@ def queueing_city(refused: int = 0, free_from_s: float = float("inf")) -> Script
 def leave_at(city: ScriptedCity, *times_s: float) -> None:
     """Have vehicles leave the point at these times."""
 
-    def leave() -> Generator[Event, Any, None]:
+    def leave() -> Generator[Event, Any]:
         for time_s in times_s:
             yield city.environment.timeout(time_s - city.environment.now)
             city.client.queue.freed(A)
@@ -173,7 +173,7 @@ def test_without_queueing_a_driver_gives_up_at_once() -> None:
 def test_queued_drivers_leave_when_the_run_closes() -> None:
     city = queueing_city()
 
-    def close() -> Generator[Event, Any, None]:
+    def close() -> Generator[Event, Any]:
         yield city.environment.timeout(100)
         city.client.closing.succeed()
 
@@ -216,7 +216,7 @@ def test_a_driver_searches_only_at_the_front_of_the_queue(is_called: bool) -> No
     queue = city.client.queue
     ahead = queue.join(city.environment, {A})
 
-    def move_on() -> Generator[Event, Any, None]:
+    def move_on() -> Generator[Event, Any]:
         yield city.environment.timeout(10_000)
         if is_called:
             queue.freed(A)

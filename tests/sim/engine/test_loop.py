@@ -125,7 +125,7 @@ def _circle_of_scheduled_calls(loop: VirtualLoop) -> None:
 
 
 def _circle_of_a_process(loop: VirtualLoop) -> None:
-    def process() -> Generator[Event, object, None]:
+    def process() -> Generator[Event, object]:
         while True:
             yield loop.environment.timeout(0)
 
@@ -185,7 +185,7 @@ def test_an_exception_in_a_simpy_process_or_a_scheduled_call_ends_the_run() -> N
     def fails() -> None:
         raise ZeroDivisionError("ours")
 
-    def process(environment: Environment) -> Generator[Event, object, None]:
+    def process(environment: Environment) -> Generator[Event, object]:
         yield environment.timeout(1)
         fails()
 

@@ -76,9 +76,9 @@ REAL: dict[str, tuple[Callable[[], Any], str]] = {
     "a fork": (os.fork, r"os\.fork"),
     "a spawned process": (lambda: os.posix_spawn(sys.executable, ["python"], {}), r"os\.posix_spawn"),
     "a sleep": (lambda: time.sleep(0.001), r"time\.sleep"),
-    "a thread": (lambda: threading.Thread(target=print).start(), r"threading\.Thread\.start"),
-    "a pool's thread": (lambda: ThreadPoolExecutor(1).submit(print), r"threading\.Thread\.start"),
-    "a call in a thread": (lambda: threading.Timer(0, print).start(), r"threading\.Thread\.start"),
+    "a thread": (lambda: threading.Thread(target=print).start(), r"_thread\.start_joinable_thread"),
+    "a pool's thread": (lambda: ThreadPoolExecutor(1).submit(print), r"_thread\.start_joinable_thread"),
+    "a call in a thread": (lambda: threading.Timer(0, print).start(), r"_thread\.start_joinable_thread"),
 }
 
 

@@ -12,11 +12,11 @@ class Element:
 
     tag: str
     attributes: dict[str, str]
-    children: list["Element"] = field(default_factory=list)
+    children: list[Element] = field(default_factory=list)
     text: str = ""
     """Of itself and all inside it."""
 
-    def all(self, *tags: str) -> list["Element"]:
+    def all(self, *tags: str) -> list[Element]:
         """Return the elements of these tags inside it, in the order of the page."""
         found: list[Element] = []
         for child in self.children:

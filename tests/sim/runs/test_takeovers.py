@@ -30,7 +30,7 @@ _IN_TURN = """[
 
 
 @contextmanager
-def _local_run(folder: Path, scenario: str, *changes: str) -> Iterator["subprocess.Popen[str]"]:
+def _local_run(folder: Path, scenario: str, *changes: str) -> Iterator[subprocess.Popen[str]]:
     """Start the command in a process group of its own, as a shell does. Afterwards nothing of it may be left."""
     if isinstance(postgres := find_postgres(), Unavailable):
         pytest.skip(postgres.reason)
@@ -129,7 +129,7 @@ def test_an_exploration_finds_a_process_that_answers_beside_its_successor(tmp_pa
     """The same seed passes without the bug."""
     command = [sys.executable, "-m", "sim", "explore", "takeovers", "--seeds", "1", "--workers", "1"]
 
-    def explore(*options: str) -> "subprocess.CompletedProcess[str]":
+    def explore(*options: str) -> subprocess.CompletedProcess[str]:
         return subprocess.run([*command, *options], cwd=tmp_path, capture_output=True, text=True, check=False)
 
     passed = explore()

@@ -22,7 +22,7 @@ class FakeNode:
     items: list[Item]
     in_doubt: int = 0
     asked: int = 0
-    then: Callable[["FakeNode"], None] = field(default=lambda _: None)
+    then: Callable[[FakeNode], None] = field(default=lambda _: None)
 
     def app(self) -> web.Application:
         """Return the node's web application."""

@@ -59,7 +59,7 @@ class Priced:
     taxes: tuple[TaxAmount, ...]
     periods: tuple[Period, ...]
 
-    def negated(self) -> "Priced":
+    def negated(self) -> Priced:
         """Return the cost with all amounts negated, for a credit."""
         lines = tuple(replace(line, excl_minor=-line.excl_minor, incl_minor=-line.incl_minor) for line in self.lines)
         taxes = tuple(replace(tax, base_minor=-tax.base_minor, amount_minor=-tax.amount_minor) for tax in self.taxes)

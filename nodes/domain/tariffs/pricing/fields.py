@@ -4,7 +4,7 @@ import difflib
 import re
 from collections.abc import Callable, Collection, Iterator
 from fractions import Fraction
-from typing import Any, NamedTuple, TypeAlias
+from typing import Any, NamedTuple
 
 from nodes.domain.tariffs.pricing.calendar import parse_day, parse_instant
 
@@ -12,7 +12,7 @@ NUMBER_MAX = 10**9
 _REMARKS_MAX = 100
 _DECIMAL = re.compile(r"[-+]?([0-9]{1,10}([.,][0-9]{1,20})?|[.,][0-9]{1,20})")
 _TIME = re.compile(r"([0-9]{1,2})(?::([0-5][0-9])(?::00)?)?")
-Path: TypeAlias = tuple[str | int, ...]
+Path = tuple[str | int, ...]
 
 
 class Remark(NamedTuple):
@@ -56,7 +56,7 @@ class Field:
         self.path = path
         self.remarks = remarks
 
-    def __getitem__(self, key: str) -> "Field":
+    def __getitem__(self, key: str) -> Field:
         return Field(self.value.get(key) if isinstance(self.value, dict) else None, (*self.path, key), self.remarks)
 
     def __bool__(self) -> bool:
@@ -84,7 +84,7 @@ class Field:
         kinds = {dict: "a mapping", list: "a list" if self.value else "an empty list", type(None): "nothing"}
         self.refuse(f"expected {what}, found {kinds.get(type(self.value)) or repr(self.value)[:60]}")
 
-    def required(self) -> "Field":
+    def required(self) -> Field:
         """Refuse the value if it is missing."""
         if not self:
             self.refuse("is required")
@@ -110,7 +110,7 @@ class Field:
                 self[key].refuse(f"unknown key; expected one of {', '.join(known)}", on_key=True)
         return True
 
-    def items(self, most: int, least: int = 0) -> Iterator["Field"]:
+    def items(self, most: int, least: int = 0) -> Iterator[Field]:
         """Yield the items of a list."""
         if isinstance(self.value, list) and least <= len(self.value) <= most:
             for index, value in enumerate(self.value):

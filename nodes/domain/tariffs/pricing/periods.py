@@ -5,14 +5,14 @@ from collections.abc import Iterable, Iterator, Sequence
 from fractions import Fraction
 from itertools import accumulate, groupby, pairwise
 from math import ceil
-from typing import Literal, NamedTuple, TypeAlias
+from typing import Literal, NamedTuple
 
 from nodes.domain.amounts import MS_PER_HOUR
 from nodes.domain.tariffs.pricing.calendar import clock_cuts, local_seconds
 from nodes.domain.tariffs.pricing.tariff import DAY_S, Bounds, Component, Dimension, Moment, Number, Tariff
 
-ShownState: TypeAlias = Literal["reserved", "expired", "charging", "paused", "grace", "idle"]
-State: TypeAlias = Literal[ShownState, "skipped"]
+ShownState = Literal["reserved", "expired", "charging", "paused", "grace", "idle"]
+State = Literal[ShownState, "skipped"]
 RESERVED_STATES = ("reserved", "expired")
 TIME_DIMENSIONS: dict[str, Dimension] = {
     "reserved": "TIME",
@@ -195,7 +195,7 @@ def _session_periods(tariff: Tariff, usage: Usage, zone: str | None) -> Iterator
         yield period
 
 
-def _states(usage: Usage, meter: "_Meter", grace_s: int, skipped: list[int]) -> list[tuple[int, State]]:
+def _states(usage: Usage, meter: _Meter, grace_s: int, skipped: list[int]) -> list[tuple[int, State]]:
     """Return the second at which each state begins."""
     start_s = meter.start_s
     end_s = meter.end_s

@@ -7,12 +7,12 @@ from fractions import Fraction
 from functools import cached_property, lru_cache
 from itertools import accumulate
 from operator import attrgetter, xor
-from typing import Literal, NamedTuple, TypeAlias
+from typing import Literal, NamedTuple
 
 from nodes.domain.amounts import minor_digits
 
-Number: TypeAlias = int | Fraction
-Dimension: TypeAlias = Literal["ENERGY", "TIME", "PARKING_TIME", "FLAT"]
+Number = int | Fraction
+Dimension = Literal["ENERGY", "TIME", "PARKING_TIME", "FLAT"]
 KINDS = {"ENERGY": "energy", "TIME": "time", "PARKING_TIME": "idle", "FLAT": "start"}
 """Our words for OCPI's dimensions."""
 DAY_S = 86_400
@@ -235,7 +235,7 @@ class Tariff:
         return {key: (sum(1 << index for index in components), components) for key, components in found.items()}
 
     @cached_property
-    def _index(self) -> "_Index":
+    def _index(self) -> _Index:
         return _Index([restrictions for _, restrictions in self.elements])
 
 

@@ -34,7 +34,9 @@ def unreachable(elements: Sequence[Element]) -> Iterator[tuple[int, str]]:
             continue
         for component in components:
             priced = earlier.setdefault((component.dimension, restrictions.reservation), {})
-            covering = [other for bounds, other in priced.items() if all(map(float.__le__, bounds, ranges))]
+            covering = [
+                other for bounds, other in priced.items() if all(map(float.__le__, bounds, ranges, strict=False))
+            ]
             left = minutes
             for other in covering:
                 left &= ~other

@@ -33,7 +33,7 @@ class DirectoryFeature(BookingDirectory, Feature):
         core.fan_out.locate.register(self.locate)
         core.driver_bookings.fan_out.locate.register(self.locate)
 
-    def routers(self, handler: "RequestHandler") -> "Iterable[APIRouter]":
+    def routers(self, handler: RequestHandler) -> Iterable[APIRouter]:
         """Return the routes for the messages of the booking directory."""
         from nodes.features.drivers.directory.routes import directory_router
 
@@ -46,7 +46,7 @@ class DirectoryFeature(BookingDirectory, Feature):
     def _await_registration(self, request: Request) -> Awaitable[None] | None:
         return self.confirmed(request) if self.registrar.pending else None
 
-    def _on_keys(self, authenticator: "Authenticator") -> None:
+    def _on_keys(self, authenticator: Authenticator) -> None:
         self.network.use_keys(authenticator)
         if self.network.is_company_node(self.network.node_id):
             self.registrar.withdraw()

@@ -75,7 +75,7 @@ class Network:
             self._ring_version = self.version
         return self._ring
 
-    def use_keys(self, authenticator: "Authenticator") -> None:
+    def use_keys(self, authenticator: Authenticator) -> None:
         """Use the authenticator's keys to recognise companies' nodes from now on."""
         self._authenticator = authenticator
 

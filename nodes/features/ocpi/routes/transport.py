@@ -4,7 +4,7 @@ from base64 import b64decode
 from collections.abc import Awaitable, Callable, Iterable, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, field
-from typing import Any, TypeVar
+from typing import Any
 from urllib.parse import unquote, urlencode
 
 import orjson
@@ -23,7 +23,6 @@ from nodes.features.ocpi.parties import digest_of
 from nodes.features.ocpi.queries import PageQuery
 from nodes.features.ocpi.service import Ocpi
 
-T = TypeVar("T")
 PAGE_MAX = 100
 _OF_PARTY = RateLimit(per_s=200, burst=2_000)
 _OF_STRANGER = RateLimit(per_s=5, burst=50)
@@ -91,7 +90,7 @@ class Call:
         text = self.http.query_params.get(name)
         try:
             return time_ms(text) if text else default_ms
-        except (ValueError, OverflowError):
+        except ValueError, OverflowError:
             raise Refused(f"{name}: expected a time such as 2027-01-31T08:00:00Z") from None
 
 
@@ -128,7 +127,7 @@ class Transport:
         envelope = {"status_code": refused.status, "status_message": str(refused)}
         return self._respond(http, refused.http_status, envelope, headers or {})
 
-    async def page(
+    async def page[T](
         self, call: Call, asked: PageQuery, total: int, found: Iterable[T], write: Callable[[T], Awaitable[Json]]
     ) -> list[orjson.Fragment]:
         """Return the objects of a page, and set its headers. Other requests get a turn after each object."""

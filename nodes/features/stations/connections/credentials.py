@@ -32,7 +32,7 @@ async def give_password(calls: SettingCalls, password: str) -> Handover:
     """
     try:
         is_in_profile_0 = await _is_in_profile_0(calls)
-    except (TimeoutError, Disconnected):
+    except TimeoutError, Disconnected:
         return Handover("NotSent", f"didn't answer when asked for its SecurityProfile; nothing was changed. {_BY_HAND}")
     of_password = await _change(calls, "the new password", *calls.actor.dialect.set_password(password))
     if of_password.failure is not None or not is_in_profile_0:
@@ -57,7 +57,7 @@ async def _change(calls: SettingCalls, subject: str, action: str, payload: Json)
         status = status_in(await calls.send(action, payload))
     except CallFailed as error:
         status = f"error {error.code}"
-    except (TimeoutError, Disconnected):
+    except TimeoutError, Disconnected:
         doubt = "it may use the old password or the new one. Nothing else was changed"
         return Handover(None, f"didn't answer when given {subject}: {doubt}. Try again. If that fails too: {_BY_HAND}")
     if status in ACCEPTING:

@@ -278,7 +278,7 @@ class _WebSocketLink:
                 message = self._unsent.popleft()
                 try:
                     await self._send(message)
-                except (OSError, RuntimeError):  # uvicorn: the connection is closed
+                except OSError, RuntimeError:  # uvicorn: the connection is closed
                     return
                 if message["type"] == "websocket.close":
                     return

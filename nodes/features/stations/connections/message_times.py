@@ -14,7 +14,7 @@ def lag_of(payload: Json, now_ms: int) -> int | None:
     try:
         timestamp = payload.get("timestamp") or payload["meterValue"][-1]["timestamp"]
         return now_ms - read_time(timestamp, now_ms, is_past=False)
-    except (LookupError, UnreadableTime):
+    except LookupError, UnreadableTime:
         return None
 
 

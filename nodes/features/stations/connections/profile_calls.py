@@ -97,7 +97,7 @@ class ProfileCalls(SettingCalls):
                 match report:
                     case {"reportData": [{"variableCharacteristics": {"maxLimit": int() | float() as most}}]}:
                         return int(most)
-        except (CallFailed, TimeoutError, Disconnected):
+        except CallFailed, TimeoutError, Disconnected:
             pass
         finally:
             self.actor.report_readers.pop(_REPORT_ID, None)
@@ -119,5 +119,5 @@ class ProfileCalls(SettingCalls):
             return Outcome.NOT_SENT
         except CallFailed as error:
             return Outcome.REFUSED if error.code in UNSUPPORTED else Outcome.UNKNOWN
-        except (TimeoutError, Disconnected):
+        except TimeoutError, Disconnected:
             return Outcome.UNKNOWN

@@ -127,7 +127,7 @@ class Connection:
         respond_to_invalid: RespondToInvalid | None = None,
         *,
         observer: Observer | None = None,
-        after: "Connection | None" = None,
+        after: Connection | None = None,
         tap: _Tap | None = None,
         supervisor: Supervisor,
     ) -> None:

@@ -119,7 +119,7 @@ def _wh(sample: Json) -> Decimal | None:
 def _number(value: object, factor: Decimal) -> Decimal | None:
     try:
         number = Decimal(str(value).strip().replace(",", ".")) * factor
-    except (InvalidOperation, ArithmeticError):
+    except InvalidOperation, ArithmeticError:
         return None
     return number if number.is_finite() and 0 <= number <= _MOST_WH else None
 

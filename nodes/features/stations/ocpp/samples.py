@@ -104,7 +104,7 @@ def _value(sample: Json, factors: dict[str | None, int]) -> float | None:
     value = sample["value"]
     try:
         return float(value.replace(",", ".") if isinstance(value, str) else value) * factor * math.pow(10, multiplier)
-    except (ValueError, OverflowError):
+    except ValueError, OverflowError:
         return None
 
 

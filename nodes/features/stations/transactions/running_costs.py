@@ -56,7 +56,7 @@ class RunningCosts:
                 payload = {"totalCost": total, "transactionId": session.transaction_id}
                 try:
                     await connection.call("CostUpdated", payload, CALL_TIMEOUT_S, is_lenient=True)
-                except (CallFailed, TimeoutError, Disconnected):
+                except CallFailed, TimeoutError, Disconnected:
                     return  # without a warning: showing costs is optional for a station
         if self._watched.get(actor.id) is connection:
             del self._watched[actor.id]

@@ -61,7 +61,7 @@ def operate_battery(log: SiteLog) -> None:
         why_no_plan = str(reason)
 
     def bill_minor(operation: _Operation) -> float:
-        bill = meter.bill(list(map(add, storage.load_w, operation.battery_w)))
+        bill = meter.bill(list(map(add, storage.load_w, operation.battery_w, strict=False)))
         return round(meter.prorated_minor(bill), 2)
 
     best = min(for_bill, for_limit, key=bill_minor)

@@ -96,7 +96,7 @@ def balance_of(meter: Meter, year: Year, *, is_compared: bool) -> Balance:
     starts = meter.edges[:-1]
 
     def total_wh(powers_w: Sequence[float]) -> int:
-        return round(fsum(map(mul, powers_w, meter.hours)))
+        return round(fsum(map(mul, powers_w, meter.hours, strict=False)))
 
     bill = meter.bill(meter.grid_w)
     uncontrolled = battery = None
@@ -133,7 +133,7 @@ def _battery_use(meter: Meter, bill: Bill, year: Year) -> BatteryUse:
     if battery.price_per_kwh is not None and saving_minor is not None and saving_minor > 0:
         payback_years = round(meter.log.minor(battery.price_per_kwh * battery.capacity_wh / 1000) / saving_minor, 2)
     operation = meter.log.site["battery"]
-    given_wh = -fsum(min(0.0, wh) for wh in map(mul, meter.battery_w, meter.hours))
+    given_wh = -fsum(min(0.0, wh) for wh in map(mul, meter.battery_w, meter.hours, strict=False))
     return BatteryUse(
         threshold_w=round(meter.peak_w()),
         reserve_share=operation["reserve_share"],

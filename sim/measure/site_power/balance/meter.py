@@ -80,8 +80,8 @@ class Meter:
         """The building's load less the solar power."""
         self.chargers_w = [wh / hours for wh, hours in zip(energies_wh(segments, self.edges), self.hours, strict=True)]
         self.battery_w = values_at(curves.get("battery", ()) if has_battery else (), starts)
-        self.without_battery_w = list(map(add, self.others_w, self.chargers_w))
-        self.grid_w = list(map(add, self.without_battery_w, self.battery_w))
+        self.without_battery_w = list(map(add, self.others_w, self.chargers_w, strict=False))
+        self.grid_w = list(map(add, self.without_battery_w, self.battery_w, strict=False))
         self.quarter_of = [bisect_right(self.quarters, at_s) - 1 for at_s in starts]
         """Index of the quarter of an hour that contains each interval."""
         self.months, self._whole_months = self._months(from_s)
@@ -165,7 +165,7 @@ class Meter:
         """Return a bill with only the run's share of each demand charge. Ways to operate a site are compared by this amount."""
         peaks_w = list(bill.peaks_w.values())
         billed_w = peaks_w if self.log.demand_charge_period == "month" else [max(peaks_w)]
-        return bill.for_energy_minor + self._of_peak(fsum(map(mul, billed_w, self.period_shares)))
+        return bill.for_energy_minor + self._of_peak(fsum(map(mul, billed_w, self.period_shares, strict=False)))
 
     def building_overrun_minor(self) -> float:
         """Return the cost of building and solar power after ``time.duration_s``, while the last charges keep the
@@ -180,7 +180,7 @@ class Meter:
         if "battery" in self.log.curves:
             return max(0.0, *self.grid_w)
         chargers_peaks_w = (peak_w for peak_w, _ in peaks_w(self._segments, self.edges))
-        return max(0.0, *map(add, self.others_w, chargers_peaks_w))
+        return max(0.0, *map(add, self.others_w, chargers_peaks_w, strict=False))
 
     def demand_charge_per_year_minor(self, bill: Bill) -> float:
         """Return a year's demand charge.
@@ -210,4 +210,6 @@ class Meter:
     def stored_wh(self) -> float:
         """Return by how much the energy in the battery has risen."""
         one_way = 1.0 if self.log.power.storage is None else self.log.power.storage.one_way_efficiency
-        return fsum(wh * one_way if wh > 0 else wh / one_way for wh in map(mul, self.battery_w, self.hours))
+        return fsum(
+            wh * one_way if wh > 0 else wh / one_way for wh in map(mul, self.battery_w, self.hours, strict=False)
+        )

@@ -191,6 +191,6 @@ class Program:
         Raises ``NoOptimum``.
         """
         meter = self._storage.meter
-        limited_w = list(map(min, self._storage.load_w, self._storage.ceilings_w))
+        limited_w = list(map(min, self._storage.load_w, self._storage.ceilings_w, strict=False))
         cost_minor = self.solve(self.quarters).cost * 10.0 ** minor_digits(meter.log.currency)
         return meter.bill(limited_w).for_energy_minor + cost_minor

@@ -23,7 +23,7 @@ class Storage:
     def __init__(self, meter: Meter, battery: SiteBattery, threshold_w: float = inf) -> None:
         self.meter = meter
         self.battery = battery
-        self.load_w: list[float] = list(map(add, meter.others_w, meter.chargers_w))
+        self.load_w: list[float] = list(map(add, meter.others_w, meter.chargers_w, strict=False))
         limits_w = [min(threshold_w, limit_w) for limit_w in values_at(meter.log.connection, meter.edges[:-1])]
         self.ceilings_w = limits_w
         """Maximum grid power in each interval: the limit, or more where no battery of this size can keep the limit."""
@@ -36,8 +36,8 @@ class Storage:
         _, self.start_max_wh = self.follow(always_filling, 0.0)
         """Highest initial energy with which any operation can end as full as at the start."""
         safest_w, _ = self.follow(always_filling, self.start_max_wh)
-        safest_grid_w = map(add, self.load_w, safest_w)
-        self.ceilings_w = list(map(max, limits_w, safest_grid_w))
+        safest_grid_w = map(add, self.load_w, safest_w, strict=False)
+        self.ceilings_w = list(map(max, limits_w, safest_grid_w, strict=False))
         excesses = zip(self.ceilings_w, limits_w, meter.hours, strict=True)
         self.excess_wh = fsum((ceiling_w - limit_w) * hours for ceiling_w, limit_w, hours in excesses)
         """Energy that the grid must supply above the limit."""

@@ -68,13 +68,13 @@ class Span(NamedTuple):
     offset_h: float | None = None
     """The UTC offset with which the window is written; None for the local offset."""
 
-    def conflicting(self) -> list["Span"]:
+    def conflicting(self) -> list[Span]:
         """Return spans that equal this span, overlap its end or its start, contain it, and lie within it."""
         start, end, _ = self
         within = Span(min(start + 1, end - 1), min(start + 2, end))
         return [Span(start, end), Span(end - 1, end + 1), Span(start - 1, start + 1), Span(start - 1, end + 1), within]
 
-    def after(self, gap: int) -> "Span":
+    def after(self, gap: int) -> Span:
         """Return a later span. With a gap of 0, the two spans touch."""
         return Span(self.end + gap, self.end + gap + 1)
 

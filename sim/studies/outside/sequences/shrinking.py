@@ -1,12 +1,9 @@
 """Shrinks a failing sequence by deleting steps."""
 
 from collections.abc import Awaitable, Callable
-from typing import TypeVar
-
-T = TypeVar("T")
 
 
-async def shrink(steps: list[T], still_fails: Callable[[list[T]], Awaitable[bool]]) -> list[T]:
+async def shrink[T](steps: list[T], still_fails: Callable[[list[T]], Awaitable[bool]]) -> list[T]:
     """Return a failing part of the steps. The last step shows the violation, and stays.
 
     Each replay costs a point, so long runs of steps are deleted first, and single steps last.

@@ -52,7 +52,7 @@ class PartyClient:
         hosts: Mapping[str, Host],
         rng: Random,
         note: Callable[..., None],
-        invite: Callable[["PartyClient"], Awaitable[str]],
+        invite: Callable[[PartyClient], Awaitable[str]],
     ) -> None:
         self.party = party
         self.node_id = node_id

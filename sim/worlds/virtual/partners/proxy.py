@@ -53,7 +53,7 @@ class _Shown(NamedTuple):
     bill: Bill
     tariff: Tariff | None
 
-    def changed(self, **members: object) -> "_Shown":
+    def changed(self, **members: object) -> _Shown:
         """Return a copy with the given members changed, and the total recomputed by the tariff."""
         bill = replace(self.bill, **members)  # type: ignore[arg-type] # the members have many types
         if self.tariff is None:
@@ -63,7 +63,7 @@ class _Shown(NamedTuple):
             total_minor = price(self.tariff, periods, bill.time_zone or "UTC").incl_minor
         return _Shown(replace(bill, incl_minor=total_minor), self.tariff)
 
-    def added(self, serial: int, **members: object) -> "_Shown":
+    def added(self, serial: int, **members: object) -> _Shown:
         """Return an additional bill based on this bill. ``serial`` numbers the additional bills, from 1."""
         number = self.bill.number + serial * _FAR_AHEAD
         new_id = bill_id(owner_of(self.bill.id), number)

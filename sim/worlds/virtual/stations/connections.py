@@ -69,7 +69,7 @@ class StationConnections:
             is_stable = loop.time() - began_s > _CONNECT_S + _STABLE_S
             failures = 0 if is_stable else failures + 1
 
-    def working(self, station: Station) -> "StationConnection | None":
+    def working(self, station: Station) -> StationConnection | None:
         """Return a station's connection, or None if the station and its node can't talk now."""
         return next(
             (connection for connection in self._open if connection.is_of(station) and connection.is_working), None
@@ -109,7 +109,7 @@ class StationConnection:
         host: Host,
         station: Station,
         rng: Random,
-        on_end: Callable[["StationConnection"], Any],
+        on_end: Callable[[StationConnection], Any],
         tell: Callable[[str, str], None],
     ) -> None:
         self._tell = tell

@@ -59,7 +59,7 @@ class Attempts:
         attempt = Attempt(actor.point.id, _window(actor, envelope), self._shared, self._rng, transaction)
         asyncio.get_running_loop().create_task(self._play(attempt, transaction))
 
-    async def _play(self, attempt: Attempt, transaction: "PointTransaction") -> None:
+    async def _play(self, attempt: Attempt, transaction: PointTransaction) -> None:
         try:
             await self._strategy(attempt)
         except StoreError as error:

@@ -27,12 +27,14 @@ from tests.nodes.running import running_node
 from tests.support.waiting import until
 
 BODY = b'{"driver_id": "ana", "point_id": "a.p1"}'
-GET = b"GET / HTTP/1.1\r\n\r\n"
+GET = b"GET / HTTP/1.1\r\nHost: a\r\n\r\n"
 EXPIRING = (b"Recarga-Timeout-Ms: 1", b"Recarga-Forwarded-By: b")
 
 
 def post(*headers):
-    return b"\r\n".join([b"POST /v1/reservations HTTP/1.1", b"content-length: %d" % len(BODY), *headers, b"", BODY])
+    return b"\r\n".join(
+        [b"POST /v1/reservations HTTP/1.1", b"Host: a", b"content-length: %d" % len(BODY), *headers, b"", BODY]
+    )
 
 
 @pytest.fixture(scope="module")
@@ -88,7 +90,7 @@ async def head_of(reader):
 async def test_the_wait_counts_towards_the_deadline_and_a_ping_does_not_wait(site):
     reader, _ = await site.send(post(b"Recarga-Timeout-Ms: 50000"))
     await until(lambda: site.admission.waiting_by_point() == {"a.p1": 1})
-    ping, _ = await site.send(b"POST /v1/ping HTTP/1.1\r\n\r\n")
+    ping, _ = await site.send(b"POST /v1/ping HTTP/1.1\r\nHost: a\r\n\r\n")
     assert b" 204 " in await head_of(ping)
     site.has_backlog = False
     assert b" 204 " in await head_of(reader)
@@ -120,7 +122,7 @@ async def test_only_a_page_of_an_allowed_origin_may_read_a_refusal(site):
 async def test_a_refusal_of_head_has_no_body_and_closes_the_connection_if_asked_to(site):
     await site.send(post(b"Recarga-Timeout-Ms: 50000"))
     await until(lambda: site.admission.waiting)
-    reader, _ = await site.send(b"HEAD /v1/reservations/a.p1.r1-2 HTTP/1.1\r\nConnection: close\r\n\r\n")
+    reader, _ = await site.send(b"HEAD /v1/reservations/a.p1.r1-2 HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n")
     head = await head_of(reader)
     assert (head.split()[1], b"connection: close" in head, await reader.read()) == (b"429", True, b"")
 
@@ -159,7 +161,7 @@ async def test_a_refusal_closes_the_connection_unless_the_bytes_are_exactly_one_
 @pytest.mark.parametrize("seed", range(5))
 async def test_pipelined_requests_that_wait_are_served_in_order_however_their_bytes_arrive(site, seed):
     rng = Random(seed)
-    data = b"".join(b"GET / HTTP/1.1\r\nIdempotency-Key: %d\r\n\r\n" % number for number in range(10))
+    data = b"".join(b"GET / HTTP/1.1\r\nHost: a\r\nIdempotency-Key: %d\r\n\r\n" % number for number in range(10))
     cuts = [0, *sorted(rng.sample(range(len(data)), 12)), len(data)]
     reader, writer = await site.send(b"")
     for begin, end in pairwise(cuts):
@@ -195,7 +197,7 @@ async def test_a_head_without_its_body_is_refused_in_the_end_and_an_idle_connect
 
 
 async def test_a_stopping_server_answers_the_waiting_request_and_every_refusal_is_counted(site):
-    too_long, _ = await site.send(b"GET /?%s HTTP/1.1\r\n\r\n" % (b"a" * (Limits().query_bytes_max + 1)))
+    too_long, _ = await site.send(b"GET /?%s HTTP/1.1\r\nHost: a\r\n\r\n" % (b"a" * (Limits().query_bytes_max + 1)))
     await head_of(too_long)
     reader, _ = await site.send(post(b"Recarga-Timeout-Ms: 50000"))
     await until(lambda: site.admission.waiting)

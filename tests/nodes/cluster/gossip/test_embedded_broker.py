@@ -33,7 +33,7 @@ def text(words: str) -> bytes:
 class Client:
     """An MQTT client that can also keep a session."""
 
-    async def connect(self, port: int, name: str, *, is_clean: bool = True) -> "Client":
+    async def connect(self, port: int, name: str, *, is_clean: bool = True) -> Client:
         self.reader, self.writer = await asyncio.open_connection("127.0.0.1", port)
         self._send(0x10, text("MQTT") + bytes((4, 2 * is_clean, 0, 60)) + text(name))
         assert await self._until(0x20) == []

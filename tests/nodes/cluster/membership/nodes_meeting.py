@@ -44,13 +44,13 @@ class Believer:
         node = self.nodes[node_id]
         return Claim(node_id, node.state, node.epoch, node.incarnation).order
 
-    def tell(self, other: "Believer") -> None:
+    def tell(self, other: Believer) -> None:
         """Send all claims to another node, as a ping or its response does."""
         other.members.meet(self.members.claim, other.now, answered=True)
         for claim in self.members.digest.news((other.id,), self.id, self.limits.news_max):
             other.members.hear(claim, self.id, other.now)
 
-    def talk(self, other: "Believer") -> None:
+    def talk(self, other: Believer) -> None:
         """Exchange a ping and its response."""
         self.tell(other)
         other.tell(self)

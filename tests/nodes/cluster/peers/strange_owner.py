@@ -35,7 +35,7 @@ class StrangeOwner:
                 if head.startswith("POST /v1/ping "):
                     self.seen.pop()
                 await self.behave(writer)
-        except (asyncio.IncompleteReadError, ConnectionError):
+        except asyncio.IncompleteReadError, ConnectionError:
             pass
         finally:
             writer.close()

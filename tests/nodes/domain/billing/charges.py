@@ -33,7 +33,7 @@ class Charge:
     def do(self, command: Command, minute: float) -> list[Event]:
         return accepted(self.at_point, command, at(minute))
 
-    def begin(self, minute: float = 0, *, is_permitted: bool = True) -> "Charge":
+    def begin(self, minute: float = 0, *, is_permitted: bool = True) -> Charge:
         self.do(BeginTransaction("CP1", "1", "ana", "ANA1", at(minute), REGISTER_WH, is_permitted), minute)
         return self
 

@@ -120,7 +120,7 @@ async def _add_point(net: Companies, node_id: str) -> None:
 
 
 @asynccontextmanager
-async def companies(folder: Path, node_ids: Sequence[str] = NODES) -> AsyncGenerator[Companies, None]:
+async def companies(folder: Path, node_ids: Sequence[str] = NODES) -> AsyncGenerator[Companies]:
     """Run the nodes, each with a point ``a``."""
     async with aiohttp.ClientSession(cookie_jar=aiohttp.DummyCookieJar()) as session, AsyncExitStack() as stack:
         net = Companies(folder, session, node_ids)

@@ -128,7 +128,7 @@ class Station:
 
 
 @asynccontextmanager
-async def station(net, owner=B) -> AsyncGenerator[Station, None]:
+async def station(net, owner=B) -> AsyncGenerator[Station]:
     point_id = await new_point(net, owner)
     name = f"CP{next(_SERIAL)}"
     password = "a-password-of-the-station"

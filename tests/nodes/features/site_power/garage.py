@@ -121,7 +121,7 @@ class Garage:
         assert isinstance(site, Site), site
         self.node.sites.define([site])
 
-    async def add(self, version: Version = Version.V1_6, behind_s: int = 0, **model: Any) -> "Charger":
+    async def add(self, version: Version = Version.V1_6, behind_s: int = 0, **model: Any) -> Charger:
         """Give the next point a station."""
         number = len(self.chargers) + 1
         clock = VirtualClock(self._loop, START_MS - 1000 * behind_s, Random(1))

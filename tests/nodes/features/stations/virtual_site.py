@@ -139,7 +139,7 @@ class VirtualSite:
     def warning(self) -> str | None:
         return self.node.stations.actor("CP1").warnings.last
 
-    async def box(self, version: Version = Version.V1_6, station_id: str = "CP1") -> "Box":
+    async def box(self, version: Version = Version.V1_6, station_id: str = "CP1") -> Box:
         """Return a station that has connected and booted."""
         box = Box(self, version, station_id)
         box.connect()

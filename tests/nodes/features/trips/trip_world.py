@@ -97,7 +97,7 @@ class TripWorld:
         """Whether no answer came."""
         try:
             await request
-        except (NoResponseError, NotSentError):
+        except NoResponseError, NotSentError:
             return True
         return False
 

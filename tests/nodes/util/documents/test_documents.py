@@ -275,7 +275,7 @@ class Scenario(Strict):
     maybe: Place | None = None
 
     @model_validator(mode="after")
-    def _agree(self) -> "Scenario":
+    def _agree(self) -> Scenario:
         if self.pair == (9, 9):
             raise ValueError("pair: expected two different numbers")
         return self

@@ -14,7 +14,7 @@ from websockets.exceptions import ConnectionClosed
 class Central16(v16.ChargePoint):
     """OCPP 1.6. Everything is accepted."""
 
-    def __init__(self, connection: Any, central: "Central") -> None:
+    def __init__(self, connection: Any, central: Central) -> None:
         super().__init__("station", connection)
         self.central = central
 
@@ -58,7 +58,7 @@ class Central16(v16.ChargePoint):
 class Central201(v201.ChargePoint):
     """OCPP 2.0.1. Everything is accepted."""
 
-    def __init__(self, connection: Any, central: "Central") -> None:
+    def __init__(self, connection: Any, central: Central) -> None:
         super().__init__("station", connection)
         self.central = central
 

@@ -32,7 +32,7 @@ def test_energies_and_peaks_are_those_of_the_sampled_load(seed: int) -> None:
         last_w = draw.choice([None, first_w * draw.uniform(0.1, 0.9)])
         segments.append(segment(from_s, from_s + 10 * draw.randrange(1, 30), first_w, last_w))
     edges = sorted(draw.sample(range(20, 700, 10), 8))
-    spans = list(map(range, edges, edges[1:]))
+    spans = list(map(range, edges, edges[1:], strict=False))
     sampled_wh = [sum(total_w(segments, now_s + 0.5) for now_s in span) / 3600 for span in spans]
     assert energies_wh(segments, edges) == pytest.approx(sampled_wh, rel=0.01, abs=1e-6)
     sampled_w = [max(total_w(segments, now_s) for now_s in span) for span in spans]

@@ -63,7 +63,7 @@ class MadeEngine:
         self._deadly = deadly
         self._waiting: list[tuple[Task, Future[Result]]] = []
 
-    def submit(self, task: Task) -> "Future[Result]":
+    def submit(self, task: Task) -> Future[Result]:
         future: Future[Result] = Future()
         self._waiting.append((task, future))
         if len(self._waiting) == self.slots or task.key in self._deadly:
@@ -72,7 +72,7 @@ class MadeEngine:
             self._complete_all_but_deadly(task, future)
         return future
 
-    def _complete_all_but_deadly(self, task: Task, future: "Future[Result]") -> None:
+    def _complete_all_but_deadly(self, task: Task, future: Future[Result]) -> None:
         self._waiting.remove((task, future))
         self._finish(task, future)
 
@@ -86,7 +86,7 @@ class MadeEngine:
             else:
                 self._finish(task, future)
 
-    def _finish(self, task: Task, future: "Future[Result]") -> None:
+    def _finish(self, task: Task, future: Future[Result]) -> None:
         self.played.append(task.key)
         try:
             future.set_result(self._play(task))

@@ -63,7 +63,7 @@ def test_an_error_of_one_replication_while_the_worker_of_another_dies_does_not_e
     """Both are lost, each for its own reason."""
 
     class Engine(MadeEngine):
-        def submit(self, task: Task) -> "Future[Result]":
+        def submit(self, task: Task) -> Future[Result]:
             if task.key != "0-0":
                 return super().submit(task)
             future: Future[Result] = Future()

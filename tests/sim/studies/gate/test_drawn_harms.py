@@ -79,7 +79,7 @@ def test_no_plainly_worse_pair_is_green_and_no_mend_is_worse_in_runs_and_sweeps_
         other_seeds = rng.choice([0, 10])
         sound = [draw(load, seed) for seed in seeds]
         ailing = [draw(harmed, seed + other_seeds) for seed in seeds]
-        if all(map(is_plainly_worse, sound, ailing)):
+        if all(map(is_plainly_worse, sound, ailing, strict=False)):
             plain += 1
             for count in (1, len(seeds)):
                 before = side_of(*sound[:count])

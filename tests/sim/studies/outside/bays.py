@@ -91,7 +91,7 @@ class Bays:
     places: dict[str, int] = field(default_factory=dict)
     new_places: int = 1
     fault: str = ""
-    peer: "Bays | None" = None
+    peer: Bays | None = None
     needs_login: bool = False
     refusal: int = 409
     joins: Callable[[str, str], bool] = lambda _first, _second: True

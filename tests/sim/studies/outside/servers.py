@@ -36,7 +36,7 @@ class SeedServer:
     reads_query: bool = False
     wraps_list: bool = False
     lists_all_free: bool = False
-    peer: "SeedServer | None" = None
+    peer: SeedServer | None = None
     sync_s: float | None = 0.2
     """After which the peer lists a change; None: it lists only its own points."""
     forwards: bool = True

@@ -32,7 +32,7 @@ class SmallWorld:
             scenario, city, folder / "nodes", self.loop, lambda *told: self.told.append(told), self.copies.append
         )
 
-    def play(self, body: Callable[["SmallWorld"], Coroutine[Any, Any, None]]) -> None:
+    def play(self, body: Callable[[SmallWorld], Coroutine[Any, Any, None]]) -> None:
         """Run a body once all nodes are up and know each other."""
 
         async def main() -> None:

@@ -70,7 +70,7 @@ class Moving:
         others = [running(self.small.world.hosts[node_id]) for node_id in (A, B, C)]
         await until(lambda: all(node.membership.met(MOVER) == 2 for node in others), within_s=60)
 
-    async def bring_back(self) -> "asyncio.Task[None]":
+    async def bring_back(self) -> asyncio.Task[None]:
         """Reconnect the old machine. The returned task is done when its process has been ended."""
         mending = asyncio.ensure_future(self._mend())
         await asyncio.sleep(0.001)

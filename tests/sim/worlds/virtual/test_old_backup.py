@@ -54,7 +54,7 @@ def is_forked(response: Response) -> bool:
     return response.status == 503 and orjson.loads(response.body)["type"] == "urn:recarga:problem:forked"
 
 
-async def set_back(small: SmallWorld, owner: Host) -> "asyncio.Task[None]":
+async def set_back(small: SmallWorld, owner: Host) -> asyncio.Task[None]:
     """Let the owner acknowledge reservations after a backup, and restart it from the backup."""
     mend = small.world.fault_injector.begin(small.fault(Restore, kind="restore", node=owner.id, old_s=OLD_S))
     for hour in range(1, 4):

@@ -31,7 +31,7 @@ class Machine:
         await asyncio.sleep(self._takes_s)
         return RESPONSE
 
-    def spawn(self, coroutine: Coroutine[Any, Any, Response]) -> "asyncio.Task[Response]":
+    def spawn(self, coroutine: Coroutine[Any, Any, Response]) -> asyncio.Task[Response]:
         return asyncio.get_running_loop().create_task(coroutine)
 
 
