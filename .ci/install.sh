@@ -75,7 +75,7 @@ provide_python_image() {
   version=$(cat .python-version)
   image=python:$version-slim
   if docker image inspect "$image" >/dev/null 2>&1 || timeout 20 docker pull --quiet "$image"; then return 0; fi
-  prefix=$("python$version" -c 'import sys; print(sys.base_prefix)')
+  prefix=$("python$version" -c 'import os, sys; print(os.path.realpath(sys.base_prefix))')
   cat >"$work/python.Dockerfile" <<DOCKERFILE
 FROM python:3.12-slim
 RUN rm -rf /usr/local/bin/* /usr/local/lib/* /usr/local/include/*
