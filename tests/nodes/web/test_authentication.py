@@ -179,7 +179,7 @@ def leave_a_request_open(page: Any) -> None:
     page.context.route("**/start", lambda route: route.abort())
     page.evaluate("location.hash = '#/point/server1.farol'")
     page.get_by_role("button", name="Charge now").click()
-    page.get_by_role("button", name="Stop trying").wait_for()
+    page.get_by_role("button", name="Stop trying").first.wait_for()
 
 
 def test_signing_out_asks_about_open_requests_and_clears_all_tabs(protected: ProtectedNode, user: BrowserUser) -> None:
