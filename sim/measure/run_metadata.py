@@ -106,7 +106,7 @@ class RunEnd:
         return self.aborted_by is not None or self.is_ended_by_hand
 
 
-def facts_from[FactsT: ("RunBegin", "RunEnd")](kind: type[FactsT], value: Any) -> FactsT:
+def facts_from[FactsT: (RunBegin, RunEnd)](kind: type[FactsT], value: Any) -> FactsT:
     """Parse the ``value`` of a line and ignore unknown members. Raises ``ValueError`` with a one-line message."""
     members = {name: value[name] for name in kind.__dataclass_fields__ if name in value} if _is_json(value) else value
     try:
@@ -117,7 +117,7 @@ def facts_from[FactsT: ("RunBegin", "RunEnd")](kind: type[FactsT], value: Any) -
         raise ValueError(f"{where}: {first['msg']}" if where else first["msg"]) from error
 
 
-def _adapter[FactsT: ("RunBegin", "RunEnd")](kind: type[FactsT]) -> TypeAdapter[FactsT]:
+def _adapter[FactsT: (RunBegin, RunEnd)](kind: type[FactsT]) -> TypeAdapter[FactsT]:
     """Return the pydantic adapter of a class. Cached, because building an adapter takes several milliseconds."""
     if kind not in _ADAPTERS:
         _ADAPTERS[kind] = TypeAdapter(kind)

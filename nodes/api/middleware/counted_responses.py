@@ -25,7 +25,7 @@ class CountedResponses:
         """Serve a request."""
         arrived_s = perf_counter() - waited_s(scope)
 
-        def count_and_send(message: Message) -> Awaitable[None]:  # in quotes, or each request would evaluate it
+        def count_and_send(message: Message) -> Awaitable[None]:
             if message["type"] == "http.response.start":
                 method = scope["method"]
                 facts = getattr(scope.get("route"), "facts", None) or self._routes.find(method, scope["path"])[0]

@@ -52,9 +52,8 @@ class SecretMirror:
         self._url = URL.build(scheme="https", host=host, port=int(port)) / "api/v1/namespaces" / namespace / "secrets"
         self._token = account / "token"
         self._tls = ssl.create_default_context(cafile=account / "ca.crt")
-        self._tls.verify_flags &= (
-            ~ssl.VERIFY_X509_STRICT
-        )  # a strict check would refuse the authorities of older clusters
+        # A strict check would refuse the authorities of older clusters.
+        self._tls.verify_flags &= ~ssl.VERIFY_X509_STRICT
         self._seen: dict[str, dict[str, str]] = {}
 
     async def sync(self) -> None:

@@ -7,7 +7,7 @@ from functools import cache
 from itertools import chain
 from pathlib import Path
 from types import NoneType
-from typing import Any, get_args, get_type_hints
+from typing import Any, NamedTuple, get_args, get_type_hints
 
 import orjson
 
@@ -272,49 +272,11 @@ def _read(path: Path, connection: sqlite3.Connection, keep: Keep) -> Database:
     tables = {name for (name,) in connection.execute("SELECT name FROM sqlite_master WHERE type = 'table'")}
     archive = attach_archive(path, connection)
 
-    def rows[
-        T: (
-            NodeRow,
-            PointRow,
-            ReservationRow,
-            SessionRow,
-            TripRow,
-            EntryRow,
-            SiteRow,
-            JournalRow,
-            ResponseRow,
-            TariffRow,
-            GroupRow,
-            BillRow,
-            DueRow,
-            PartnerBillRow,
-            AuthorizationRow,
-            PassRow,
-        )
-    ](name: str, row_type: type[T]) -> list[T]:
+    def rows[T: NamedTuple](name: str, row_type: type[T]) -> list[T]:
         """Return the rows of a table that older schemas lack."""
         return list(_table(path, connection, name, row_type)) if name in tables else []
 
-    def large[
-        T: (
-            NodeRow,
-            PointRow,
-            ReservationRow,
-            SessionRow,
-            TripRow,
-            EntryRow,
-            SiteRow,
-            JournalRow,
-            ResponseRow,
-            TariffRow,
-            GroupRow,
-            BillRow,
-            DueRow,
-            PartnerBillRow,
-            AuthorizationRow,
-            PassRow,
-        )
-    ](name: str, row_type: type[T]) -> list[T]:
+    def large[T: NamedTuple](name: str, row_type: type[T]) -> list[T]:
         return keep(node.id, _table(path, connection, name, row_type))
 
     books = Books(
@@ -357,26 +319,7 @@ _ROWS_AT_ONCE = 2_000
 _type_hints: Callable[[type], dict[str, Any]] = cache(get_type_hints)
 
 
-def _table[
-    T: (
-        NodeRow,
-        PointRow,
-        ReservationRow,
-        SessionRow,
-        TripRow,
-        EntryRow,
-        SiteRow,
-        JournalRow,
-        ResponseRow,
-        TariffRow,
-        GroupRow,
-        BillRow,
-        DueRow,
-        PartnerBillRow,
-        AuthorizationRow,
-        PassRow,
-    )
-](path: Path, connection: sqlite3.Connection, name: str, row_type: type[T]) -> Iterator[T]:
+def _table[T: NamedTuple](path: Path, connection: sqlite3.Connection, name: str, row_type: type[T]) -> Iterator[T]:
     """Yield the rows of a table in the order of its key, with checked types.
 
     An older table may lack the last columns if these have defaults.
