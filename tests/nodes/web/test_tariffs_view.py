@@ -44,7 +44,7 @@ def test_a_driver_finds_a_price_and_a_receipt_in_three_taps_and_an_operator_refu
     done(f"{url}/v1/points/server1.farol", "PATCH", {"tariff": "city", "time_zone": "America/Recife"})
     page = user.open(url, "/ui/", width=390, zone="America/Recife")
     page.locator(".row", has_text=LINE).click()
-    page.get_by_role("button", name="Tomorrow").click()
+    page.locator(".days").get_by_title("Tomorrow").click()
     page.get_by_role("button", name="19:00 – 19:30").click()  # noqa: RUF001
     page.get_by_label("Duration").select_option(label="30 min")
     page.get_by_text("Probably R$29.50 for 11.00 kWh.").wait_for()

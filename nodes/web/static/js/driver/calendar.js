@@ -55,7 +55,7 @@ export function dayCalendar({ onDay, onStart, onEnd, zone }) {
     Array.from({ length: DAYS }, (_, at) => midnight(now(), at, zone)).map((ms) =>
       actionButton([h("small", {}, weekday(ms, zone)), h("b", {}, dayOfMonth(ms, zone))], () => goTo(ms), {
         dataset: { ms },
-        "aria-label": capital(day(ms, zone)),
+        title: capital(day(ms, zone)),
       }),
     ),
   );

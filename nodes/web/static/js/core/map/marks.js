@@ -15,9 +15,10 @@ const sizeOf = ({ items }) => items.reduce((sum, { point }) => sum + (point.coun
 /** Draw a point. `stop`: its index in the trip, or -1. */
 export function drawPoint(group, point, { isSelected, stop }) {
   const look = `${shown(point.status)} ${isSelected} ${stop}`;
+  const name = stop >= 0 ? `${stop + 1}. ${point.name}` : point.name;
   setProps(group, {
     class: `point${isSelected ? " selected" : ""}${point.stale || !mayUse(point) ? " stale" : ""}`,
-    "aria-label": `${point.name}: ${t(mayUse(point) ? `status.${shown(point.status)}` : "list.no_agreement")}`,
+    "aria-label": `${name}: ${t(mayUse(point) ? `status.${shown(point.status)}` : "list.no_agreement")}`,
   });
   if (!needsRedraw(group, look)) return;
   setChildren(
