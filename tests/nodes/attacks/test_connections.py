@@ -123,7 +123,12 @@ async def test_a_refusal_is_not_taken_for_the_answer_to_the_request_before(net: 
 @pytest.mark.slow
 @pytest.mark.parametrize(
     "begin",
-    [b"", b"GET ", b"GET /healthz HTTP/1.1\r\nHost: x\r\n", b"POST / HTTP/1.1\r\nContent-Length: 50\r\n\r\n{"],
+    [
+        b"",
+        b"GET ",
+        b"GET /healthz HTTP/1.1\r\nHost: x\r\n",
+        b"POST / HTTP/1.1\r\nHost: x\r\nContent-Length: 50\r\n\r\n{",
+    ],
     ids=["silent", "in the line", "in the head", "in the body"],
 )
 async def test_a_slow_client_loses_its_connection(net: NodesWithKeys, begin: bytes) -> None:

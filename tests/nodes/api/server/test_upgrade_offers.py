@@ -95,7 +95,7 @@ async def test_the_last_request_of_a_connection_keeps_a_large_body() -> None:
 @pytest.mark.parametrize(
     "head",
     [
-        b"CONNECT / HTTP/1.1\r\n",
+        b"CONNECT / HTTP/1.1\r\nHost: a\r\n",
         b"POST / HTTP/1.1\r\nHost: a\r\n" + H2C + b"Content-Length: 3\r\nTransfer-Encoding: chunked\r\n",
         b"POST / HTTP/1.1\r\nHost: a\r\n" + H2C + b"Content-Length: x\r\n",
     ],
