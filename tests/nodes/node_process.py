@@ -22,4 +22,4 @@ async def started(
     finally:
         with suppress(ProcessLookupError):
             process.kill()
-        await process.wait()
+        await process.communicate()  # unlike wait, this outlasts the writer process, which holds the pipes

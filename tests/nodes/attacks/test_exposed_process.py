@@ -35,7 +35,7 @@ async def exposed(folder: Path, *more: str, **env: str) -> AsyncIterator[tuple[a
     finally:
         with suppress(ProcessLookupError):
             process.kill()
-        await process.wait()
+        await process.communicate()  # unlike wait, this outlasts the writer process, which holds the pipes
 
 
 async def test_it_lets_in_who_has_a_token_and_says_nothing_of_it(tmp_path: Path) -> None:

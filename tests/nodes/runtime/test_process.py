@@ -231,6 +231,7 @@ async def test_it_stops_when_whoever_started_it_is_gone(tmp_path: Path) -> None:
         await process.stdout.readline()
     process.stdin.close()
     async with asyncio.timeout(60):
+        await process.stdout.read()
         assert await process.wait() == 0
 
 

@@ -50,7 +50,7 @@ async def echo(network: Namespaces) -> AsyncIterator[str]:
     await process.stdout.readline()
     yield address
     process.kill()
-    await process.wait()
+    await process.communicate()
 
 
 async def test_a_partition_drops_packets_and_keeps_connections(network: Namespaces, echo: str) -> None:
