@@ -11,6 +11,7 @@ from itertools import count, permutations
 from pathlib import Path
 from urllib.error import HTTPError
 from urllib.request import Request, urlopen
+from uuid import uuid4
 
 import pytest
 from websockets.sync.client import connect
@@ -82,6 +83,8 @@ class Network:
 
     def ask(self, node, method, path, body=None, token=None):
         headers = {"Authorization": f"Bearer {token or self.tokens[node]}", "Content-Type": "application/json"}
+        if path == "/v1/reservations":
+            headers["Idempotency-Key"] = str(uuid4())
         data = None if body is None else json.dumps(body).encode()
         try:
             response = urlopen(Request(self.urls[node] + path, data, headers, method=method), timeout=30)
