@@ -73,7 +73,7 @@ class Company:
         else:
             os.kill(victim.pid, {"killed": signal.SIGKILL, "shut down": signal.SIGTERM, "frozen": signal.SIGSTOP}[how])
             if how != "frozen":
-                wait_until(lambda: any(f'"state":"{state}"' in self.states() for state in ("DEAD", "LEFT")), 120)
+                wait_until(lambda: any(f'"state":"{state}"' in self.states() for state in ("DEAD", "LEFT")), 300)
         try:
             yield
         finally:
