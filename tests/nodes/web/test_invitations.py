@@ -10,6 +10,7 @@ from sim.worlds.process import free_port
 from tests.nodes.web.browser_user import BrowserUser, is_refusal, press_and_confirm
 from tests.nodes.web.network import Process, node
 from tests.nodes.web.signing_in import follow, invite, recarga
+from tests.support.waiting import wait_until
 
 pytestmark = [pytest.mark.system, pytest.mark.long]
 NAME = "Márcia <b>Sá</b>"
@@ -81,8 +82,9 @@ def test_a_driver_is_invited_blocked_signed_out_and_erased(started: tuple[Proces
     page.get_by_role("button", name="Erase driver").click()
     page.locator("dialog .danger").click()
     page.wait_for_selector("text=Erased on")
-    said = page.wait_for_selector(".note.good >> text=This driver has been erased.")
-    assert (card.count(), 0 < said.bounding_box()["y"] < 500) == (0, True)
+    said = page.locator(".note.good").get_by_text("This driver has been erased.")
+    wait_until(lambda: 0 < (said.bounding_box() or {"y": 0})["y"] < 500)  # a poll can show the note before the scroll
+    assert card.count() == 0
     assert [rule["id"] for rule in axe.Axe().run(page).response["violations"]] == []
     page.reload()
     page.wait_for_selector("text=This driver has been erased.")
