@@ -5,10 +5,10 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import astuple, dataclass, field
 
 from nodes.domain.amounts import NO_CURRENCY
+from sim.measure.billing import sales_of
 from sim.measure.columns import ELSEWHERE, Operations, Tally
 from sim.measure.databases import NodeDatabase, PointRecord
 from sim.measure.intervals import Interval, clipped, covering_grid, length, on_grid, overlaps, union
-from sim.measure.revenue import sales_of
 
 
 @dataclass(slots=True)

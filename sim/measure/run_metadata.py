@@ -6,7 +6,7 @@ from typing import Any
 
 from pydantic import TypeAdapter, ValidationError
 
-from sim.measure.ocpp import OCPP
+from sim.measure.stations import OCPP
 from sim.util.statistics.samples import percentile
 from sim.util.wording import count, percent
 

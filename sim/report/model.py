@@ -8,7 +8,6 @@ from pydantic import BaseModel, ConfigDict
 
 from sim.measure.actors import Actors
 from sim.measure.columns import Tally
-from sim.measure.companies import CompanyCharges
 from sim.measure.contention.concentration import Concentration, Fairness
 from sim.measure.contention.crowds import CrowdFigures
 from sim.measure.contention.race_count import Races
@@ -20,19 +19,20 @@ from sim.measure.faults.outages import Outages
 from sim.measure.latency import LatencyPair
 from sim.measure.latency_breakdown import Queues, SlowRequest, WaySpread
 from sim.measure.limits.judging import LimitVerdict
-from sim.measure.lines import LineFigures
 from sim.measure.node_record import GossipRates, Usage
 from sim.measure.nodes import NodeFigures
-from sim.measure.ocpp import OCPP, StationLoad
 from sim.measure.operation_table import OperationCounts, bookings, main_booking
+from sim.measure.partners import CompanyCharges
 from sim.measure.points import Occupancy, PointFigures
 from sim.measure.request_figures import Requests
 from sim.measure.run_metadata import MODEL, VIRTUAL, Agreed, Gauge, GeneratorHealth, ProcessUse
 from sim.measure.site_power.economics import SiteEconomics
 from sim.measure.site_power.power import SitePower
 from sim.measure.staleness import RefusedByView, StalenessFigures
+from sim.measure.stations import OCPP, StationLoad
 from sim.measure.throughput import Throughput
 from sim.measure.timeline import Heatmap, LatencyOverTime, Timeline
+from sim.measure.waiting import LineFigures
 from sim.report.control.comparison import Control
 from sim.report.diagram import Diagram
 from sim.report.findings import Finding

@@ -4,7 +4,7 @@ from collections.abc import Iterator, Sequence
 
 from markupsafe import Markup
 
-from sim.measure.ocpp import OcppAction, OcppStorm, StationLoad
+from sim.measure.stations import OcppAction, OcppStorm, StationLoad
 from sim.report.figures.canvas import (
     NARROW,
     WIDE,

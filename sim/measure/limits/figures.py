@@ -12,13 +12,13 @@ from sim.measure.contention.concentration import concentration, fairness
 from sim.measure.contention.race_count import count_races
 from sim.measure.drivers.vehicle_outcomes import NO_SHOW, ClassOutcomes
 from sim.measure.node_record import NodeRecord
-from sim.measure.ocpp import OcppMeasures
 from sim.measure.points import PointFigures
 from sim.measure.recording import Recording
 from sim.measure.request_table import last_attempts, selected
 from sim.measure.site_power.economics import SiteEconomics, total_of
 from sim.measure.site_power.power import ClassEnergy, SitePower, over_sites
 from sim.measure.staleness import Staleness
+from sim.measure.stations import OcppMeasures
 from sim.measure.throughput import RequestTimes, counted_rows
 from sim.scenario.limits.of_sites import OF_POWER, is_named
 from sim.scenario.limits.terms import (

@@ -7,10 +7,10 @@ from dataclasses import dataclass
 from math import fsum, inf, log1p
 from operator import itemgetter
 
+from sim.measure.billing import KINDS, Sale, sales_of
 from sim.measure.databases import NodeDatabase
 from sim.measure.load_samples import arrivals_end_s
 from sim.measure.recording import Recording
-from sim.measure.revenue import KINDS, Sale, sales_of
 from sim.measure.site_power.balance.meter import Bill, Meter
 from sim.measure.site_power.power import site_logs
 from sim.measure.site_power.site_log import SiteLog

@@ -4,8 +4,8 @@ scenario.
 
 from collections.abc import Iterator
 
+from sim.measure.billing import sales_of
 from sim.measure.load_samples import arrivals_end_s
-from sim.measure.revenue import sales_of
 from sim.measure.site_power.year import WEEK_S, YEAR_DAYS, seasonal_inputs
 from sim.report.model import Note
 from sim.report.run_files import RunFiles

@@ -10,8 +10,8 @@ from typing import Any, TextIO
 from sim.measure.columns import BOOKINGS, Outcome, Tally
 from sim.measure.drivers.vehicle_outcomes import VEHICLE_OUTCOMES, ClassOutcomes, Waiting
 from sim.measure.faults.effects import Moment, ViewsMeanwhile
-from sim.measure.ocpp import OcppAction, StationLoad
 from sim.measure.site_power.power import OptimalSchedule, SitePower
+from sim.measure.stations import OcppAction, StationLoad
 from sim.report.model import Report
 from sim.report.tables.steps_table import steps_rows
 

@@ -10,8 +10,7 @@ from sim.audit.reading.trimmed import NOT_CHECKED
 from sim.measure.latency import ALL
 from sim.measure.points import most_contended
 from sim.measure.run_metadata import NO_DATA, PASS
-from sim.report import actors, companies, crowds, key_figures, load_summary, routes, stations, takeovers
-from sim.report import lines as waiting_lines
+from sim.report import actors, crowds, key_figures, load_summary, partners, routes, stations, takeovers, waiting
 from sim.report.answers import (
     MISSED,
     all_requests,
@@ -182,8 +181,8 @@ def _tables(report: Report) -> list[Table]:
     sections = [*_bills(report), *_sites(report), *compared, *_limits(report), *_takeovers(report), *requests]
     sections += [*_contended(report), *_ocpp(report)]
     if report.lines:
-        sections.append(Table(waiting_lines.TITLE, waiting_lines.COLUMNS, waiting_lines.rows(report), words=2))
-    return [*sections, *(Table(*table, words=2) for table in companies.tables(report))]
+        sections.append(Table(waiting.TITLE, waiting.COLUMNS, waiting.rows(report), words=2))
+    return [*sections, *(Table(*table, words=2) for table in partners.tables(report))]
 
 
 def _bills(report: Report) -> list[Table]:

@@ -5,6 +5,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
 
 from nodes.domain.amounts import NO_CURRENCY
+from sim.measure.billing import sales_of, share_within
 from sim.measure.columns import BOOKINGS, Outcome
 from sim.measure.databases import NodeDatabase
 from sim.measure.drivers.vehicle_outcomes import SERVED, TOO_EXPENSIVE, wanted_charge
@@ -13,7 +14,6 @@ from sim.measure.load_samples import arrivals_end_s, requests_per_h
 from sim.measure.node_record import NodeRecord
 from sim.measure.points import use_by_point
 from sim.measure.recording import Recording
-from sim.measure.revenue import sales_of, share_within
 from sim.measure.site_power.economics import sites_economics, total_of
 from sim.measure.site_power.power import SitePower, over_sites, sites_power
 from sim.measure.staleness import staleness

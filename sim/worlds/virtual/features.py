@@ -2,7 +2,7 @@
 
 from sim.city.city import City
 from sim.scenario.schema import Scenario
-from sim.worlds.virtual.billing_operator import BillingOperator
+from sim.worlds.virtual.billing import BillingOperator
 from sim.worlds.virtual.feature import VirtualFeature
 from sim.worlds.virtual.ocpi.world import OutsideParties
 from sim.worlds.virtual.partners.operators import PartnerOperators

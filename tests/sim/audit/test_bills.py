@@ -16,7 +16,7 @@ from sim.audit.verdicts import Findings
 from sim.runs.run_folder import RunFolder
 from sim.runs.virtual_run import VirtualRun
 from sim.scenario.load import load_scenario
-from sim.worlds.virtual.billing_operator import BillingOperator
+from sim.worlds.virtual.billing import BillingOperator
 
 pytestmark = pytest.mark.long
 

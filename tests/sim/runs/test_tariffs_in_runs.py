@@ -11,8 +11,8 @@ from typing import Any, Literal
 import pytest
 
 import recarga
+from sim.measure.billing import sales_of
 from sim.measure.databases import NodeDatabase
-from sim.measure.revenue import sales_of
 from sim.records.history import select_history
 from sim.report.build import report_of
 from sim.report.files import read_report
