@@ -4,8 +4,8 @@ This package may import the city, the scenario and everything below these, but n
 
 Start with ``recording``, which reads the history into ``columns``, and with ``request_table``, which selects requests
 by their tags for limits, tables, the export and the gate. ``node_record`` has the nodes over time. Each other module
-computes the figures of one subject. Four features need only one module each: ``companies`` (partners), ``lines``
-(waiting), ``ocpp`` (stations) and ``revenue`` (billing). The subpackages are:
+computes the figures of one subject. The features ``billing``, ``partners``, ``stations`` and ``waiting`` need only one
+module each. The subpackages are:
 
 ==============  =====================================================================
 ``contention``  races, crowds, and the concentration of demand

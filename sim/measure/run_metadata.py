@@ -6,7 +6,6 @@ from typing import Any
 
 from pydantic import TypeAdapter, ValidationError
 
-from sim.measure.stations import OCPP
 from sim.util.statistics.samples import percentile
 from sim.util.wording import count, percent
 
@@ -15,6 +14,9 @@ VIRTUAL = "virtual"
 
 MODEL = "model"
 """Mode of runs without nodes: requests take no time, and the nodes' promises don't apply."""
+
+OCPP = "ocpp"
+"""Mode of runs against another central system: there are only stations, and no nodes."""
 
 
 @dataclass(frozen=True, slots=True)

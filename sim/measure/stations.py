@@ -15,8 +15,6 @@ from sim.records.history import Json
 from sim.scenario.limits.terms import Figure, quantile_of
 from sim.util.statistics.samples import percentile
 
-OCPP = "ocpp"
-"""Mode of runs against another central system: there are only stations, and no nodes."""
 CONNECT = "Connect"
 """Name used in place of an OCPP action for the WebSocket handshake."""
 _BUCKETS = 120

@@ -4,8 +4,7 @@ This package may import the runs and everything below the runs.
 
 Start with ``model``, which ``build`` fills from a run's folder. ``findings`` decides the verdict, ``html`` renders the
 page from the templates in ``assets/``, and ``files`` writes everything. Most other modules word one part of the report.
-Three features need only one module each: ``companies`` (partners), ``lines`` (waiting) and ``stations``.
-The subpackages are:
+The features ``partners``, ``stations`` and ``waiting`` need only one module each. The subpackages are:
 
 ==============  =====================================================================
 ``ci``          the results for CI systems

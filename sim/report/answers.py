@@ -19,7 +19,6 @@ from sim.report.challenges import untested_sentence
 from sim.report.crowds import OVERLOAD_KEYS
 from sim.report.findings import LIMITS_NAMED_MAX, VERDICTS
 from sim.report.model import Report
-from sim.report.stations import NOT_CHECKED
 from sim.report.verdict import NOT_REACHED, NOT_TESTED, PROMISES, Promise, failed_words, kept_sentence, why_failed
 from sim.report.wording import (
     count,
@@ -34,6 +33,7 @@ from sim.report.wording import (
     whole,
 )
 
+NO_PROMISE_CHECKED = "Another central system's bills aren't visible, so no promise was checked."
 UNANSWERED = "unanswered"
 """The part of the outcome ``gave_up`` that is due to the nodes."""
 OUTCOMES: Mapping[str, str] = {
@@ -347,7 +347,7 @@ def headline(report: Report) -> str:
 
 def _about_promises(report: Report) -> Iterator[Reason]:
     if report.run.mode == "ocpp":
-        yield Reason(NO_DATA, NOT_CHECKED)
+        yield Reason(NO_DATA, NO_PROMISE_CHECKED)
         if not report.slo and not report.checks:
             yield Reason(NO_DATA, "The scenario has no limits, so nothing could fail.")
         return

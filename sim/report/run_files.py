@@ -9,7 +9,8 @@ from sim.measure.databases import NodeDatabase, read_databases
 from sim.measure.load_samples import arrivals_end_s
 from sim.measure.node_record import NodeRecord, read_node_record
 from sim.measure.recording import OnLines, Recording, read_recording
-from sim.measure.stations import OCPP, OcppMeasures, measure_stations
+from sim.measure.run_metadata import OCPP
+from sim.measure.stations import OcppMeasures, measure_stations
 from sim.records.history import Json
 from sim.records.power_log import read_power_log
 from sim.runs.run_folder import RunFolder

@@ -23,7 +23,6 @@ from sim.report.figures.canvas import (
 from sim.report.model import Note
 from sim.util.wording import count, duration, energy, listed, milliseconds, numeral, sentence, share
 
-NOT_CHECKED = "Another central system's bills aren't visible, so no promise was checked."
 _REASONS_NAMED = 3
 _LEFT = 52.0
 _RIGHT = 10.0

@@ -14,7 +14,7 @@ from sim.city.charger.client import ConnectError
 from sim.city.city import CityStation, build_city
 from sim.engine.randomness import Randomness
 from sim.fleet.background.station_drivers import StationDriver
-from sim.measure.stations import OCPP
+from sim.measure.run_metadata import OCPP
 from sim.records.history import HistoryWriter
 from sim.runs.progress import OnProgress, Progress
 from sim.runs.run_folder import VERSIONS, RunFolder

@@ -1,5 +1,8 @@
 """Charging stations and cards: what a node does with the messages of ``nodes.features.stations.ocpp``.
 
+Start with ``gateway``, which has all stations of a node, and with ``actor``, which answers the calls of one station.
+``connections`` carries a station's messages, ``cards`` decides who may charge, and ``transactions`` turns a station's
+reports into sessions. ``routes`` has the operator's API.
 
 The node asks a station for a message (``TriggerMessage``) in these cases:
 
