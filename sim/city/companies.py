@@ -7,7 +7,7 @@ from nodes.domain.frozen import replaced
 from nodes.domain.ids import owner_of
 from nodes.requests.principal import Caller, Principal, Role
 from sim.engine.randomness import Randomness
-from sim.scenario.partners.companies import Company
+from sim.scenario.partners import Company
 
 if TYPE_CHECKING:  # checking a scenario needs no requests
     from nodes.requests.request import Request

@@ -5,7 +5,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from sim.records.databases import open_read_only
-from sim.scenario.partners.companies import Company
+from sim.scenario.partners import Company
 
 _BILLS = "SELECT driver_id, session_id IS NOT NULL, kind, energy_wh, currency, incl_minor FROM bill"
 

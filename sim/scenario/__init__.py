@@ -2,6 +2,6 @@
 
 Of the laboratory, this package may import only the engine, the records, ``sim.util`` and the errors.
 
-Start with ``schema``, which lists the sections, and with ``load``. The subpackages ``partners``, ``site_power``,
+Start with ``schema``, which lists the sections, and with ``load``. ``ocpi``, ``partners``, ``site_power``,
 ``stations`` and ``tariffs`` have the keys of the features of those names.
 """

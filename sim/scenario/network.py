@@ -13,9 +13,9 @@ from nodes.domain.fields import Member
 from nodes.domain.point import Terms
 from nodes.responses.record_models import ModelOf
 from nodes.util.documents.problems import found
+from sim.scenario.ocpi import Party
 from sim.scenario.own_code import is_own_code
-from sim.scenario.partners.companies import Company, check_companies
-from sim.scenario.partners.parties import Party
+from sim.scenario.partners import Company, check_companies
 from sim.scenario.quantities import NOT_NODES, NodeId, ScenarioModel
 from sim.scenario.site_power.power import NetworkPower, Power
 from sim.scenario.site_power.sites import NO_TARIFF, ChargerKind, Site, SiteChargers, TariffRef, area_around

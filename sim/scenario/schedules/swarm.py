@@ -70,8 +70,8 @@ from sim.engine.randomness import Randomness
 from sim.records.history import Json
 from sim.scenario.faults import STANDBY_KINDS, plain_fault
 from sim.scenario.fleet import CROWD_KEYS
-from sim.scenario.partners.companies import Lie
-from sim.scenario.partners.parties import PartyFault
+from sim.scenario.ocpi import PartyFault
+from sim.scenario.partners import Lie
 from sim.scenario.quantities import BROKER, NOT_NODES
 from sim.scenario.random_faults import RandomFaults
 from sim.scenario.schedules.drawn_limits import TINY, draw_limits

@@ -10,7 +10,7 @@ from sim.report.audited import audit_and_report
 from sim.runs.run_folder import RunFolder
 from sim.runs.virtual_run import VirtualRun
 from sim.scenario.load import load_scenario
-from sim.scenario.partners.companies import Lie
+from sim.scenario.partners import Lie
 from sim.studies.explore.one_seed import play
 from sim.studies.explore.task import Task
 from tests.sim.audit.changed_runs import SCENARIO, change_record, companies_of, execute, violations

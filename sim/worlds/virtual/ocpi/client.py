@@ -15,7 +15,7 @@ from nodes.features.ocpi.messages import time_ms, time_text
 from sim.fleet.background.station_drivers import StationDriver
 from sim.fleet.client.request_outcome import RequestOutcome
 from sim.records.history import Json
-from sim.scenario.partners.parties import Party
+from sim.scenario.ocpi import Party
 from sim.worlds.virtual.host import Host
 from sim.worlds.virtual.node_adapter import call_application
 from sim.worlds.virtual.ocpi.server import PartyServer, authorization

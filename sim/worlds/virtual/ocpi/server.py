@@ -10,7 +10,7 @@ import orjson
 
 from nodes.ports import WebRequest, WebResponse
 from sim.records.history import Json
-from sim.scenario.partners.parties import Party, PartyFault
+from sim.scenario.ocpi import Party, PartyFault
 
 _MODULES = dict.fromkeys(("locations", "tariffs", "sessions", "cdrs"), "RECEIVER") | {"tokens": "SENDER"}
 _LATENCY_S = (0.01, 0.2)

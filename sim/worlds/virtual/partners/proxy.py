@@ -28,7 +28,7 @@ from nodes.responses.problems import error_response
 from nodes.responses.response import Response
 from sim.engine.randomness import Randomness
 from sim.records.history import Json
-from sim.scenario.partners.companies import Company
+from sim.scenario.partners import Company
 from sim.worlds.virtual.partners.false_searches import falsify_search
 
 _BILLS_SHARE = 0.5

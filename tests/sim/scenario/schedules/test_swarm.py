@@ -11,7 +11,7 @@ import pytest
 from nodes.config import Limits
 from nodes.util.fault_points import FAULT_POINTS
 from sim.scenario.load import load_scenario
-from sim.scenario.partners.companies import Lie
+from sim.scenario.partners import Lie
 from sim.scenario.random_faults import RandomFaults
 from sim.scenario.schedules.plan import plan_faults
 from sim.scenario.schedules.swarm import TINY, swarm

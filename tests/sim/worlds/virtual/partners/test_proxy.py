@@ -13,7 +13,7 @@ from nodes.requests.request import Request
 from nodes.responses.problems import STALE_EPOCH, is_problem
 from nodes.responses.response import Response
 from sim.engine.randomness import Randomness
-from sim.scenario.partners.companies import Company
+from sim.scenario.partners import Company
 from sim.worlds.virtual.partners.proxy import Proxy
 
 SYNC = Request("b1", AskPartner("Sync", {}))

@@ -1,1 +1,0 @@
-"""The keys about companies, their partners, and outside parties."""
