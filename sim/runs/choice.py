@@ -25,10 +25,9 @@ class Run(Protocol):
 def run_in_mode(
     mode: str, loaded: LoadedScenario, folder: RunFolder, command: str, on_progress: OnProgress, **options: Any
 ) -> Run:
-    """Plan a run in the mode ``virtual``, ``model``, ``local`` or ``compose``. ``options`` go to the run's class.
+    """Plan a run in the mode ``virtual``, ``model``, ``remote``, ``ocpp``, ``local`` or ``compose``.
 
-    Only the chosen class is imported, because each class takes long to import. ``RemoteRun`` and ``OcppRun`` are built
-    from a target and the scenario's file instead, because these runs fit the scenario to the target.
+    ``options`` go to the run's class. Only the chosen class is imported, because each class takes long to import.
     """
     if mode == "virtual":
         from sim.runs.virtual_run import VirtualRun
@@ -38,6 +37,14 @@ def run_in_mode(
         from sim.runs.model_run import ModelRun
 
         return ModelRun(loaded, folder, command, on_progress)
+    if mode == "remote":
+        from sim.runs.remote_run import RemoteRun
+
+        return RemoteRun(loaded, folder, command, on_progress, **options)
+    if mode == "ocpp":
+        from sim.runs.ocpp_run import OcppRun
+
+        return OcppRun(loaded, folder, command, on_progress, **options)
     from sim.runs.local_run import LocalRun
 
     return LocalRun(loaded, folder, command, on_progress, on_containers=mode == "compose", **options)

@@ -19,7 +19,7 @@ from sim.records.history import HistoryWriter
 from sim.runs.progress import OnProgress, Progress
 from sim.runs.run_folder import VERSIONS, RunFolder
 from sim.scenario.advice.modes import check_central_system, ignored_keys, warnings_in_mode
-from sim.scenario.load import load_scenario
+from sim.scenario.load import LoadedScenario, load_scenario
 from sim.util.wording import count
 from sim.worlds.live_stations import LiveStations
 from sim.worlds.process import resource_usage
@@ -33,38 +33,39 @@ _CARD_CHARS_MAX = 20
 class OcppRun:
     """Plays the stations of a scenario, and leaves a run folder without nodes.
 
-    ``accounts_file`` has ids, passwords and cards of stations. ``password`` is for the stations without a password in
-    the file.
+    ``changes`` are the overrides with which the scenario was loaded; the run loads the scenario again with its time of
+    start. ``accounts_file`` has ids, passwords and cards of stations. ``password`` is for the stations without a
+    password in the file.
     """
 
     def __init__(
         self,
-        path: Path,
-        changes: Sequence[str],
-        url: str,
+        loaded: LoadedScenario,
         folder: RunFolder,
         command: str,
         on_progress: OnProgress,
+        *,
+        changes: Sequence[str],
+        url: str,
         accounts_file: Path | None = None,
         password: str = "",
     ) -> None:
-        """Load the scenario and the stations' accounts.
+        """Check the scenario, and read the stations' accounts.
 
         Raises ``DocumentError`` if the scenario or the file can't be used.
         """
-        asked = load_scenario(path, changes)
-        check_central_system(asked)
-        self.warnings = warnings_in_mode(asked.scenario, OCPP)
-        self._ignored = ignored_keys(asked.scenario, OCPP)
-        self._path = path
+        check_central_system(loaded)
+        self.warnings = warnings_in_mode(loaded.scenario, OCPP)
+        self._ignored = ignored_keys(loaded.scenario, OCPP)
+        self._path = loaded.path
         self._changes = changes
         self._url = url
-        self._scenario = asked.scenario
+        self._scenario = loaded.scenario
         self._folder = folder
         self._command = command
         self._on_progress = on_progress
-        network = asked.scenario.network
-        places = build_city(network, 0, Randomness(asked.scenario.seed)).stations
+        network = loaded.scenario.network
+        places = build_city(network, 0, Randomness(loaded.scenario.seed)).stations
         cards = driver_numbers(network.stations)
         # 14 hexadecimal digits are the UID of an RFID card, which some central systems of OCPP 2.0.1 insist on.
         self._accounts = [

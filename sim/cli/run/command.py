@@ -288,10 +288,10 @@ def run(
         ):
             audited = None
             if remote.is_central_system:
-                play_stations(scenario, changes, remote, folder, command, json=json)
+                play_stations(loaded, changes, remote, folder, command, json=json)
             elif mode is Mode.REMOTE:
                 play_remote(
-                    scenario, changes, remote, folder, command, spread, json=json, project=project, spectator=spectator
+                    loaded, changes, remote, folder, command, spread, json=json, project=project, spectator=spectator
                 )
             elif control:
                 audited = play_with_control(loaded, scenario, changes, folder, alone, json=json)

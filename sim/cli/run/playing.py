@@ -34,26 +34,38 @@ class Interrupted(CommandError):
 
 
 def play_stations(
-    path: Path, changes: Sequence[str], remote: RemoteOptions, folder: RunFolder, command: str, *, json: bool
+    loaded: LoadedScenario,
+    changes: Sequence[str],
+    remote: RemoteOptions,
+    folder: RunFolder,
+    command: str,
+    *,
+    json: bool,
 ) -> None:
     """Play a scenario's stations at another central system."""
-    from sim.runs.ocpp_run import OcppRun
-
     password = os.environ.get("RECARGA_CHARGER_PASSWORD", "")
     with stopping_in_order(), ProgressDisplay(json=json, time_lapse=False) as display:
         try:
-            ocpp_run = OcppRun(
-                path, changes, remote.targets[0], folder, command, display.show, remote.stations, password
+            run = run_in_mode(
+                "ocpp",
+                loaded,
+                folder,
+                command,
+                display.show,
+                changes=changes,
+                url=remote.targets[0],
+                accounts_file=remote.stations,
+                password=password,
             )
-            warn(ocpp_run.warnings, json=json)
-            play_to_end(ocpp_run)
+            warn(run.warnings, json=json)
+            play_to_end(run)
         except KeyboardInterrupt:
             raise _interrupted(folder) from None
     gc.collect()  # stations refer to themselves: the report can use their memory
 
 
 def play_remote(
-    path: Path,
+    loaded: LoadedScenario,
     changes: Sequence[str],
     remote: RemoteOptions,
     folder: RunFolder,
@@ -65,7 +77,6 @@ def play_remote(
     spectator: Spectator | None,
 ) -> None:
     """Play a scenario on nodes that already run: the targets, or those of a Compose project."""
-    from sim.runs.remote_run import RemoteRun
     from sim.worlds.remote import RemoteError
 
     credentials = remote.credentials()
@@ -73,23 +84,23 @@ def play_remote(
         try:
             if project is not None and remote.token_file is None and remote.auth_keys is None:
                 credentials = _credentials_of(project, cleanup) or credentials
-            on_warnings = partial(warn, json=json)
             with spread.workers() as workers:
-                remote_run = RemoteRun(
-                    path,
-                    changes,
-                    remote.targets,
+                run = run_in_mode(
+                    Mode.REMOTE,
+                    loaded,
                     folder,
                     command,
                     display.show,
-                    credentials,
-                    on_warnings,
+                    changes=changes,
+                    targets=remote.targets,
+                    credentials=credentials,
+                    warn=partial(warn, json=json),
                     workers=workers,
                     project=project,
                     spectator=spectator,
                     live_nodes=remote.live_nodes,
                 )
-                play_to_end(remote_run)
+                play_to_end(run)
         except RemoteError as error:
             from sim.cli.run.outside import are_seed_servers, use_seed_race
 

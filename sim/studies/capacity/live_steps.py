@@ -121,23 +121,24 @@ class LivePlayer:
                 driving.set()
             on_progress(progress)
 
+        changes = self._changes(rate)
+        loaded = load_scenario(plan.scenario, changes)
         run: LocalRun | RemoteRun
         if plan.targets:
             run = RemoteRun(
-                plan.scenario,
-                self._changes(rate),
-                plan.targets,
+                loaded,
                 folder,
                 plan.command,
                 watch,
-                plan.credentials,
-                self._warn,
+                changes=changes,
+                targets=plan.targets,
+                credentials=plan.credentials,
+                warn=self._warn,
                 head_start_s=self._head_start_s + rate * plan.load_s / _VEHICLES_PLANNED_PER_S,
                 workers=plan.workers,
                 live_nodes=True,  # the survey has checked the nodes
             )
         else:
-            loaded = load_scenario(plan.scenario, self._changes(rate))
             run = LocalRun(loaded, folder, plan.command, watch, workers=plan.workers)
             self._warn(run.warnings)
         self._busy = Busy()

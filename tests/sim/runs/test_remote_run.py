@@ -71,8 +71,16 @@ def remote_run(
     folder: Path, urls: list[str], *changes: str, credentials: Credentials | None = None, live_nodes: bool = False
 ) -> RemoteRun:
     shown: list[Any] = []
+    changes = (*SHORT, *changes)
     return RemoteRun(
-        SCENARIO, [*SHORT, *changes], urls, RunFolder(folder), "test", shown.append, credentials, live_nodes=live_nodes
+        load_scenario(SCENARIO, changes),
+        RunFolder(folder),
+        "test",
+        shown.append,
+        changes=changes,
+        targets=urls,
+        credentials=credentials,
+        live_nodes=live_nodes,
     )
 
 
@@ -188,7 +196,8 @@ async def test_a_failed_export_is_named_and_the_other_node_is_released(
     folder = RunFolder(tmp_path / "run")
     changes = [*SHORT, "time.duration_s=60", "fleet.vehicles=1200", "fleet.popularity_zipf_s=0"]
     changes += [f"fleet.classes.{at}.lead_s={{uniform: [3600, 864000]}}" for at in (0, 1)]
-    run = RemoteRun(SCENARIO, changes, urls, folder, "", interrupt, warn=said.extend, head_start_s=1)
+    loaded = load_scenario(SCENARIO, changes)
+    run = RemoteRun(loaded, folder, "", interrupt, changes=changes, targets=urls, warn=said.extend, head_start_s=1)
     playing = asyncio.create_task(run.play())
     with pytest.raises(RemoteError, match="ended early"):
         await playing

@@ -52,8 +52,13 @@ def short(*of_stations: str, duration_s: float = 2) -> list[str]:
     return [*changes, *(f"network.stations.{each}" for each in settings)]
 
 
+def ocpp_run(folder: Path, url: str, changes: list[str], accounts: Path | None) -> OcppRun:
+    loaded = load_scenario(SCENARIO, changes)
+    return OcppRun(loaded, RunFolder(folder), "test", lambda _: None, changes=changes, url=url, accounts_file=accounts)
+
+
 async def play(folder: Path, url: str, changes: list[str], accounts: Path | None = None) -> Report:
-    await OcppRun(SCENARIO, changes, url, RunFolder(folder), "test", lambda _: None, accounts).play()
+    await ocpp_run(folder, url, changes, accounts).play()
     return await asyncio.to_thread(audit_and_report, folder)
 
 
@@ -188,7 +193,7 @@ def test_errors_in_the_file_of_stations_quote_no_secret(tmp_path: Path, content:
     accounts = tmp_path / "accounts.csv"
     accounts.write_text(content)
     with pytest.raises(DocumentError, match=message) as error:
-        OcppRun(SCENARIO, short("per_node=2"), "ws://127.0.0.1", RunFolder(tmp_path), "", lambda _: None, accounts)
+        ocpp_run(tmp_path, "ws://127.0.0.1", short("per_node=2"), accounts)
     assert "secret" not in str(error.value).replace(str(tmp_path), "")
 
 
@@ -349,7 +354,15 @@ async def test_remote_runs_leave_what_others_have_and_use_their_own_points_again
                 changes = short("per_node=2", "ocpp201_share=0.5")
                 folder = RunFolder(tmp_path / name)
                 run = RemoteRun(
-                    SCENARIO, changes, [url], folder, "test", lambda _: None, tokens, head_start_s=1, live_nodes=True
+                    load_scenario(SCENARIO, changes),
+                    folder,
+                    "test",
+                    lambda _: None,
+                    changes=changes,
+                    targets=[url],
+                    credentials=tokens,
+                    head_start_s=1,
+                    live_nodes=True,
                 )
                 await run.play()
                 report = await asyncio.to_thread(audit_and_report, tmp_path / name)
