@@ -75,6 +75,21 @@ def test_a_station_connects_to_the_address_that_the_page_shows_and_is_configured
         page.locator(".station-messages code", has_text='"123"').first.wait_for(state="attached")
 
 
+def test_the_dialog_offers_the_points_although_their_list_is_slow(network: WebNetwork, user: BrowserUser) -> None:
+    add_point(network, "server1", "late")
+    page = user.open(network.server1.url, "/ui/#/operator/stations")
+
+    def delay(route: Any) -> None:
+        page.wait_for_timeout(2_000)
+        route.continue_()
+
+    page.route("**/v1/points?*", delay)
+    page.reload()
+    page.get_by_role("button", name="Attach a station").click()
+    assert page.get_by_label("Connector 1").locator("option[value='server1.late']").count() == 1
+    page.unroute_all(behavior="wait")
+
+
 def test_the_list_says_why_a_card_was_refused(network: WebNetwork, user: BrowserUser) -> None:
     """At a node's own page. What the station sends stays text."""
     add_point(network, "server1", "gate")

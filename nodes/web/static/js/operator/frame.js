@@ -6,9 +6,11 @@ import { t } from "../core/i18n.js";
 import { icon } from "../core/icons.js";
 import { addStyles, lazyView } from "../core/lazy_view.js";
 import { address } from "../core/page_parts.js";
+import { points, refreshPoints } from "../core/point_store.js";
 import { followAlerts } from "./alerts/alerts.js";
 
-await addStyles("operator.css");
+// No page opens before the points are read, because a dialog offers the points that are known when it opens.
+await Promise.all([addStyles("operator.css"), points.isLoaded || refreshPoints()]);
 
 /** The pages in the order of the navigation, by their part of the address. A module exports `view(root, {id, query})`. */
 const PAGES = new Map([
