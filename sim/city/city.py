@@ -16,8 +16,8 @@ from nodes.util.documents import DocumentError
 from sim.city.companies import Companies
 from sim.city.generated_points import CitySite, Place, add_sites, place_in, place_of, scattered_kind, scattered_points
 from sim.city.popularity import PointGroup, choose
-from sim.city.power_sites import PowerSite
 from sim.city.prices import PointPrices
+from sim.city.site_power.power_sites import PowerSite
 from sim.engine.randomness import Randomness
 from sim.records.history import Json
 from sim.scenario.schema import Area, Network

@@ -6,7 +6,7 @@ from math import ceil
 from nodes.util.documents import DocumentError, Problem
 from nodes.util.documents.problems import suggestion
 from sim.city.city import City, CityPoint
-from sim.city.power_setup import Locate
+from sim.city.site_power.power_setup import Locate
 from sim.scenario.crowds import Crowd
 from sim.scenario.limits.of_sites import is_named
 from sim.scenario.schema import Scenario

@@ -6,8 +6,8 @@ from nodes.domain.amounts import NO_CURRENCY
 from nodes.domain.ids import point_id
 from nodes.util.documents import DocumentError, Path
 from sim.city.city import City
-from sim.city.power_setup import Locate
 from sim.city.prices import PointPrices, tariffs_in
+from sim.city.site_power.power_setup import Locate
 from sim.records.history import Json
 from sim.scenario.schema import Scenario
 from sim.scenario.site_power.sites import NO_TARIFF, TariffRef

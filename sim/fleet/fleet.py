@@ -15,7 +15,7 @@ from sim.city.city import City, build_city
 from sim.city.far_points import far_points_warnings
 from sim.city.free_time import check_crowds_and_limits
 from sim.city.outages import Outage, outages_of
-from sim.city.power_setup import Locate, add_power_sites
+from sim.city.site_power.power_setup import Locate, add_power_sites
 from sim.city.tariff_setup import add_groups, add_tariffs
 from sim.engine.randomness import Randomness
 from sim.fleet.arrivals import arrival_times, count_vehicles

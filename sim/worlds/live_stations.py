@@ -21,7 +21,7 @@ from nodes.util.process import allow_open_files
 from sim.city.charger.client import Client, ConnectError
 from sim.city.charger.measuring import MessageLog
 from sim.city.charger.station import Station
-from sim.city.power_sites import PowerSite
+from sim.city.site_power.power_sites import PowerSite
 from sim.engine.pacing import Lateness
 from sim.errors import LaboratoryError
 from sim.fleet.client.fleet_client import FleetClient

@@ -14,7 +14,7 @@ import orjson
 
 from nodes.util.clocks import ClockRate
 from sim.city.city import City
-from sim.city.power_setup import own_schedulers
+from sim.city.site_power.power_setup import own_schedulers
 from sim.engine.processes.python import usable_cores
 from sim.records.archives import FOLDER
 from sim.scenario.faults import BrokerFault, Fault, OneWay, Partition

@@ -18,7 +18,7 @@ from sim.city.charger.station import Model, Station
 from sim.city.charger.v16 import Dialect16
 from sim.city.charger.v201 import Dialect201
 from sim.city.city import CityStation
-from sim.city.power_sites import PowerSite
+from sim.city.site_power.power_sites import PowerSite
 from sim.engine.randomness import Randomness
 from sim.fleet.background.station_drivers import StationDriver, StationDrivers
 from sim.fleet.client.fleet_client import FleetClient

@@ -1,1 +1,1 @@
-"""A site's power without nodes: the model that shares a limit among the plugged-in vehicles, and what each takes in."""
+"""The power of sites: their definitions, prices and loads, and the model that shares a limit without nodes."""

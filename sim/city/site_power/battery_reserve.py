@@ -6,7 +6,7 @@ from itertools import pairwise
 from math import inf
 
 from nodes.sites.optimum import Stay
-from sim.city.power_sites import PowerSite
+from sim.city.site_power.power_sites import PowerSite
 from sim.scenario.site_power.power import SiteBattery
 
 _MARGIN = 1.1

@@ -14,11 +14,11 @@ from nodes.sites.optimum import Stay
 from nodes.sites.own_schedulers import load_scheduler
 from nodes.sites.schedulers import SCHEDULERS
 from nodes.sites.situation import Car, ModelSituation, Situation, Visit
-from sim.city.demand_meter import DemandMeter
 from sim.city.point_queue import PointQueue
-from sim.city.power_sites import PowerSite
 from sim.city.site_power.battery_reserve import BatteryReserve
+from sim.city.site_power.demand_meter import DemandMeter
 from sim.city.site_power.intake import Intake
+from sim.city.site_power.power_sites import PowerSite
 from sim.records.power_log import PowerLog
 
 _LAST = EventPriority(2)

@@ -13,7 +13,7 @@ from sim.city.charger.connector import Connector
 from sim.city.charger.energy import MJ_PER_WH, Vehicle, Visit
 from sim.city.charger.station import Station
 from sim.city.city import CityStation
-from sim.city.power_sites import ONE_PHASE_W_MAX
+from sim.city.site_power.power_sites import ONE_PHASE_W_MAX
 from sim.fleet.client.fleet_client import FleetClient
 from sim.fleet.client.request_client import SingleUseIdentities
 from sim.fleet.client.request_outcome import RequestOutcome

@@ -11,7 +11,7 @@ from sim.records.power_log import PowerLog
 
 if TYPE_CHECKING:
     from sim.city.charger.station import Station
-    from sim.city.power_sites import PowerSite
+    from sim.city.site_power.power_sites import PowerSite
     from sim.city.site_power.shared_power import SharedPower
 
 

@@ -21,7 +21,7 @@ from sim.worlds.model.points import ModelPoints
 from sim.worlds.model.trips import ModelTrips
 
 if TYPE_CHECKING:
-    from sim.city.power_sites import PowerSite
+    from sim.city.site_power.power_sites import PowerSite
     from sim.city.site_power.shared_power import SharedPower
 
 _SEARCH: Json = {"what": "points"}

@@ -12,7 +12,7 @@ from nodes.config import Metering, NodeConfig
 from nodes.features.points_files.points_file import points_file_of
 from nodes.util.documents import parse_document
 from sim.city.city import City
-from sim.city.power_setup import own_schedulers
+from sim.city.site_power.power_setup import own_schedulers
 from sim.records.archives import FOLDER
 from sim.scenario.faults import ClockJump
 from sim.scenario.quantities import BROKER

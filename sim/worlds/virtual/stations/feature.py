@@ -20,7 +20,7 @@ from nodes.ports import Clock
 from sim.city.charger.measuring import MessageLog
 from sim.city.charger.station import Station
 from sim.city.city import City, CityStation
-from sim.city.power_sites import PowerSite
+from sim.city.site_power.power_sites import PowerSite
 from sim.fleet.background.station_drivers import StationDriver
 from sim.fleet.client.fleet_client import FleetClient
 from sim.records.history import Json

@@ -19,7 +19,7 @@ from sim.city.charger.connector import Connector
 from sim.city.charger.energy import Conduct
 from sim.city.charger.station import Station
 from sim.city.city import City
-from sim.city.power_sites import PowerSite
+from sim.city.site_power.power_sites import PowerSite
 from sim.records.power_log import PowerLog
 from sim.scenario.faults import ClockDrift, ClockJump
 from sim.scenario.schedules.plan import plan_faults

@@ -4,7 +4,7 @@ from bisect import bisect_right
 from math import inf
 
 from nodes.sites.situation import Demand
-from sim.city.power_sites import PowerSite
+from sim.city.site_power.power_sites import PowerSite
 from sim.scenario.schema import Scenario
 from sim.scenario.site_power.billing_periods import BillingPeriod, billing_periods
 

@@ -13,8 +13,8 @@ from nodes.domain.ids import point_id
 from nodes.util.documents import DocumentError, Path, Problem
 from nodes.util.documents.problems import dotted, suggestion
 from sim.city.city import City
-from sim.city.demand_meter import billing_periods_of
-from sim.city.power_sites import ONE_PHASE_W_MAX, PowerSite
+from sim.city.site_power.demand_meter import billing_periods_of
+from sim.city.site_power.power_sites import ONE_PHASE_W_MAX, PowerSite
 from sim.records.history import Json
 from sim.scenario.schema import Scenario, Time
 from sim.scenario.site_power.power import Power
@@ -177,7 +177,7 @@ def _read_prices(
     site: PowerSite, power: Power, scenario: Scenario, end_s: float, refusal: Callable[[str], Problem] | None
 ) -> list[str]:
     """Give the site the prices of the run; return warnings about their file. With ``refusal``, another currency is an error."""
-    from sim.city.site_series import run_prices  # runs without such files don't wait for it
+    from sim.city.site_power.site_series import run_prices  # runs without such files don't wait for it
 
     currency = scenario.network.currency or "BRL"
     prices = run_prices(power, scenario.time, end_s, currency)
@@ -200,7 +200,7 @@ def _read_curves(site: PowerSite, power: Power, time: Time, end_s: float) -> Ite
     """Read the building's load and the solar power into ``site.curves``; yield warnings about the files."""
     for key in ("load", "solar"):
         if getattr(power, key) is not None:
-            from sim.city.site_series import run_curve
+            from sim.city.site_power.site_series import run_curve
 
             curve = run_curve(power, key, time, end_s)
             site.curves[key] = curve.steps
@@ -240,7 +240,7 @@ def _define(site: PowerSite, scheduler: str, time: Time, end_s: float, locate: L
     ``scheduler`` is the name by which nodes know the site's scheduler.
     """
     from nodes.features.site_power.definition import site_from  # runs without a limit don't wait for these
-    from sim.city.power_curves import weekly_curve, weekly_limits, zone_for_nodes
+    from sim.city.site_power.power_curves import weekly_curve, weekly_limits, zone_for_nodes
 
     power = site.power
     assert power is not None
