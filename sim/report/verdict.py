@@ -15,7 +15,7 @@ from sim.measure.run_metadata import FAIL, NO_DATA, PASS
 from sim.report.wording import count, duration, figure, listed, sentence, share, wait_words
 from sim.scenario.limits.parser import parse_limit
 from sim.scenario.limits.terms import Number
-from sim.scenario.limits.units import shown_unit
+from sim.scenario.limits.units import compares_shares, shown_unit
 from sim.util.wording import numeral
 
 NOT_TESTED = LimitResult.NOT_TESTED.value
@@ -412,8 +412,7 @@ def limit_value(limit: LimitVerdict, value: float | None) -> str:
     if value is None or comparison.mismatch is not None:
         return figure(None)
     unit = shown_unit(comparison)
-    are_shares = all(side is not None and abs(side) <= 1 for side in (limit.figure, limit.bound))
-    if unit == "%" or (not unit and "%" in limit.limit and are_shares):
+    if unit == "%" or ("%" in limit.limit and compares_shares(comparison)):
         return f"{numeral(round(100 * value, 9), _telling_digits(limit, 4, factor=100))} %"
     return f"{numeral(round(value, 9), _telling_digits(limit, 3))} {unit}".rstrip().replace(" /", "/")
 

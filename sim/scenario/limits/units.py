@@ -237,6 +237,11 @@ def demands_a_count(comparison: Comparison, *, or_rate: bool = False) -> bool:
     return isinstance(bound, Number) and is_amount and _is_lower_bound(comparison)
 
 
+def compares_shares(comparison: Comparison) -> bool:
+    """Whether a side of a limit is a share. A percentage of a count, such as ``1 % * offered``, is a count."""
+    return SHARE in (_dimension(comparison.left), _dimension(comparison.right))
+
+
 def shown_unit(comparison: Comparison) -> str:
     """Return the unit in which a limit's values are shown, such as ``ms`` or ``%``; empty for counts and plain ratios."""
     side, bound = _side_and_bound(comparison)
