@@ -84,7 +84,8 @@ def _violation(broken: ReportedViolation, lines: list[Json]) -> Iterator[str]:
     around = [line["index"] for line in lines if broken.point is not None and _is_about(line, broken.point)]
     if len(shown.union(around)) <= REQUESTS_SHOWN_MAX:
         shown.update(around)
-    until = max(shown, default=len(lines))
+    # After the last request or fault, processes end only because the run is over.
+    until = max(shown or [line["index"] for line in lines if line["process"] != "run"], default=0)
     faults = [line["index"] for line in lines[: until + 1] if line["process"] == "nemesis" or _is_process_end(line)]
     faults = _relevant_faults(lines, faults, _nodes_in(broken, lines, shown))
     injected = [line["index"] for line in lines if line["process"] == "nemesis"]
