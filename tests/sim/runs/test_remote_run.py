@@ -186,7 +186,10 @@ async def test_a_failed_export_is_named_and_the_other_node_is_released(
             raise RemoteError("the export ended early")
         return await save_export(session, url, path, pseudonyms)
 
+    phases: list[str] = []
+
     def interrupt(progress: Any) -> None:
+        phases.append(progress.phase)
         if progress.reserved >= 10 and not playing.cancelling():
             playing.cancel()
 
@@ -202,6 +205,7 @@ async def test_a_failed_export_is_named_and_the_other_node_is_released(
     with pytest.raises(RemoteError, match="ended early"):
         await playing
     assert "sessions at server1 could not be released" in "".join(said)
+    assert (phases[0], phases[-1]) == ("connecting to the nodes", "exporting the nodes' data")
     async with aiohttp.ClientSession() as session:
         await save_export(session, urls[1], tmp_path / "after.db", Pseudonyms(""))
     with closing(sqlite3.connect(tmp_path / "after.db")) as connection:
