@@ -1,6 +1,7 @@
 """The load report: one model, shown in the terminal, as ``report.json`` and as ``report.html``.
 
-This package may import the runs and everything below the runs.
+This package may import the runs and everything below the runs. Only ``own_checks`` also imports the Python API, whose
+``Run`` is what a user's check gets.
 
 Start with ``model``, which ``build`` fills from a run's folder. ``findings`` decides the verdict, ``html`` renders the
 page from the templates in ``assets/``, and ``files`` writes everything. Most other modules word one part of the report.

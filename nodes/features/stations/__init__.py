@@ -8,7 +8,8 @@ The node asks a station for a message (``TriggerMessage``) in these cases:
 
 - An operator has accepted it, and it hasn't booted again within 30 s.
 - It speaks 1.6 and may have forgotten a transaction, or it is about to be deleted.
-- A site has lowered its car, until the meter shows it; or it has sent no reading for a minute during a charge at a site.
+- A site has lowered the power limit of the station's car, and no reading shows the lower power yet.
+- The station has sent no reading for a minute during a charge at a site.
 - A connector has no state after the node's restart, because states aren't stored. The node asks once per connection, 10 s
   after the station has connected or last reported a state. A station that has booted reports by itself.
 """
