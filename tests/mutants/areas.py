@@ -156,7 +156,10 @@ FURTHER_TESTS = {
     "nodes/features/drivers": _ACCESS_TESTS,
     "nodes/runtime/http_web.py": ["nodes/features/alerts/test_way_out.py"],
     "nodes/runtime/standby.py": _LEASE_TESTS,
-    "nodes/features/series_files": ["nodes/features/site_power/test_prices.py", "sim/city/site_power/test_site_series.py"],
+    "nodes/features/series_files": [
+        "nodes/features/site_power/test_prices.py",
+        "sim/city/site_power/test_site_series.py",
+    ],
     "nodes/store/journal.py": ["nodes/actors", "nodes/api/test_locked_database.py"],
     "nodes/store/postgres/election.py": _LEASE_TESTS,
     "nodes/features/tariffs": [
