@@ -3,6 +3,7 @@
 from collections.abc import AsyncGenerator
 from contextlib import asynccontextmanager
 from dataclasses import dataclass
+from itertools import count
 from pathlib import Path
 from typing import Any
 
@@ -23,6 +24,8 @@ POINT = {
     "connector": "IEC_62196_T2",
 }
 CENTRO = "/v1/points/server1.centro-01"
+_KEYS = count(1)
+"""Numbers of idempotency keys. All clients share them, because a restarted node remembers its former client's keys."""
 
 
 @dataclass
@@ -46,7 +49,6 @@ class Client:
         self.session = session
         self.node = node
         self.url = node.url
-        self._serial = 0
 
     async def send(self, method: str, path: str, json: Any = None, **more: Any) -> Reply:
         async with self.session.request(method, self.url + path, json=json, **more) as response:
@@ -64,7 +66,6 @@ class Client:
         return await self.post("/v1/points", {"id": slug, **POINT, **more})
 
     async def reserve(self, minute: float = 60, minutes: float = 30, key: str | None = None, **more: Any) -> Reply:
-        self._serial += 1
         start_ms = self.node.clock.now_ms() + int(minute * MINUTE)
         body = {
             "point_id": f"{self.node.id}.centro-01",
@@ -74,7 +75,7 @@ class Client:
             **more,
         }
         body = {name: value for name, value in body.items() if value is not None}
-        return await self.post("/v1/reservations", body, headers={"Idempotency-Key": key or f"key-{self._serial}"})
+        return await self.post("/v1/reservations", body, headers={"Idempotency-Key": key or f"key-{next(_KEYS)}"})
 
 
 @asynccontextmanager
