@@ -86,7 +86,7 @@ def test_the_dialog_offers_the_points_although_their_list_is_slow(network: WebNe
     page.route("**/v1/points?*", delay)
     page.reload()
     page.get_by_role("button", name="Attach a station").click()
-    assert page.get_by_label("Connector 1").locator("option[value='server1.late']").count() == 1
+    assert "server1.late" in page.get_by_label("Connector 1").inner_text()
     page.unroute_all(behavior="wait")
 
 
