@@ -211,7 +211,7 @@ def check_source(text: str, said: Signed, grant: SignedGrant, keys: KeySet, node
 
     ``text`` is the JWS, and ``said`` the parsed payload. The grant must be valid at the node: any other node has the
     secret from somebody's old token. Only the node that accepts an operator's link is believed without the device's
-    signature, which version 0.3.0 doesn't make.
+    signature, which the blocks that version 0.3.0 has stored lack. A node that joins must still get those blocks.
     """
     if not grant.is_for(node_id):
         raise Unauthenticated("the operator's token is not for the node that presents this")
@@ -242,6 +242,8 @@ def check_token(keys: KeySet, cluster: str, claims: dict[str, Any], signer: Key,
     said = found.role, found.sub, found.nodes, claims["jti"], claims["exp"], Secret(secret).public_key
     if said != (grant.role, grant.sub, grant.nodes, grant.jti, grant.exp, grant.key):
         raise Unauthenticated("the token is not that of its grant")
+    if grant.is_operators_link and "seal" not in claims:
+        raise Unauthenticated("the token of an operator's link has no seal")
     is_of_node = grant.node is not None and signer.is_for(Role.NODE, grant.node)
     if not is_of_node and not signer.is_for(found.role, found.sub, found.nodes):
         raise Unauthenticated("the token's key is not that of its grant's node")

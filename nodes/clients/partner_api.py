@@ -5,7 +5,7 @@ from nodes.features.partners import schemas
 from nodes.responses.record_models import ClientModelOf
 
 
-class Partner(ApiObject, ClientModelOf[schemas.PartnerAnswer, "own", "theirs", "coded_notes", "is_too_old"]):
+class Partner(ApiObject, ClientModelOf[schemas.PartnerAnswer, "own", "theirs", "coded_notes"]):
     """An agreement with a partner, or an offer that only one side has made."""
 
 

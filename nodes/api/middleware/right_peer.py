@@ -1,6 +1,6 @@
 """Middleware that refuses a peer's request which is meant for another node, or for a node of another cluster.
 
-An address can pass from a dead node to any other process. Requests of nodes of 0.14.0 name neither, and pass.
+An address can pass from a dead node to any other process. Clients' requests name no receiver, and pass.
 """
 
 import logging

@@ -346,7 +346,7 @@ class Blocks:
     def _supersede_future(self, new: DriverNotice) -> None:
         """Backdate stored notices about the same subject to before a new notice, if they are dated in the future.
 
-        Version 0.3.0 accepted such dates. Such a notice stays in force until an operator decides again.
+        Version 0.3.0 has stored such dates. Such a notice stays in force until an operator decides again.
         """
         if new.subject in self._latest and self._past(new.subject) is None:
             del self._latest[new.subject]

@@ -114,8 +114,7 @@ class Notices:
             cursor: int | None = 0
             with suppress(RequestError, ValidationError, TimeoutError):
                 for _ in range(_PAGES_MAX):
-                    # Without "cards", a node of 0.14.0 leaves out the notices about cards.
-                    call = CallApi("GET", f"{NOTICES_PATH}?for={node_id}&cursor={cursor}&cards=true")
+                    call = CallApi("GET", f"{NOTICES_PATH}?for={node_id}&cursor={cursor}")
                     async with asyncio.timeout(page_timeout_ms / 1000):
                         page = await _ask_for_page(peers, peer_id, url, call, page_timeout_ms)
                     await self.receive(page.items, peer_id, is_fetched=True)
@@ -155,9 +154,10 @@ class Notices:
     def _check_late(self, said: _Statement, ended_ms: int, is_attested: bool) -> None:
         """Raise ``Unauthenticated`` unless a notice is acceptable although its token has expired or was signed out.
 
-        A node that the token was valid for must attest the notice: by countersigning it or, because version 0.3.0 has no
-        countersignatures, as the peer from which this node fetched the notice. That is enough for a block, which an operator
-        can lift. For an erasure or the end of a block, this node must also know of a reason for the delay by itself.
+        A node that the token was valid for must attest the notice: by countersigning it or, because the notices that
+        version 0.3.0 has stored have no countersignature, as the peer from which this node fetched the notice. That is enough
+        for a block, which an operator can lift. For an erasure or the end of a block, this node must also know of a
+        reason for the delay by itself.
         """
         is_in_time = said.at_ms <= ended_ms + LEEWAY_MS
         if not (is_attested and is_in_time and (said.is_blocked or self._blocks.may_be_late(said.at_ms, ended_ms))):

@@ -130,4 +130,3 @@ class NoticesReceiptAnswer(ResponseModel):
     refused: list[int] = Field(
         description="indexes in the request's `items` of the notices whose signature this node doesn't accept"
     )
-    cards: bool = Field(description="always true; without this member, a node of 0.14.0 sends no notices about cards")

@@ -93,7 +93,6 @@ class PartnerAnswer(ResponseModel):
     is_reachable: bool | None = Field(
         description="whether the partner was reachable at the last exchange; null: there has been no exchange"
     )
-    is_too_old: bool = Field(description="always false; the commands of 0.14.0 refuse a partner without this member")
     ocpi: PartyAnswer | None = Field(
         default=None, description="the OCPI connection of an outside party; null: the partner is a Recarga node"
     )

@@ -265,7 +265,7 @@ def _add_passing_on(api: Operations, handler: RequestHandler, blocks: Blocks, no
         """
 
         async def respond() -> Response:
-            return ok({"refused": await notices.receive(body.items, coordinator_of(http)), "cards": True})
+            return ok({"refused": await notices.receive(body.items, coordinator_of(http))})
 
         return await handler.respond_at(http, None, respond)
 

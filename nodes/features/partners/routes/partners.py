@@ -168,7 +168,6 @@ def _partner_json(node: Core, partners: Partners, node_id: str) -> Json:
         "accepts_drivers": partner.accepts_drivers,
         "sends_drivers": partner.sends_drivers,
         "is_reachable": agreements.problems[node_id] is None if node_id in agreements.problems else None,
-        "is_too_old": False,
         "ocpi": partners.outside_parties.current.describe(node_id),
         **notes_json(agreements.notes(node_id)),
     }

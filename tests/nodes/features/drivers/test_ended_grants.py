@@ -116,15 +116,13 @@ async def test_a_used_link_signs_nothing(net, options):
     assert await net.statuses(phone) == [403, 403]
 
 
-async def test_a_device_of_version_0_3_acts_at_the_node_of_its_link(net):
+async def test_a_device_without_a_seal_is_refused_but_its_stored_blocks_are_passed_on(net):
     used = authority_of_link(await link(net))
     grant = read_chain(used.chain, read_keys(net.keys.read_bytes(), "keys"), "recarga")
     claims = {"jti": grant.jti, "grants": used.chain, "secret": used.secret.text}
     to = Grant("recarga", Role.OPERATOR, "iara")
     older = sign(node_key(net, "server1"), to, grant.iat * 1000, grant.exp - grant.iat, claims)
-    refused = await net.caller(older, "server2").send("POST", "/v1/blocks", {"driver_id": "sara", "blocked": True})
-    assert (refused.status, "only at server1" in refused.body["detail"]) == (403, True)
-    assert await net.block("sara", net.caller(older)) == []
+    assert await net.statuses(older) == [401, 401]
     assert await is_taken(net, used, driver_subject("saulo"), now_ms(net), sender="server1", at="server2")
 
 

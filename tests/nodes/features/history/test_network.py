@@ -80,7 +80,7 @@ async def test_only_who_may_reads_and_erases(tmp_path: Path) -> None:
         unsigned = Notices(node.drivers, None).write(erasure_subject(NAME), None, is_blocked=False).text
         as_node = [CallApi("POST", NOTICES_PATH, {"items": [unsigned]}), CallApi("POST", "/v1/erasures", WHO)]
         passed_on, asked = [await node.dispatcher.ask(Request("server2", each)) for each in as_node]
-        assert (passed_on.body, asked.status) == (b'{"refused":[0],"cards":true}', 403), "a node's key erases nobody"
+        assert (passed_on.body, asked.status) == (b'{"refused":[0]}', 403), "a node's key erases nobody"
 
         await net.operator("server2").send("POST", "/v1/erasures", WHO)
         await until_states(net.operator(), "not-asked", "done")
