@@ -14,7 +14,7 @@ from bench.node import node
 from bench.release import unpack
 from bench.result import Options, Result, Row
 
-RELEASE = "e9bdc964"
+RELEASE = "f3756147"
 CONNECTIONS = (32, 256)
 
 
