@@ -6,10 +6,12 @@ standard library, because the check runs every few seconds beside the node.
 
 import os
 import sys
+from functools import partial
 from http.client import HTTPConnection, HTTPException, HTTPSConnection
 from urllib.parse import urlsplit
 
 from nodes.util.redaction import redacted_url
+from nodes.util.tls import https_context
 
 _TIMEOUT_S = 8
 """Timeout of the request. Shorter than the container engine's own timeout, so that this program's message is shown."""
@@ -20,7 +22,7 @@ def healthcheck(url: str) -> str | None:
     shown = redacted_url(url)
     try:
         parts = urlsplit(url)
-        kind = HTTPSConnection if parts.scheme == "https" else HTTPConnection
+        kind = partial(HTTPSConnection, context=https_context()) if parts.scheme == "https" else HTTPConnection
         connection = kind(parts.hostname or "", parts.port, timeout=_TIMEOUT_S)
     except ValueError:
         return f"{shown}: expected http://host:port/path"

@@ -11,6 +11,7 @@ from nodes.errors import ConfigError
 from nodes.ports import WebRequest, WebResponse
 from nodes.util.http_headers import retry_after_s
 from nodes.util.process import is_this_machine
+from nodes.util.tls import handshake_failure
 from nodes.util.version import VERSION
 
 if TYPE_CHECKING:
@@ -37,8 +38,8 @@ class HttpWeb:
             return await self._send(asked)
         except TimeoutError:
             return WebResponse(error=f"no response within {asked.timeout_s:g} s")
-        except aiohttp.ClientConnectorCertificateError as error:
-            return WebResponse(error=f"its certificate is refused: {error.certificate_error}")
+        except aiohttp.ClientSSLError as error:
+            return WebResponse(error=handshake_failure(error))
         except aiohttp.ClientHttpProxyError as error:
             return WebResponse(error=f"the proxy refuses the connection: HTTP {error.status}")
         except aiohttp.ClientProxyConnectionError as error:
@@ -58,15 +59,15 @@ class HttpWeb:
     async def _send(self, asked: WebRequest) -> WebResponse:
         import aiohttp
 
+        from nodes.util.http_sessions import Connector, direct_session
+
         url = URL(asked.url, encoded=True)
         if self._is_local_only and not is_this_machine(url.host or ""):
             return WebResponse(error="a node without keys calls only its own machine; start the node with --auth-keys")
         if self._session is None:
             # No limit of connections: a slow server must not take those of the others.
-            connector = aiohttp.TCPConnector(limit=0, keepalive_timeout=_KEEP_ALIVE_S)
-            self._session = aiohttp.ClientSession(
-                connector=connector, headers=_HEADERS, cookie_jar=aiohttp.DummyCookieJar(), auto_decompress=False
-            )
+            connector = Connector(limit=0, keepalive_timeout=_KEEP_ALIVE_S)
+            self._session = direct_session(connector, headers=_HEADERS, auto_decompress=False)
         async with self._session.request(
             asked.method,
             url,

@@ -17,6 +17,7 @@ from nodes.domain.mail import ADDRESS_PATTERN
 from nodes.errors import ConfigError
 from nodes.ports import ContentRefused, Letter, MailFailure
 from nodes.util.process import is_this_machine
+from nodes.util.tls import client_context, handshake_failure
 
 _PORTS = {"smtp": 587, "smtps": 465}
 _REPLY_CHARS_MAX = 200
@@ -47,7 +48,7 @@ class SmtpMailer:
 
     A server that scans for long would else get the mail twice.
     """
-    tls_context: ssl.SSLContext = field(default_factory=ssl.create_default_context)
+    tls_context: ssl.SSLContext = field(default_factory=client_context)
 
     async def send(self, letter: Letter) -> MailFailure | None:
         """Hand a mail to the SMTP server in one attempt. Returns the failure, or None if the mail is accepted."""
@@ -109,7 +110,7 @@ class SmtpMailer:
             return _refusal(error)
         cause = error.__cause__ or error
         if isinstance(cause, ssl.SSLCertVerificationError):
-            return MailFailure(f"the mail server's certificate is refused: {cause.verify_message}")
+            return MailFailure(f"no connection to the mail server: {handshake_failure(cause)}")
         return MailFailure(f"no usable connection to the mail server: {cause}")
 
 

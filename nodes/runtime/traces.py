@@ -4,12 +4,16 @@ The collector and further options are set by OpenTelemetry's own environment var
 ``OTEL_TRACES_SAMPLER``, …). Without traces none of this is in the request path.
 """
 
+from typing import Any, override
+
 from opentelemetry.exporter.otlp.proto.http.trace_exporter import OTLPSpanExporter
 from opentelemetry.sdk.resources import Resource
 from opentelemetry.sdk.trace import TracerProvider
 from opentelemetry.sdk.trace.export import BatchSpanProcessor
 from opentelemetry.trace import Span, SpanKind, Status, StatusCode
 from opentelemetry.trace.propagation.tracecontext import TraceContextTextMapPropagator
+from requests import Session
+from requests.adapters import HTTPAdapter
 from starlette.types import ASGIApp, Message, Receive, Scope, Send
 
 from nodes.ports import Peers
@@ -17,11 +21,20 @@ from nodes.requests.actions import Ping
 from nodes.requests.request import Request
 from nodes.responses.response import Response
 from nodes.util.logs import logged_path, request_context
+from nodes.util.tls import client_context
 from nodes.util.version import VERSION
 
 _UNWATCHED = ("/healthz", "/readyz", "/metrics", "/v1/ping")
 """Routes without traces, because monitoring calls these routes every few seconds."""
 _W3C = TraceContextTextMapPropagator()
+
+
+class _TlsAdapter(HTTPAdapter):
+    """Verifies the collector as all other servers are verified. The exporter adds its own authorities to the context."""
+
+    @override
+    def init_poolmanager(self, *arguments: Any, **options: Any) -> None:
+        super().init_poolmanager(*arguments, ssl_context=client_context(), **options)
 
 
 class Traces:
@@ -32,7 +45,9 @@ class Traces:
             {"service.name": "recarga", "service.instance.id": node_id, "service.version": VERSION}
         )
         self._provider = TracerProvider(resource=resource, shutdown_on_exit=False)
-        self._provider.add_span_processor(BatchSpanProcessor(OTLPSpanExporter()))
+        session = Session()
+        session.mount("https://", _TlsAdapter())
+        self._provider.add_span_processor(BatchSpanProcessor(OTLPSpanExporter(session=session)))
         self._tracer = self._provider.get_tracer("recarga", VERSION)
 
     def app(self, app: ASGIApp) -> ASGIApp:

@@ -7,10 +7,8 @@ tolerance apply.
 
 import asyncio
 import re
-import ssl
 from collections.abc import Callable
 from contextlib import suppress
-from functools import cache
 from http import HTTPStatus
 from typing import Any
 from urllib.parse import urlsplit
@@ -19,6 +17,7 @@ from weakref import WeakValueDictionary
 from nodes.api.server.forwarded import FORWARDED_FOR
 from nodes.api.server.locality import forwarded_for
 from nodes.util.tasks import end
+from nodes.util.tls import https_context
 from nodes.web.proxy import CONNECT_TIMEOUT_S, Upstream
 
 _HEAD_END = b"\r\n\r\n"
@@ -147,7 +146,7 @@ class StationTunnel(asyncio.StreamReaderProtocol):
         if (url := await self._upstream.url_for_station(node_id)) is None:
             raise _Refused(HTTPStatus.BAD_GATEWAY, "the path names no node that responds behind this server")
         parts = urlsplit(url)
-        tls = _tls() if parts.scheme == "https" else None
+        tls = https_context() if parts.scheme == "https" else None
         async with asyncio.timeout(CONNECT_TIMEOUT_S):
             node, to_node = await asyncio.open_connection(parts.hostname, parts.port or (443 if tls else 80), ssl=tls)
         # The node may trust this server, so the station's own header must not reach it.
@@ -196,8 +195,3 @@ async def _copy(
                 with suppress(ConnectionError):  # the other direction may still have data
                     async with asyncio.timeout(stalled_s):
                         await target.drain()
-
-
-@cache
-def _tls() -> ssl.SSLContext:
-    return ssl.create_default_context()

@@ -120,7 +120,7 @@ def _quirks(names: list[str], protocol: Protocol) -> tuple[Quirk, ...]:
 
 def _tls_context(url: str, cert: Path | None, key: Path | None) -> SSLContext | None:
     """Return a TLS context with the client certificate; None without a certificate. Raises ``BadOption``."""
-    import ssl
+    from nodes.util.tls import client_context
 
     if cert is None and key is None:
         return None
@@ -128,7 +128,7 @@ def _tls_context(url: str, cert: Path | None, key: Path | None) -> SSLContext | 
         raise BadOption("--tls-cert and --tls-key: expected both or neither")
     if not url.startswith("wss://"):
         raise BadOption("--tls-cert needs a --url with wss://")
-    context = ssl.create_default_context()
+    context = client_context()
     try:
         context.load_cert_chain(cert, key)
     except OSError as error:

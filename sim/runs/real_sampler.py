@@ -10,11 +10,11 @@ import aiohttp
 from pydantic import TypeAdapter
 
 from nodes.features.load_tests.activity import Activity
+from nodes.util.http_sessions import direct_session
 from sim.measure.gossip_counts import counters_in
 from sim.runs.node_recorder import Counters, NodeRecorder
 from sim.runs.run_folder import RunFolder
 from sim.scenario.schema import Scenario
-from sim.util.http_sessions import direct_session
 from sim.worlds.containers.own_world import ComposeWorld
 from sim.worlds.local import LocalWorld
 from sim.worlds.process import resident_bytes, resource_usage

@@ -6,12 +6,11 @@ outcome. aiohttp needs as much CPU time for a request as a node does.
 
 import asyncio
 import re
-import ssl
 import time
 from collections.abc import Callable, Collection, Mapping
 from contextlib import suppress
 from dataclasses import dataclass
-from functools import cache, partial
+from functools import partial
 from math import inf
 from typing import cast
 from urllib.parse import quote
@@ -19,6 +18,7 @@ from urllib.parse import quote
 from httptools import HttpParserError, HttpParserUpgrade, HttpResponseParser
 from yarl import URL
 
+from nodes.util.tls import https_context
 from sim.fleet.client.target import NoResponseError, NotSentError
 
 Response = tuple[int, dict[str, str], bytes]
@@ -149,7 +149,7 @@ class HttpClient:
         url = self._url
         assert url.raw_host is not None and url.port is not None
         new = partial(_Connection, self._header_names, self._open)
-        context = _tls_context() if url.scheme == "https" else None
+        context = https_context() if url.scheme == "https" else None
         _, connection = await asyncio.get_running_loop().create_connection(new, url.raw_host, url.port, ssl=context)
         if connection.is_reusable:  # the server may have closed the connection already
             self._open.add(connection)
@@ -186,14 +186,6 @@ class PreparedRequest:
         response = connection.expect_response(self.timeout_s - waited_s)
         response.add_done_callback(lambda _: self.give_back(connection))
         return response
-
-
-@cache
-def _tls_context() -> ssl.SSLContext:
-    """Return the TLS context for verifying servers, with the authorities of the system or of ``SSL_CERT_FILE``."""
-    context = ssl.create_default_context()
-    context.set_alpn_protocols(["http/1.1"])
-    return context
 
 
 class _Connection(asyncio.Protocol):

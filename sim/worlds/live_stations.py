@@ -2,7 +2,6 @@
 
 import asyncio
 import resource
-import ssl
 import time
 from collections.abc import AsyncIterator, Mapping, Sequence
 from contextlib import asynccontextmanager
@@ -52,9 +51,8 @@ class _MeasuredClient(Client):
 
     follows_redirects = False  # load and passwords go only where the user has said
 
-    def __init__(self, station: Station, url: str, log: MessageLog, trust: ssl.SSLContext | None) -> None:
+    def __init__(self, station: Station, url: str, log: MessageLog) -> None:
         super().__init__(station, url, lambda _: None)
-        self.trust = trust or True
         self._log = log
 
     async def probe(self) -> None:
@@ -132,13 +130,11 @@ class LiveStations(StationFleet):
         self._log: BinaryIO
         self._accounts = list(accounts)
         self._site_of = site_of or {}
-        # A context of its own for each connection would take about 1 MB and 20 ms.
-        trust = ssl.create_default_context() if any(url.startswith("wss:") for url in urls.values()) else None
         self._clients: dict[str, _MeasuredClient] = {}
         for account in accounts:
             station = self._new_station(account, _UniqueStation)
             url = urls[account.place.node_id]
-            self._clients[account.name] = _MeasuredClient(station, url, self.messages, trust)
+            self._clients[account.name] = _MeasuredClient(station, url, self.messages)
 
     def elapsed_s(self) -> float:
         """Return the seconds since the run's start, the time base of the history."""

@@ -13,12 +13,12 @@ import aiohttp
 import orjson
 
 from nodes.util.clocks import ClockRate
+from nodes.util.http_sessions import direct_session
 from sim.city.city import City
 from sim.city.site_power.power_setup import own_schedulers
 from sim.engine.processes.python import usable_cores
 from sim.records.archives import FOLDER
 from sim.scenario.faults import BrokerFault, Fault, OneWay, Partition
-from sim.util.http_sessions import direct_session
 from sim.worlds.credentials import Credentials
 from sim.worlds.namespaces import Namespaces
 from sim.worlds.process import (

@@ -7,7 +7,7 @@ from typing import Any
 
 import aiohttp
 
-from sim.util.http_sessions import direct_session
+from nodes.util.http_sessions import direct_session
 
 _POLL_S = 0.1
 _TIMEOUT_S = 5.0

@@ -16,8 +16,8 @@ from sqlalchemy import create_engine, inspect
 
 from nodes.store.models import Row
 from nodes.store.sqlite.file import sqlite_url
+from nodes.util.http_sessions import direct_session
 from sim.scenario.faults import Crash, Failover, Fault, Pause, Takeover
-from sim.util.http_sessions import direct_session
 from sim.worlds.local import LocalWorld
 from sim.worlds.postgres import Replicated, Unavailable, find_postgres, replicated
 from sim.worlds.process import Child, ChildError, ending_with_parent, find_server, free_port, wait_until_listening

@@ -12,11 +12,11 @@ import aiohttp
 import orjson
 
 from nodes.domain.ids import owner_of
+from nodes.util.http_sessions import direct_session
 from sim.city.city import City, CityStation
 from sim.fleet.background.station_drivers import StationDriver
 from sim.records.history import Json
 from sim.scenario.stations.section import Stations
-from sim.util.http_sessions import direct_session
 from sim.worlds.remote import RemoteError, points_of
 from sim.worlds.stations import StationAccount, driver_numbers, has_card
 

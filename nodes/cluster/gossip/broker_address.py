@@ -11,6 +11,7 @@ from urllib.parse import quote, unquote, urlsplit
 from nodes.errors import ConfigError
 from nodes.util.files import read_secret
 from nodes.util.redaction import redacted_url
+from nodes.util.tls import client_context
 
 _PORTS = {"mqtt": 1883, "mqtts": 8883, "ws": 80, "wss": 443}
 """Default port by URL scheme (IANA)."""
@@ -92,7 +93,7 @@ class BrokerAddress:
         """
         if not self.is_tls:
             return None
-        context = ssl.create_default_context()  # trusts the system's authorities, or those of SSL_CERT_FILE
+        context = client_context()
         if self.certificate is not None:
             context.load_cert_chain(*self.certificate, password="")  # OpenSSL would prompt for a passphrase
         return context

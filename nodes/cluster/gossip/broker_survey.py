@@ -17,6 +17,7 @@ from nodes.cluster.gossip.broker_refusals import explain
 from nodes.config import Limits
 from nodes.domain.cluster import Refused
 from nodes.ports import BrokerRefusal, Message
+from nodes.util.tls import handshake_failure
 
 _LIMITS = Limits()
 _SPLITS_DOTS = (
@@ -124,7 +125,7 @@ async def _test_cluster(first: BrokerAddress, other: BrokerAddress, topic: str) 
 def _text_of(error: Exception) -> str:
     if isinstance(error, LoginRefused):
         return f"The broker {explain(BrokerRefusal(Refused.LOGIN, str(error)))}."
-    text = f"There is no connection: {str(error) or 'the broker does not respond'}."
     if isinstance(error, ssl.SSLCertVerificationError):
-        return f"{text} If the broker has an authority of its own, name its certificate in SSL_CERT_FILE."
+        return f"There is no connection, because {handshake_failure(error)}."
+    text = f"There is no connection: {str(error) or 'the broker does not respond'}."
     return f"{text} Check the host and the port, whether the port has TLS, and that the broker runs."

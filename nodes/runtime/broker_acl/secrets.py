@@ -3,7 +3,6 @@
 import asyncio
 import logging
 import os
-import ssl
 from base64 import b64decode, b64encode
 from collections.abc import Sequence
 from pathlib import Path
@@ -14,6 +13,8 @@ from yarl import URL
 
 from nodes.errors import ConfigError
 from nodes.util.files import PRIVATE, read_secret, write_whole
+from nodes.util.http_sessions import direct_session
+from nodes.util.tls import client_context
 
 _TIMEOUT = aiohttp.ClientTimeout(total=10)
 
@@ -51,16 +52,14 @@ class SecretMirror:
         namespace = (account / "namespace").read_text().strip()
         self._url = URL.build(scheme="https", host=host, port=int(port)) / "api/v1/namespaces" / namespace / "secrets"
         self._token = account / "token"
-        self._tls = ssl.create_default_context(cafile=account / "ca.crt")
-        # A strict check would refuse the authorities of older clusters.
-        self._tls.verify_flags &= ~ssl.VERIFY_X509_STRICT
+        self._tls = client_context(account / "ca.crt")
         self._seen: dict[str, dict[str, str]] = {}
 
     async def sync(self) -> None:
         """Make folders and Secrets equal. Raises ``ConfigError``."""
         headers = {"Authorization": f"Bearer {read_secret(self._token)}"}  # the kubelet renews it
         connector = aiohttp.TCPConnector(ssl=self._tls)
-        async with aiohttp.ClientSession(connector=connector, headers=headers, timeout=_TIMEOUT) as session:
+        async with direct_session(connector, headers=headers, timeout=_TIMEOUT) as session:
             for name, folder in self._folders.items():
                 try:
                     await self._sync(session, name, folder)

@@ -19,6 +19,7 @@ from nodes.errors import ConfigError
 from nodes.ports import Clock
 from nodes.requests.principal import Role
 from nodes.runtime.broker_acl.files import AccessFolder, is_own
+from nodes.util.http_sessions import direct_session
 from nodes.util.redaction import redacted, redacted_url
 
 Jwk = dict[str, Any]
@@ -177,7 +178,7 @@ class AclSync:
 
         Never returns.
         """
-        async with aiohttp.ClientSession(timeout=_TIMEOUT, cookie_jar=aiohttp.DummyCookieJar()) as session:
+        async with direct_session(timeout=_TIMEOUT) as session:
             while True:
                 changed = await asyncio.gather(*(self._poll(session, *node) for node in self._urls.items()))
                 if any(changed):

@@ -11,6 +11,7 @@ from uuid import uuid4
 import aiohttp
 
 from nodes.util.clocks import LiveClock
+from nodes.util.http_sessions import direct_session
 from sim.city.charger.client import Client
 from sim.city.charger.connector import Connector
 from sim.city.charger.drivers import Driver
@@ -19,7 +20,6 @@ from sim.city.charger.station import Model, Station
 from sim.city.charger.v16 import Dialect16
 from sim.city.charger.v201 import Dialect201
 from sim.errors import LaboratoryError
-from sim.util.http_sessions import direct_session
 
 DRIVERS = ("ana", "bruno", "carla", "davi", "elisa", "felipe", "gabi", "heitor")
 """Names of the demo drivers. A driver's card has the driver's name; the card of a partner's driver also has the station's id."""

@@ -8,7 +8,6 @@ from base64 import b64encode
 from collections.abc import Callable
 from contextlib import suppress
 from random import uniform
-from typing import Literal
 from urllib.parse import quote, urlsplit
 from urllib.request import getproxies, proxy_bypass
 
@@ -28,6 +27,7 @@ from websockets.typing import Subprotocol
 from nodes.util.backoff import backoff
 from nodes.util.process import is_this_machine
 from nodes.util.redaction import redacted_url
+from nodes.util.tls import handshake_failure, https_context
 from sim.city.charger.station import ABNORMAL_CLOSURE, Station
 from sim.errors import LaboratoryError
 
@@ -103,11 +103,6 @@ class Client:
     """A station's WebSocket client, which opens connections to the central system."""
 
     follows_redirects = True
-    trust: ssl.SSLContext | Literal[True] = True
-    """TLS context for ``wss://`` without a client certificate.
-
-    True means a new context with the system's authorities.
-    """
 
     def __init__(
         self, station: Station, url: str, tell: Callable[[str], None], tls: ssl.SSLContext | None = None
@@ -185,7 +180,7 @@ class Client:
                 additional_headers={"Authorization": f"Basic {credentials}"} if password else None,
                 compression=None,
                 proxy=True if self._proxy_variable else None,
-                ssl=self._tls or (self.trust if self._url.startswith("wss:") else None),
+                ssl=self._tls or (https_context() if self._url.startswith("wss:") else None),
                 open_timeout=_HANDSHAKE_MAX_S,
                 close_timeout=_CLOSE_MAX_S,
                 ping_interval=self._station.configuration.number("WebSocketPingInterval") or None,
@@ -209,10 +204,7 @@ class Client:
             way = f" through the proxy of {self._proxy_variable}" if self._proxy_variable else ""
             raise ConnectError(f"{self._shown}: no response{way} within {_HANDSHAKE_MAX_S:.0f} s") from error
         except ssl.SSLCertVerificationError as error:
-            message = (
-                f"{self._shown}: its certificate isn't trusted ({error.verify_message}); SSL_CERT_FILE names your CA"
-            )
-            raise ConnectError(message) from error
+            raise ConnectError(f"{self._shown}: {handshake_failure(error)}") from error
         except OSError as error:
             raise self._unreachable(error) from error
         except InvalidURI, ValueError:  # their texts quote the URL

@@ -7,9 +7,9 @@ from email import message_from_bytes, policy
 
 from aiosmtpd.smtp import SMTP, Envelope
 
+from nodes.util.http_sessions import direct_session
 from sim.city.charger.background import DRIVERS
 from sim.cli.terminal import console, say
-from sim.util.http_sessions import direct_session
 
 _DOMAIN = "recarga.example"
 

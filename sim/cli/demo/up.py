@@ -220,7 +220,7 @@ async def _run_network(
 
 async def _make_partners(urls: dict[str, str]) -> None:
     """Let all companies accept each other's drivers. Existing terms from an earlier start are left unchanged."""
-    from sim.util.http_sessions import direct_session
+    from nodes.util.http_sessions import direct_session
 
     async with direct_session(raise_for_status=True) as session:
         for node_id, url in urls.items():

@@ -18,6 +18,7 @@ from fastapi import APIRouter, Body, Depends, FastAPI, Header, HTTPException
 from fastapi.responses import FileResponse, HTMLResponse
 from fastapi.sse import EventSourceResponse, ServerSentEvent
 
+from nodes.util.http_sessions import direct_session
 from sim.measure.gossip_counts import counters_in
 from sim.measure.timeline import has_times_of_day
 from sim.records.history import Json
@@ -27,7 +28,6 @@ from sim.report.watch.page import live_page
 from sim.runs.run_folder import RunFolder
 from sim.runs.spectator import Order
 from sim.scenario.load import load_scenario
-from sim.util.http_sessions import direct_session
 
 _POLL_S = 0.2
 _METRICS_S = 0.5

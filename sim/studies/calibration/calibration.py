@@ -23,6 +23,7 @@ import orjson
 from prometheus_client.parser import text_string_to_metric_families
 
 from nodes.cluster.gossip.topics import is_watched, subscriptions
+from nodes.util.http_sessions import direct_session
 from sim.city.city import City
 from sim.fleet.client.target import NoResponseError, NotSentError
 from sim.scenario.cpu import PROFILE_VERSION, CpuProfile, LoopCosts, WriterCosts
@@ -30,7 +31,6 @@ from sim.scenario.distribution import Distribution
 from sim.studies.calibration.fit import Observation, fit_costs, misfit, scaled_to
 from sim.studies.calibration.loads import LOCKING, PEER, CalibrationError, Load, Loads, calibration_city
 from sim.studies.calibration.processes import asleep_s, child_pids, process_cpu_s, wakes
-from sim.util.http_sessions import direct_session
 from sim.worlds.http_target import HttpTarget
 from sim.worlds.process import Child, free_port
 from sim.worlds.virtual.cpu import is_own, updates_view

@@ -11,6 +11,7 @@ import orjson
 from prometheus_client.parser import text_string_to_metric_families
 
 from nodes.core.metrics import CPU_METRICS
+from nodes.util.http_sessions import direct_session
 from nodes.util.process import CpuTimes, cpu_times
 from sim.city.far_points import area_of
 from sim.city.generated_points import Place
@@ -26,7 +27,6 @@ from sim.scenario.schema import Network, Scenario
 from sim.studies.capacity.model import Busy
 from sim.studies.capacity.plan import LOWEST_RATE, WARM_UP_S, CapacityPlan
 from sim.studies.capacity.steps import Warn
-from sim.util.http_sessions import direct_session
 from sim.util.wording import whole
 from sim.worlds.remote import RemoteWorld
 

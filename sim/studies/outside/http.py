@@ -15,10 +15,10 @@ import aiohttp
 import orjson
 from yarl import URL
 
+from nodes.util.http_sessions import Connector, direct_session
 from sim.errors import TargetError
 from sim.studies.outside.corking import new_socket
 from sim.studies.outside.hiding import Secrets
-from sim.util.http_sessions import direct_session
 
 BODY_BYTES_MAX = 16_000_000
 """Size limit of a response's body: enough for a list of 50,000 points."""
@@ -290,7 +290,7 @@ def open_session() -> aiohttp.ClientSession:
     """Return a session that shares no cookies, and never lets a request wait for a connection."""
     session = direct_session(
         # Servers close idle connections after 2 s or more; a request that meets the closing would be lost.
-        connector=aiohttp.TCPConnector(limit=0, keepalive_timeout=1, socket_factory=new_socket),
+        Connector(limit=0, keepalive_timeout=1, socket_factory=new_socket),
     )
     # aiohttp would repeat a PUT or DELETE whose response was lost, and the refusal of that would hide the grant.
     session._retry_connection = False  # noqa: SLF001 - it has no option for that

@@ -2,7 +2,6 @@
 
 import asyncio
 import socket
-import ssl
 import time
 from collections.abc import AsyncIterator, Callable
 from contextlib import AsyncExitStack, asynccontextmanager, suppress
@@ -14,6 +13,7 @@ import aiomqtt
 from nodes.cluster.gossip.broker_address import BrokerAddress
 from nodes.errors import ConfigError
 from nodes.util.tasks import end
+from nodes.util.tls import client_context
 from sim.errors import TargetError
 from sim.studies.outside.http import KEPT_CHARS, Exchange, NoDecision, Response, json_text
 
@@ -115,7 +115,7 @@ async def connected(url: str) -> AsyncIterator[Broker]:
                 address.port,
                 username=address.username,
                 password=address.password,
-                tls_context=ssl.create_default_context() if address.is_tls else None,
+                tls_context=client_context() if address.is_tls else None,
                 transport="tcp" if address.websocket_path is None else "websockets",
                 websocket_path=address.websocket_path,
                 socket_options=[(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)] if address.websocket_path is None else [],

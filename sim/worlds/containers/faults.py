@@ -7,9 +7,9 @@ from contextlib import suppress
 
 import aiohttp
 
+from nodes.util.http_sessions import direct_session
 from sim.scenario.faults import Fault, Partition
 from sim.scenario.quantities import BROKER, VEHICLES
-from sim.util.http_sessions import direct_session
 from sim.worlds.containers.docker import Container, DockerError, connect, docker, inspected
 from sim.worlds.containers.ledger import RUN_LABEL, Ledger
 from sim.worlds.process import gather_all

@@ -7,6 +7,7 @@ import sys
 import time
 from base64 import b64encode
 from contextlib import suppress
+from functools import partial
 from itertools import count, permutations
 from pathlib import Path
 from urllib.error import HTTPError
@@ -18,7 +19,9 @@ from websockets.sync.client import connect
 
 from bench.one_node.loop_time import RELEASE
 from bench.release import ROOT, unpack
+from nodes.util.tls import client_context
 from sim.worlds.process import free_port
+from tests.support.own_authority import write_certificates
 from tests.support.waiting import wait_until
 
 pytestmark = [pytest.mark.system, pytest.mark.nightly, pytest.mark.fresh_python]
@@ -33,11 +36,14 @@ HOUR_MS = 3_600_000
 class Network:
     """Two nodes of one company and the node of its partner. The commands are those of the last release."""
 
-    def __init__(self, folder: Path, release: Path) -> None:
+    def __init__(self, folder: Path, release: Path, *, is_tls: bool) -> None:
         self.folder = folder
         self.release = release
         self.ports = {node: free_port() for node in NODES}
-        self.urls = {node: f"http://127.0.0.1:{port}" for node, port in self.ports.items()}
+        origin = "https://localhost" if is_tls else "http://127.0.0.1"
+        self.urls = {node: f"{origin}:{port}" for node, port in self.ports.items()}
+        write_certificates(folder, is_strict=True)  # the last release trusts no other authority
+        self.tls = client_context(folder / "ca.pem") if is_tls else None
         self.processes = {}
         self.hours = count(24)
         self.run("access", "access", "--once", "--keys=keys.json", *(f"--node={n}={self.urls[n]}" for n in NODES))
@@ -46,7 +52,8 @@ class Network:
 
     def popen(self, tree, arguments, **streams):
         command = [sys.executable, "-P", "-m", "sim", *arguments]
-        return subprocess.Popen(command, cwd=self.folder, env=os.environ | {"PYTHONPATH": str(tree)}, **streams)
+        variables = {"PYTHONPATH": str(tree), "SSL_CERT_FILE": str(self.folder / "ca.pem")}
+        return subprocess.Popen(command, cwd=self.folder, env=os.environ | variables, **streams)
 
     def run(self, *arguments):
         with self.popen(self.release, arguments, stdout=subprocess.PIPE, text=True) as process:
@@ -61,6 +68,7 @@ class Network:
         arguments = ["node", f"--id={node}", f"--port={self.ports[node]}", f"--url={self.urls[node]}", f"--data={node}"]
         arguments += [f"--auth-keys=access/{node}/keys.json"]
         arguments += [f"--peer={peer}={url}" for peer, url in self.urls.items() if peer != node]
+        arguments += ["--tls-cert=cert.pem", "--tls-key=key.pem"] if self.tls else []
         self.processes[node] = self.popen(tree, arguments)
 
     def stop(self, node):
@@ -87,7 +95,9 @@ class Network:
             headers["Idempotency-Key"] = str(uuid4())
         data = None if body is None else json.dumps(body).encode()
         try:
-            response = urlopen(Request(self.urls[node] + path, data, headers, method=method), timeout=30)
+            response = urlopen(
+                Request(self.urls[node] + path, data, headers, method=method), timeout=30, context=self.tls
+            )
         except HTTPError as error:
             response = error
         with response:
@@ -108,8 +118,8 @@ class Network:
 
     def is_accepted_at_partner(self, id_tag):
         headers = {"Authorization": "Basic " + b64encode(f"BOX:{PASSWORD}".encode()).decode()}
-        url = f"ws://127.0.0.1:{self.ports[PARTNER]}/ocpp/BOX"
-        with connect(url, subprotocols=["ocpp1.6"], additional_headers=headers) as station:
+        url = self.urls[PARTNER].replace("http", "ws") + "/ocpp/BOX"
+        with connect(url, subprotocols=["ocpp1.6"], additional_headers=headers, ssl=self.tls) as station:
             call(station, "BootNotification", chargePointVendor="Vendor", chargePointModel="Model")
             return call(station, "Authorize", idTag=id_tag)["idTagInfo"]["status"] == "Accepted"
 
@@ -122,13 +132,13 @@ def call(station, action, **payload):
     return message[2]
 
 
-@pytest.fixture
-def network(tmp_path):
+@pytest.fixture(params=["http", "https"])
+def network(tmp_path, request):
     release = tmp_path / "release"
     release.mkdir()
     if not unpack(RELEASE, release):
         pytest.skip(f"git has no commit {RELEASE} here")
-    network = Network(tmp_path, release)
+    network = Network(tmp_path, release, is_tls=request.param == "https")
     try:
         for node in NODES:
             network.start(node, release)
@@ -188,3 +198,17 @@ def test_cards_blocks_and_partners_work_at_every_step(network):
         restart(network, node, tree, step)
     (network.folder / "token").write_text(network.tokens["hill"])
     assert PARTNER in network.run("partner", "list", f"--node={network.urls['hill']}", "--token-file=token")
+
+
+@pytest.mark.parametrize("network", ["https"], indirect=True)
+def test_the_upgrade_joins_a_network_whose_authority_the_last_release_refuses(network):
+    set_up_partners(network)
+    write_certificates(network.folder)
+    network.tls = client_context(network.folder / "ca.pem")
+    for node in NODES:
+        network.stop(node)
+        network.start(node, ROOT)
+        wait_until(partial(network.is_ready, node))
+    network.wait_until_joined()
+    driver = network.token("driver", "ines", COMPANY)
+    wait_until(lambda: network.reserve("hill", "vale", driver) == 201, every_s=0.5)

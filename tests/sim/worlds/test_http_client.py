@@ -169,7 +169,7 @@ async def test_a_server_with_tls_needs_a_certificate_of_a_known_authority(tmp_pa
     assert (await asyncio.to_thread(recarga, "dev-ca", tmp_path / "tls", "server1")).code == 0
     context = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH)
     context.load_cert_chain(tmp_path / "tls/server1/cert.pem", tmp_path / "tls/server1/key.pem")
-    monkeypatch.setattr(http_client, "_tls_context", http_client._tls_context.__wrapped__)
+    monkeypatch.setattr(http_client, "https_context", http_client.https_context.__wrapped__)
     async with await asyncio.start_server(StrangeOwner(says(WHOLE)).serve, "127.0.0.1", 0, ssl=context) as server:
         client = HttpClient(f"https://localhost:{server.sockets[0].getsockname()[1]}", 1, ())
         with pytest.raises(NotSentError, match="certificate verify failed"):
