@@ -31,8 +31,8 @@ if TYPE_CHECKING:
 # Text from other people or from servers may hold escape sequences or bidirectional overrides: it passes through ``plain``
 # or ``json_line`` before it is written to a terminal.
 
-SHOWN_CHARS_MAX = 300
-"""Length at which texts are truncated. Nodes accept no longer texts."""
+SHOWN_CHARS_MAX = 2_000
+"""Length at which texts are truncated, so that no server floods the terminal. A node's longest advice is far shorter."""
 _REPLACEMENT = "\N{REPLACEMENT CHARACTER}"
 _NOT_ASCII = re.compile(r"[\x7f-\U0010ffff]")
 

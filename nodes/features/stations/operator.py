@@ -134,7 +134,7 @@ class StationOperator:
             if actor is None or recipient is None or actor.connection is not recipient:
                 changes |= {"password_hash": new_hash, "next_password_hash": None}
             else:
-                status, failure = await give_password(SettingCalls(actor, recipient), password)
+                status, failure = await give_password(SettingCalls(actor, recipient), password, self._clock)
                 if status is None:
                     await self._allow_password(station_id, new_hash, None)
                 if failure is not None:

@@ -1,11 +1,13 @@
 """A station of OCPP 1.6 in security profile 0 still connects after the node has given it a password."""
 
 import asyncio
+import json
 from pathlib import Path
 from typing import Any
 
 import pytest
 
+from nodes.clients.output import plain
 from nodes.domain.stations.station import Registration
 from nodes.util.clocks import LiveClock
 from sim.city.charger.client import Client
@@ -115,5 +117,45 @@ def test_a_station_that_needs_a_restart_for_the_profile_is_restarted(tmp_path: P
         assert (await place.operator.put("NEW", Registration.ACCEPTED, None, PASSWORD)).status == 200
         await asyncio.sleep(1)
         assert box.heard("Reset")
+
+    play(tmp_path, story)
+
+
+class ReconnectingWallbox(Box):
+    """A station that applies a change of the setting ``trigger``, and then hangs up. Only a key gets a response first."""
+
+    trigger = ""
+    returns = True
+
+    def send(self, text: str) -> None:
+        *_, payload = json.loads(text)
+        key = payload.get("key") if "ChangeConfiguration" in text else None
+        if key is not None:
+            self.replies["ChangeConfiguration"] = "Rejected" if self.settings.get(key) == "1" else "Accepted"
+            self.settings[key] = payload["value"]
+        if not key == self.trigger == "SecurityProfile":
+            super().send(text)
+        if key == self.trigger:
+            asyncio.get_running_loop().call_soon(self.disconnect)
+            if self.returns:
+                asyncio.get_running_loop().call_later(1, self.connect)
+
+
+@pytest.mark.parametrize(
+    ("trigger", "returns"), [("AuthorizationKey", True), ("SecurityProfile", True), ("AuthorizationKey", False)]
+)
+def test_a_station_may_reconnect_after_a_change(tmp_path: Path, trigger: str, returns: bool) -> None:
+    async def story(place: VirtualSite) -> None:
+        box = ReconnectingWallbox(place, Dialect16.version, "NEW")
+        box.trigger = trigger
+        box.returns = returns
+        box.settings["SecurityProfile"] = "0"
+        box.connect()
+        await box.boot()
+        response = await place.operator.put("NEW", Registration.ACCEPTED, None, PASSWORD)
+        assert (response.status, box.settings["SecurityProfile"]) == ((200, "1") if returns else (409, "0"))
+        assert [change["key"] for change in box.heard("ChangeConfiguration")].count("AuthorizationKey") == 1
+        if not returns:
+            assert plain(response.json()["detail"]).endswith("--without-credentials")
 
     play(tmp_path, story)
