@@ -109,6 +109,11 @@ class LimitedHttpProtocol(HttpToolsProtocol):
         if self.address is None and not self.count(transport.get_extra_info("peername")):
             self._close(_TOO_MANY)
 
+    @property
+    def awaits_request(self) -> bool:
+        """Whether the connection's first request, or the rest of a request, has yet to arrive."""
+        return self._awaited_s is not None
+
     def count(self, peer: tuple[Any, ...] | None) -> bool:
         """Count the new connection, and return whether it is within the limits or has got a spare place."""
         self.address, fits = self.connection_counter.add(peer)

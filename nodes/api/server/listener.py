@@ -11,6 +11,7 @@ from collections.abc import Callable
 from typing import Any
 
 from nodes.api.server.http_protocol import LimitedHttpProtocol
+from nodes.util.tasks import end
 
 _ACCEPTS_PER_TURN = 64
 """As many as the requests that a turn begins. A new connection costs about as much as a request."""
@@ -24,10 +25,11 @@ class Listener:
     """Accepts the connections of a socket, and starts the HTTP protocol on each."""
 
     def __init__(self, listener: socket.socket, make_http: Callable[[], LimitedHttpProtocol], backlog: int) -> None:
-        """Begin to accept. The caller keeps the socket."""
+        """Begin to accept."""
         self._listener = listener
         self._descriptor = listener.fileno()
         self._make_http = make_http
+        self._backlog = backlog
         self._loop = asyncio.get_running_loop()
         self._tasks: set[asyncio.Task[None]] = set()
         self._is_closed = False
@@ -36,24 +38,29 @@ class Listener:
         self._resume()
 
     def close(self) -> None:
-        """Stop accepting, and abort the connections that are being set up."""
+        """Accept the connections in the kernel's backlog, which closing would reset, and close the socket."""
         if not self._is_closed:
             self._is_closed = True
             self._loop.remove_reader(self._descriptor)
-        for task in self._tasks:
-            self._loop.call_soon(task.cancel)  # after the task's first step, in which a transport takes the socket
+            self._accept(self._backlog)
+            self._listener.close()
+
+    @property
+    def is_setting_up(self) -> bool:
+        """Whether an accepted connection has yet to get its protocol."""
+        return bool(self._tasks)
 
     async def wait_closed(self) -> None:
-        """Wait until no connection is being set up."""
-        while self._tasks:
-            await asyncio.wait(self._tasks)
+        """Abort the connections that are still being set up, which are those with a stalled TLS handshake."""
+        for task in list(self._tasks):
+            await end(task)
 
     def _resume(self) -> None:
         if not self._is_closed:
             self._loop.add_reader(self._descriptor, self._accept)
 
-    def _accept(self) -> None:
-        for _ in range(_ACCEPTS_PER_TURN):
+    def _accept(self, connections_max: int = _ACCEPTS_PER_TURN) -> None:
+        for _ in range(connections_max):
             try:
                 connection, peer = self._listener.accept()
             except BlockingIOError, ConnectionAbortedError:

@@ -40,7 +40,7 @@ class TlsListener(Listener):
         make_http: Callable[[], LimitedHttpProtocol],
         backlog: int,
     ) -> None:
-        """Begin to accept. The caller keeps the socket."""
+        """Begin to accept."""
         super().__init__(listener, make_http, backlog)
         self.context = context
         """The TLS context for new connections, which may be replaced."""

@@ -40,6 +40,9 @@ _HSTS = (b"strict-transport-security", b"max-age=31536000")
 """The HSTS header, valid for a year. Sent over TLS only."""
 _NO_PASSWORD = "-"  # noqa: S105 - no secret
 """Dummy password. Without a password, OpenSSL would block the event loop to prompt for an encrypted key's password."""
+_LAST_REQUESTS_S = 0.5
+"""How long a stopping server waits for handshakes and requests that are under way. Browsers open connections in advance."""
+_POLL_S = 0.01
 
 _log = logging.getLogger(__name__)
 
@@ -194,6 +197,26 @@ class HttpServer(uvicorn.Server):
             await self._supervisor.stop()
         if not ticking.cancelled():
             ticking.result()  # raises its error
+
+    async def shutdown(self, sockets: list[socket.socket] | None = None) -> None:
+        """Close the listeners, give the accepted connections a moment to send their requests, and run uvicorn's shutdown.
+
+        uvicorn would close a connection whose request is still unread, and miss a connection that is being set up.
+        """
+        listeners = cast("list[Listener]", self.servers)
+        for listener in listeners:
+            listener.close()
+        for _ in range(round(_LAST_REQUESTS_S / _POLL_S)):
+            if not (any(listener.is_setting_up for listener in listeners) or self._awaits_request()):
+                break
+            await asyncio.sleep(_POLL_S)
+        for listener in listeners:
+            await listener.wait_closed()
+        await super().shutdown(sockets)
+
+    def _awaits_request(self) -> bool:
+        connections = self.server_state.connections
+        return any(isinstance(http, LimitedHttpProtocol) and http.awaits_request for http in connections)
 
     async def on_tick(self, counter: int) -> bool:
         """Renew the certificate after a change or SIGHUP, and run uvicorn's tick. Called ten times a second."""
