@@ -1,7 +1,10 @@
 """Entry point of ``python -m nodes node …`` and ``python -m nodes broker …``, which run without the simulator."""
 
-from nodes.runtime.cli import app
-from nodes.util.command_line import run_program
+from nodes.util.early_signals import stoppable
 
 if __name__ == "__main__":
-    run_program(app)
+    with stoppable():
+        from nodes.runtime.cli import app
+        from nodes.util.command_line import run_program
+
+        run_program(app)

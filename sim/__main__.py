@@ -1,6 +1,15 @@
-"""Entry point of ``python -m sim``, which is the same as ``recarga``."""
+"""Entry point of the command ``recarga`` and of ``python -m sim``."""
 
-from sim.cli import main
+from nodes.util.early_signals import stoppable
+
+
+def main() -> None:
+    """Import the command line, and run it."""
+    with stoppable():
+        from sim import cli
+
+        cli.main()
+
 
 if __name__ == "__main__":
     main()
