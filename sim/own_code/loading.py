@@ -1,7 +1,8 @@
 """Loads a strategy, a behaviour or a check, and sees that the function has the form of its kind."""
 
 import inspect
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 from typing import Any, Literal
 
 from nodes.util.documents import DocumentError, Problem
@@ -51,3 +52,19 @@ def check_own_code(scenario: Scenario, locate: Callable[[DataPath, str], Problem
         check_at(("fleet", "classes", number, "behaviour"), vehicle_class.behaviour, "behaviour")
     for number, address in enumerate(scenario.checks):
         check_at(("checks", number), address, "check")
+
+
+@contextmanager
+def forked_workers() -> Iterator[None]:
+    """Context manager in which ``multiprocessing`` forks its workers.
+
+    A worker that is started in another way can't import a user's file, and its pool then waits for ever.
+    """
+    import multiprocessing
+
+    former = multiprocessing.get_start_method(allow_none=True)
+    multiprocessing.set_start_method("fork", force=True)
+    try:
+        yield
+    finally:
+        multiprocessing.set_start_method(former, force=True)

@@ -68,9 +68,10 @@ def place_of(source: object) -> str:
 
 
 @contextmanager
-def reported(address: str, cpu_s_max: float) -> Iterator[None]:
-    """Context manager that raises ``OwnCodeError`` for an exception or an endless loop in a user's code."""
-    with blamed(address), _limited_cpu(cpu_s_max):
+def reported(address: str, cpu_s_max: float, s_max: float) -> Iterator[None]:
+    """Context manager that raises ``OwnCodeError`` for an exception, an endless loop or an endless wait in a user's code."""
+    time_limit = _limited(signal.ITIMER_REAL, signal.SIGALRM, s_max, lambda: f"has not ended within {s_max:.0f} s")
+    with blamed(address), _limited_cpu(cpu_s_max), time_limit:
         yield
 
 

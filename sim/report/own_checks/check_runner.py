@@ -7,7 +7,7 @@ from typing import Any
 from nodes.util.documents.problems import one_line
 from recarga._finished_run import Run
 from sim.errors import ReportError
-from sim.own_code.loading import load
+from sim.own_code.loading import forked_workers, load
 from sim.own_code.mistakes import mistake, reported
 from sim.records.files import replace_file
 from sim.report.build import report_of
@@ -18,6 +18,8 @@ from sim.runs.run_folder import RunFolder
 from sim.scenario.load import load_scenario
 
 _CPU_S_MAX = 60.0
+_CHECK_S_MAX = 300.0
+"""Time limit of a check, which may wait for other processes."""
 _KEPT_MAX = 100
 """Number of a check's violations whose sentences are kept."""
 _SENTENCE_CHARS_MAX = 1_000
@@ -34,7 +36,8 @@ def run_checks(run_dir: Path, audit: Mapping[str, Any]) -> list[CheckResult]:
     report = report_of(read_run_files(run_dir), audit, heeds_checks=False)
     write_tables(report, run_dir)
     run = Run(run_dir, report)
-    results = [_result_of(address, run) for address in addresses]
+    with forked_workers():
+        results = [_result_of(address, run) for address in addresses]
     replace_file(folder.checks, RESULTS.dump_json(results, indent=2), ReportError)
     return results
 
@@ -43,7 +46,7 @@ def _result_of(address: str, run: Run) -> CheckResult:
     check = load(address, "check")
     found = 0
     kept: list[str] = []
-    with reported(address, _CPU_S_MAX):
+    with reported(address, _CPU_S_MAX, _CHECK_S_MAX):
         sentences = check(run)
         try:
             while True:

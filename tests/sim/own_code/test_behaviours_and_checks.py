@@ -1,6 +1,8 @@
 """A user's own behaviours and checks, through the commands and the Python API."""
 
 import json
+import subprocess
+import sys
 import textwrap
 from collections import Counter
 
@@ -189,6 +191,36 @@ def test_a_checks_mistake_is_never_a_pass(tmp_path, body, message):
     assert message in " ".join(said.err.split())
     assert recarga("report", "run").code != 0
     assert recarga("audit", "run").code != 0
+
+
+POOLED = """
+import multiprocessing
+
+def double(number):
+    return 2 * number
+
+def mine(run):
+    with multiprocessing.Pool(1) as pool:
+        yield f"the worker says {pool.map(double, [21])}"
+"""
+
+
+@pytest.mark.system
+def test_a_check_may_use_a_process_pool(tmp_path):
+    write(tmp_path, POOLED, CHECK)
+    done = subprocess.run(
+        [sys.executable, "-m", "sim", "run", "mine.yaml"], capture_output=True, text=True, timeout=120
+    )
+    assert done.returncode == 99, done.stderr
+    assert "the worker says [42]" in done.stdout
+
+
+def test_a_check_that_waits_for_ever_is_named(tmp_path, monkeypatch):
+    monkeypatch.setattr("sim.report.own_checks.check_runner._CHECK_S_MAX", 0.1)
+    write(tmp_path, "import threading\ndef mine(run):\n    yield threading.Event().wait()\n", CHECK)
+    said = recarga("run", "mine.yaml", "--out", "run")
+    assert said.code in (1, 2)
+    assert "mine.py, line 3" in " ".join(said.err.split())
 
 
 def test_a_function_may_stand_in_place_of_its_name(tmp_path):
