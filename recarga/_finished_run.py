@@ -6,18 +6,16 @@ from functools import cached_property
 from pathlib import Path
 from shutil import copytree, rmtree
 from tempfile import mkdtemp
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from recarga._errors import Error, readable_errors
 from recarga._frames import Library, read_frame
 from recarga._page import Page, page_at
 from sim.measure.drivers.vehicle_outcomes import Service
+from sim.report.model import Note, Report
 from sim.report.tables.row_tables import ROW_TABLES, write_requests, write_reservations, write_row_tables
 from sim.report.verdict import energy_words, served_words
 from sim.runs.run_folder import RunFolder
-
-if TYPE_CHECKING:
-    from sim.report.model import Note, Report
 
 
 class TemporaryFolder:

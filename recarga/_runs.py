@@ -6,7 +6,7 @@ import warnings
 from collections.abc import Mapping
 from pathlib import Path
 from threading import Lock
-from typing import TYPE_CHECKING, Any, Literal
+from typing import Any, Literal
 
 from recarga._errors import Error, ScenarioError, readable_errors
 from recarga._finished_run import Run, TemporaryFolder
@@ -15,13 +15,10 @@ from recarga._scenarios import ScenarioLike, overrides, scenario_file
 from sim.report.audited import audit_and_report
 from sim.report.files import read_report
 from sim.runs.choice import play_to_end, run_in_mode
+from sim.runs.progress import Progress
 from sim.runs.run_folder import RunFolder
 from sim.scenario.load import LoadedScenario, load_scenario
 from sim.util.wording import count
-
-if TYPE_CHECKING:
-    from sim.runs.progress import Progress
-
 
 _ONE_AT_A_TIME = Lock()
 """Lock with which runs in several threads take turns, because virtual time replaces ``time.sleep`` and other

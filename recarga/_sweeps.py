@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from functools import cached_property
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, Literal
+from typing import Any, Literal
 
 import orjson
 
@@ -21,14 +21,12 @@ from recarga._progress import ProgressLine
 from recarga._scenarios import ScenarioLike, plain, scenario_file
 from sim.scenario.sweep import Sweep as SweepSettings
 from sim.studies.experiments.measures import MEASURES
+from sim.studies.experiments.model import CellRow, SweepReport
 from sim.studies.experiments.page import HTML_FILE
 from sim.studies.experiments.running import OnProgress
 from sim.studies.experiments.schedule import Schedule
 from sim.studies.experiments.sweeping import SweepInterrupted, SweepPlan, cores, settings_of
 from sim.util.wording import count
-
-if TYPE_CHECKING:
-    from sim.studies.experiments.model import CellRow, SweepReport
 
 
 class Sweep:
