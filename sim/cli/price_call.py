@@ -2,7 +2,7 @@
 
 import re
 from collections.abc import Iterable, Sequence
-from datetime import UTC, datetime, time
+from datetime import UTC, datetime
 from fractions import Fraction
 from json import dumps
 from math import ceil
@@ -23,6 +23,7 @@ from nodes.domain.tariffs.pricing.tariff_output import NO_PARTY, PARTY_PATTERN, 
 from nodes.errors import ConfigError
 from nodes.util.command_line import say
 from nodes.util.documents import Document, DocumentError, Problem, read_document
+from nodes.util.iso_time import iso_time
 from nodes.util.time_zones import checked_time_zone, is_time_zone
 
 _DAYS_MAX = 31
@@ -209,9 +210,9 @@ def _start_ms(text: str | None, zone: str | None) -> int:
         if text is None:
             written = now
         elif re.fullmatch(r"\d\d?:\d\d", text):
-            written = datetime.combine(now.date(), time.fromisoformat(text.zfill(5)))
+            written = iso_time(f"{now.date()}T{text.zfill(5)}")
         else:
-            written = datetime.fromisoformat(text)
+            written = iso_time(text)
         if not 1971 <= written.year < 9000:
             raise ValueError(text)  # noqa: TRY301 - the same message
     except ValueError:

@@ -22,6 +22,7 @@ from nodes.features.series_files.series_file import SeriesFile
 from nodes.util.documents.parsing import Mark, fail
 from nodes.util.documents.problems import one_line
 from nodes.util.documents.text import open_text
+from nodes.util.iso_time import iso_time
 
 
 def rows_in_format(content: bytes, file: SeriesFile, rows_max: int) -> list[dict[str, Any]]:
@@ -72,7 +73,7 @@ def _rows_of(period: ET.Element, *, fills: bool) -> Iterator[dict[str, str]]:
 
     ``fills`` says that the curve type omits a price which equals the previous price.
     """
-    start, end = (datetime.fromisoformat(_text(period, f"timeInterval/{{*}}{name}")) for name in ("start", "end"))
+    start, end = (iso_time(_text(period, f"timeInterval/{{*}}{name}")) for name in ("start", "end"))
     resolution = re.fullmatch(r"PT([1-9]\d*)([MH])", _text(period, "resolution"))
     if resolution is None:
         raise ValueError("a resolution is such as PT15M")

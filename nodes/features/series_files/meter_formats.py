@@ -10,6 +10,8 @@ from math import gcd
 from typing import Any
 from xml.etree import ElementTree as ET
 
+from nodes.util.iso_time import iso_time
+
 _WATT_HOURS = "72"
 _FLOWS = {"1": "import", "4": "net", "19": "export"}
 _POWER_OF_TEN_MAX = 12
@@ -80,7 +82,7 @@ def sdat_readings(root: ET.Element) -> Iterator[dict[str, str]]:
         if series.findtext("{*}Resolution/{*}Unit") != "MIN":
             raise ValueError("its resolution isn't in minutes")
         step = timedelta(minutes=int(series.findtext("{*}Resolution/{*}Resolution", "")))
-        first = datetime.fromisoformat(series.findtext("{*}Interval/{*}StartDateTime", ""))
+        first = iso_time(series.findtext("{*}Interval/{*}StartDateTime", ""))
         flow = "import" if series.find("{*}ProductionMeteringPoint") is None else "export"
         unit = series.findtext("{*}Product/{*}MeasureUnit", "")
         meter = series.findtext(".//{*}VSENationalID", "")
@@ -133,7 +135,7 @@ def fronius_readings(archive: Any) -> Iterator[dict[str, Any]]:
         for name, device in devices.items():
             channel = device["Data"].get(FRONIUS_ENERGY, {"Values": {}})
             for seconds in sorted(channel["Values"], key=int):
-                end = datetime.fromisoformat(device["Start"]) + timedelta(seconds=int(seconds))
+                end = iso_time(device["Start"]) + timedelta(seconds=int(seconds))
                 yield {"end": str(end), "inverter": name, f"production ({channel['Unit']})": channel["Values"][seconds]}
     except (LookupError, TypeError, AttributeError) as error:
         raise ValueError("each device in Body needs Start and Data") from error

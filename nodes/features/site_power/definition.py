@@ -4,7 +4,6 @@ import re
 from collections.abc import Collection, Iterator
 from contextlib import suppress
 from dataclasses import MISSING
-from datetime import datetime
 from typing import Annotated, Any, Literal, Self
 
 from pydantic import AfterValidator, BaseModel, BeforeValidator, ConfigDict, Field, model_validator
@@ -18,6 +17,7 @@ from nodes.sites.own_schedulers import SchedulerError, check_name
 from nodes.store.codec import decoder
 from nodes.util.documents import Finding, Path, Plain, check
 from nodes.util.documents.problems import found, suggestion
+from nodes.util.iso_time import iso_time
 from nodes.util.time_zones import checked_time_zone
 
 IGNORED = {"grid_limits", "version", "warnings"}
@@ -160,7 +160,7 @@ def _with_start_ms(given: Any) -> Any:
         raise ValueError("expected start or start_ms, found both")
     text = given["start"]
     with suppress(TypeError, ValueError):
-        when = datetime.fromisoformat(text)
+        when = iso_time(text)
         if when.tzinfo is not None and 0 <= (start_ms := round(when.timestamp() * 1000)) <= MS_MAX:
             return {name: value for name, value in given.items() if name != "start"} | {"start_ms": start_ms}
     raise ValueError(f"expected start with its offset, such as 2026-11-02T17:00:00-03:00, found {found(text)}")

@@ -2,6 +2,8 @@
 
 from datetime import UTC, datetime
 
+from nodes.util.iso_time import iso_time
+
 
 def to_text(time_ms: int) -> str:
     """Return a time in milliseconds since the Unix epoch as RFC 3339 text in UTC."""
@@ -10,5 +12,5 @@ def to_text(time_ms: int) -> str:
 
 def to_ms(text: str) -> int:
     """Return the time of an RFC 3339 text. A text without a time zone is read as UTC. Raises ``ValueError``."""
-    time = datetime.fromisoformat(text)
+    time = iso_time(text)
     return round((time if time.tzinfo else time.replace(tzinfo=UTC)).timestamp() * 1000)

@@ -10,6 +10,8 @@ from dataclasses import dataclass
 from datetime import UTC, date, datetime, time, timedelta
 from itertools import permutations
 
+from nodes.util.iso_time import iso_time
+
 HOUR = timedelta(hours=1)
 DAY = timedelta(days=1)
 _RACE_HOURS = ((0, 2), (1, 3), (-1, 3))
@@ -126,6 +128,6 @@ def times_in(request: str) -> dict[str, datetime]:
     times = {text: datetime.fromtimestamp(int(text[:10]), UTC) for text in _UNIX_TIME.findall(request)}
     for text in _ISO_TIME.findall(request):
         with suppress(ValueError):
-            moment = datetime.fromisoformat(text)
+            moment = iso_time(text)
             times[text] = moment if moment.tzinfo else moment.astimezone()
     return times
