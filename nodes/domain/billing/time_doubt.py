@@ -1,4 +1,4 @@
-"""Decides whether a doubt about a station's clock matters for a bill."""
+"""Decides whether a doubt about a clock matters for a bill."""
 
 from dataclasses import replace
 from typing import NamedTuple
@@ -9,7 +9,8 @@ from nodes.domain.tariffs.pricing import Tariff
 
 _STRETCH_MS_MAX = 86_400_000
 """The most by which a charge is lengthened for the comparison. Pricing years would block the node."""
-_MOVE_MS_MAX = 366 * 86_400_000
+MOVE_MS_MAX = 366 * 86_400_000
+"""The most by which a charge is moved for a comparison, so that its dates stay within the calendar."""
 
 
 class TimeDoubt(NamedTuple):
@@ -23,7 +24,7 @@ class TimeDoubt(NamedTuple):
 
 def could_differ(session: Session, tariff: Tariff, doubt: TimeDoubt) -> bool:
     """Whether an ended session has another price at the other end of a doubt."""
-    by_ms = max(-_MOVE_MS_MAX, min(doubt.by_ms, _MOVE_MS_MAX))
+    by_ms = max(-MOVE_MS_MAX, min(doubt.by_ms, MOVE_MS_MAX))
     others = [_moved(session, by_ms, by_ms)]
     if doubt.is_of_duration:
         stretch_ms = min(abs(by_ms), _STRETCH_MS_MAX)

@@ -5,6 +5,8 @@ from functools import partial
 
 from nodes.core.core import Core
 from nodes.domain.alerts import AlertDetails, AlertKind
+from nodes.domain.billing.bill import Bill
+from nodes.domain.billing.clock_steps import doubts_of, steps_between
 from nodes.domain.billing.time_doubt import TimeDoubt, could_differ
 from nodes.domain.billing.usage import billed_parking_ms
 from nodes.domain.session import Session
@@ -12,7 +14,7 @@ from nodes.domain.tariffs.pricing import Tariff
 from nodes.features.alerts.monitor import UNMETERED, AlertMonitor
 from nodes.features.billing.issuer import BillIssuer
 from nodes.features.stations.registry import StationRegistry
-from nodes.features.stations.warnings import MISDATED
+from nodes.features.stations.warnings import MISDATED, STEPPED
 
 _PARKING_MS_MAX = 12 * 3_600_000
 """A longer idle time after a stop is as likely to come from a station that is stuck in ``Finishing`` as from a car."""
@@ -25,12 +27,15 @@ class BillDoubts:
 
     def __init__(self, core: Core, monitor: AlertMonitor, registry: StationRegistry, issuer: BillIssuer) -> None:
         self._actors = core.actor.actors
+        self._steps = core.clock.steps.latest
         self._parking_ms_max = min(_PARKING_MS_MAX, core.config.limits.bill_wait_s * 1000)
         self._supervisor = core.supervisor.child()
         self._monitor = monitor
         self._registry = registry
         self._issuer = issuer
         issuer.on_drafted.add(self._check_time)
+        issuer.on_drafted.add(self._check_steps)
+        issuer.on_issued.add(self._check_reserved_time)
         issuer.on_drafted.add(self._check_meter)
         issuer.on_drafted.add(self._check_parking)
         registry.on_late_time_doubt.add(self._check_again)
@@ -51,6 +56,24 @@ class BillDoubts:
             and any(could_differ(session, tariff, doubt) for doubt in doubts if doubt.by_ms)
         ):
             self._doubt(session, MISDATED.format(session.id))
+
+    def _check_steps(self, session: Session, tariff: Tariff | None) -> None:
+        """Name a bill whose amount depends on a step of the node's clock during the charge."""
+        doubts = list(doubts_of(self._steps, session))
+        # An app's energy is limited by the time that the node has seen pass.
+        lacks_energy = session.implausible_wh is not None and any(doubt.is_of_duration for doubt in doubts)
+        is_priced = tariff is not None and session.energy_wh > 0
+        if lacks_energy or (is_priced and any(could_differ(session, tariff, doubt) for doubt in doubts)):
+            self._doubt(session, STEPPED.format(f"session {session.id}"))
+
+    def _check_reserved_time(self, bill: Bill) -> None:
+        """Name a new bill that has a price for reserved minutes, if the node's clock has stepped in those minutes."""
+        lines = (line for line in bill.lines if line.kind == "reservation" and line.unit and line.incl_minor)
+        is_touched = any(steps_between(self._steps, 1000 * line.from_s, 1000 * line.until_s + 999) for line in lines)
+        if is_touched and bill.replaces is None:
+            fault = STEPPED.format(f"bill {bill.id}")
+            details = AlertDetails(station_id=bill.place.station_id, point_name=bill.place.name, fault=fault)
+            self._monitor.add_doubt(AlertKind.DOUBTFUL_BILL, bill.session_id or bill.id, details)
 
     def _check_meter(self, session: Session, tariff: Tariff | None) -> None:
         """Name a bill without any reading, unless energy is free. At a station, no transaction means that no car came."""

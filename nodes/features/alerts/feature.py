@@ -50,7 +50,7 @@ class AlertsFeature(AlertMonitor, Feature):
         super().__init__(core.actor, conditions, core.clock)
         self._store = core.store
         core.events.serving.add(self._on_serving)
-        billing.issuer.on_misdated.add(self.name_misdated)
+        billing.issuer.misdated.on_found.add(self.name_misdated)
         stations.on_doubt.add(self.add_doubt)
         history.eraser.text_rewriters.append(self._rewrite_texts)
         self._bill_doubts = BillDoubts(core, self, stations.registry, billing.issuer)

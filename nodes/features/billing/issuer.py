@@ -9,11 +9,10 @@ import asyncio
 import logging
 from collections import Counter
 from collections.abc import Awaitable, Callable
-from contextlib import suppress
 from dataclasses import replace
-from functools import partial
 
 from nodes.actors.node_actor import NodeActor
+from nodes.actors.point_actor import OverChange
 from nodes.domain.billing import rules
 from nodes.domain.billing.bill import Bill, BillCause, BillQuery, Corrections, DueBill, bill_id
 from nodes.domain.billing.usage import may_stay_parked
@@ -23,9 +22,9 @@ from nodes.domain.point import Point
 from nodes.domain.reservation import Reservation
 from nodes.domain.session import OF_BAY, ChargeState, Session, SessionStatus
 from nodes.domain.tariffs.pricing import Tariff
-from nodes.domain.timekeeping import LEAP_MIN_MS
 from nodes.errors import StoreError, StoreUnreadable
 from nodes.features.billing import queries
+from nodes.features.billing.misdated import MisdatedBills
 from nodes.features.site_power.registry import SiteRegistry
 from nodes.ports import Store, Timer
 from nodes.requests.request import Request
@@ -33,7 +32,7 @@ from nodes.store.queries import find_reservation, find_session
 from nodes.util.backoff import backoff
 from nodes.util.hooks import Observers
 from nodes.util.own_commands import ask_until_decided
-from nodes.util.trusted_clock import PROVISIONAL_S, TrustedClock
+from nodes.util.trusted_clock import TrustedClock
 
 FindTariff = Callable[[str], Awaitable[Tariff]]
 _STOPPED_MS = 60_000
@@ -68,10 +67,6 @@ class BillIssuer:
         """Observers of each new bill, called within the bill's transaction."""
         self.on_numbered: Observers[[Bill]] = Observers()
         """Observers of each new bill and each credit, called within the same transaction."""
-        self.on_issued.add(self._check_dates)
-        self._ids_by_slow_clock: list[str] = []
-        self.on_misdated: Observers[[list[str]]] = Observers()
-        """Observers of the ids of the bills that were issued by a wrong clock, called when the clock has returned."""
         self.on_skipped: Observers[[Bill, int]] = Observers()
         """Observers of each draft whose amount depends on skipped time, with the skipped minutes."""
         self.on_drafted: Observers[[Session, Tariff | None]] = Observers()
@@ -92,53 +87,16 @@ class BillIssuer:
         node_actor.booking_over.add(self._on_over)
         self._clock.on_changed.add(self._follow_leap)
         self._follow_leap(self._clock.leapt_ms)
-        self._clock.on_set_back.add(self._follow_step_back)
-        if self._clock.may_be_slow:
-            self._follow_step_back(self._clock.now_ms())
+        self.misdated = MisdatedBills(node_actor, store, self._supervisor, lambda: self._number)
+        self.on_issued.add(self.misdated.check)
 
     def _follow_leap(self, leap_ms: int) -> None:
         """Move the due times with the clock, so that no wait becomes shorter or longer."""
-        if leap_ms > 0 and not self._clock.may_be_slow:
-            asyncio.get_running_loop().call_soon(self.on_misdated, self._ids_by_slow_clock)
-            self._ids_by_slow_clock = []
         leap_ms = min(leap_ms, self._clock.ahead_ms)  # an ordinary time off counts as waiting
         latest_ms = self._clock.now_ms() + self._wait_ms  # the stored times may be from before an earlier leap
         for due in list(self.due.values()):
             self.due[due.id] = replace(due, due_ms=max(0, min(due.due_ms + leap_ms, latest_ms)))
         self._wake_for_next()
-        if leap_ms < 0:
-            search = partial(self._find_misdated, self._clock.misdated_from_ms, self._number)
-            self._supervisor.restarting("misdated_bills", search)
-
-    def _follow_step_back(self, to_ms: int) -> None:
-        """Name the bills that a step back leaves in the future, unless a time server soon undoes the step."""
-
-        async def find_if_step_stays(last_number: int) -> None:
-            await self._clock.sleep_s(PROVISIONAL_S)
-            if self._clock.may_be_slow:
-                await self._find_misdated(to_ms, last_number)
-
-        self._supervisor.cancel("late search")
-        self._supervisor.restarting("misdated_bills", partial(find_if_step_stays, self._number), key="late search")
-
-    def _check_dates(self, bill: Bill) -> None:
-        """Name a new bill with dates of a wrong clock that has returned. Keep a bill whose clock may turn out slow."""
-        if bill.replaces is not None:
-            return
-        if self._clock.may_be_slow:
-            self._ids_by_slow_clock.append(bill.id)
-        else:
-            self._ids_by_slow_clock.clear()
-        if bill.ended_ms > bill.issued_ms + LEAP_MIN_MS or bill.started_ms <= self._clock.slow_until_ms:
-            self.on_misdated([bill.id])
-
-    async def _find_misdated(self, from_ms: int, last_number: int) -> None:
-        while self._journal.failure is None:
-            with suppress(StoreError):
-                await self._journal.flushed()
-                self.on_misdated(await self._store.read(queries.list_ids_issued_since, from_ms, last_number))
-                return
-            await self._clock.sleep_s(self._node_actor.config.limits.read_retry_s[0])
 
     def start(self) -> None:
         """Begin to issue due bills."""
@@ -222,17 +180,17 @@ class BillIssuer:
         self.on_issued(draft)
         return credit, draft
 
-    def _on_over(self, point: Point, booking: Reservation | Session, has_just_ended: bool) -> None:
+    def _on_over(self, point: Point, booking: Reservation | Session, change: OverChange) -> None:
         """Bill a booking that has ended, or an ended session that has changed, or mark the bill as due.
 
         All writes are part of the event's transaction.
         """
         try:
-            self._bill_or_wait(point, booking, has_just_ended)
+            self._bill_or_wait(point, booking, change)
         except Exception:  # noqa: BLE001 - it would end the node; ``_settle`` tries again, and reports it
             self._set_due(booking.id, 0)
 
-    def _bill_or_wait(self, point: Point, booking: Reservation | Session, has_just_ended: bool) -> None:
+    def _bill_or_wait(self, point: Point, booking: Reservation | Session, change: OverChange) -> None:
         if isinstance(booking, Reservation):
             if booking.tariff_id is not None and (cause := rules.cause_of_unused(booking)) is not None:
                 draft = self._unused_bill(booking, point.context.tariffs.tariff(booking.tariff_id))
@@ -240,6 +198,9 @@ class BillIssuer:
                     self.issue(draft, cause)
         elif booking.status is SessionStatus.INVALID:
             pass
+        elif change == "moved back":
+            if booking.id not in self.due:  # a bill that is due keeps its wait
+                self._set_due(booking.id, 0, is_moved=True)
         elif booking.is_parked:
             # A link that comes and goes adds no time.
             if booking.states[-1][1] == ChargeState.PARKED or booking.id not in self.due:
@@ -250,7 +211,7 @@ class BillIssuer:
             self._set_due(booking.id, wait_ms, awaits_station=booking.is_open)
         elif may_stay_parked(booking, point):
             self._set_due(booking.id, _STATUS_MS)
-        elif has_just_ended:
+        elif change == "ended":
             own = None if booking.tariff_id is None else point.context.tariffs.tariff(booking.tariff_id)
             self.issue(self._session_bill(booking, point, self.site_id(point), own), BillCause.SESSION)
         else:
@@ -277,8 +238,8 @@ class BillIssuer:
         point = self._point(held.point_id)
         return rules.reservation_bill(held, point, self.site_id(point), tariff, could_be_used=point.could_be_used(held))
 
-    def _set_due(self, booking_id: str, wait_ms: int, *, awaits_station: bool = False) -> None:
-        due = self.due[booking_id] = DueBill(booking_id, self._clock.now_ms() + wait_ms, awaits_station)
+    def _set_due(self, booking_id: str, wait_ms: int, *, awaits_station: bool = False, is_moved: bool = False) -> None:
+        due = self.due[booking_id] = DueBill(booking_id, self._clock.now_ms() + wait_ms, awaits_station, is_moved)
         self._journal.register(due)
         self._wake_at(due.due_ms)
 
@@ -343,7 +304,8 @@ class BillIssuer:
             if draft.session_id or draft.incl_minor > 0:
                 self.issue(draft, cause)
         elif rules.differs(draft, former):
-            self.issue(draft, cause, former, why="a report of the meter came after the bill")
+            news = "a correction of the node's clock" if due.is_moved else "a report of the meter"
+            self.issue(draft, cause, former, why=f"{news} came after the bill")
 
     async def _draft_due(self, session_id: str) -> tuple[Bill | None, Bill, BillCause]:
         if (found := await self.find(BillQuery(session_id=session_id, is_current=True))) is not None:

@@ -21,6 +21,7 @@ from sqlmodel import col, func, tuple_
 
 from nodes.domain.billing.bill import Bill, BillKind, BillQuery, BillTotals, DueBill
 from nodes.domain.billing.charges import RUNNING_MS, Charge, ChargeQuery, ChargeStatus, ChargeTotals, charge_of
+from nodes.domain.billing.clock_steps import ClockStep
 from nodes.domain.billing.figures import Figures, Revenue
 from nodes.domain.session import SessionStatus
 from nodes.ports import Start
@@ -28,6 +29,7 @@ from nodes.store.models import (
     NOT_COMPLETED,
     OF_SETTINGS,
     BillRow,
+    ClockStepRow,
     ContactRow,
     DueBillRow,
     JournalRow,
@@ -79,6 +81,7 @@ class Loaded(NamedTuple):
     bill_number: int
     """The number of the last bill; 0 if there is no bill."""
     due_bills: list[DueBill]
+    clock_steps: list[ClockStep]
 
 
 class Subtotal(NamedTuple):
@@ -92,10 +95,14 @@ class Subtotal(NamedTuple):
 
 
 def load(start: Start) -> Loaded:
-    """Return the last bill's number, even if a restore has lost that bill, and the sessions waiting for a bill."""
+    """Return the last bill's number, even if a restore has lost that bill, the due bills and the clock's steps."""
     last = start.connection.scalar(select(func.max(BillRow.number)))
     last_before_restore = start.connection.scalar(select(func.max(RestoreRow.last_issued_bill)))
-    return Loaded(max(last or 0, last_before_restore or 0), all_records(start.connection, DueBill, DueBillRow))
+    return Loaded(
+        bill_number=max(last or 0, last_before_restore or 0),
+        due_bills=all_records(start.connection, DueBill, DueBillRow),
+        clock_steps=all_records(start.connection, ClockStep, ClockStepRow),
+    )
 
 
 def list_bills(connection: Connection, query: BillQuery) -> list[tuple[Bill, str | None]]:
@@ -326,7 +333,8 @@ def _add_offered(connection: Connection, found: list[Figures]) -> None:
             existing += count
 
 
-def list_ids_issued_since(connection: Connection, from_ms: int, last_number: int) -> list[str]:
-    """Return the ids of the bills and credits up to a number that were issued at ``from_ms`` or later, oldest first."""
-    since = select(col(BillRow.id)).where(col(BillRow.issued_ms) >= from_ms, col(BillRow.number) <= last_number)
+def list_ids_issued_since(connection: Connection, from_ms: int, numbers: range) -> list[str]:
+    """Return the ids of the bills and credits with these numbers that were issued at ``from_ms`` or later, oldest first."""
+    has_number = col(BillRow.number).between(numbers.start, numbers.stop - 1)
+    since = select(col(BillRow.id)).where(col(BillRow.issued_ms) >= from_ms, has_number)
     return list(connection.scalars(since.order_by(col(BillRow.number))))

@@ -25,6 +25,7 @@ OpenAlert = Callable[[AlertKind, str, AlertDetails], None]
 """Opens an alert of a kind, about a subject."""
 
 MISDATED = "session {} may be dated by a wrong clock. Check its price and its driver"
+STEPPED = "the price of {} may depend on a step of the node's clock. Check its times and its tariff"
 _log = logging.getLogger(__name__)
 
 

@@ -4,6 +4,7 @@ from sqlalchemy import Index, column
 from sqlmodel import Field
 
 from nodes.domain.billing.bill import Bill, DueBill
+from nodes.domain.billing.clock_steps import ClockStep
 from nodes.store import prepared
 from nodes.store.models.base import IN_ORDER_OF_IDS, JSON_TEXT, Row, counter_key
 from nodes.store.prepared import WriteRule, Writes
@@ -104,6 +105,21 @@ class DueBillRow(Row, table=True):
     id: str = Field(primary_key=True)
     due_ms: int
     awaits_station: bool
+
+
+class ClockStepRow(Row, table=True):
+    """One of the latest steps of the node's clock."""
+
+    record = ClockStep
+    deletes_rows = True
+    __tablename__ = "clock_step"
+
+    id: int = counter_key()
+    by_ms: int
+    first_ms: int
+    last_ms: int
+    bill_number: int
+    wrong_since_ms: int | None = None
 
 
 _ADD_BILL = prepared.insert(BillRow.__table__, (*row_format(Bill).columns, "folded_driver"))

@@ -30,6 +30,7 @@ HARMLESS = {
     "archived_readings": "the node archives the same readings again",
     "card_withdrawal": "follows from cards, which are compared",
     "clock_mark": "moves with the time",
+    "clock_step": "only raises doubts about bills",
     "idempotency_key": "expires, and what a request has changed is compared",
     "known_node": "the node meets the other nodes again",
     "load_test": "only tells the data of tests from real data",

@@ -245,7 +245,7 @@ async def test_another_nodes_schema_is_refused(postgres_server: Postgres, url: U
 AS_SCHEMA_15 = """
     drop index card_driver, driver_notice_driver, invitation_holder, journal_driver;
     drop index idempotency_key_driver, idempotency_key_caller;
-    drop table clock_mark, restore, known_node, load_test, restore_mark;
+    drop table clock_mark, clock_step, restore, known_node, load_test, restore_mark;
     alter table node drop is_sample, drop id_epoch;
     alter table station drop clock_shift_ms;
     alter table station drop suspected_lag_ms;

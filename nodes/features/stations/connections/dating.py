@@ -10,9 +10,11 @@ arrives late, whose arrival would lengthen the charge.
 
 from dataclasses import replace
 
+from nodes.domain.billing.clock_steps import standing_steps
 from nodes.domain.billing.time_doubt import TimeDoubt
 from nodes.domain.json_object import Json
 from nodes.domain.stations.starts import JITTER_MS, RIGHT_MS, Lags, StartKind, is_on_time, kind_of_start
+from nodes.domain.timekeeping import STEADY_MS
 from nodes.features.stations.cards.authorization import Authorization
 from nodes.features.stations.connections.message_times import lag_of, moved_pending, shifted_report
 from nodes.features.stations.connectors import Connectors
@@ -164,11 +166,18 @@ class Dating:
         written_ms = now_ms - lag_ms
         if not self._shift_ms or self._cards.was_offline_at(written_ms + self._shift_ms):
             return
+        if self._is_due_to_own_step(lag_ms, now_ms):
+            return
         is_in_future = lag_ms < self._shift_ms - RIGHT_MS
         if self._is_right(lag_ms) or (is_in_future and self._cards.was_offline_at(written_ms)):
             self._store(0)
         elif is_in_future and self._trusts_node():
             self._store(lag_ms)
+
+    def _is_due_to_own_step(self, lag_ms: int, now_ms: int) -> bool:
+        """Whether a lag is less than the shift because the node's own clock has stepped back within the last day."""
+        recent = (step for step in standing_steps(self._clock.steps.latest) if now_ms < step.last_ms + STEADY_MS)
+        return any(step.by_ms < -RIGHT_MS and abs(lag_ms - self._shift_ms - step.by_ms) <= RIGHT_MS for step in recent)
 
     async def _place_start(
         self, start: TransactionReport, lag_ms: int, now_ms: int, may_be_backlog: bool, is_offline: bool

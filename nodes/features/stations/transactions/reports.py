@@ -11,6 +11,7 @@ from functools import partial
 from itertools import pairwise
 
 from nodes.actors.node_actor import NodeActor
+from nodes.domain.billing.clock_steps import misdatings_at
 from nodes.domain.billing.time_doubt import TimeDoubt
 from nodes.domain.commands import BeginTransaction, ReportTransaction
 from nodes.domain.decide import point_time_ms
@@ -45,7 +46,7 @@ from nodes.features.stations.transactions.pending import (
     with_pending,
 )
 from nodes.features.stations.transactions.unassigned import Unassigned
-from nodes.features.stations.warnings import MISDATED, StationWarnings
+from nodes.features.stations.warnings import MISDATED, STEPPED, StationWarnings
 from nodes.features.tariffs.catalog import offer_at
 from nodes.ports import Clock, Store
 from nodes.store.queries import find_session
@@ -255,6 +256,15 @@ class Transactions:
             await self._doubt_time(point, session, report.time_doubt)
         elif report.is_time_unproven and session.id not in self.unproven:
             self.unproven.append(session.id)
+        if report.phase is not Phase.UPDATED:
+            await self._check_order_of_changes(point, session)
+
+    async def _check_order_of_changes(self, point: Point, session: Session) -> None:
+        """Open an alert if a step of the node's clock hides whether a charge began before a change of its price or card."""
+        for error_ms in set(misdatings_at(self._node_actor.clock.steps.latest, session.started_ms)):
+            if await self._has_other_terms(point, session, session.started_ms + error_ms):
+                self._warnings.doubt(STEPPED.format(f"session {session.id}"), session.id)
+                return
 
     async def doubt_unproven(self, doubt: TimeDoubt) -> None:
         """Doubt the times of the sessions in ``unproven``, whose bills may have been issued."""
@@ -277,15 +287,17 @@ class Transactions:
         ):
             return
         self._registry.time_doubts[session.id] = doubt
-        other_ms = session.started_ms + doubt.by_ms
+        if await self._has_other_terms(point, session, session.started_ms + doubt.by_ms):
+            self._warnings.alert(MISDATED.format(session.id), session.id)
+
+    async def _has_other_terms(self, point: Point, session: Session, other_ms: int) -> bool:
+        """Whether a session would have another tariff, price or payer if it had begun at ``other_ms``."""
         other = await offer_at(self._node_actor, self._store, point, session.driver_id, other_ms)
         is_repriced = (other.tariff_id, other.price_per_kwh_minor) != (session.tariff_id, session.price_per_kwh_minor)
         holders = {
             self._registry.former_driver(session.id_tag or "", at_ms) for at_ms in (session.started_ms, other_ms)
         }
-        if is_repriced or len(holders) > 1:
-            text = MISDATED.format(session.id)
-            self._warnings.alert(text, session.id)
+        return is_repriced or len(holders) > 1
 
     async def _close_before_unbilled(self, start: Match) -> None:
         """Close, at their last reading, the bills to which the reports of an unbilled charge would otherwise be added.
