@@ -38,11 +38,15 @@ def _groups_error_ms(clocks: Clocks, database: Database, changes: list[Json]) ->
     acknowledged_s = {
         (line["name"], line["version"]): line["at_s"] for line in changes[::-1] if line["node"] == node_id
     }
+    dates_ms = {(row.name, row.version): row.created_ms for row in database.books.groups}
     errors_ms = [0]
     for row in database.books.groups:
         is_of_set_up = row.version == 1
         written_by_s = 0 if is_of_set_up else acknowledged_s.get((row.name, row.version), inf)
-        errors_ms.append(clocks.date_error_ms(node_id, row.created_ms, written_by_ns=written_by_s * 1e9))
+        # A version's date doesn't go back. So the former version's date stands for any earlier date that the clock has shown.
+        is_raised = dates_ms.get((row.name, row.version - 1)) == row.created_ms
+        from_ms = 0 if is_raised else row.created_ms
+        errors_ms.append(clocks.date_error_ms(node_id, from_ms, row.created_ms, written_by_ns=written_by_s * 1e9))
     return max(errors_ms)
 
 

@@ -118,10 +118,11 @@ def check_real_time(audit_input: AuditInput, log: PointLog, responses: Sequence[
 def _check_response(log: PointLog, response: Response, earliest: Response | None, findings: Findings) -> None:
     """Check that a request didn't return an older state than a response that came before the request was sent."""
     request = response.request
-    if earliest is None or request.first_index <= earliest.end_index:
+    first_index = response.operation.first_try_index or request.first_index
+    if earliest is None or first_index <= earliest.end_index:
         return
     message = (
-        f"the request in history {request.first_index} got version {version_text(response.version)}, although a response "
+        f"the request in history {first_index} got version {version_text(response.version)}, although a response "
         f"before it, in history {earliest.operation.end_index}, already had the later version {version_text(earliest.version)}"
     )
     operations = [earliest.operation, request.attempts[0], response.operation]

@@ -187,8 +187,10 @@ def input_of(history: History, databases: dict[str, Database], sites: list[Audit
     if (companies := read_companies(folder)) is not None:
         databases = {node_id: companies.revealed(without_searches(found)) for node_id, found in databases.items()}
         history.metadata.copied = dict.fromkeys(companies.revealed(list(history.metadata.copied)))
+        first_tries = {operation.key: operation.index for operation in reversed(history.operations) if operation.key}
         for operation in history.operations:
             if companies.is_search(operation):
+                operation.first_try_index = first_tries.get(operation.key or "")
                 operation.key = None
     databases = {node_id: with_names(found, history, folder) for node_id, found in databases.items()}
     # In other runs clients have no tokens, and nodes know a key as it was sent.

@@ -71,6 +71,8 @@ class Operation:
     trip: str | None = None
     worker: int | None = None
     """The load generator's worker that sent the request; None: the main process."""
+    first_try_index: int | None = None
+    """The line of the request's first attempt, if the audit has taken this attempt's key away (``Companies.is_search``)."""
     outcome: str = "info"
     end_index: int | None = None
     """Line of the completion; None: the operation never completed."""

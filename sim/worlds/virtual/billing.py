@@ -217,7 +217,8 @@ class BillingOperator(VirtualFeature):
                 task = host.spawn(self._apis[node_id].call(method, path, body))
                 await asyncio.wait([task], timeout=_RESPONSE_S)
                 response = task.result() if task.done() and not task.cancelled() else None
-                if response is not None and response.status < 429:
+                is_replaced = self._hosts[node_id] is not host  # the former machine's database is given up
+                if response is not None and response.status < 429 and not is_replaced:
                     return response.json() if response.status < 300 else None
             await asyncio.sleep(_RESPONSE_S)
         return None
