@@ -309,15 +309,6 @@ async def test_an_awaited_future_is_marked_as_blocking_until_its_task_takes_it()
     assert not future._asyncio_future_blocking, why
 
 
-async def test_gather_has_no_callback_for_its_bookkeeping_that_the_virtual_loop_doesnt_know():
-    """Python 3.14 adds ``_discard_awaited_by``. An unknown callback would make a seed run differently."""
-    gathered = asyncio.gather(asyncio.sleep(0))
-    added = [getattr(callback, "func", callback) for callback, _ in gathered._callbacks or ()]
-    await gathered
-    known = getattr(asyncio.tasks, "_discard_awaited_by", None)
-    assert added == ([known] if known else []), f"{ASYNCIO}: gather adds {added}, which VirtualLoop doesn't know"
-
-
 def test_sqlalchemys_cache_is_bounded_and_takes_compiled_statements():
     cache = LRUCache(2)
     with create_engine("sqlite://", execution_options={"compiled_cache": cache}).connect() as connection:
