@@ -25,6 +25,7 @@ STATE = {
     *("node", "charging_point", "company", "station", "card", "card_withdrawal", "site", "allotment", "bill_due"),
     *("alert", "webhook_message", "tariff", "driver_group", "driver_notice", "idempotency_key", "retention"),
     "clock_mark",
+    "clock_step",
     "known_node",
     "restore",
     *("erasure", "partner", "contract", "guest_card", "contact", "sent_mail", "ocpi_party", "ocpi_location"),

@@ -10,6 +10,8 @@ import pytest
 
 from sim.audit import Verdict, audit
 from sim.audit.billing.p9_bills import check_bills
+from sim.audit.billing.p9_tariffs import check_tariffs
+from sim.audit.leaps import Clocks
 from sim.audit.reading.audit_input import read_audit_input
 from sim.audit.reading.run_metadata import Fault
 from sim.audit.verdicts import Findings
@@ -145,3 +147,24 @@ def test_a_leap_excuses_no_time_that_a_bill_counts(run: Path):
     findings = Findings("P9")
     check_bills(audit_input, findings)
     assert "time-untrue" in {violation.check for violation in findings.violations}
+
+
+@pytest.mark.parametrize(
+    ("fault_s", "error_s", "is_excused"), [(50, 9_000, True), (50, 5, False), (2_900, 9_000, False)]
+)
+def test_a_raised_date_of_a_group_is_only_as_wrong_as_an_earlier_fault_of_the_clock(run, fault_s, error_s, is_excused):
+    """An empty version of the group has the date of the first version, and was acknowledged after 100 s."""
+    columns = "id, name, version, drivers, created_ms"
+    empty = (
+        "SELECT 'server1.staff.v2', name, 2, '[]', created_ms FROM driver_group WHERE name = 'staff' AND version = 1"
+    )
+    execute(run, f"INSERT OR REPLACE INTO driver_group ({columns}) {empty}")
+    audit_input = read_audit_input(run)
+    metadata = audit_input.history.metadata
+    metadata.faults += [Fault(0, fault_s * 10**9, "clock_jump", "server1", state) for state in ("broken", "mended")]
+    metadata.faults[-2].clock_error_s = error_s
+    metadata.faults[-2].jump_s = -error_s
+    audit_input.clocks = Clocks(metadata, audit_input.databases)
+    findings = Findings("P9")
+    check_tariffs(audit_input, {"group": [{"node": "server1", "name": "staff", "version": 2, "at_s": 100}]}, findings)
+    assert {violation.check for violation in findings.violations} == (set() if is_excused else {"tariff-differs"})

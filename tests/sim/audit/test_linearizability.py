@@ -8,6 +8,9 @@ from pathlib import Path
 import pytest
 
 from sim.audit import Verdict
+from sim.audit.linearizability.p5_linearizability import check_linearizability
+from sim.audit.reading.audit_input import read_audit_input
+from sim.audit.verdicts import Findings
 from tests.sim.audit.mutation import expect
 from tests.sim.audit.refusals import last_witness, refuse
 from tests.sim.audit.run_folder import JOURNAL, Row, RunFolder
@@ -266,3 +269,15 @@ def test_the_explanation_of_a_stale_read_shows_both_requests(tmp_path: Path):
     story = expect(script.run, tmp_path, "P5", "real-time")
     assert sum(" sends to " in line for line in story) == 2
     assert "already had the later version 1-8" in story[0]
+
+
+@pytest.mark.parametrize(("was_tried_before", "checks"), [(True, []), (False, ["real-time"])])
+def test_a_response_without_its_key_may_be_as_old_as_its_first_attempt_and_no_older(tmp_path, was_tried_before, checks):
+    script = scripted_run().copy()
+    stale_read(script)
+    audit_input = read_audit_input(script.run.write(tmp_path))
+    stale = audit_input.history.operations[-1]
+    stale.first_try_index = 1 if was_tried_before else stale.index - 1
+    findings = Findings("P5")
+    check_linearizability(audit_input, findings)
+    assert [violation.check for violation in findings.violations] == checks

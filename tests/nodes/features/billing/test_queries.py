@@ -15,7 +15,7 @@ def test_every_restore_skips_the_numbers_that_lost_bills_may_have(tmp_path: Path
     for last_number in (0, 10_000, 20_000):
         with closing(SqliteDatabase(tmp_path, "server1", answer_retention_s=60, settings=FLEETING)) as database:
             recovered = database.open(1_798_770_000_000, [queries.load])
-        assert recovered.loaded[queries.load] == queries.Loaded(last_number, [])
+        assert recovered.loaded[queries.load] == queries.Loaded(last_number, [], [])
         with closing(sqlite3.connect(database.path)) as connection, connection:
             record_restore(connection, datetime(2027, 1, 1, tzinfo=UTC))
 
