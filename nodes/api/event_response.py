@@ -3,6 +3,7 @@
 import asyncio
 from collections.abc import AsyncGenerator
 from contextlib import aclosing
+from typing import override
 
 from fastapi.sse import KEEPALIVE_COMMENT, EventSourceResponse
 from starlette.types import Send
@@ -34,6 +35,7 @@ class EventResponse(EventSourceResponse):
         self._waiting: asyncio.Queue[bytes] = asyncio.Queue(_EVENTS_AT_ONCE)
         """The events that aren't sent yet. Empty bytes end the stream."""
 
+    @override
     async def stream_response(self, send: Send) -> None:
         """Send the events, while a second task collects the next events."""
         async with asyncio.TaskGroup() as tasks:

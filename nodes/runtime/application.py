@@ -2,12 +2,12 @@
 
 from collections.abc import Callable
 from functools import partial
-from typing import Any
+from typing import Any, override
 
 from fastapi import FastAPI
 from starlette.middleware.errors import ServerErrorMiddleware
 from starlette.routing import BaseRoute
-from starlette.types import ASGIApp, Receive, Scope, Send
+from starlette.types import ASGIApp
 
 from nodes.api import errors
 from nodes.api.client_generators import fit_for_generators
@@ -70,13 +70,7 @@ def api_routes(node: Node, handler: RequestHandler) -> list[BaseRoute]:
 class _Application(FastAPI):
     """A FastAPI application whose built-in middleware runs inside the node's, so that ``DirectCalls`` can bypass it."""
 
-    async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
-        """Handle a request as ``Starlette`` does. FastAPI's own method looks for telemetry, which nodes do not use."""
-        scope["app"] = self
-        if self.middleware_stack is None:
-            self.middleware_stack = self.build_middleware_stack()
-        await self.middleware_stack(scope, receive, send)
-
+    @override
     def build_middleware_stack(self) -> ASGIApp:
         """Build the middleware stack, with the node's middleware around FastAPI's built-in middleware."""
         outer = self.user_middleware

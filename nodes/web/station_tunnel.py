@@ -10,7 +10,7 @@ import re
 from collections.abc import Callable
 from contextlib import suppress
 from http import HTTPStatus
-from typing import Any
+from typing import Any, override
 from urllib.parse import urlsplit
 from weakref import WeakValueDictionary
 
@@ -75,12 +75,14 @@ class StationTunnel(asyncio.StreamReaderProtocol):
         self._settled_s = asyncio.get_running_loop().time() + _SETTLED_S
         self._stalled_timeout_s = stalled_timeout_s
 
+    @override
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         """Register the station's connection, and start the stream that tunnels its data."""
         self._station = transport
         self._connections.add(self)
         super().connection_made(transport)
 
+    @override
     def connection_lost(self, exc: Exception | None) -> None:
         """Unregister the station's connection, and end the stream normally.
 

@@ -5,7 +5,7 @@ import sys
 import threading
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
-from typing import Any, NoReturn
+from typing import Any, NoReturn, override
 
 from sim.engine.errors import RealIOError
 
@@ -98,6 +98,7 @@ class RealIOGuard(asyncio.AbstractEventLoop):
         finally:
             _GUARDED_THREAD = before
 
+    @override
     def run_in_executor(  # type: ignore[override]
         self, _executor: object, func: Callable[..., Any], *args: Any
     ) -> asyncio.Future[Any]:
@@ -117,16 +118,19 @@ class RealIOGuard(asyncio.AbstractEventLoop):
         self.call_soon(call)
         return future
 
+    @override
     def call_soon_threadsafe(self, callback: Callable[..., object], *_args: Any, **_: Any) -> NoReturn:  # type: ignore[override]
         """Raise ``RealIOError``: virtual time has a single thread."""
         raise RealIOError(
             f"loop.call_soon_threadsafe({getattr(callback, '__qualname__', '?')}): there are no threads in virtual time"
         )
 
+    @override
     async def shutdown_asyncgens(self) -> None:
         """Do nothing: the run closes its own generators."""
 
-    async def shutdown_default_executor(self, timeout: float | None = None) -> None:  # noqa: ASYNC109
+    @override
+    async def shutdown_default_executor(self, timeout: float | None = None) -> None:
         """Do nothing: there is no executor."""
 
 

@@ -12,7 +12,7 @@ from contextlib import suppress
 from dataclasses import dataclass
 from functools import partial
 from math import inf
-from typing import cast
+from typing import cast, override
 from urllib.parse import quote
 
 from httptools import HttpParserError, HttpParserUpgrade, HttpResponseParser
@@ -232,10 +232,12 @@ class _Connection(asyncio.Protocol):
         if (response := self._take_future()) is not None:
             response.set_exception(NoResponseError(reason))
 
+    @override
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         self.transport = cast("asyncio.Transport", transport)
         self.transport.set_write_buffer_limits(0)  # or uvloop would keep a request until the end of the loop's turn
 
+    @override
     def data_received(self, data: bytes) -> None:
         self._received += len(data)
         if self._response is None or self._received > _RESPONSE_BYTES_MAX:  # the first: a server's 408 before it closes
@@ -246,11 +248,13 @@ class _Connection(asyncio.Protocol):
         except HttpParserError, HttpParserUpgrade:
             self.abort()
 
+    @override
     def eof_received(self) -> None:
         if self._status and self._ends_by_close:
             self.on_message_complete()
         self.abort()
 
+    @override
     def connection_lost(self, _: Exception | None) -> None:
         self._open_connections.discard(self)
         self.abort()

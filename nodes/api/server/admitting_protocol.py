@@ -1,7 +1,7 @@
 """The HTTP protocol of a node, which passes a request to uvicorn only when the node admits the request."""
 
 import logging
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, override
 
 from nodes.actors.admission import Admission, Source
 from nodes.api.server.cross_origin import cors_headers
@@ -48,6 +48,7 @@ class AdmittingHttpProtocol(LimitedHttpProtocol):
         self._awaits_body = False
         """Whether the waiting request is enqueued only with its next bytes, or at the next check of timeouts."""
 
+    @override
     def data_received(self, data: bytes) -> None:  # type: ignore[override] # a transport passes only bytes
         """Parse bytes that belong to an admitted request, and hold other bytes back."""
         if self._unparsed is not None:
@@ -127,6 +128,7 @@ class AdmittingHttpProtocol(LimitedHttpProtocol):
             self._close(response)
             self._unparsed = None
 
+    @override
     def shutdown(self) -> None:
         """Refuse the waiting request of a stopping server. uvicorn would take the connection for idle, and close it."""
         if self._unparsed is None:

@@ -6,7 +6,7 @@
 import asyncio
 import logging
 from functools import partial
-from typing import Any, Self
+from typing import Any, Self, override
 
 import httptools
 from uvicorn.protocols.http.httptools_impl import HttpToolsProtocol
@@ -97,6 +97,7 @@ class LimitedHttpProtocol(HttpToolsProtocol):
         members = {"limits": limits, "connection_counter": ConnectionCounter(limits), "probe_paths": probe_paths}
         return type("BoundedHttp", (cls,), members)
 
+    @override
     def connection_made(self, transport: asyncio.Transport) -> None:  # type: ignore[override] # as in uvicorn: a narrower type than BaseProtocol's
         """Wrap the transport to join writes, and count the connection.
 
@@ -134,6 +135,7 @@ class LimitedHttpProtocol(HttpToolsProtocol):
         else:
             self._close(_TOO_MANY)
 
+    @override
     def connection_lost(self, exc: Exception | None) -> None:
         """Remove the connection from the count, and let uvicorn clean up."""
         if self.address is not None:
@@ -141,6 +143,7 @@ class LimitedHttpProtocol(HttpToolsProtocol):
             self.address = None
         super().connection_lost(exc)
 
+    @override
     def data_received(self, data: bytes) -> None:  # type: ignore[override] # a transport passes only bytes
         """Parse received data in pieces, and close the connection if a request's head is too large.
 
@@ -194,6 +197,7 @@ class LimitedHttpProtocol(HttpToolsProtocol):
         headers = [b": ".join(header) for header in self.headers if header[0] != b"upgrade"]
         return b"\r\n".join([line, *headers, b"", b""])
 
+    @override
     def handle_websocket_upgrade(self) -> None:
         """Hand the connection over to the configuration's WebSocket protocol, which owns it from now on."""
         address = self.address
@@ -212,6 +216,7 @@ class LimitedHttpProtocol(HttpToolsProtocol):
         self.headers[:] = [header for header in self.headers if header != (b"content-length", b"0")]
         super().handle_websocket_upgrade()
 
+    @override
     def send_400_response(self, msg: str) -> None:
         """Respond with 400, or only close if the client would take the 400 for an earlier request's response."""
         if self._may_respond():
@@ -219,6 +224,7 @@ class LimitedHttpProtocol(HttpToolsProtocol):
         else:
             self.transport.close()
 
+    @override
     def on_message_begin(self) -> None:
         """Begin a request: reset the count of bytes, and start the timeout."""
         self._framing_bytes = 0
@@ -226,6 +232,7 @@ class LimitedHttpProtocol(HttpToolsProtocol):
         self._awaited_s = self.loop.time()
         super().on_message_begin()
 
+    @override
     def on_headers_complete(self) -> None:
         """Start handling a request, unless the request exceeds a limit or asks for an unsupported upgrade."""
         if len(self.pipeline) >= self.limits.pipelined_max:
@@ -279,12 +286,14 @@ class LimitedHttpProtocol(HttpToolsProtocol):
         self.address, fits = self.connection_counter.add((host, 0))
         return fits
 
+    @override
     def on_body(self, body: bytes) -> None:
         """Pass a piece of the body to the application. The piece doesn't count towards ``head_bytes_max``."""
         self._framing_bytes -= len(body)
         if not self.transport.is_closing():
             super().on_body(body)
 
+    @override
     def on_message_complete(self) -> None:
         """End the request's timeout, and tell the application that the body is complete."""
         if len(self.headers) > self.limits.headers_max:  # the trailers
@@ -294,6 +303,7 @@ class LimitedHttpProtocol(HttpToolsProtocol):
         if not self.transport.is_closing() and not self._declines_upgrade:
             super().on_message_complete()
 
+    @override
     def on_response_complete(self) -> None:
         """Go on with the next request, or note that the connection is idle.
 

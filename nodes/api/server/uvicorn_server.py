@@ -8,7 +8,7 @@ import ssl
 from collections.abc import Generator, Mapping
 from functools import partial
 from pathlib import Path
-from typing import Any, cast
+from typing import Any, cast, override
 from urllib.parse import urlsplit
 
 import uvicorn
@@ -111,7 +111,7 @@ def uvicorn_config(
         proxy_headers=False,  # it would trust 127.0.0.1; see ``nodes.api.server.forwarded``
         ws=LimitedWebSocket if has_websockets else "none",
         ws_max_size=MESSAGE_BYTES_MAX,
-        ws_ping_interval=None,  # ``LimitedWebSocket`` pings: older versions of uvicorn don't
+        ws_ping_interval=None,  # ``LimitedWebSocket`` pings
         ws_ping_timeout=None,
         ws_per_message_deflate=False,  # it would take more memory than all the rest of a station
         lifespan="off",
@@ -158,10 +158,12 @@ class HttpServer(uvicorn.Server):
         self._stop_requested.set()
 
     @contextlib.contextmanager
+    @override
     def capture_signals(self) -> Generator[None]:
         """Install no signal handlers."""
         yield
 
+    @override
     async def startup(self, sockets: list[socket.socket] | None = None) -> None:
         """Listen on the given sockets, and set ``listening``.
 
@@ -182,6 +184,7 @@ class HttpServer(uvicorn.Server):
         self.started = True
         self.listening.set()
 
+    @override
     async def main_loop(self) -> None:
         """Run uvicorn's main loop until the server is to stop, and check the timeouts of connections meanwhile."""
         self._supervisor.restarting("idle_connections", partial(close_idle_connections, self.server_state.connections))
@@ -198,6 +201,7 @@ class HttpServer(uvicorn.Server):
         if not ticking.cancelled():
             ticking.result()  # raises its error
 
+    @override
     async def shutdown(self, sockets: list[socket.socket] | None = None) -> None:
         """Close the listeners, give the accepted connections a moment to send their requests, and run uvicorn's shutdown.
 
@@ -218,6 +222,7 @@ class HttpServer(uvicorn.Server):
         connections = self.server_state.connections
         return any(isinstance(http, LimitedHttpProtocol) and http.awaits_request for http in connections)
 
+    @override
     async def on_tick(self, counter: int) -> bool:
         """Renew the certificate after a change or SIGHUP, and run uvicorn's tick. Called ten times a second."""
         if self._listeners and counter % 5 == 0 and (now := (Hangups.count, versions_of(self._files))) != self._loaded:

@@ -2,7 +2,7 @@
 
 from collections.abc import Callable
 from contextlib import suppress
-from typing import Any
+from typing import Any, override
 
 from uvicorn.protocols.websockets.websockets_sansio_impl import WebSocketsSansIOProtocol
 from websockets.frames import CloseCode, Frame, Opcode
@@ -76,12 +76,12 @@ class LimitedWebSocket(WebSocketsSansIOProtocol):
         self._fragments = bytearray()
         self._has_failed = False
 
+    @override
     def data_received(self, data: bytes) -> None:
         """Parse received data, within the limits on the size of messages and on frames per second."""
         self._silent_since_s = None
         self._is_trusted = self._trust["is_trusted"]()
-        name = "max_message_size" if hasattr(self.conn, "max_message_size") else "max_size"  # before websockets 16
-        setattr(self.conn, name, self.config.ws_max_size if self._is_trusted else UNTRUSTED_BYTES_MAX)
+        self.conn.max_size = self.config.ws_max_size if self._is_trusted else UNTRUSTED_BYTES_MAX
         self._received_s = self.loop.time()
         if self._received_s - self._counted_since_s >= 1:
             self._counted_since_s = self._received_s
@@ -94,22 +94,22 @@ class LimitedWebSocket(WebSocketsSansIOProtocol):
                 self.conn.fail(CloseCode.POLICY_VIOLATION, f"more than {_FRAMES_PER_S_MAX} frames a second")
                 self.handle_parser_exception()
 
+    @override
     def handle_events(self) -> None:
-        """Count the frames that are subject to the rate limit, note pongs, and let uvicorn handle the events."""
+        """Count the frames that are subject to the rate limit, and let uvicorn handle the events."""
         for event in self.conn.events:
             if isinstance(event, Frame):
                 is_tiny = not event.fin and len(event.data) < _TINY_BYTES
                 if is_tiny or not self._is_trusted or event.opcode in (Opcode.PING, Opcode.PONG):
                     self._counted_frames += 1
-                if event.opcode is Opcode.PONG:
-                    self.handle_pong(event)  # older versions of uvicorn don't
         super().handle_events()
 
+    @override
     def handle_cont(self, event: Frame) -> None:
         """Collect a frame of a message, and pass a whole message on as bytes.
 
         uvicorn would close the connection if a text isn't UTF-8, and a station would repeat the message for ever.
-        uvicorn's own collecting takes memory for every empty fragment or, in older versions, quadratic time.
+        uvicorn's own collecting takes memory for every empty fragment.
         """
         self._fragments += event.data
         if event.fin:
@@ -119,6 +119,7 @@ class LimitedWebSocket(WebSocketsSansIOProtocol):
 
     handle_text = handle_bytes = handle_cont
 
+    @override
     def handle_parser_exception(self) -> None:
         """End the connection after a violation, but first deliver the complete messages, which uvicorn would drop."""
         if self._has_failed:
@@ -136,15 +137,16 @@ class LimitedWebSocket(WebSocketsSansIOProtocol):
         else:
             self.loop.call_later(_QUIET_S, self._linger, until_s)
 
+    @override
     def handle_pong(self, event: Any) -> None:
         """Expect a response to every ping from now on.
 
         uvicorn's own timeout wants each ping's payload back. Some stations answer without it, or not at all, and would be
         disconnected every minute.
         """
-        del event
         self._silent_s_max = 2 * PING_S
 
+    @override
     async def run_asgi(self) -> None:
         """Run the application, with the client's address, certificate names and trust extension in the scope.
 
@@ -157,6 +159,7 @@ class LimitedWebSocket(WebSocketsSansIOProtocol):
         self.scope["client"] = self._caller or self.client
         await super().run_asgi()
 
+    @override
     async def send(self, message: Any) -> None:
         """Send an ASGI message of the application. Before a close, read the data that has already arrived."""
         if message["type"] == "websocket.close":
@@ -179,6 +182,7 @@ class LimitedWebSocket(WebSocketsSansIOProtocol):
         with suppress(OSError), socket.dup() as own:  # it doesn't block
             self.data_received(own.recv(MESSAGE_BYTES_MAX if self._is_trusted else UNTRUSTED_BYTES_MAX))
 
+    @override
     def connection_lost(self, exc: Exception | None) -> None:
         """Remove the connection from the count, read the remaining data, and notify the application."""
         self._leave()

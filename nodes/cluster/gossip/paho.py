@@ -5,7 +5,7 @@ The corrections override private methods, so ``pyproject.toml`` allows only the 
 
 import socket
 import time
-from typing import Any
+from typing import Any, override
 
 from paho.mqtt.client import Client, _WebsocketWrapper
 from paho.mqtt.enums import MQTTErrorCode
@@ -43,6 +43,7 @@ class BoundedPaho(Client):
     _reads_left = 0
     _bytes_left = 0
 
+    @override
     def loop_read(self, max_packets: int = 1) -> MQTTErrorCode:
         """Read many packets.
 
@@ -66,6 +67,7 @@ class BoundedPaho(Client):
         has_share_left = self._reads_left > 0 and self._bytes_left > 0
         return has_share_left or (hasattr(sock, "pending") and sock.pending() > 0)
 
+    @override
     def _sock_recv(self, bufsize: int) -> bytes:
         if not self._may_read():
             raise BlockingIOError
@@ -80,10 +82,12 @@ class BoundedPaho(Client):
         self.heard_s = self._last_bytes_received = time.monotonic()  # paho's keep-alive counts only whole packets
         return data
 
+    @override
     def _handle_connack(self) -> MQTTErrorCode:
         self.login_code = int.from_bytes(self._in_packet["packet"][1:2])
         return super()._handle_connack()
 
+    @override
     def _create_socket(self) -> Any:
         """Do the handshakes of TLS and WebSocket, in aiomqtt's thread.
 
@@ -107,10 +111,12 @@ class BoundedPaho(Client):
 class _WebSocket(_WebsocketWrapper):
     """paho's WebSocket with bounded memory, valid pongs, and partial writes."""
 
-    def _create_frame(self, opcode: int, data: bytearray, do_masking: int = 1) -> bytearray:  # noqa: ARG002 - the signature of paho
+    @override
+    def _create_frame(self, opcode: int, data: bytearray, do_masking: int = 1) -> bytearray:
         """Mask every frame: a server closes the connection for paho's unmasked pongs (RFC 6455, 5.1)."""
         return bytearray(Frame(Opcode(opcode), data).serialize(mask=True))
 
+    @override
     def _recv_impl(self, length: int) -> bytes:
         """Read from a frame, dropping the consumed part of a long frame, which paho would copy with every read."""
         frame = self._readbuffer
@@ -122,6 +128,7 @@ class _WebSocket(_WebsocketWrapper):
             self._payload_head = 0
         return super()._recv_impl(length)
 
+    @override
     def _send_impl(self, data: bytes | bytearray) -> int:
         """Send data, and raise ``BlockingIOError`` after a partly sent frame.
 
