@@ -1,6 +1,7 @@
 """Loads the catalog of tariffs and groups, which the rules of points need."""
 
 from collections.abc import Collection, Iterable
+from itertools import batched
 from typing import Any
 
 from sqlalchemy import Connection
@@ -51,7 +52,6 @@ def _last_versions(model: type[TariffRow | GroupRow]) -> Any:
 
 
 def _by_ids(connection: Connection, ids: Collection[str]) -> dict[str, TariffVersion]:
-    ordered = sorted(ids)
-    parts = (ordered[start : start + _IDS_AT_ONCE] for start in range(0, len(ordered), _IDS_AT_ONCE))
+    parts = batched(sorted(ids), _IDS_AT_ONCE)
     queries = (select(TariffRow).where(col(TariffRow.id).in_(part)) for part in parts)
     return {version.id: version for query in queries for version in records(connection, TariffVersion, query)}

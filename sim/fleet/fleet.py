@@ -4,7 +4,7 @@ from bisect import bisect_right
 from collections.abc import Container, Generator, Iterator
 from functools import partial
 from heapq import merge
-from itertools import chain, islice
+from itertools import batched, chain, islice
 from typing import TYPE_CHECKING, Any
 
 from simpy.events import AllOf, Event, Process
@@ -240,7 +240,7 @@ class Fleet:
 
 def _drawn_ahead(plans: Iterator[Plan]) -> Iterator[Plan]:
     """Yield the plans, drawn some at a time: the code stays in the processor's caches, which halves the time."""
-    while some := list(islice(plans, 128)):
+    for some in batched(plans, 128):
         yield from some
 
 

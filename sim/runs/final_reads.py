@@ -2,6 +2,7 @@
 
 import asyncio
 from collections.abc import Mapping, Sequence
+from itertools import batched
 
 from nodes.config import Limits
 from nodes.domain.ids import owner_of
@@ -39,20 +40,20 @@ async def read_final_views(
     outdated = [view for view in of_run if not is_current[view]]
     sample = of_run[:: len(of_run) // _VIEWS_MAX + 1]
     views = list(dict.fromkeys([*outdated, *sample]))[:_VIEWS_MAX]
-    for start in range(0, len(views), _CONCURRENT_READS):
+    for batch in batched(enumerate(views), _CONCURRENT_READS):
         await asyncio.gather(
             *(
                 client.read_view(Identity(-1, "reader", -1 - number), node_id, point_id, last=True)
-                for number, (node_id, point_id) in enumerate(views[start : start + _CONCURRENT_READS], start)
+                for number, (node_id, point_id) in batch
             )
         )
 
 
 async def read_final_points(client: RequestClient, points: Sequence[CityPoint]) -> None:
     """Read every point from its owner."""
-    for start in range(0, len(points), _CONCURRENT_READS):
+    for batch in batched(enumerate(points), _CONCURRENT_READS):
         reads = []
-        for number, point in enumerate(points[start : start + _CONCURRENT_READS], start):
+        for number, point in batch:
             reader = Identity(-1, "reader", -1 - _VIEWS_MAX - number)
             read = Request(point.id, ReadPoint())
             reads.append(client.send(reader, "read", owner_of(point.id), read, {"what": "point"}, is_scheduled=False))

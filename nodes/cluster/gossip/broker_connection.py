@@ -8,6 +8,7 @@ import ssl
 import time
 from collections.abc import Callable, Sequence
 from contextlib import suppress
+from itertools import batched
 from typing import Any, cast
 
 import aiomqtt
@@ -134,8 +135,7 @@ class BrokerConnection:
 
     async def publish(self, messages: Sequence[Message]) -> None:
         """Publish messages in order, without waiting in between, and wait until the broker has acknowledged all."""
-        for start in range(0, len(messages), _UNCONFIRMED_MAX):
-            batch = messages[start : start + _UNCONFIRMED_MAX]
+        for batch in batched(messages, _UNCONFIRMED_MAX):
             calls = (
                 self._client.publish(message.topic, message.payload, self.qos, message.retain) for message in batch
             )
@@ -233,8 +233,7 @@ class BrokerConnection:
 
 def _packets_of(topics: Sequence[str]) -> list[list[str]]:
     """Divide topic filters among packets."""
-    starts = range(0, len(topics), FILTERS_PER_PACKET_MAX)
-    return [list(topics[start : start + FILTERS_PER_PACKET_MAX]) for start in starts]
+    return [list(packet) for packet in batched(topics, FILTERS_PER_PACKET_MAX)]
 
 
 def _retrieve(future: asyncio.Future[Any]) -> None:

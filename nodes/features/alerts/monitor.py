@@ -4,7 +4,7 @@ import logging
 from collections.abc import Awaitable, Callable, Iterable, Sequence
 from dataclasses import replace
 from functools import partial
-from itertools import count
+from itertools import batched, count
 
 from nodes.actors.node_actor import NodeActor
 from nodes.domain.alerts import DOUBTS, Alert, AlertDetails, AlertKind, Condition
@@ -214,9 +214,8 @@ class AlertMonitor:
         if self._clock.monotonic_s() < self._quiet_until_s:
             return
         due = [key for key, alert in self._alerts.items() if self._is_new(alert) or self._is_over(alert)]
-        step = self._limits.webhook_alerts_max
-        async for first in paced(range(0, len(due), step), at_once=1):
-            self._queue_messages([self._alerts[key] for key in due[first : first + step]])
+        async for keys in paced(batched(due, self._limits.webhook_alerts_max), at_once=1):
+            self._queue_messages([self._alerts[key] for key in keys])
         if due:
             self._quiet_until_s = self._clock.monotonic_s() + self._limits.alert_pause_s
 

@@ -6,6 +6,7 @@ from collections import Counter
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field, replace
 from functools import partial
+from itertools import batched
 
 import orjson
 
@@ -75,9 +76,8 @@ class Webhooks:
     def queue(self, key: str, event: str, alerts: Sequence[Json]) -> None:
         """Add messages with these alerts for a receiver."""
         outbox = self.receivers[key]
-        step = self._limits.webhook_alerts_max
-        for first in range(0, len(alerts), step):
-            message = self._message(key, event, alerts[first : first + step])
+        for batch in batched(alerts, self._limits.webhook_alerts_max):
+            message = self._message(key, event, batch)
             outbox.messages[message.id] = message
             self._journal.register(message)
             outbox.wake.set()

@@ -9,7 +9,7 @@ import asyncio
 from collections import Counter
 from collections.abc import Iterable
 from dataclasses import replace
-from itertools import islice
+from itertools import batched
 from typing import Protocol
 
 from nodes.actors.node_actor import NodeActor
@@ -295,8 +295,7 @@ class Blocks:
         left = list(self.notices.values())
         holders = Counter[str]()
         is_done = True
-        for start in range(0, len(ring), _SUCCESSORS):
-            peers = ring[start : start + _SUCCESSORS]
+        for peers in batched(ring, _SUCCESSORS):
             is_done &= all(await asyncio.gather(*(self._send_missing(peer, left) for peer in peers)))
             for has in map(self._has, peers):
                 holders.update(notice.text for notice in left if notice.text in has)
@@ -307,8 +306,8 @@ class Blocks:
     async def _send_missing(self, peer: NodeView, notices: Iterable[DriverNotice]) -> bool:
         has = self._has(peer)
         missing = (notice.text for notice in notices if notice.text not in has and notice.is_for(peer.node_id))
-        while texts := list(islice(missing, NOTICES_AT_ONCE)):
-            if not await self._send(peer, texts):
+        for texts in batched(missing, NOTICES_AT_ONCE):
+            if not await self._send(peer, list(texts)):
                 return False
         return True
 

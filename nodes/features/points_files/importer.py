@@ -4,6 +4,7 @@ import asyncio
 import logging
 from collections.abc import Iterable, Mapping
 from dataclasses import fields, replace
+from itertools import batched
 
 from nodes.actors.node_actor import NodeActor
 from nodes.domain.commands import ChangePoint, CreatePoint
@@ -64,8 +65,8 @@ class PointsImporter:
             advice = "give them their tariffs with 'recarga tariff assign'"
             _log.warning("points keep the price per kWh that an earlier version read (%s); %s", named(kept), advice)
         at_once = min(_POINTS_AT_ONCE, self._node_actor.config.limits.requests_max)
-        for start in range(0, len(todo), at_once):
-            responses = await asyncio.gather(*map(self._import_one, todo[start : start + at_once]))
+        for requests in batched(todo, at_once):
+            responses = await asyncio.gather(*map(self._import_one, requests))
             assert all(response.status in (200, 201) for response in responses), "a valid entry cannot be refused"
         return created, changed
 

@@ -1,6 +1,7 @@
 """OCPP 2.0.1: a station's responses to the central system."""
 
 from collections.abc import Callable, Iterable
+from itertools import batched
 
 from sim.city.charger.commands import Commands, accepted_if, is_chosen
 from sim.city.charger.configuration import Access, Setting
@@ -159,7 +160,7 @@ class Responses:
 
     def _send_report(self, request_id: int, settings: Iterable[Setting]) -> None:
         variables = [self._describe(setting, *setting.variable) for setting in settings if setting.variable is not None]
-        parts = [variables[first : first + _REPORT_SIZE] for first in range(0, len(variables), _REPORT_SIZE)]
+        parts = [list(part) for part in batched(variables, _REPORT_SIZE)]
         now = to_text(self._station.clock.now_ms())
         for number, part in enumerate(parts):
             report = {

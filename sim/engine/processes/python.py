@@ -16,9 +16,7 @@ _ROOT = str(Path(__file__).parents[3])
 
 def usable_cores() -> int:
     """Return the number of cores that this process may use. A container or ``taskset`` can allow fewer than the machine has."""
-    if hasattr(os, "sched_getaffinity"):  # not on macOS
-        return len(os.sched_getaffinity(0))
-    return os.cpu_count() or 1
+    return os.process_cpu_count() or 1
 
 
 def module_command(module: str, *arguments: str, python: str = sys.executable) -> list[str]:

@@ -4,7 +4,7 @@ from collections import Counter
 from collections.abc import Generator, Sequence
 from dataclasses import dataclass
 from functools import partial
-from itertools import count
+from itertools import batched, count
 from random import Random
 from typing import Any, ClassVar
 
@@ -154,8 +154,8 @@ class Crowds:
         yield environment.all_of(response for _, response in asked)
         are_free = all(response.value.kind != "info" for _, response in asked)
         winners = [(call, response) for call, response in asked if response.value.kind == "ok"]
-        for first in range(0, len(winners), _CANCELS_AT_ONCE):
-            cancels = [environment.process(self._cancel(*won)) for won in winners[first : first + _CANCELS_AT_ONCE]]
+        for batch in batched(winners, _CANCELS_AT_ONCE):
+            cancels = [environment.process(self._cancel(*won)) for won in batch]
             yield environment.all_of(cancels)
             are_free = are_free and all(cancel.value for cancel in cancels)
         self._free_time.give_back(point, slots, are_free=are_free)
