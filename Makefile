@@ -1,6 +1,9 @@
-# Every target creates .venv if it is missing. The only requirement is the Python that .python-version names.
+# Every target creates .venv if it is missing. The only requirement is the Python that .python-version names, or uv.
 PYTHON_VERSION := $(shell cat .python-version)
-PYTHON ?= python$(PYTHON_VERSION)
+CHECK_VERSION := -c 'import sys; sys.exit("%d.%d" % sys.version_info[:2] != "$(PYTHON_VERSION)")'
+has_version = $(shell $(1) $(CHECK_VERSION) 2>/dev/null && echo yes)
+PYTHON_OF_UV = $(if $(shell command -v uv),uv run --no-project --python $(PYTHON_VERSION) python)
+PYTHON ?= $(or $(if $(call has_version,python$(PYTHON_VERSION)),,$(PYTHON_OF_UV)),python$(PYTHON_VERSION))
 VENV := .venv
 BIN := $(VENV)/bin
 # The versions that were tested, on Linux and macOS.
@@ -77,9 +80,16 @@ install = @echo "installing $(1) into $(VENV)"; \
 	  $(call install_with,--only-binary cryptography -e '$(1)'); }
 DEV := .[test,dev]
 
+# An environment of another Python is made anew, however recent its files are.
+ifeq ($(call has_version,$(BIN)/python),)
+$(VENV)/bin/python $(VENV)/.run $(VENV)/.dev $(VENV)/.docs: .always
+.always:
+endif
+
 $(VENV)/bin/python:
-	@$(PYTHON) -c 'import sys; sys.exit(sys.version_info < (3, 14))' 2>/dev/null || \
-	  (echo "Recarga needs Python 3.14, because orjson has no build for 3.15. Install it, or say where it is: make PYTHON=/path/to/python3.14 $(MAKECMDGOALS)" >&2; exit 1)
+	@$(PYTHON) $(CHECK_VERSION) || \
+	  (echo "Recarga needs Python 3.14, because orjson has no build for 3.15. Install it or uv, or say where it is: make PYTHON=/path/to/python3.14 $(MAKECMDGOALS)" >&2; exit 1)
+	rm -rf $(VENV)
 	$(PYTHON) -P -m venv $(VENV)
 	@$(UV) --version >/dev/null 2>&1 || $(PIP_INSTALL) --no-compile --only-binary :all: 'uv>=0.5,<1' || true
 

@@ -1,9 +1,11 @@
 """What `make help` shows is what can be had. (No engine is needed here.)"""
 
+import os
 import re
 import shutil
 import socket
 import subprocess
+import sys
 
 import pytest
 import yaml
@@ -60,7 +62,7 @@ def test_an_installation_falls_back_to_the_ranges_and_says_so(tmp_path, is_lock_
         shutil.copy(ROOT / name, tmp_path)
     shutil.copytree(ROOT / "make", tmp_path / "make")
     installer = f"""#!/bin/sh
-    case "$*" in *config*) exit 0;; *--constraint*) {"true" if is_lock_installable else "exit 1"};; esac
+    case "$*" in *config*|*version_info*) exit 0;; *--constraint*) {"true" if is_lock_installable else "exit 1"};; esac
     echo "$*" >>installed
     """
     (tmp_path / ".venv/bin").mkdir(parents=True)
@@ -72,6 +74,51 @@ def test_an_installation_falls_back_to_the_ranges_and_says_so(tmp_path, is_lock_
     assert ("--constraint requirements.lock" in installed) == is_lock_installable
     assert ("can't be installed here" in made.stderr) != is_lock_installable
     assert (tmp_path / ".venv/.unlocked").exists() != is_lock_installable
+
+
+@pytest.fixture
+def checkout(tmp_path):
+    """A checkout whose .venv has another Python. Its folder ``programs`` comes first on the path of ``make_python``."""
+    for name in ("Makefile", ".python-version"):
+        shutil.copy(ROOT / name, tmp_path)
+    shutil.copytree(ROOT / "make", tmp_path / "make")
+    write_script(tmp_path / ".venv/bin/python", "exit 1")
+    (tmp_path / ".venv/.run").touch()
+    return tmp_path
+
+
+def write_script(path, text):
+    path.parent.mkdir(parents=True, exist_ok=True)
+    path.write_text(f"#!/bin/sh\n{text}\n")
+    path.chmod(0o755)
+
+
+def make_python(checkout, *arguments):
+    environment = {"PATH": f"{checkout}/programs:{os.environ['PATH']}"}
+    command = ["make", ".venv/bin/python", *arguments]
+    return subprocess.run(command, cwd=checkout, env=environment, capture_output=True, text=True)
+
+
+def test_a_newer_python_than_the_projects_is_refused_at_once(checkout) -> None:
+    (checkout / ".python-version").write_text("3.9\n")
+    made = make_python(checkout, f"PYTHON={sys.executable}")
+    assert (made.returncode, made.stdout) == (2, "")
+    assert "Recarga needs Python" in made.stderr
+
+
+def test_uv_provides_a_missing_python_and_the_environment_of_another_is_made_anew(checkout) -> None:
+    """A script stands in for uv, which would fetch a Python."""
+    version = (ROOT / ".python-version").read_text().strip()
+    write_script(checkout / f"programs/python{version}", "exit 127")
+    uv = f"""case "$*" in
+    --version) ;;
+    "run --no-project --python {version} python "*venv*) shift 5; exec {sys.executable} "$@" --without-pip;;
+    *) shift 5; exec {sys.executable} "$@";;
+    esac"""
+    write_script(checkout / "programs/uv", uv)
+    assert make_python(checkout).returncode == 0
+    assert not (checkout / ".venv/.run").exists()
+    assert "is up to date" in make_python(checkout).stdout
 
 
 def test_up_names_a_port_that_is_in_use_before_it_builds_anything() -> None:
