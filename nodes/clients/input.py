@@ -192,5 +192,5 @@ def driver_of(option: str | None, identity: Identity) -> str:
         raise BadInput("bad.not_a_driver", role=plain(identity.role))
     try:
         return getpass.getuser()
-    except OSError, KeyError:
+    except OSError:
         raise BadInput("bad.no_login") from None

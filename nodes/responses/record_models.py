@@ -13,8 +13,8 @@ from collections.abc import Callable
 from enum import EnumType
 from functools import cache
 from math import inf
-from types import NoneType, UnionType
-from typing import TYPE_CHECKING, Annotated, Any, Literal, Union, get_args, get_origin
+from types import NoneType
+from typing import TYPE_CHECKING, Annotated, Any, Literal, get_args, get_origin
 
 from pydantic import BaseModel, ConfigDict, Field, create_model
 
@@ -115,5 +115,5 @@ def _client_type(kind: Any) -> Any:
     if origin is Literal or isinstance(kind, EnumType):
         return str
     if origin is not None:
-        return (Union if origin is UnionType else origin)[tuple(map(_client_type, arguments))]
+        return origin[tuple(map(_client_type, arguments))]
     return _client_model(kind) if isinstance(kind, type) and issubclass(kind, BaseModel) else kind

@@ -2,7 +2,6 @@
 
 import json
 import re
-import types
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
@@ -299,7 +298,7 @@ def _locations(
 def _members(kind: object) -> list[object]:
     """Return the members of a union except ``None``; for any other type, only the type itself."""
     kind = _bare(kind)
-    if get_origin(kind) not in (Union, types.UnionType):
+    if get_origin(kind) is not Union:
         return [kind]
     return [_bare(member) for member in get_args(kind) if member is not type(None)]
 
