@@ -33,7 +33,7 @@ could have one."""
 
 _OF_TESTS = re.compile(
     r"ACN_DATA|ALL_INSTALLED|DRAWN_DAYS|COVERAGE_SWEEPS|DRAWN_SITES|KILL_CYCLES|LONG|QUEUEING_VEHICLES"
-    r"|FALSIFICATIONS|REPORT_OPERATIONS|SUBNET|IPV.*|.*_IMAGE"
+    r"|FALSIFICATIONS|REPORT_OPERATIONS|SUBNET|DUO_NETWORK|IPV.*|.*_IMAGE"
 )
 """The variables that configure the tests themselves, without the prefix ``RECARGA_``."""
 

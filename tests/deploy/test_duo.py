@@ -23,6 +23,13 @@ def test_ps_shows_every_service_healthy(duo: Project) -> None:
     assert shown.count("healthy)") == len(duo.health())
 
 
+async def test_the_web_clients_are_trusted_proxies(duo: Project) -> None:
+    async with session() as http:
+        for port in CLIENTS.values():
+            await Server(http, port).get("/v1/points")
+    assert "no trusted proxy" not in duo.compose("logs", *SERVERS)
+
+
 async def test_every_address_answers_on_loopback(duo: Project) -> None:
     """Documentation of both servers, pages of both clients, and nothing that other machines could reach."""
     async with session() as http:

@@ -20,8 +20,8 @@ _TRIP = TRIP_HEADER.lower().encode()
 _IS_ID = re.compile(rb"[A-Za-z0-9._:/+=@-]{1,128}")
 """Pattern of valid ids from callers. Such ids are copied into the log and the response."""
 _TRIP_PATH = re.compile(r"/v1/trips/([a-z0-9.-]{1,128})")
-_WATCHED = ("/healthz", "/readyz", "/availablez", "/metrics")
-"""Routes that monitoring calls every few seconds, logged at level debug."""
+_WATCHED = ("/healthz", "/readyz", "/availablez", "/metrics", "/v1/nodes", "/v1/ping")
+"""Routes that monitoring, the keeper and peers call every few seconds, logged at level debug."""
 
 _log = logging.getLogger("nodes.requests")
 

@@ -103,14 +103,14 @@ class RefusalTracker:
         """Record that the broker has refused the login."""
         self._refuse(Refused.LOGIN, reason)
 
-    def on_failed(self, reason: str, *, is_lasting: bool) -> None:
+    def on_failed(self, reason: str, *, is_serious: bool) -> None:
         """Log a failed connection other than a refused login.
 
-        Only a lasting failure is a warning, as brokers restart.
+        The first serious failure is a warning. A broker that is still starting is no such failure.
         """
         if self.broker == self._refused_by:  # another member's absence doesn't mend a wrong password
             self._refusal = None
-        if is_lasting and not isinstance(self._logged, str):
+        if is_serious and not isinstance(self._logged, str):
             self._logged = reason
             _log.warning("broker %s: no connection, trying again: %s", self.broker, reason)
         else:

@@ -159,8 +159,9 @@ class MqttBus:
             self._refusals.on_login_refused(str(error))
         except (MqttError, OSError) as error:  # also TimeoutError and the errors of TLS
             is_unreachable = has_failed_long and self._logged_in_s is None
-            is_lasting = is_unreachable or isinstance(error, ssl.SSLCertVerificationError)
-            self._refusals.on_failed(str(error) or "it does not respond", is_lasting=is_lasting)
+            is_lost = self._is_stable()
+            is_serious = is_unreachable or is_lost or isinstance(error, ssl.SSLCertVerificationError)
+            self._refusals.on_failed(str(error) or "it does not respond", is_serious=is_serious)
 
     def _is_stable(self) -> bool:
         """Whether the login was longer ago than the longest pause between two attempts."""

@@ -4,6 +4,7 @@ import asyncio
 import logging
 from collections.abc import Callable, Collection, Mapping, Sequence
 from pathlib import Path
+from time import monotonic
 from typing import Any
 from urllib.parse import quote
 
@@ -112,6 +113,8 @@ class ServiceTokens:
 
 
 _TIMEOUT = aiohttp.ClientTimeout(total=10, sock_connect=2)
+_START_S = 60.0
+"""Time in which nodes may be absent without a warning. They start after the keeper, which writes their keys."""
 _PAGE = 1_000
 _PAGES_MAX = 20
 """Maximum number of pages read from a node: enough for all points (``Limits.points_max``)."""
@@ -142,6 +145,13 @@ class _Page(BaseModel):
     next_cursor: str | None
 
 
+def _is_not_serving(error: Exception) -> bool:
+    """Whether a node doesn't listen, or its proxy has no process to ask."""
+    if isinstance(error, aiohttp.ClientResponseError):
+        return error.status == 503
+    return isinstance(error, aiohttp.ClientConnectorError) and not isinstance(error, aiohttp.ClientSSLError)
+
+
 class AclSync:
     """Updates the access control list in ``folder`` from the points of the nodes at ``urls`` (by node id).
 
@@ -161,6 +171,7 @@ class AclSync:
         """The number of points of each node at the last listing."""
         self._failing: set[str] = set()
         """Nodes whose last query failed, so that only the first failure is logged."""
+        self._started_by_s = monotonic() + _START_S
 
     def add(self, node_id: str, point_ids: set[str]) -> bool:
         """Add points of a node. Returns whether any was new."""
@@ -192,7 +203,8 @@ class AclSync:
                 return False
             changed = self.add(node_id, await self._list(session, node_id, url))
         except (aiohttp.ClientError, TimeoutError, ValidationError, _WrongNode) as error:
-            if node_id not in self._failing:
+            is_starting = _is_not_serving(error) and node_id not in self._listed and monotonic() < self._started_by_s
+            if node_id not in self._failing and not is_starting:
                 reason = redacted(f"{type(error).__name__}: {error}")  # not its repr, which has the request's headers
                 _log.warning("%s at %s: cannot read its points: %s", node_id, redacted_url(url), reason)
                 self._failing.add(node_id)

@@ -111,3 +111,11 @@ async def test_the_log_does_not_name_a_card(network: list[Client], caplog: pytes
         assert (await network[0].send("PUT", "/v1/cards/04A1B2C3", {"driver_id": "ana"})).status == 200
     assert "/v1/cards/{id}" in [record["path"] for record in records]
     assert "04A1B2C3" not in json.dumps(records)
+
+
+async def test_the_keepers_question_is_not_logged(tmp_path: Path, caplog: pytest.LogCaptureFixture) -> None:
+    caplog.set_level(logging.INFO, "nodes.requests")
+    async with running_node(tmp_path, logs_requests=True) as client:
+        await client.get("/v1/nodes")
+        await client.get("/v1/points")
+    assert [record.path for record in caplog.records if record.name == "nodes.requests"] == ["/v1/points"]

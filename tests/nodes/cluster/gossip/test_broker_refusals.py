@@ -142,6 +142,26 @@ async def test_a_broker_that_keeps_closing_the_connection(tmp_path: Path, caplog
     assert "no connection, trying again" in warning
 
 
+@pytest.mark.slow
+async def test_the_loss_of_the_broker_and_its_return_are_logged(
+    tmp_path: Path, caplog: pytest.LogCaptureFixture
+) -> None:
+    """The broker is back before the pauses between the attempts have grown."""
+    embedded = EmbeddedBroker("127.0.0.1", port := free_port())
+    await embedded.start()
+    limits = Limits(broker_retry_ms=(100, 1_000))
+    async with running_node(tmp_path, limits=limits, broker=f"mqtt://127.0.0.1:{port}") as client:
+        bus = client.node.bus
+        await until(bus._is_stable)
+        assert warnings(caplog) == []
+        bus._connection.abort()
+        await until(lambda: bus.connects == 2)
+        lost, back = warnings(caplog)
+    await embedded.stop()
+    assert "no connection" in lost
+    assert "works now" in back
+
+
 def test_only_a_new_message_on_a_subscribed_topic_is_an_echo() -> None:
     """And of several messages on that topic, the last is repeated."""
     tracker = RefusalTracker("here")

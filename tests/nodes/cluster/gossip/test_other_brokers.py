@@ -184,7 +184,7 @@ def test_a_refused_login_stays_while_another_member_is_down():
     tracker = RefusalTracker("one")
     tracker.on_login_refused("not authorized")
     tracker.broker = "two"
-    tracker.on_failed("connection refused", is_lasting=False)
+    tracker.on_failed("connection refused", is_serious=False)
     assert tracker.refusal.what == "login"
     tracker.on_subscribed([])
     assert tracker.refusal is None
