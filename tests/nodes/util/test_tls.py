@@ -14,6 +14,7 @@ from nodes.requests.actions import ReadSnapshot
 from nodes.requests.request import Request
 from nodes.runtime.traces import Traces
 from nodes.util.tls import client_context, https_context
+from nodes.web.proxy import Upstream
 from tests.support.own_authority import write_certificates
 
 
@@ -74,6 +75,15 @@ async def test_another_host_name_is_refused_and_logged_once(port, ask, caplog):
         with pytest.raises(PeerUnreachable, match="mismatch"):
             await ask(f"https://127.0.0.1:{port}")
     (line,) = [record.message for record in caplog.records if record.name.startswith("nodes.")]
+    assert "mismatch" in line
+
+
+async def test_the_web_clients_server_warns_once_of_a_failed_handshake(port, caplog):
+    upstream = Upstream([f"https://127.0.0.1:{port}"], only_guarded=True)
+    await upstream.start()
+    assert [await upstream.url_for_station(None) for _ in range(2)] == [None, None]
+    await upstream.stop()
+    (line,) = [record.message for record in caplog.records if record.levelname == "WARNING"]
     assert "mismatch" in line
 
 
