@@ -67,6 +67,13 @@ class PowerControl:
         self._releasing = node_actor.supervisor.child()
         self._is_running = False
         sites.watch(self._on_site)
+        node_actor.clock.steps.on_step.add(self._on_clock_step)
+
+    def _on_clock_step(self, *_: int) -> None:
+        """Discard the windows of readings that span a step of the node's clock, in which a car would seem to exceed its limit."""
+        for controller in self.controllers.values():
+            for slot in controller.slots.values():
+                slot.usage.discard_window()
 
     def start(self) -> None:
         """Start the controllers, continuing with what the previous process has granted."""

@@ -134,10 +134,14 @@ class Usage:
             return 0.0
         return max(self._cap_w, min_w, self.least_w, 2 * _MARGIN_A * self._ampere_w)
 
-    def interrupt(self) -> None:
-        """Discard the current window, because the readings that follow may come from a backlog."""
+    def discard_window(self) -> None:
+        """Begin a new window with the next reading."""
         self._window = None
         self._unused_wh = 0.0
+
+    def interrupt(self) -> None:
+        """Forget what the readings have shown, because the readings that follow may come from a backlog."""
+        self.discard_window()
         self.measured_w = None
         self._over_s = inf
         self.shown = self.sampled_w = None

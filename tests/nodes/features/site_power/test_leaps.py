@@ -30,3 +30,17 @@ def test_the_limit_holds_and_a_car_that_comes_after_the_leap_gets_its_share(
         assert garage.peak_w <= LIMIT_W
 
     play(tmp_path, story, points=3)
+
+
+@pytest.mark.parametrize("version", VERSIONS)
+def test_a_small_step_back_makes_no_car_seem_to_exceed_its_limit(tmp_path, version):
+    async def story(garage):
+        await two_cars(garage, version)
+        await garage.wait(600)
+        garage.clock.jump(-75_000)
+        slots = [slot for site in garage.node.power.controllers.values() for slot in site.slots.values()]
+        for _ in range(30):
+            await garage.wait(10)
+            assert not any(slot.allotment.disobeys for slot in slots)
+
+    play(tmp_path, story, points=2)
