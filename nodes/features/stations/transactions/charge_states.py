@@ -56,8 +56,11 @@ class ChargeStates:
     async def on_silence(self, heard_ms: int) -> None:
         """Tell the sessions that the station is offline.
 
-        State changes meanwhile are lost, or may come with a wrong time.
+        State changes meanwhile are lost, or may come with a wrong time. A connection on which no message was processed
+        doesn't end a time offline.
         """
+        if self.silent_ms is not None:
+            heard_ms = self.silent_ms
         for point, session in self.sessions():
             await self._tell(point, session, ChargeState.OFFLINE, heard_ms, is_silent=True)
         for point, session in self.at_bays():

@@ -3,11 +3,14 @@
 import asyncio
 from pathlib import Path
 from typing import Any
+from unittest.mock import patch
 
 import pytest
 
 from nodes.domain.commands import Cancel, ChangePoint, Meter, ReportChargeState, Reserve, StartReservation, Stop
 from nodes.domain.session import ChargeState
+from nodes.features.stations.connectors import Connectors
+from nodes.features.stations.ocpp.connection import TryLater
 from nodes.features.stations.ocpp.schemas import Version
 from nodes.requests.actions import ReadReservation
 from tests.nodes.features.billing.charges import DAY_S, bills, correct, with_tariff
@@ -114,6 +117,26 @@ def test_the_fee_ends_with_a_fault_a_lost_connection_a_boot_or_the_next_charge(
         else:
             await (box.shows(cause) if cause == "Faulted" else box.begin(register=5_000))
         await asyncio.sleep(3_600)
+        await box.shows("Available")
+        assert await totals(place) == [300]
+
+    play(tmp_path, story)
+
+
+def test_a_connection_whose_only_message_fails_does_not_end_a_time_offline(tmp_path: Path) -> None:
+    async def story(place: VirtualSite) -> None:
+        box, _ = await stopped(place, Version.V1_6)
+        await asyncio.sleep(1_200)
+        await box.call("Heartbeat")
+        with patch.object(Connectors, "command", side_effect=TryLater("the point is busy")):
+            box.disconnect()
+            await asyncio.sleep(600)
+            box.connect()
+            box._deliver([2, "lost", "Heartbeat", {}])
+            await asyncio.sleep(1)
+        box.disconnect()
+        await asyncio.sleep(60)
+        box.connect()
         await box.shows("Available")
         assert await totals(place) == [300]
 
