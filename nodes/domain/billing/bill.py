@@ -207,8 +207,8 @@ class DueBill:
     id: SessionId
     due_ms: Millis
     awaits_station: bool
-    is_moved: Annotated[bool, IN_MEMORY] = False
-    """Whether the check is due because the session's times have moved back with the node's clock."""
+    is_redated: Annotated[bool, IN_MEMORY] = False
+    """Whether the check is due because the correction of a clock has changed the session's times."""
     is_deleted: Annotated[bool, IN_MEMORY] = False
 
 

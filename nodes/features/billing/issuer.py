@@ -198,9 +198,9 @@ class BillIssuer:
                     self.issue(draft, cause)
         elif booking.status is SessionStatus.INVALID:
             pass
-        elif change == "moved back":
+        elif change == "redated":
             if booking.id not in self.due:  # a bill that is due keeps its wait
-                self._set_due(booking.id, 0, is_moved=True)
+                self._set_due(booking.id, 0, is_redated=True)
         elif booking.is_parked:
             # A link that comes and goes adds no time.
             if booking.states[-1][1] == ChargeState.PARKED or booking.id not in self.due:
@@ -238,8 +238,10 @@ class BillIssuer:
         point = self._point(held.point_id)
         return rules.reservation_bill(held, point, self.site_id(point), tariff, could_be_used=point.could_be_used(held))
 
-    def _set_due(self, booking_id: str, wait_ms: int, *, awaits_station: bool = False, is_moved: bool = False) -> None:
-        due = self.due[booking_id] = DueBill(booking_id, self._clock.now_ms() + wait_ms, awaits_station, is_moved)
+    def _set_due(
+        self, booking_id: str, wait_ms: int, *, awaits_station: bool = False, is_redated: bool = False
+    ) -> None:
+        due = self.due[booking_id] = DueBill(booking_id, self._clock.now_ms() + wait_ms, awaits_station, is_redated)
         self._journal.register(due)
         self._wake_at(due.due_ms)
 
@@ -304,7 +306,7 @@ class BillIssuer:
             if draft.session_id or draft.incl_minor > 0:
                 self.issue(draft, cause)
         elif rules.differs(draft, former):
-            news = "a correction of the node's clock" if due.is_moved else "a report of the meter"
+            news = "a correction of a clock" if due.is_redated else "a report of the meter"
             self.issue(draft, cause, former, why=f"{news} came after the bill")
 
     async def _draft_due(self, session_id: str) -> tuple[Bill | None, Bill, BillCause]:

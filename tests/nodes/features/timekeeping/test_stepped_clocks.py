@@ -227,7 +227,7 @@ def test_a_bill_is_replaced_when_the_correction_of_the_clock_gives_its_charge_th
         await asyncio.sleep(10)
         bill, _ = await place.node.billing.issuer.find(BillQuery(is_current=True))
         assert bill.incl_minor == pytest.approx(45 + 90, abs=1)
-        assert bill.reason == "a correction of the node's clock came after the bill"
+        assert bill.reason == "a correction of a clock came after the bill"
 
     play(tmp_path, story)
 
