@@ -3,6 +3,7 @@
 import re
 from collections.abc import Iterator
 from dataclasses import replace
+from functools import lru_cache
 from pathlib import Path
 
 from nodes.util.documents import DocumentError, Plain, Problem
@@ -49,8 +50,17 @@ def text_at(problem: Problem) -> str:
     if problem.file.startswith("--set "):
         return problem.file.partition("=")[2]
     file = Path(problem.file)
-    try:
-        lines = open_text(file.read_bytes(), problem.file).readlines() if file.is_file() else []
-    except DocumentError:  # a workbook, or a packed table
+    if not file.is_file():
         return ""
+    status = file.stat()
+    lines = _lines_of(file.absolute(), (status.st_mtime_ns, status.st_size))
     return "".join(lines[problem.line - 1 : problem.line])[problem.column - 1 :]
+
+
+@lru_cache(maxsize=4)
+def _lines_of(file: Path, _version: tuple[int, int]) -> list[str]:
+    """Return a file's lines, which a scenario with thousands of decimals needs for each. ``_version`` keys the cache."""
+    try:
+        return open_text(file.read_bytes(), str(file)).readlines()
+    except DocumentError:  # a workbook, or a packed table
+        return []
