@@ -2,7 +2,7 @@
 
 A node sends ``Sync`` when it has something new, and repeats the message until the partner responds. A home that learns
 of new bills from a ``Sync`` sends a ``Sync`` of its own, and the response carries the bills. So the home controls the
-cursor, and whatever is sent twice counts once. While nothing changes, nothing is sent and no timer runs.
+cursor, and whatever is sent twice counts once. A minute after the last change, nothing is sent and no timer runs.
 """
 
 import asyncio
@@ -32,6 +32,8 @@ from nodes.util.backoff import backoff
 _RETRY_S = (0.5, 10.0)
 """The first and the longest pause before a failed exchange is repeated."""
 _RESPONSE_MS = 5_000
+_COMPARE_S = 60.0
+"""Shortest time between two comparisons of totals in the background. Each comparison adds up two months of bills."""
 _IDLE_ROUNDS_MAX = 50
 """Maximum number of rounds per exchange that bring only known bills.
 
@@ -46,7 +48,7 @@ class _Round(Enum):
     IDLE = auto()
     """The round brought only bills that were known."""
     LAST = auto()
-    """The round brought nothing, so the exchange is over."""
+    """Neither side has anything more, so the exchange is over."""
 
 
 class Exchange:
@@ -75,7 +77,10 @@ class Exchange:
         self._asked: dict[str, tuple[int, int]] = {}
         """The stamp of each partner's latest request. Only requests carry disputes."""
         self._due: set[str] = set()
+        self._uncompared: set[str] = set()
+        """The partners with which there was an exchange since the last comparison of totals."""
         self._supervisor = node_actor.supervisor.child()
+        self._comparing = node_actor.supervisor.child()
         self._locks: dict[str, asyncio.Lock] = defaultdict(asyncio.Lock)
         self._is_running = False
         agreements.on_terms.add(self.wake)
@@ -96,11 +101,13 @@ class Exchange:
         """Cancel all exchanges, and start no new ones."""
         self._is_running = False
         self._supervisor.halt()
+        self._comparing.halt()
 
     async def stop(self) -> None:
         """Cancel all exchanges, start no new ones, and wait until the tasks have ended."""
         self.halt()
         await self._supervisor.stop()
+        await self._comparing.stop()
 
     def on_member_changed(self, node: NodeView) -> None:
         """Catch up with a partner that is back."""
@@ -122,7 +129,8 @@ class Exchange:
             return
         try:
             async with asyncio.timeout(self._node_actor.config.limits.list_ms / 1000):
-                await self._exchange(node_id, month)
+                if await self._exchange(node_id):
+                    await self._comparisons.compare(node_id, month)
         except TimeoutError:
             self._agreements.problems[node_id] = error_response(PeerTimeout(node_id, "the exchange takes long"))
             self.wake(node_id)
@@ -137,6 +145,9 @@ class Exchange:
         if has_bills or self._agreements.problems.get(sender):
             self.wake(sender)
         reply = self._message(sender)  # first: no bill that is read after it counts in an earlier month
+        if (message.received, message.received_key) == (self._agreements.get(sender).sent, reply.sent_key):
+            await self._node_actor.flushed()  # the partner has all bills, so there are none to read
+            return reply
         rows = await self._books.read(queries.list_sent, sender, message.received, message.received_key, PAGE)
         for row, (bill, tariff) in zip(rows, await self._books.documents(rows), strict=True):
             reply.entries.append(Entry.model_validate({"sequence": row.sequence, "month": row.month, "bill": bill}))
@@ -152,6 +163,8 @@ class Exchange:
             self._due.discard(node_id)
             with suppress(StoreUnreadable):
                 if await self._exchange(node_id):
+                    self._uncompared.add(node_id)
+                    self._comparing.restarting("partners", partial(self._compare, node_id), key=node_id)
                     continue
             known = self._view.nodes.get(node_id)
             is_up = known is not None and known.state in (NodeState.ALIVE, NodeState.SUSPECT)
@@ -160,13 +173,19 @@ class Exchange:
                 await self._clock.sleep_s(backoff(*_RETRY_S, failures))
                 failures += 1
 
-    async def _exchange(self, node_id: str, month: str | None = None) -> bool:
-        """Send messages until neither side has anything new, and compare the totals. Returns True on success."""
+    async def _compare(self, node_id: str) -> None:
+        """Compare the totals now, and again after each pause in which there was an exchange."""
+        while node_id in self._uncompared:
+            self._uncompared.discard(node_id)
+            with suppress(StoreUnreadable):
+                await self._comparisons.compare(node_id, None)
+            await self._clock.sleep_s(_COMPARE_S)
+
+    async def _exchange(self, node_id: str) -> bool:
+        """Send messages until neither side has anything new. Returns True on success."""
         async with self._locks[node_id]:
             problem = await self._rounds(node_id)
             self._agreements.problems[node_id] = problem
-            if problem is None:
-                await self._comparisons.compare(node_id, month)
         return problem is None
 
     async def _rounds(self, node_id: str) -> Response | None:
@@ -202,16 +221,17 @@ class Exchange:
                 has_news |= await self._books.take(node_id, entry, reply.tariffs.get(entry.bill.tariff_id or ""))
             except RequestError as error:
                 return error_response(error)
-        if not reply.entries:  # only an empty page shows that all bills have arrived
+        has_all_bills = not reply.entries or self._agreements.get(node_id).received_key == reply.sent_key
+        if has_all_bills:
             self._agreements.close_received(node_id, reply.sent_month)
-        if has_news:
-            return _Round.NEWS
-        return _Round.IDLE if reply.entries else _Round.LAST
+        if has_all_bills and not untold:
+            return _Round.LAST
+        return _Round.NEWS if has_news else _Round.IDLE
 
     def _message(self, node_id: str) -> Sync:
         """Return a message with this node's state.
 
-        The message is sent only after a read of the books, which waits until the state is committed.
+        The message is sent only once that state is committed.
         """
         month = self._agreements.running_month(node_id)
         partner = self._agreements.get(node_id)

@@ -14,6 +14,8 @@ from nodes.domain.billing.bill import BillCause
 from nodes.domain.billing.rules import credit_of
 from nodes.errors import StaleEpoch
 from nodes.features.partners import disputes, queries
+from nodes.features.partners import exchange as exchange_module
+from nodes.features.partners import totals as totals_module
 from nodes.features.partners.messages import Entry, Sync
 from nodes.responses.response import Response
 from tests.nodes.features.partners.companies import (
@@ -151,12 +153,36 @@ async def test_a_repeated_entry_ends_the_exchange(net, bill, monkeypatch):
     respond = net.nodes[B].partners.exchange.respond
 
     async def from_the_first(sender, message):
-        return await respond(sender, message.model_copy(update={"received": 0}))
+        reply = await respond(sender, message.model_copy(update={"received": 0}))
+        return reply.model_copy(update={"sent_key": "a bill that never comes"})
 
     monkeypatch.setattr(exchange, "respond", from_the_first)
     monkeypatch.setattr("nodes.features.partners.exchange._IDLE_ROUNDS_MAX", 3)
     found = await statement(net, A, B)
     assert (found["payable"], "it repeats bills" in found["notes"][0]) == (brl(bill.incl_minor, 1), True)
+
+
+async def test_a_further_bill_takes_two_messages_and_its_totals_are_compared_after_a_pause(net, monkeypatch):
+    monkeypatch.setattr("nodes.features.partners.exchange._COMPARE_S", 3_600)
+    for node in net.nodes.values():  # a pause that has begun keeps its length
+        await node.partners.exchange._comparing.stop()
+        node.partners.exchange._comparing = node.actor.supervisor.child()
+    sent = []
+    send = exchange_module.send
+
+    async def noting(ask, partner, message, *more):
+        sent.append(type(message).__name__)
+        return await send(ask, partner, message, *more)
+
+    monkeypatch.setattr(exchange_module, "send", noting)
+    monkeypatch.setattr(totals_module, "send", noting)
+    await charge(net, driver(net, "ana"), "server2.a", 1_000)
+    await until(lambda: sent.count("Totals") == 2)
+    sent.clear()
+    await charge(net, driver(net, "ana"), "server2.a", 1_000)
+    assert sent == ["Sync", "Sync"]
+    assert (await statement(net, A, B))["payable"][0]["bills"] == 2
+    assert sent[2:] == ["Sync", "Totals"]
 
 
 async def test_an_erasure_takes_the_name_out_of_a_dispute_on_both_sides(net, bill):
