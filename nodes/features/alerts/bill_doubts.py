@@ -62,8 +62,8 @@ class BillDoubts:
         doubts = list(doubts_of(self._steps, session))
         # An app's energy is limited by the time that the node has seen pass.
         lacks_energy = session.implausible_wh is not None and any(doubt.is_of_duration for doubt in doubts)
-        is_priced = tariff is not None and session.energy_wh > 0
-        if lacks_energy or (is_priced and any(could_differ(session, tariff, doubt) for doubt in doubts)):
+        may_differ = tariff and session.energy_wh and any(could_differ(session, tariff, doubt) for doubt in doubts)
+        if lacks_energy or may_differ:
             self._doubt(session, STEPPED.format(f"session {session.id}"))
 
     def _check_reserved_time(self, bill: Bill) -> None:

@@ -33,6 +33,7 @@ from tests.nodes.features.partners.companies import (
     ok,
     operator,
     reasons,
+    settled,
     statement,
     statement_bills,
 )
@@ -163,6 +164,8 @@ async def test_a_repeated_entry_ends_the_exchange(net, bill, monkeypatch):
 
 
 async def test_a_further_bill_takes_two_messages_and_its_totals_are_compared_after_a_pause(net, monkeypatch):
+    await agree(net)
+    await settled(net)
     monkeypatch.setattr("nodes.features.partners.exchange._COMPARE_S", 3_600)
     for node in net.nodes.values():  # a pause that has begun keeps its length
         await node.partners.exchange._comparing.stop()
