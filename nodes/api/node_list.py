@@ -54,7 +54,7 @@ def _node_json(node: Core, view: NodeView) -> Json:
         "ver": view.ver,
         "since_ms": view.since_ms,
         "heard_ms": view.heard_ms,
-        "stale": not node.point_index.receives_gossip or node.view.is_stale(view.node_id),
+        "stale": node.stale_peers.is_stale(view.node_id),
         "lag": _lag(view),
         "broker": None,
         **reason.json(),
@@ -62,9 +62,9 @@ def _node_json(node: Core, view: NodeView) -> Json:
 
 
 def _broker_json(node: Core) -> Json:
-    refusal = node.point_index.refusal
+    refusal = node.stale_peers.refusal
     return {
-        "connected": node.point_index.connected,
+        "connected": node.view.is_connected,
         "refused": None if refusal is None else refusal.what,
         "detail": None if refusal is None else refusal.detail,
     }

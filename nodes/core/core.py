@@ -19,6 +19,7 @@ from nodes.cluster.gossip.anti_entropy import AntiEntropy
 from nodes.cluster.gossip.publisher import GossipPublisher
 from nodes.cluster.gossip.replication import ReplicationEndpoint
 from nodes.cluster.gossip.rollback_detection import RollbackDetector
+from nodes.cluster.gossip.stale_peers import StalePeers
 from nodes.cluster.gossip.view import NodeView, View
 from nodes.cluster.gossip.watchers import Watchers
 from nodes.cluster.lease import Lease, LeasedBus, LeasedPeers
@@ -189,6 +190,7 @@ class Core:
             on_claim=events.history_doubted,
             is_foreign=self.foreign_nodes.includes,
         )
+        self.stale_peers = StalePeers(self.view, clock, self.bus)
         self.publisher: GossipPublisher | None = None
         if self.bus is not None:
             bus = self.bus if self.lease is None else LeasedBus(self.bus, self.lease)
@@ -234,7 +236,7 @@ class Core:
         config = self.config
         limits = config.limits
         clock = self.clock
-        self.point_index = PointIndex(self.actor, self.view, clock, self.bus)
+        self.point_index = PointIndex(self.actor, self.view, self.stale_peers, clock)
         self.search = PointSearch(self.actor.journal, self.point_index, clock)
         self.dispatcher = Dispatcher(
             config,
@@ -263,7 +265,7 @@ class Core:
             self.view,
             self.membership,
             self.publisher,
-            self.point_index,
+            self.stale_peers,
             self.event_stream,
             clock,
         )

@@ -391,7 +391,7 @@ class Dispatcher:
         if owner != owner_of(request.point_id):
             return response  # relayed to a partner, which it is about
         if is_problem(response, FORKED):
-            mark_forked(known, "as the node itself reports", self._clock.now_ms())
+            mark_forked(self._view, known, "as the node itself reports", self._clock.now_ms())
         elif response.version is not None:
             self._view.expect_epoch(owner, response.version[0])
         return response

@@ -7,11 +7,11 @@ from typing import TYPE_CHECKING
 from nodes.cluster.event_stream import EventStream, StreamItem
 from nodes.cluster.gossip.messages import relayed_payload
 from nodes.cluster.gossip.publisher import GossipPublisher
+from nodes.cluster.gossip.stale_peers import StalePeers
 from nodes.cluster.gossip.topics import Kind, is_watched, node_topic
 from nodes.cluster.gossip.view import NodeView, View
 from nodes.cluster.membership.membership import Membership
 from nodes.config import NodeConfig
-from nodes.core.point_search.index import PointIndex
 from nodes.errors import StoreError
 from nodes.ports import Clock, JournalEvent, Message, Receiver
 from nodes.store.journal import Journal
@@ -69,7 +69,7 @@ class NodeBusListener:
         view: View,
         membership: Membership,
         publisher: GossipPublisher | None,
-        point_index: PointIndex,
+        stale_peers: StalePeers,
         event_stream: EventStream,
         clock: Clock,
     ) -> None:
@@ -83,7 +83,7 @@ class NodeBusListener:
         self._view = view
         self._membership = membership
         self._publisher = publisher
-        self._point_index = point_index
+        self._stale_peers = stale_peers
         self._event_stream = event_stream
         self._clock = clock
 
@@ -95,17 +95,17 @@ class NodeBusListener:
     def on_connected(self) -> None:
         """Note the connection, republish this node's state, and doubt the view: messages may have been lost."""
         assert self._publisher is not None
-        self._point_index.connected = True
         self._publisher.on_connected()
         self._view.is_connected = True
         self._view.doubt_all()
+        self._stale_peers.review_all()
         self._membership.begin_meeting()
 
     def on_disconnected(self) -> None:
-        """Tell the point index, the view and the publisher that the broker is disconnected."""
+        """Tell the view and the publisher that the broker is disconnected."""
         assert self._publisher is not None
-        self._point_index.connected = False
         self._view.is_connected = False
+        self._stale_peers.review_all()
         self._publisher.on_disconnected()
 
     def on_message(self, message: Message) -> None:

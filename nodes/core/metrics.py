@@ -16,10 +16,10 @@ from nodes.cluster.event_stream import EventStream
 from nodes.cluster.gossip.anti_entropy import AntiEntropy
 from nodes.cluster.gossip.publisher import GossipPublisher
 from nodes.cluster.gossip.rollback_detection import RollbackDetector
+from nodes.cluster.gossip.stale_peers import StalePeers
 from nodes.cluster.gossip.view import View
 from nodes.cluster.peers.circuit_breaker import BreakerState, CircuitBreakerPeers
-from nodes.core.point_search.index import PointIndex
-from nodes.domain.cluster import Refused
+from nodes.domain.cluster import NodeState, Refused
 from nodes.domain.point import PointStatus
 from nodes.util.fair_queue import CallerClass, FairQueue
 from nodes.util.hooks import Hook
@@ -47,9 +47,9 @@ class _Components(Protocol):
     event_stream: EventStream
     fair_queue: FairQueue
     peers: CircuitBreakerPeers
-    point_index: PointIndex
     publisher: GossipPublisher | None
     rollback_detector: RollbackDetector
+    stale_peers: StalePeers
     view: View
     metric_sources: list[Callable[[], Iterable[Metric]]]
     count_standbys: Hook[[], int | None]
@@ -215,7 +215,7 @@ class _State(Collector):
         yield gauge(
             "recarga_broker_connected",
             "1 while the node is connected to the MQTT broker",
-            int(node.point_index.connected),
+            int(node.view.is_connected),
         )
         yield self._broker_refusals()
         yield counter("recarga_journal_commits", "Group commits, with one fsync each", journal.commits)
@@ -231,6 +231,7 @@ class _State(Collector):
         for outcome, count in sorted(node.view.counts.items()):
             gossip.add_metric([outcome], count)
         yield gossip
+        yield self._stale_seconds()
         yield from self._breakers()
         yield gauge(
             "recarga_history_forked",
@@ -260,9 +261,20 @@ class _State(Collector):
             "1 while the MQTT broker refuses the node's login, connection, subscription or some of its messages",
             labels=["what"],
         )
-        refusal = self._node.point_index.refusal
+        refusal = self._node.stale_peers.refusal
         for what in Refused:
             family.add_metric([what], int(refusal is not None and refusal.what is what))
+        return family
+
+    def _stale_seconds(self) -> Metric:
+        family = GaugeMetricFamily(
+            "recarga_peer_stale_seconds",
+            "Time for which this node has shown a peer's points as stale; 0 while the points are current",
+            labels=["peer"],
+        )
+        for peer in self._node.view.nodes.values():
+            if peer.state is not NodeState.REMOVED:
+                family.add_metric([peer.node_id], self._node.stale_peers.stale_for_s(peer.node_id))
         return family
 
     def _breakers(self) -> Iterable[Metric]:

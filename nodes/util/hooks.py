@@ -17,7 +17,7 @@ class Observers[**P](list[Callable[P, object]]):
 
     def __call__(self, *args: P.args, **kwargs: P.kwargs) -> None:
         """Call every callback with the event's arguments."""
-        for callback in self:
+        for callback in self[:]:  # a callback may remove itself
             callback(*args, **kwargs)
 
 

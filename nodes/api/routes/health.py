@@ -29,7 +29,7 @@ def health_router(handler: RequestHandler) -> APIRouter:
             "status": status,
             "node": node.id,
             "epoch": node.actor.epoch,
-            "broker_connected": node.point_index.connected,
+            "broker_connected": node.view.is_connected,
         }
         if node.is_area_loaded() is not None:
             body["is_large"] = True

@@ -6,6 +6,7 @@ from collections.abc import Sequence
 
 from nodes.domain.cluster import Refused
 from nodes.ports import BrokerRefusal, Message
+from nodes.util.hooks import Observers
 
 _ECHO_S = 10.0
 """Time for an own message to come back: twice the time allowed for the broker's acknowledgement."""
@@ -41,6 +42,8 @@ class RefusalTracker:
     def __init__(self, broker: str) -> None:
         self.broker = broker
         """The name of the broker in the log; in a cluster, the name of the member in use."""
+        self.on_change: Observers[[]] = Observers()
+        """Called whenever ``refusal`` may have changed."""
         self._refusal: BrokerRefusal | None = None
         """The refusal seen on the present connection."""
         self._refused_by = broker
@@ -73,6 +76,7 @@ class RefusalTracker:
         if misfit is not None and misfit != self._misfit:
             self._log_refusal(misfit)
         self._misfit = misfit
+        self.on_change()
 
     def on_ended_early(self, unconfirmed: Message | None) -> None:
         """Count a connection that ended soon after the login.
@@ -84,6 +88,7 @@ class RefusalTracker:
             moment = "soon after each login" if unconfirmed is None else f"while the node sends {unconfirmed.topic}"
             self._hanging_up = BrokerRefusal(Refused.CONNECTION, f"the broker closes it {moment}")
             self._log_refusal(self._hanging_up)
+            self.on_change()
 
     def on_stable(self) -> None:
         """Note that the connection has lasted long enough to count as working."""
@@ -91,6 +96,7 @@ class RefusalTracker:
             _log.warning("broker %s: the connection works now", self.broker)
         self._hang_ups = 0
         self._hanging_up = None
+        self.on_change()
 
     def on_started(self, subscriptions: Sequence[str]) -> None:
         """Record the topic filters to which the client will subscribe."""
@@ -110,6 +116,7 @@ class RefusalTracker:
         """
         if self.broker == self._refused_by:  # another member's absence doesn't mend a wrong password
             self._refusal = None
+            self.on_change()
         if is_lasting and not isinstance(self._logged, str):
             self._logged = reason
             _log.warning("broker %s: no connection, trying again: %s", self.broker, reason)
@@ -158,6 +165,7 @@ class RefusalTracker:
     def _refuse(self, what: Refused, detail: str) -> None:
         self._refusal = BrokerRefusal(what, detail)
         self._refused_by = self.broker
+        self.on_change()
         if self._refusal != self._logged:
             self._logged = self._refusal
             self._log_refusal(self._refusal)
@@ -170,3 +178,4 @@ class RefusalTracker:
             _log.warning("broker %s: the connection works now", self.broker)
         self._refusal = None
         self._logged = None
+        self.on_change()

@@ -4,7 +4,7 @@ import asyncio
 import logging
 import ssl
 from collections import deque
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from contextlib import suppress
 from functools import partial
 
@@ -87,6 +87,10 @@ class MqttBus:
     def refusal(self) -> BrokerRefusal | None:
         """The broker's current refusal, or None if no refusal is known."""
         return self._refusals.refusal
+
+    def watch_refusals(self, callback: Callable[[], None]) -> None:
+        """Call back whenever ``refusal`` may have changed."""
+        self._refusals.on_change.add(callback)
 
     async def start(self, listener: BusListener, subscriptions: Sequence[str]) -> None:
         """Start the task that connects, subscribes and reconnects. Doesn't wait for the broker."""

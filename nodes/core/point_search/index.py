@@ -9,16 +9,17 @@ import orjson
 from pydantic import Field
 
 from nodes.actors.node_actor import NodeActor
+from nodes.cluster.gossip.stale_peers import StalePeers
 from nodes.cluster.gossip.view import PointView, View
 from nodes.core.point_search.places import Coordinates, Near, Places
 from nodes.core.point_search.text_search import TEXT_CHARS_MAX, PointTexts
 from nodes.domain.calendar import Window
-from nodes.domain.cluster import NodeState, Refused
+from nodes.domain.cluster import NodeState
 from nodes.domain.frozen import statically_frozen
 from nodes.domain.ids import owner_of
 from nodes.domain.json_object import Json
 from nodes.domain.point import Connector, Point, PointStatus
-from nodes.ports import BrokerRefusal, Clock, ReportsRefusals
+from nodes.ports import Clock
 from nodes.responses.problems import AREA_MISSING, problem
 from nodes.responses.record_json import point_json
 from nodes.responses.response import Response, Timing
@@ -51,10 +52,8 @@ class Filters:
 class PointIndex:
     """All known points, indexed by id and by place: own points in the present state, other points as in the view."""
 
-    def __init__(self, node_actor: NodeActor, view: View, clock: Clock, bus: object = None) -> None:
-        self.connected = False
-        """Whether this node is connected to the broker."""
-        self._bus = bus if isinstance(bus, ReportsRefusals) else None
+    def __init__(self, node_actor: NodeActor, view: View, stale_peers: StalePeers, clock: Clock) -> None:
+        self._is_stale = stale_peers.is_stale
         self._node_actor = node_actor
         self._view = view
         self._clock = clock
@@ -176,21 +175,6 @@ class PointIndex:
         if (owner := self._view.nodes.get(node)) is not None and owner.shown[0] in _GONE:
             item["status"] = PointStatus.UNKNOWN
         return item
-
-    @property
-    def refusal(self) -> BrokerRefusal | None:
-        """The broker's present refusal, if any."""
-        return None if self._bus is None else self._bus.refusal
-
-    @property
-    def receives_gossip(self) -> bool:
-        """Whether gossip reaches this node; if not, the other nodes' points are stale."""
-        refusal = self.refusal
-        # A limit of size drops only some messages, and the digests show which views lack them.
-        return self.connected and (refusal is None or refusal.what is Refused.SIZE)
-
-    def _is_stale(self, node_id: str) -> bool:
-        return not self.receives_gossip or self._view.is_stale(node_id)
 
     def _by_id(self, filters: Filters, after: str) -> Iterator[str]:
         """Yield the ids after ``after`` in order, limited to the requested nodes."""

@@ -36,7 +36,7 @@ class AlertsFeature(AlertMonitor, Feature):
     ) -> None:
         core.condition_sources.append(partial(cut_off_conditions, core.membership))
         if core.bus is not None:
-            core.condition_sources.append(BrokerConditions(core.config, core.point_index))
+            core.condition_sources.append(BrokerConditions(core.config, core.view, core.stale_peers))
         conditions = Conditions(
             core.actor,
             stations,

@@ -7,6 +7,7 @@ from nodes.actors.admission import ALL_LINES
 from nodes.cluster.gossip.view import NodeView
 from nodes.core.core import Core
 from nodes.domain.cluster import NodeState
+from nodes.features.load_tests.versions import VersionLog, Versions
 
 _PERIODS_MAX = 16
 """Number of periods that are kept, so that several load tests can read a node side by side."""
@@ -37,6 +38,8 @@ class Period:
     mailboxes: dict[str, int]
     """The greatest length of each mailbox that was used, by the id of the point."""
     changes: list[MemberChange]
+    began_s: float | None = None
+    """The beginning of the period, on the process's own clock. Nodes of 0.15.0 don't give the beginning."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -47,29 +50,41 @@ class Activity:
     now_s: float
     """The time of the reading, on the process's own clock."""
     periods: list[Period]
+    versions: Versions | None = None
+    """The spread of changes, if the reader has asked for it. Nodes of 0.15.0 keep no such record."""
 
 
 class ActivityLog:
     """Collects a node's activity in periods. Each reading ends a period."""
 
     def __init__(self, core: Core) -> None:
+        self.versions = VersionLog(core)
         self._core = core
+        self._began_s = core.clock.monotonic_s()
         self._number = core.actor.epoch * _PERIODS_PER_EPOCH
         self._periods: deque[Period] = deque(maxlen=_PERIODS_MAX)
         self._changes: deque[MemberChange] = deque(maxlen=_CHANGES_MAX)
         core.events.member_changed.add(self._on_member_changed)
 
-    def read(self, after: int) -> Activity:
-        """End the present period, and return that period and the others whose number is above ``after``."""
+    def read(self, after: int, versions_after: int | None = None) -> Activity:
+        """End the present period, and return that period and the others whose number is above ``after``.
+
+        With ``versions_after``, also read the log of versions from that cursor.
+        """
         core = self._core
         self._number += 1
         lines = core.admission.peaks.take()
         admission = lines.pop(ALL_LINES, 0)
-        latest = Period(self._number, admission, lines, core.actor.mailbox_peaks.take(), list(self._changes))
+        mailboxes = core.actor.mailbox_peaks.take()
+        latest = Period(self._number, admission, lines, mailboxes, list(self._changes), self._began_s)
         self._changes.clear()
+        self._began_s = core.clock.monotonic_s()
         unseen = [period for period in self._periods if period.number > after]
-        self._periods.append(latest)
-        return Activity(core.actor.epoch, core.clock.monotonic_s(), [*unseen, latest])
+        # After a pause, a node answers many abandoned readings at once. Their empty periods must displace no other period.
+        if admission or mailboxes or latest.changes:
+            self._periods.append(latest)
+        versions = None if versions_after is None else self.versions.read(versions_after)
+        return Activity(core.actor.epoch, self._began_s, [*unseen, latest], versions)
 
     def _on_member_changed(self, node: NodeView) -> None:
         self._changes.append(MemberChange(self._core.clock.monotonic_s(), node.node_id, node.state))

@@ -54,7 +54,7 @@ def load_tests_router(handler: RequestHandler, activity: ActivityLog) -> APIRout
     @api.get(
         "/load-tests/activity",
         "getActivity",
-        "Read how long the queues got, and what became of peers",
+        "Read how long the queues got, what became of peers, and how changes spread",
         OPERATORS,
         Activity,
         is_forwarded=False,
@@ -63,11 +63,15 @@ def load_tests_router(handler: RequestHandler, activity: ActivityLog) -> APIRout
     async def get_activity(
         http: HttpRequest,
         after: Annotated[int, Query(ge=0, description="the number of the last period that the caller has read")] = 0,
+        versions_after: Annotated[
+            int | None,
+            Query(ge=0, description="the `cursor` of the last versions that the caller has read; 0 to begin"),
+        ] = None,
     ) -> HttpResponse:
-        """Each request ends a period. A load test calls this operation once in each step of its charts."""
+        """Each request ends a period. A load test calls this operation about once a second."""
 
         async def respond() -> Response:
-            return ok(activity.read(after))
+            return ok(activity.read(after, versions_after))
 
         return await handler.respond_at(http, None, respond, ignores_lock=True)
 

@@ -323,7 +323,7 @@ def suspicion_never_ends(_original: Any, _members: Members, now: Now) -> None:
     del now
 
 
-@planted_bug("nodes.cluster.gossip.view:View.is_stale", "P7", budget_seeds=60, scenario=("crash",))
+@planted_bug("nodes.cluster.gossip.view:View.may_be_outdated", "P7", budget_seeds=60, scenario=("crash",))
 def dead_owner_not_stale(original: Callable[..., bool], view: View, node_id: str) -> bool:
     """The points of a node that was declared dead aren't marked as stale. Reported as ``dead-vouched-for``."""
     from nodes.domain.cluster import NodeState

@@ -46,7 +46,7 @@ async def test_a_message_about_anothers_points_is_refused_and_counted(tmp_path: 
     async with network(tmp_path, "server1", "server2", broker=broker.url) as net:
         server1 = net.nodes["server1"]
         async with asyncio.timeout(SOON_S):
-            while "server2.a" not in server1.view.points or not server1.point_index.connected:
+            while "server2.a" not in server1.view.points or not server1.view.is_connected:
                 await asyncio.sleep(0.05)
         point = (await net.caller().get("/v1/points/server2.a?fresh=true")).body
         there = {name: value for name, value in point.items() if name in ("price_per_kwh_minor", "witness", "name")}
@@ -102,7 +102,7 @@ async def test_nobodys_token_is_shown_to_whom_gossip_names(tmp_path: Path, broke
     async with strange_owner(hang) as eve, network(tmp_path, broker=broker.url) as net:
         server1 = net.nodes["server1"]
         async with asyncio.timeout(SOON_S):
-            while not server1.point_index.connected:
+            while not server1.view.is_connected:
                 await asyncio.sleep(0.05)
         point = (await net.caller().get("/v1/points/server1.a")).body
         birth = encode_event(

@@ -133,12 +133,12 @@ async def test_missing_data_is_asked_for_after_one_round() -> None:
     """It may only be late."""
     async with Reader(Owner(dict(POINTS))) as reader:
         reader.digest()
-        assert reader.view.is_stale("server2")
+        assert reader.view.may_be_outdated("server2")
         await reader.clock.advance(1)
         assert reader.owner.asked == []
         await reader.clock.advance(ROUND_S)
         assert reader.versions() == POINTS
-        assert not reader.view.is_stale("server2")
+        assert not reader.view.may_be_outdated("server2")
 
 
 async def test_nothing_is_asked_while_the_view_agrees() -> None:
@@ -226,7 +226,7 @@ async def test_forged_data_is_corrected_by_the_owner() -> None:
         assert reader.versions() == {"server2.a": (1, 3)}
         node = reader.view.nodes["server2"]
         assert (node.state, node.epoch, node.life, node.ver) == (NodeState.ALIVE, 1, 1, 9)
-        assert not reader.view.is_stale("server2")
+        assert not reader.view.may_be_outdated("server2")
 
 
 async def test_a_version_with_two_contents_is_decided_by_the_owner() -> None:
@@ -235,10 +235,10 @@ async def test_a_version_with_two_contents_is_decided_by_the_owner() -> None:
     async with Reader(owner) as reader:
         reader.hear(availability("server2.a", seq=3, price_per_kwh_minor=1))
         reader.hear(availability("server2.a", seq=3))
-        assert reader.view.is_stale("server2")
+        assert reader.view.may_be_outdated("server2")
         await reader.clock.advance(ROUND_S)
         assert reader.view.points["server2.a"].data.price_per_kwh_minor == 100
-        assert not reader.view.is_stale("server2")
+        assert not reader.view.may_be_outdated("server2")
 
 
 @pytest.mark.parametrize(
@@ -312,7 +312,7 @@ async def test_a_forged_epoch_is_corrected_by_the_node() -> None:
         await reader.clock.advance(ROUND_S)
         assert reader.view.nodes["server2"].born_epoch == 1
         reader.digest(ver=10)
-        assert reader.view.is_stale("server2"), "the digest of another version was not heard"
+        assert reader.view.may_be_outdated("server2"), "the digest of another version was not heard"
 
 
 async def test_a_node_that_reports_itself_as_forked_is_marked_so() -> None:

@@ -68,7 +68,7 @@ async def test_a_refused_login(broker: Any, tmp_path: Path, caplog: pytest.LogCa
         known = KnownNode.read((await client.get("/v1/nodes")).body["items"][0])
         assert Localizer("en").reason(known) == "the message broker refuses its login (not authorized)"
         del broker._authenticate
-        await until(lambda: client.node.point_index.connected)
+        await until(lambda: client.node.view.is_connected)
         assert await shown(client) == (FINE, [])
     refused, over = warnings(caplog)
     assert (broker_refusals.__name__, logging.ERROR, refused) in caplog.record_tuples
@@ -94,9 +94,9 @@ async def test_a_refused_subscription(broker: Any, tmp_path: Path, caplog: pytes
         await until(lambda: len(attempts) > 1 and "recarga/recarga/server1/birth" in broker.retained_messages)
         state = {"connected": True, "refused": "subscription", "detail": "recarga/recarga/+/digest"}
         assert await shown(client) == (state, ["subscription"])
-        assert not client.node.point_index.receives_gossip
+        assert not client.node.stale_peers.receives_gossip
         del broker.add_subscription
-        await until(lambda: client.node.point_index.receives_gossip)
+        await until(lambda: client.node.stale_peers.receives_gossip)
         assert await shown(client) == (FINE, [])
     assert len(warnings(caplog)) == 2
 
@@ -115,11 +115,11 @@ async def test_an_access_list_of_mosquitto_that_forbids_everything(
     await mosquitto.start()
     try:
         async with running_node(tmp_path, limits=LIMITS, broker=mosquitto.url) as client:
-            await until(lambda: client.node.point_index.refusal)
+            await until(lambda: client.node.stale_peers.refusal)
             assert (await shown(client))[1] == ["messages"]
             acl.write_text("topic readwrite #\n")
             mosquitto._signal(signal.SIGHUP)
-            await until(lambda: client.node.point_index.receives_gossip)
+            await until(lambda: client.node.stale_peers.receives_gossip)
             assert await shown(client) == (FINE, [])
     finally:
         await mosquitto.stop()

@@ -13,6 +13,7 @@ from hypothesis import strategies as st
 
 from nodes.actors.node_actor import NodeActor
 from nodes.cluster.gossip.replication_responses import PointsHash
+from nodes.cluster.gossip.stale_peers import StalePeers
 from nodes.cluster.gossip.view import View
 from nodes.config import NodeConfig
 from nodes.core.point_search.index import Filters, PointIndex
@@ -205,10 +206,10 @@ def test_a_digest_may_arrive_before_the_birth_and_an_older_one_is_ignored() -> N
     assert hear(seen, digest("old", epoch=4, ver=8)) == "stale"
     assert hear(seen, birth(epoch=5)) == "news"
     seen.nodes[NODE].state = NodeState.ALIVE
-    assert seen.is_stale(NODE), "it has version 8 of the point and this view has 3"
+    assert seen.may_be_outdated(NODE), "it has version 8 of the point and this view has 3"
     assert hear(seen, digest(truth.text, epoch=5, ver=9)) == "repeated"
     assert hear(seen, availability(POINT, epoch=5, seq=8)) == "news"
-    assert not seen.is_stale(NODE)
+    assert not seen.may_be_outdated(NODE)
 
 
 async def test_points_can_be_listed_after_any_message() -> None:
@@ -231,7 +232,8 @@ async def test_points_can_be_listed_after_any_message() -> None:
         for value in values:
             seen = view()
             seen.hear(changed(lawful()["availability"], place, value), OWN, NOW)
-            items, _ = PointIndex(node_actor, seen, ManualClock(NOW)).page(Filters(), "", 10)
+            clock = ManualClock(NOW)
+            items, _ = PointIndex(node_actor, seen, StalePeers(seen, clock), clock).page(Filters(), "", 10)
             assert orjson.dumps(items)
 
 

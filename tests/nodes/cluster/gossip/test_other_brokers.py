@@ -59,7 +59,7 @@ async def test_changes_arrive_by_gossip_where_dots_become_slashes(gate, tmp_path
         await has_subscribed(vale)
         await ok(hill, "POST", "/v1/points", POINT)
         await until(lambda: "hill.quay" in vale.node.view.points)
-        assert vale.node.point_index.refusal is None
+        assert vale.node.stale_peers.refusal is None
 
 
 @pytest.mark.parametrize(
@@ -76,15 +76,15 @@ async def test_a_broker_that_does_not_fit_opens_an_alert_until_it_is_mended(
     gate.rule = rule
     limits = replace(ONLY_GOSSIP, alert_check_s=0.02)
     async with running_node(tmp_path, limits=limits, broker=gate.url) as client:
-        index = client.node.point_index
-        await until(lambda: index.connected and client.node.alerts._alerts)
+        peers = client.node.stale_peers
+        await until(lambda: client.node.view.is_connected and client.node.alerts._alerts)
         (alert,) = (await ok(client, "GET", "/v1/alerts"))["items"]
         assert alert["kind"] == "broker_failing"
         assert f"refuses {cause}" in alert["text"]
-        assert index.receives_gossip == (what == "size")
+        assert peers.receives_gossip == (what == "size")
         gate.rule = lambda _type, body: body
         gate.hang_up()
-        await until(lambda: index.connected and index.refusal is None)
+        await until(lambda: client.node.view.is_connected and peers.refusal is None)
 
 
 async def test_a_limit_that_is_raised_without_a_restart_ends_the_refusal(gate, tmp_path, monkeypatch):
@@ -92,18 +92,18 @@ async def test_a_limit_that_is_raised_without_a_restart_ends_the_refusal(gate, t
     monkeypatch.setattr(mqtt, "_RECHECK_S", 0.05)
     gate.rule = limit_size
     async with running_node(tmp_path, limits=ONLY_GOSSIP, broker=gate.url) as client:
-        index = client.node.point_index
-        await until(lambda: index.connected and index.refusal)
+        peers = client.node.stale_peers
+        await until(lambda: client.node.view.is_connected and peers.refusal)
         gate.rule = lambda _type, body: body
-        await until(lambda: index.refusal is None)
+        await until(lambda: peers.refusal is None)
         assert client.node.bus.connects == 1
 
 
 async def test_a_broker_that_hangs_up_on_a_missing_right_is_reported_with_the_topic(gate, tmp_path):
     gate.rule = lambda kind, body: None if kind == PUBLISH and text_at(body).startswith(b"pontos/") else body
     async with running_node(tmp_path, limits=Limits(broker_retry_ms=(10, 60_000)), broker=gate.url) as client:
-        await until(lambda: client.node.point_index.refusal)
-        refusal = client.node.point_index.refusal
+        await until(lambda: client.node.stale_peers.refusal)
+        refusal = client.node.stale_peers.refusal
     assert refusal.what == "connection"
     assert "while the node sends recarga/recarga/server1/birth" in refusal.detail
 
@@ -111,12 +111,12 @@ async def test_a_broker_that_hangs_up_on_a_missing_right_is_reported_with_the_to
 async def test_an_access_list_without_the_checks_topics_is_no_refusal(gate, tmp_path):
     gate.rule = lambda kind, body: None if kind == SUBSCRIBE and b"/check" in body else body
     async with running_node(tmp_path, limits=ONLY_GOSSIP, broker=gate.url) as client:
-        await until(lambda: client.node.point_index.receives_gossip)
+        await until(lambda: client.node.stale_peers.receives_gossip)
 
 
 async def test_an_unreachable_broker_opens_an_alert_after_five_minutes(tmp_path):
     async with running_node(tmp_path, broker=f"mqtt://127.0.0.1:{free_port()}") as client:
-        conditions = BrokerConditions(client.node.config, client.node.point_index)
+        conditions = BrokerConditions(client.node.config, client.node.view, client.node.stale_peers)
         assert [len(list(conditions(now_ms))) for now_ms in (1, 300_000, 300_001)] == [0, 0, 1]
 
 
@@ -152,12 +152,12 @@ async def test_a_node_moves_to_the_next_member_with_its_fixed_client_id(gate, tm
             )
         urls = f"mqtt://127.0.0.1:{free_port()} {gate.url} {second.url}"
         async with running_node(tmp_path, limits=ONLY_GOSSIP, broker=urls, broker_client_id="thing-7") as client:
-            await until(lambda: client.node.point_index.connected)
+            await until(lambda: client.node.view.is_connected)
             # The id with a c looks for another process of this node, at every member.
             assert (set(logins["first"]), logins["second"]) == ({b"thing-7", b"thing-7c"}, [b"thing-7c"])
             logins["second"].clear()
             gate.hang_up()
-            await until(lambda: logins["second"] and client.node.point_index.connected)
+            await until(lambda: logins["second"] and client.node.view.is_connected)
             assert len(logins["second"]) == 2, "the second member is checked as well"
 
 
@@ -176,8 +176,8 @@ async def test_a_broker_that_refuses_the_retained_last_will_is_reported(gate, tm
     will_retain = 0x20
     gate.rule = lambda kind, body: None if kind == CONNECT and body[7] & will_retain else body
     async with running_node(tmp_path, limits=Limits(broker_retry_ms=(10, 60_000)), broker=gate.url) as client:
-        await until(lambda: client.node.point_index.refusal)
-        assert client.node.point_index.refusal.what == "connection"
+        await until(lambda: client.node.stale_peers.refusal)
+        assert client.node.stale_peers.refusal.what == "connection"
 
 
 def test_a_refused_login_stays_while_another_member_is_down():
@@ -213,7 +213,7 @@ async def test_a_broker_that_demands_a_client_certificate(tmp_path, monkeypatch)
         assert without[-1].outcome is Outcome.FAILED
         files = {"broker_cert": tmp_path / "server1" / "cert.pem", "broker_key": tmp_path / "server1" / "key.pem"}
         async with running_node(tmp_path, broker=broker.url, **files) as client:
-            await until(lambda: client.node.point_index.receives_gossip)
+            await until(lambda: client.node.stale_peers.receives_gossip)
     finally:
         await broker.stop()
 

@@ -30,7 +30,7 @@ async def test_a_busy_owner_on_another_broker_is_followed_by_pings_and_shown_as_
         running_node(tmp_path, "hill", limits=ALWAYS_BUSY, broker=first.url) as hill,
         running_node(tmp_path, "vale", limits=QUICK, broker=second.url, peers={"hill": hill.node.url}) as vale,
     ):
-        await until(lambda: hill.node.point_index.connected and vale.node.point_index.connected)
+        await until(lambda: hill.node.view.is_connected and vale.node.view.is_connected)
         await ok(hill, "POST", "/v1/points", POINT)
         for name in ("Pier", "Dock"):
             await ok(hill, "PATCH", "/v1/points/hill.quay", {"name": name})
@@ -51,7 +51,7 @@ async def test_a_view_is_fresh_again_when_an_idle_owners_gossip_gets_through(tmp
     ):
         await ok(hill, "POST", "/v1/points", POINT)
         await until(lambda: shown(vale).get("stale") is False)
-        await until(lambda: is_quiet(hill.node.publisher) and hill.node.point_index.connected)
+        await until(lambda: is_quiet(hill.node.publisher) and hill.node.view.is_connected)
         await until(lambda: not vale.node.view.needs_sync(vale.node.view.nodes["hill"]))
         gate.rule = misdirect
         await ok(hill, "PATCH", "/v1/points/hill.quay", {"name": "Pier"})

@@ -225,16 +225,16 @@ def test_a_digest_reveals_missing_points() -> None:
     seen = view()
     met(seen)
     hear(seen, availability("server2.a", seq=1))
-    assert not seen.is_stale("server2")
+    assert not seen.may_be_outdated("server2")
     truth = PointsHash()
     truth.set("server2.a", (1, 1))
     truth.set("server2.b", (1, 4))
     digest = {"points_hash": truth.text}
     hear(seen, event("recarga/recarga/server2/digest", digest, subject="server2", ver=9))
-    assert seen.is_stale("server2")
+    assert seen.may_be_outdated("server2")
     assert seen.nodes["server2"].behind_ms == NOW
     hear(seen, availability("server2.b", seq=4))
-    assert not seen.is_stale("server2")
+    assert not seen.may_be_outdated("server2")
     assert seen.nodes["server2"].behind_ms == 0
 
 
@@ -255,7 +255,7 @@ def test_one_message_updates_many_points() -> None:
         "server2.b": (1, 3),
         "server2.c": (1, 1),
     }
-    assert not seen.is_stale("server2")
+    assert not seen.may_be_outdated("server2")
     assert seen.nodes["server2"].ver == 7
     assert hear(seen, points(late_a, b, c, points_hash=truth.text, ver=7)) == "repeated"
     assert hear(seen, availability("server2.b", seq=3, as_of_ms=NOW + 9)) == "news", "the public message that follows"
@@ -267,7 +267,7 @@ def test_one_message_updates_many_points() -> None:
 def test_points_of_an_unknown_node_are_stale() -> None:
     seen = view()
     hear(seen, availability())
-    assert seen.is_stale("server2")
+    assert seen.may_be_outdated("server2")
 
 
 @given(st.lists(st.tuples(st.sampled_from("abcd"), st.integers(1, 5)), max_size=20))
@@ -306,7 +306,7 @@ def test_a_view_is_stale_exactly_if_a_later_state_shows_a_loss(changes, has_hash
         message = availability(f"server2.{slug}", seq=seq)
         members = orjson.loads(message.payload) | ({"pointshash": published.text} if has_hashes else {})
         hear(seen, Message(message.topic, orjson.dumps(members)))
-        assert seen.is_stale("server2") == (bool(lacking) or not has_hashes)
+        assert seen.may_be_outdated("server2") == (bool(lacking) or not has_hashes)
 
 
 @pytest.mark.parametrize(
@@ -322,7 +322,7 @@ def test_a_state_with_a_hash_overrides_no_later_ping_and_no_doubt(ver: int, is_d
     published.set("server2.a", (1, 1))
     members = orjson.loads(availability().payload) | {"pointshash": published.text, "ver": ver}
     hear(seen, Message(availability().topic, orjson.dumps(members)))
-    assert seen.is_stale("server2") == is_stale
+    assert seen.may_be_outdated("server2") == is_stale
 
 
 def test_the_hash_of_an_empty_feed_to_a_former_process_does_not_complete_the_view() -> None:

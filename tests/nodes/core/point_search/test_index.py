@@ -9,6 +9,7 @@ from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
 from nodes.actors.node_actor import NodeActor
+from nodes.cluster.gossip.stale_peers import StalePeers
 from nodes.cluster.gossip.view import View
 from nodes.config import Limits, NodeConfig
 from nodes.core.point_search.index import Filters, Near, PointIndex
@@ -44,8 +45,8 @@ class Bench:
             supervisor=Supervisor(),
         )
         self.view = View("server1", "recarga", Limits())
-        self.point_index = PointIndex(self.actor, self.view, self.clock)
-        self.point_index.connected = True
+        self.point_index = PointIndex(self.actor, self.view, StalePeers(self.view, self.clock), self.clock)
+        self.view.is_connected = True
 
     async def own(self, slug: str, *more: Any, **change: Any) -> None:
         for action in (CreatePoint(replace(SPEC, **change)), *more):
@@ -175,9 +176,9 @@ async def test_foreign_points_say_when_they_are_stale_and_why(bench: Bench) -> N
         return item["stale"], item["status"]
 
     assert told() == (False, "AVAILABLE")
-    bench.point_index.connected = False
+    bench.view.is_connected = False
     assert told() == (True, "AVAILABLE")
-    bench.point_index.connected = True
+    bench.view.is_connected = True
     bench.become("server2", NodeState.SUSPECT)
     assert told() == (True, "AVAILABLE")
     for gone in (NodeState.DEAD, NodeState.LEFT):

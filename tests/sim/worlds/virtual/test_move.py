@@ -301,7 +301,7 @@ async def test_a_node_can_move_twice_while_gossip_is_forged(small: SmallWorld) -
     assert (host.machine, running(host).actor.epoch) == ("server1~3", 3)
     others = [running(small.world.hosts[node_id]) for node_id in (A, B, C)]
     await until(lambda: all(node.view.nodes[MOVER].url == host.url for node in others), within_s=120)
-    await until(lambda: not any(node.view.is_stale(MOVER) for node in others), within_s=120)
+    await until(lambda: not any(node.view.may_be_outdated(MOVER) for node in others), within_s=120)
     assert (await ask(small, B, wish(small, 5))).status == 201
 
 

@@ -92,7 +92,7 @@ def test_a_node_on_an_old_backup_refuses_requests_until_the_right_database_is_ba
         assert len(point.reservations) == 3, "what was acknowledged is there again"
         await until(lambda: known.shown[0] is NodeState.ALIVE)
         assert (await ask(small, other, owner, 5)).status == 201
-        assert not running(other).view.is_stale(owner.id)
+        assert not running(other).view.may_be_outdated(owner.id)
 
     played(tmp_path, body)
     assert [record.levelname for record in caplog.records if "outdated copy" in record.message] == ["CRITICAL"]
