@@ -50,8 +50,7 @@ class ContainerFaults:
         self._active.append(fault)
         for host in filter(self._is_hit, self._hosts):
             self._ledger.note(self._hosts[host])
-        await self._change(fault)
-        await hold()
+        await self._begin_and_hold(fault, hold)
         self._active.remove(fault)
         await self._change(fault)
         self._forget_mended()
@@ -69,10 +68,28 @@ class ContainerFaults:
         """Wait until all nodes that were killed or paused answer again. Raises ``DockerError``."""
         await gather_all(self._wait_until_ready(host) for host in self._disturbed if host in self._urls)
 
-    async def _change(self, fault: Fault) -> None:
+    async def _begin_and_hold(self, fault: Fault, hold: Callable[[], Awaitable[None]]) -> None:
+        """Start ``hold`` with the command that breaks the host. Docker returns only long after the effect."""
+        takes_effect = asyncio.Event()
+
+        async def hold_from_effect() -> None:
+            await takes_effect.wait()
+            await hold()
+
+        holding = asyncio.create_task(hold_from_effect())
+        try:
+            await self._change(fault, takes_effect.set)
+            takes_effect.set()  # another fault may have broken the host already
+            await holding
+        finally:
+            holding.cancel()
+
+    async def _change(self, fault: Fault, on_effect: Callable[[], None] = lambda: None) -> None:
         """Apply the beginning or end of a fault. A cancelled caller leaves no change half done."""
-        is_partition = isinstance(fault, Partition)
-        change = asyncio.create_task(self._rearrange_networks() if is_partition else self._set_state(_victim(fault)))
+        if isinstance(fault, Partition):
+            change = asyncio.create_task(self._rearrange_networks(on_effect))
+        else:
+            change = asyncio.create_task(self._set_state(_victim(fault), on_effect))
         self._changes.add(change)
         change.add_done_callback(self._changes.discard)
         await asyncio.shield(change)
@@ -95,7 +112,7 @@ class ContainerFaults:
             return "exited"
         return "paused" if kinds else "running"
 
-    async def _set_state(self, host: str) -> None:
+    async def _set_state(self, host: str, on_effect: Callable[[], None] = lambda: None) -> None:
         """Kill, start, pause or resume a container, until it has the state that the active faults demand."""
         container_id = self._hosts[host].id
         self._disturbed.add(host)
@@ -104,6 +121,7 @@ class ContainerFaults:
             (container,) = await inspected(container_id)
             if container.state == wanted:
                 return
+            on_effect()
             if wanted == "exited":
                 await docker("kill", container_id)
                 return
@@ -114,7 +132,7 @@ class ContainerFaults:
             if wanted == "paused":
                 await docker("pause", container_id)
 
-    async def _rearrange_networks(self) -> None:
+    async def _rearrange_networks(self, on_effect: Callable[[], None] = lambda: None) -> None:
         """Move each container to the network of the hosts that it may reach in all active partitions."""
         async with self._network_lock:
             partitions = [fault for fault in self._active if isinstance(fault, Partition)]
@@ -123,6 +141,7 @@ class ContainerFaults:
                 if any(partition.cuts(VEHICLES, host) for partition in partitions):
                     islands[host] = await self._network_of(tuple(partition.group_of(host) for partition in partitions))
             moving = [host for host in self._hosts if islands.get(host) != self._islands.get(host)]
+            on_effect()
             await gather_all(self._move(host, islands.get(host)) for host in moving)
 
     async def _network_of(self, side: _Side) -> str:
