@@ -4,15 +4,17 @@ from collections import defaultdict
 from collections.abc import Iterator
 from dataclasses import dataclass
 from heapq import nlargest
-from itertools import groupby
-from math import ceil, inf
+from math import ceil
 
 from sim.measure.columns import Operations, Outcome
 from sim.measure.node_record import NodeRecord, Suspicion
-from sim.measure.staleness import Staleness
+from sim.measure.propagation.figures import oldest_missing_ms
+from sim.measure.propagation.lags import Propagation
 
 MAILBOXES_MAX = 5
 _FULL = "point-busy"
+_SUSPICION_S_MIN = 1
+"""Shortest suspicion that is shown, and the most by which the times of one row's observers differ."""
 
 
 @dataclass(slots=True)
@@ -36,7 +38,7 @@ class MailboxFigures:
 
 @dataclass(slots=True)
 class SharedSuspicion:
-    """A period in which at least one of the observers saw a node in one state other than alive."""
+    """A period in which all the observers saw a node in one state other than alive."""
 
     node: str
     state: str
@@ -56,20 +58,20 @@ class Actors:
     suspicions: list[SharedSuspicion]
     """The suspicions in the order of their beginning."""
     stalest_ms: dict[str, list[float | None]]
-    """The stalest view that each node showed in each step; None if no view was read there."""
+    """The age of each node's oldest missing change in each step; None in a hole of the node's record."""
 
 
 def actors(
-    operations: Operations, record: NodeRecord, views: Staleness, start_ms: int, load_s: float, step_s: float
+    operations: Operations, record: NodeRecord, propagation: Propagation, load_s: float, step_s: float
 ) -> Actors:
-    """Return the figures of a load that began at the scenario's ``start_ms``, and lasted ``load_s``."""
+    """Return the figures of a load that lasted ``load_s``."""
     mailboxes = _busiest_mailboxes(operations, load_s)
     if any(record.mailboxes):
         for mailbox in mailboxes:
             mailbox.longest_line = max(step.get(mailbox.point, 0) for step in record.lines)
             mailbox.greatest_length = max(step.get(mailbox.point, 0) for step in record.mailboxes)
-    suspicions = sorted(_shared(record.suspicions), key=lambda shared: shared.from_s)
-    return Actors(step_s, mailboxes, suspicions, _stalest_ms(views, start_ms, load_s, step_s))
+    suspicions = sorted(_shared(record.suspicions, load_s), key=lambda shared: shared.from_s)
+    return Actors(step_s, mailboxes, suspicions, _stalest_ms(propagation, load_s, step_s))
 
 
 def queue_lengths(record: NodeRecord, steps: range, point_ids: set[str]) -> Iterator[int]:
@@ -97,29 +99,41 @@ def _busiest_mailboxes(operations: Operations, load_s: float) -> list[MailboxFig
     return nlargest(MAILBOXES_MAX, used, key=lambda mailbox: (mailbox.waited_s, mailbox.messages))
 
 
-def _shared(suspicions: list[Suspicion]) -> Iterator[SharedSuspicion]:
-    """Join the overlapping suspicions of several observers."""
-    ordered = sorted(suspicions, key=lambda suspicion: (suspicion.peer, suspicion.state, suspicion.from_s))
-    for (peer, state), alike in groupby(ordered, key=lambda suspicion: (suspicion.peer, suspicion.state)):
-        joined: list[SharedSuspicion] = []
-        end_s = -inf
-        for suspicion in alike:
-            if suspicion.until_s == 0:  # over before the load
-                continue
-            if suspicion.from_s > end_s:
-                joined.append(SharedSuspicion(peer, state, [], suspicion.from_s, None))
-            end_s = max(end_s, inf if suspicion.until_s is None else suspicion.until_s)
-            joined[-1].until_s = None if end_s == inf else end_s
-            if suspicion.observer not in joined[-1].observers:
-                joined[-1].observers.append(suspicion.observer)
-        yield from joined
+def _shared(suspicions: list[Suspicion], load_s: float) -> Iterator[SharedSuspicion]:
+    """Join the suspicions whose periods are nearly equal. A row has the period that all its observers have in common."""
+
+    def end_s(suspicion: Suspicion) -> float:
+        return load_s if suspicion.until_s is None else suspicion.until_s
+
+    def fits(suspicion: Suspicion, group: list[Suspicion]) -> bool:
+        ends_s = [end_s(member) for member in (*group, suspicion)]
+        begins_alike = suspicion.from_s - group[0].from_s <= _SUSPICION_S_MIN
+        ends_alike = max(ends_s) - min(ends_s) <= _SUSPICION_S_MIN
+        return begins_alike and ends_alike and min(ends_s) - suspicion.from_s >= _SUSPICION_S_MIN
+
+    groups: defaultdict[tuple[str, str], list[list[Suspicion]]] = defaultdict(list)
+    for suspicion in sorted(suspicions, key=lambda suspicion: suspicion.from_s):
+        if end_s(suspicion) - suspicion.from_s >= _SUSPICION_S_MIN:
+            alike = groups[suspicion.peer, suspicion.state]
+            if (group := next((group for group in alike if fits(suspicion, group)), None)) is None:
+                alike.append([suspicion])
+            else:
+                group.append(suspicion)
+    for (peer, state), alike in groups.items():
+        for group in alike:
+            observers = [member.observer for member in group]
+            yield SharedSuspicion(peer, state, observers, group[-1].from_s, min(group, key=end_s).until_s)
 
 
-def _stalest_ms(views: Staleness, start_ms: int, load_s: float, step_s: float) -> dict[str, list[float | None]]:
+def _stalest_ms(propagation: Propagation, load_s: float, step_s: float) -> dict[str, list[float | None]]:
+    by_node = oldest_missing_ms(propagation.lags, step_s)
     steps = ceil(load_s / step_s)
-    by_node: defaultdict[str, list[float | None]] = defaultdict(lambda: [None] * steps)
-    for node_id, at_ms, behind_ms in zip(views.nodes, views.at_ms, views.behind_ms, strict=True):
-        step = int((at_ms - start_ms) / 1000 / views.scale // step_s)
-        if 0 <= step < steps:
-            by_node[node_id][step] = max(by_node[node_id][step] or 0.0, behind_ms)
-    return dict(sorted(by_node.items(), key=lambda item: (len(item[0]), item[0])))
+    found: dict[str, list[float | None]] = {
+        node_id: [by_node[node_id].get(step, 0.0) for step in range(steps)]
+        for node_id in sorted(by_node, key=lambda node_id: (len(node_id), node_id))
+    }
+    for hole in propagation.holes:
+        for step in range(ceil(hole.from_s / step_s), int(min(hole.end_s / step_s, steps))):
+            if hole.node in found:
+                found[hole.node][step] = None
+    return found

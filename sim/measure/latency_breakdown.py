@@ -7,12 +7,14 @@ from its request's sending, and includes the wait for admission before the mailb
 from array import array
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from heapq import nlargest
 from math import ceil
+from pathlib import Path
 
 from nodes.domain.ids import owner_of
 from sim.measure.columns import Operations, Outcome
+from sim.measure.contention.exchanges import exchanges_of, lines_between
 from sim.measure.intervals import Interval, mean_number
 from sim.measure.node_record import NodeRecord
 from sim.measure.run_metadata import Gauge
@@ -73,6 +75,8 @@ class SlowRequest:
     write_ms: float | None
     forward_ms: float | None
     network_ms: float | None
+    id: str = ""
+    """The id that ``recarga explain`` takes; empty in files of older versions."""
 
 
 def latency_breakdown(operations: Operations) -> list[WaySpread]:
@@ -89,7 +93,7 @@ def latency_breakdown(operations: Operations) -> list[WaySpread]:
     ]
 
 
-def slowest(operations: Operations) -> list[SlowRequest]:
+def slowest(operations: Operations, history: Path) -> list[SlowRequest]:
     """Return the slowest completed requests."""
     done = (row for row in range(len(operations)) if operations.done_ns[row] >= 0)
     rows = nlargest(SLOWEST_MAX, done, key=lambda row: operations.done_ns[row] - operations.intended_ns[row])
@@ -97,17 +101,24 @@ def slowest(operations: Operations) -> list[SlowRequest]:
     nodes = list(operations.nodes)
     points = list(operations.points)
     errors = list(operations.errors)
-    return [
-        _slow_request(
-            operations,
-            row,
-            functions[operations.function[row]],
-            nodes[operations.node[row]],
-            points[operations.point[row]],
-            errors[operations.error[row]],
-        )
-        for row in rows
-    ]
+    found = []
+    for row in rows:
+        kind = functions[operations.function[row]]
+        node = nodes[operations.node[row]]
+        slow = _slow_request(operations, row, kind, node, points[operations.point[row]], errors[operations.error[row]])
+        found.append(replace(slow, id=_id_of(history, node, operations.sent_ns[row], operations.done_ns[row])))
+    return found
+
+
+def _id_of(history: Path, node: str, sent_ns: int, done_ns: int) -> str:
+    """Return the id of the request with these times, which only the history has."""
+    lines = (line for at_ns in sorted({sent_ns, done_ns}) for line in lines_between(history, "time_ns", at_ns, at_ns))
+    found = (
+        exchange.id
+        for exchange in exchanges_of(lines)
+        if (exchange.node, exchange.sent_ns, exchange.done_ns) == (node, sent_ns, done_ns)
+    )
+    return next(found, "")
 
 
 def _slow_request(operations: Operations, row: int, kind: str, node: str, point: str, error: str) -> SlowRequest:

@@ -7,13 +7,12 @@ from dataclasses import dataclass, field
 import orjson
 
 from sim.measure.columns import Outcome
-from sim.measure.databases import NodeDatabase
 from sim.measure.drivers.vehicle_outcomes import GOT_ONE, LOOKED, SERVED
 from sim.measure.load_samples import arrivals_end_s
 from sim.measure.node_record import Usage
+from sim.measure.propagation.lags import Propagation
 from sim.measure.recording import Recording
 from sim.measure.request_table import labels_of
-from sim.measure.staleness import staleness
 from sim.records.history import Json
 from sim.scenario.schema import Scenario
 
@@ -68,6 +67,7 @@ class Observations:
     missed_energy: Series
     """The per cent of the wanted energy that a vehicle didn't get, although the vehicle charged."""
     staleness_ms: Series
+    """The lag of each change at each holder."""
     totals: dict[str, float]
     """The figures of ``sim.studies.gate.totals`` that the run has."""
 
@@ -80,13 +80,15 @@ class Observations:
         """Read the result of ``to_bytes``. Raises ``zlib.error`` for a damaged file."""
         members = orjson.loads(zlib.decompress(stored))
         totals = members.pop("totals")
+        if members["staleness_ms"]["labels"] == [["view"]]:  # up to 0.15.0: drivers' reads, which no lag compares with
+            members["staleness_ms"] = {}
         return cls(**{name: Series(**columns) for name, columns in members.items()}, totals=totals)
 
 
 def observe(
     scenario: Scenario,
     recording: Recording,
-    databases: Sequence[NodeDatabase],
+    propagation: Propagation,
     usage: Usage | None,
     fates: Iterable[Json],
 ) -> Observations:
@@ -110,10 +112,9 @@ def observe(
             charger_waits.append((at, vehicle, max(0, visit["waited_s"]), label))
             got_share = visit["energy_wh"] / visit["wanted_wh"] if visit.get("wanted_wh") else 1
             missed_energy.append((at, vehicle, 100 * max(0, 1 - got_share), label))
-    views = staleness(recording.views, databases, recording.begin.scale)
-    stale = (  # views that lack the same event share their luck, as the requests of one driver do
-        (passed(at_ms), views.stale_since_ms(row), views.behind_ms[row], ("view",))
-        for row, at_ms in enumerate(views.at_ms)
+    load_s = scenario.time.duration_s / recording.begin.scale
+    stale = (  # the lags of one commit share their luck, as the requests of one driver do
+        (lag.from_s / load_s, round(lag.from_s * 1e6), lag.age_ms(), ("change",)) for lag in propagation.lags
     )
     return Observations(
         request_series(scenario, recording),

@@ -13,9 +13,9 @@ from sim.measure.drivers.point_waits import PointWaits
 from sim.measure.drivers.vehicle_outcomes import VehicleOutcomes
 from sim.measure.faults.effects import Faults, Moment
 from sim.measure.faults.outages import OutageLog
+from sim.measure.refusals_by_view import Seen, Views
 from sim.measure.request_table import owner_and_route
 from sim.measure.run_metadata import Agreed, Gauges, ProcessUse, RunBegin, RunEnd, facts_from
-from sim.measure.staleness import Seen, Views
 from sim.records.history import HistoryError, Json, read_history
 from sim.scenario.faults import STANDBY_KINDS
 from sim.scenario.visits import TERMS_BY_ERROR
@@ -288,8 +288,6 @@ class Recorder:
         if line.get("error") == _IN_LINE:
             self.recording.entry_classes[line["value"]["entry"]] = line.get("class", "")
         if sent is None:
-            if f == "read":
-                self._take_view(line, invoked, outcome)
             return
         way = line.get("way_us")
         operations.complete(sent, outcome, line.get("error", ""), line["time_ns"], None if way is None else tuple(way))
@@ -304,8 +302,8 @@ class Recorder:
             self._take_trip_wait(sent, invoked.get("value") or {}, line)
         if f == _TRIP:
             self._take_stops(line, first_stop, wishes_of(invoked.get("value") or {}), outcome)
-        else:
-            self._take_view(line, invoked, outcome)
+        elif f == "reserve" and point is not None:
+            self._take_refusal(point, line, invoked, outcome)
 
     def _await_retry(self, row: int, invoked: Json, outcome: Outcome) -> None:
         """Remember a request that a retry may follow."""
@@ -375,25 +373,11 @@ class Recorder:
         if outcome is Outcome.REFUSED and line.get("error") == _WINDOW_TAKEN:
             self.recording.views.refused(refused_point(wishes, response), None, 0)
 
-    def _take_view(self, line: Json, invoked: Json, outcome: Outcome) -> None:
-        """Add a point's state that was seen in a read or a search. The audit's last reads come after all is settled."""
-        views = self.recording.views
-        point = line.get("point")
-        version = line.get("witness")
-        if point is None:
-            return
-        if line["f"] == "read":
-            asked = invoked.get("value", {})
-            if version is not None and asked.get("what") == "view" and not asked.get("last"):
-                views.shown(point, line["node"], (version[1], self.recording.civil_ms(line["time_ns"])))
-            return
-        if line["f"] != "reserve":
-            return
+    def _take_refusal(self, point: str, line: Json, invoked: Json, outcome: Outcome) -> None:
+        """Count a reservation that the point's terms don't allow, or note which view led a driver to a taken window."""
         if line.get("error") in TERMS_BY_ERROR:
             self.recording.refused_by_terms[point] += 1
-        state = invoked.get("seen")
-        seen: Seen | None = None if state is None else (state[1], state[2])
-        if seen is not None:
-            views.shown(point, line["node"], seen)
-        if outcome is Outcome.REFUSED and line.get("error") == _WINDOW_TAKEN and version is not None:
-            views.refused(point, seen, version[1])
+        if outcome is Outcome.REFUSED and line.get("error") == _WINDOW_TAKEN and "witness" in line:
+            state = invoked.get("seen")
+            seen: Seen | None = None if state is None else (state[1], state[2])
+            self.recording.views.refused(point, seen, line["witness"][1])

@@ -3,6 +3,7 @@
 from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import asdict, dataclass, field
+from math import inf
 from statistics import median
 
 from sim.measure.columns import Operations, Outcome, Tally
@@ -18,6 +19,10 @@ _LATENCY_STEPS = 60
 """Usual maximum of the steps in the chart of latencies. With more, a step would have too few requests for a p99."""
 _MEDIAN_REQUESTS_MIN = 5
 """Number of requests below which a node's median may be luck."""
+_THIRD_REQUESTS_MIN = 10
+"""The same number for a third of the load. Five thirds overlap, so luck has more chances."""
+_Comparable = Mapping[str, Sequence[Mapping[str, Sequence[int]]]]
+"""The rows of changes and of reads, for each of the ``ROUTES``, by owner."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -78,6 +83,15 @@ class OwnerMedians:
 
 
 @dataclass(frozen=True, slots=True)
+class Third:
+    """The medians of the requests that were sent in a third of the load."""
+
+    from_s: float
+    until_s: float
+    owner_medians: dict[str, OwnerMedians]
+
+
+@dataclass(frozen=True, slots=True)
 class Requests:
     """The requests of the load."""
 
@@ -101,6 +115,8 @@ class Requests:
     """The ``total_latency_ms`` of each kind of request that was retried."""
     owner_medians: dict[str, OwnerMedians] = field(default_factory=dict)
     """The medians of accepted ``changes`` and of ``reads``, without crowds, trips, and nodes with few requests."""
+    thirds: list[Third] = field(default_factory=list)
+    """The same medians in five overlapping thirds of the load."""
 
 
 def request_figures(recording: Recording, load_s: float, shortest_fault_s: float) -> Requests:
@@ -121,6 +137,7 @@ def request_figures(recording: Recording, load_s: float, shortest_fault_s: float
 
     during_load = (row for row, due_ns in enumerate(operations.intended_ns) if due_ns < load_s * 1e9)
     step_s = chart_step_s(max(1, int(span_s)), _LATENCY_STEPS, shortest_fault_s)
+    comparable = _comparable_rows(operations, kinds)
     return Requests(
         total=total,
         by_kind=by_tag("kind"),
@@ -137,12 +154,16 @@ def request_figures(recording: Recording, load_s: float, shortest_fault_s: float
             for kind, rows in kinds.items()
             if not operations.retry_of.keys().isdisjoint(rows)
         },
-        owner_medians=_owner_medians(operations, kinds),
+        owner_medians=_owner_medians(operations, comparable, 0, inf, _MEDIAN_REQUESTS_MIN),
+        thirds=[
+            Third(from_s, until_s, _owner_medians(operations, comparable, from_s, until_s, _THIRD_REQUESTS_MIN))
+            for from_s, until_s in ((sixth * load_s / 6, (sixth + 2) * load_s / 6) for sixth in range(5))
+        ],
     )
 
 
-def _owner_medians(operations: Operations, kinds: Mapping[str, Sequence[int]]) -> dict[str, OwnerMedians]:
-    """Return medians by which nodes can be compared, whatever the mix of requests at each node.
+def _comparable_rows(operations: Operations, kinds: Mapping[str, Sequence[int]]) -> _Comparable:
+    """Return the requests by which nodes can be compared, whatever the mix of requests at each node.
 
     Reads and refusals wait for no disk, a crowd waits for itself, and a trip waits for other nodes.
     """
@@ -156,16 +177,25 @@ def _owner_medians(operations: Operations, kinds: Mapping[str, Sequence[int]]) -
     found = {}
     for name, rows in comparable.items():
         routes = grouped(operations, "route", rows)
-        found[name] = OwnerMedians(*(_medians_ms(operations, routes.get(route, ())) for route in ROUTES))
+        found[name] = [grouped(operations, "owner", routes.get(route, ())) for route in ROUTES]
     return found
 
 
-def _medians_ms(operations: Operations, rows: Sequence[int]) -> dict[str, float]:
-    return {
-        owner: median(operations.done_ns[row] - operations.sent_ns[row] for row in owned) / 1e6
-        for owner, owned in grouped(operations, "owner", rows).items()
-        if len(owned) >= _MEDIAN_REQUESTS_MIN
-    }
+def _owner_medians(
+    operations: Operations, comparable: _Comparable, from_s: float, until_s: float, requests_min: int
+) -> dict[str, OwnerMedians]:
+    """Return the medians of the requests that were sent in a period."""
+    sent_ns = operations.sent_ns
+
+    def medians_ms(by_owner: Mapping[str, Sequence[int]]) -> dict[str, float]:
+        found = {}
+        for owner, rows in by_owner.items():
+            took_ns = [operations.done_ns[row] - sent_ns[row] for row in rows if from_s <= sent_ns[row] / 1e9 < until_s]
+            if len(took_ns) >= requests_min:
+                found[owner] = median(took_ns) / 1e6
+        return found
+
+    return {name: OwnerMedians(*map(medians_ms, routes)) for name, routes in comparable.items()}
 
 
 def _figures(operations: Operations, rows: Sequence[int], until_s: float) -> RequestFigures:

@@ -282,9 +282,9 @@ def longest_recovery(report: Report) -> Figure | None:
         return None
     slowest = max(faults, key=lambda fault: inf if fault.recovery_s is None else fault.recovery_s)
     if slowest.mending is None or slowest.recovery_s is None:
-        return Figure(slowest.why_no_recovery, "longest recovery", f"after the {slowest.words}")
+        return Figure(slowest.recovery_words, "longest recovery", f"after the {slowest.words}")
     outage = duration(slowest.mending.at_s - slowest.broken.at_s)
-    return Figure(duration(slowest.recovery_s), "longest recovery", f"after the {slowest.words}, which lasted {outage}")
+    return Figure(slowest.recovery_words, "longest recovery", f"after the {slowest.words}, which lasted {outage}")
 
 
 def broken_promises(report: Report) -> list[str]:

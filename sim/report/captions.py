@@ -14,6 +14,7 @@ from sim.measure.throughput import Throughput
 from sim.report.answers import DayRow
 from sim.report.model import Report
 from sim.report.wording import (
+    NOTHING,
     count,
     decimal,
     duration,
@@ -136,7 +137,7 @@ def longest_fault(report: Report) -> str:
         return f"{begun}; the run observed it, but didn't cause it."
     if fault.mending is None or fault.recovery_s is None:
         return f"{begun}; {'the recovery was not measured' if fault.mended else 'no recovery'}."
-    return f"{begun}; for {duration(fault.mending.at_s - fault.broken.at_s)}, then {duration(fault.recovery_s)} to recover."
+    return f"{begun}; for {duration(fault.mending.at_s - fault.broken.at_s)}, then {fault.recovery_words} to recover."
 
 
 def races_words(report: Report) -> str:
@@ -248,7 +249,8 @@ def views_caption(report: Report) -> str:
 def staleness_caption(report: Report) -> str:
     """Title the staleness of views."""
     seen = report.staleness
-    figures = [f"{seen.behind:,} of {seen.looked:,} stale", f"max {staleness(seen.max_ms)}"] if seen.looked else []
+    figures = [f"p99 {staleness(seen.p99_ms)}", f"max {staleness(seen.max_ms)}"] if seen.looked else []
+    figures += ["incomplete"] if seen.holes else []
     return _title("Staleness of views of other nodes' points", *figures)
 
 
@@ -311,15 +313,12 @@ def slowest_caption(report: Report) -> str:
     return _title("Slowest requests", f"{request_name(slow.kind)} at {slow.node}", f"{milliseconds(slow.took_ms)} ms")
 
 
-def fault_views(fault: Fault) -> str:
-    """Return how stale views were during a fault."""
+def stalest_words(fault: Fault) -> str:
+    """Return the age of the oldest change that a view lacked during a fault and its recovery."""
     views = fault.views
     if views is None:
-        return "no data"
-    fresh = "" if views.fresh_after_s is None else f", fresh {duration(views.fresh_after_s)} after the recovery"
-    return f"{views.behind:,} of {views.looked:,} stale" + (
-        f", max {staleness(views.worst_ms)}{fresh}" if views.behind else ""
-    )
+        return NOTHING
+    return f"{'at least ' * views.has_hole}{staleness(views.worst_ms)}" if views.looked else "not recorded"
 
 
 def agreed_words(report: Report) -> str:

@@ -60,8 +60,11 @@ def _about_overload(files: RunFiles) -> Iterator[Note]:
     prefix = "virtual.limits." if is_virtual else "the node's limit "
     at_points, at_nodes = (operations.error.count(operations.errors.get(error, -1)) for error in (BUSY, "node-busy"))
     if at_points and files.scenario.network.strategy == "mailbox":
+        lengths = [length for step in files.read_node_record().mailboxes for length in step.values()]
+        is_line = max(lengths, default=limits.mailbox_capacity) < limits.mailbox_capacity
+        queue = "the line before a point's mailbox" if is_line else "a point's mailbox, or the line before it,"
         text = (
-            f"{count(at_points, 'request')} got 429 because a point's mailbox was full: it holds "
+            f"{count(at_points, 'request')} got 429 because {queue} was full: it holds "
             f"{count(limits.mailbox_capacity, 'waiting request')} ({prefix}mailbox_capacity)."
         )
         yield Note.assumption("mailbox_capacity", text)

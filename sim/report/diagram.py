@@ -73,7 +73,7 @@ class Diagram:
     """A sequence diagram of a race, a trip or a violation."""
 
     kind: str
-    """Subject of the diagram: ``race``, ``trip``, or the promise that a violation breaks, such as ``P1``."""
+    """Subject of the diagram: ``race``, ``trip``, ``story`` for one request, or the promise that a violation breaks, such as ``P1``."""
     title: str
     summary: str
     at_s: float

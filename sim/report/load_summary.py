@@ -11,6 +11,7 @@ from sim.measure.node_record import NodeUsage
 from sim.measure.request_figures import RequestFigures
 from sim.measure.run_metadata import FAIL, NO_DATA, PASS
 from sim.report.answers import MISSED, Figure, headline
+from sim.report.captions import stalest_words
 from sim.report.findings import LIMITS_NAMED_MAX
 from sim.report.model import Report
 from sim.report.text_table import Table
@@ -27,6 +28,7 @@ from sim.report.wording import (
     staleness,
     whole,
 )
+from sim.util.wording import numeral
 
 _ROWS_MAX = 12
 """Maximum number of nodes and of faults in a summary. The page's closed sections have the others."""
@@ -210,22 +212,34 @@ def fault_table(report: Report) -> Table:
 
 
 def _fault_cells(report: Report, fault: Fault) -> list[str]:
-    if fault.is_observed:
-        recovery = "not caused by the run"
-    elif fault.recovery_s is None:
-        recovery = fault.why_no_recovery
-    else:
-        recovery = duration(fault.recovery_s)
-    stalest = "not measured" if len(report.nodes) > 1 else NOTHING
-    if fault.views is not None:
-        stalest = staleness(fault.views.worst_ms) if fault.views.behind else f"0 of {fault.views.looked:,} behind"
     return [
         report.run.both_times(fault.broken.at_s),
         NOTHING if fault.mending is None else duration(fault.mending.at_s - fault.broken.at_s),
         f"{fault.meanwhile.errors:,} of {fault.meanwhile.offered:,}",
-        recovery,
-        stalest,
+        "not caused by the run" if fault.is_observed else fault.recovery_words,
+        stalest_words(fault),
     ]
+
+
+def propagation_words(report: Report) -> str:
+    """Return a sentence on how long changes took to reach all their holders; empty if no change had another holder."""
+    figures = report.staleness
+    sentences = []
+    if figures.changes:
+        messages = figures.messages_per_change
+        cost = "" if messages is None else f"; {numeral(messages, 2)} MQTT messages for each change"
+        sentences.append(
+            f"All holders knew a change after {staleness(figures.all_know_p50_ms)} in the median, and "
+            f"{staleness(figures.all_know_p99_ms)} at p99{cost}."
+        )
+    if figures.holes:
+        first = figures.holes[0]
+        until = "the end" if first.until_s is None else duration(first.until_s)
+        more = f", and {len(figures.holes) - 1:,} more" if len(figures.holes) > 1 else ""
+        known = "is incomplete" if figures.changes else "is unknown"
+        hole = f"a hole at {first.node} from {duration(first.from_s)} until {until}{more}"
+        sentences.append(f"Staleness {known}: the record of versions has {hole}.")
+    return " ".join(sentences)
 
 
 def per_vehicle_words(report: Report) -> str:

@@ -24,11 +24,12 @@ from sim.measure.nodes import NodeFigures
 from sim.measure.operation_table import OperationCounts, bookings, main_booking
 from sim.measure.partners import CompanyCharges
 from sim.measure.points import Occupancy, PointFigures
+from sim.measure.propagation.figures import StalenessFigures
+from sim.measure.refusals_by_view import RefusedByView
 from sim.measure.request_figures import Requests
 from sim.measure.run_metadata import MODEL, OCPP, VIRTUAL, Agreed, Gauge, GeneratorHealth, ProcessUse
 from sim.measure.site_power.economics import SiteEconomics
 from sim.measure.site_power.power import SitePower
-from sim.measure.staleness import RefusedByView, StalenessFigures
 from sim.measure.stations import StationLoad
 from sim.measure.throughput import Throughput
 from sim.measure.timeline import Heatmap, LatencyOverTime, Timeline

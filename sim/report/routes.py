@@ -1,6 +1,6 @@
 """Latency and errors by class, by the node that was asked, by the point's owner and by route, and which node is slow or fails."""
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from statistics import median, median_low
 
@@ -8,14 +8,14 @@ from sim.measure.request_figures import RequestFigures, Requests
 from sim.report.load_summary import request_table
 from sim.report.model import Report
 from sim.report.text_table import Table
-from sim.report.wording import milliseconds, share
+from sim.report.wording import duration, milliseconds, share
 
 _ROWS_MAX = 12
 _SLOW_NODES_MAX = 3
 _REQUESTS_MIN = 30
 """Number of requests below which a node's share of errors may be luck."""
 _FACTOR = 3
-_MARGIN_MS = 20
+_MARGIN_MS = 5
 _ERROR_SHARE_MIN = 0.01
 """A node stands out if its figure is ``_FACTOR`` times the other nodes' median, and beyond these two amounts."""
 
@@ -44,20 +44,33 @@ def outlier_words(report: Report) -> str:
 
 
 def slow_nodes(requests: Requests) -> dict[str, str]:
-    """Return the nodes whose local requests took far longer than the other nodes' did, each with its sentences."""
+    """Return the nodes whose local requests took far longer than the other nodes' did, each with its sentences.
+
+    A node that wasn't slow in the whole run is named with the first third of the load in which it was.
+    """
     found: dict[str, str] = {}
-    for what, medians in requests.owner_medians.items():
-        for node_id, local_ms in sorted(medians.local_ms.items(), key=lambda item: -item[1]):
-            others_ms = [other_ms for other, other_ms in medians.local_ms.items() if other != node_id]
-            usual_ms = median_low(others_ms or [local_ms])
-            if local_ms > max(_FACTOR * usual_ms, usual_ms + _MARGIN_MS):
+    periods = {"": requests.owner_medians}
+    for third in requests.thirds:
+        periods[f" from {duration(third.from_s)} to {duration(third.until_s)}"] = third.owner_medians
+    for when, by_kind in periods.items():
+        for what, medians in by_kind.items():
+            for node_id, usual_ms in _slow_owners(medians.local_ms):
+                local_ms = medians.local_ms[node_id]
                 found.setdefault(
                     node_id,
-                    f"{node_id} is slow: its local {what} took {milliseconds(local_ms)} ms in the median, against "
-                    f"{milliseconds(usual_ms)} ms at the other nodes."
+                    f"{node_id} {'was' if when else 'is'} slow{when}: its local {what} took {milliseconds(local_ms)} ms in "
+                    f"the median, against {milliseconds(usual_ms)} ms at the other nodes."
                     + _forwarded_words(medians.forwarded_ms.get(node_id), local_ms, usual_ms),
                 )
     return found
+
+
+def _slow_owners(medians_ms: Mapping[str, float]) -> Iterator[tuple[str, float]]:
+    """Yield the nodes whose median stands out, the slowest first, each with the usual median of the other nodes."""
+    for node_id, own_ms in sorted(medians_ms.items(), key=lambda item: -item[1]):
+        usual_ms = median_low([other_ms for other, other_ms in medians_ms.items() if other != node_id] or [own_ms])
+        if own_ms > max(_FACTOR * usual_ms, usual_ms + _MARGIN_MS):
+            yield node_id, usual_ms
 
 
 def _forwarded_words(forwarded_ms: float | None, local_ms: float, usual_ms: float) -> str:

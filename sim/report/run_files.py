@@ -2,12 +2,14 @@
 
 from collections.abc import Sequence
 from dataclasses import dataclass
+from functools import cached_property
 from pathlib import Path
 
 from sim.errors import LaboratoryError, MeasureError
 from sim.measure.databases import NodeDatabase, read_databases
 from sim.measure.load_samples import arrivals_end_s
 from sim.measure.node_record import NodeRecord, read_node_record
+from sim.measure.propagation.lags import Propagation, read_propagation
 from sim.measure.recording import OnLines, Recording, read_recording
 from sim.measure.run_metadata import OCPP
 from sim.measure.stations import OcppMeasures, measure_stations
@@ -18,7 +20,7 @@ from sim.scenario.load import load_scenario
 from sim.scenario.schema import Scenario
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True)
 class RunFiles:
     """The content of a run folder."""
 
@@ -30,6 +32,12 @@ class RunFiles:
     ocpp: OcppMeasures | None = None
     power: Sequence[Json] = ()
     """The records of ``power.jsonl``, if the scenario has sites."""
+
+    @cached_property
+    def propagation(self) -> Propagation:
+        """How the changes have spread among the nodes. Raises ``MeasureError``."""
+        node_ids = self.scenario.network.node_ids if self.recording.begin.has_nodes else ()
+        return read_propagation(self.folder.versions, node_ids)
 
     def read_node_record(self) -> NodeRecord:
         """Read the record of the nodes over time. Raises ``MeasureError``."""

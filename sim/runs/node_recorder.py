@@ -1,14 +1,18 @@
 """Turns readings of the nodes into the record of the nodes over time, in virtual time and on real nodes alike."""
 
+from bisect import bisect_right
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
 from nodes.domain.cluster import NodeState
-from nodes.features.load_tests.activity import Activity
+from nodes.features.load_tests.activity import Activity, Period
 from sim.measure.node_record import NodeRecord, NodeUsage, Suspicion, step_ends_s
 from sim.measure.throughput import grid_step_s
 from sim.scenario.schedules.plan import plan_faults
 from sim.scenario.schema import Scenario
+
+_EARLY_S_MAX = 0.05
+"""How long before a step's beginning a period may begin, and still belong to that step. Real nodes are read a little early."""
 
 
 class Counters(NamedTuple):
@@ -32,9 +36,8 @@ class _Followed:
     period: int = 0
     """The number of the last period that was read."""
     read_s: float = 0.0
-    admission_max: int | None = None
-    line_max: int | None = None
-    mailbox_max: int | None = None
+    periods: list[Period] = field(default_factory=list)
+    """The periods of the present step."""
     suspicions: dict[str, Suspicion] = field(default_factory=dict)
     """The suspicions that haven't ended, by the suspected peer."""
 
@@ -49,8 +52,6 @@ class NodeRecorder:
         self.ends_s = step_ends_s(load_s, step_s)
         self.record = NodeRecord(step_s, {node_id: NodeUsage() for node_id in node_ids})
         self._nodes = {node_id: _Followed() for node_id in node_ids}
-        self._lines: dict[str, int] = {}
-        self._mailboxes: dict[str, int] = {}
         self._step_began_s = 0.0
 
     def last_period(self, node_id: str) -> int:
@@ -58,29 +59,37 @@ class NodeRecorder:
         return self._nodes[node_id].period
 
     def add_activity(self, node_id: str, at_s: float, activity: Activity) -> None:
-        """Add the activity that was read from a node at ``at_s`` to the present step. Marks from before the load don't count."""
+        """Add the activity that was read from a node at ``at_s``. Only the activity of the load counts.
+
+        A period belongs to the step in which it began, also if its node answered only much later.
+        """
         node = self._nodes[node_id]
         if activity.epoch != node.epoch:
             self.end_process(node_id)
+            node.period = 0
         node.epoch = activity.epoch
         node.read_s = at_s
+        offset_s = at_s - activity.now_s
         for period in activity.periods:
+            if period.number <= node.period:  # two readings were under way at once
+                continue
             node.period = period.number
-            if at_s > 0:
-                node.admission_max = max(node.admission_max or 0, period.admission)
-                node.line_max = max([node.line_max or 0, *period.lines.values()])
-                node.mailbox_max = max([node.mailbox_max or 0, *period.mailboxes.values()])
-                _raise_to(self._lines, period.lines)
-                _raise_to(self._mailboxes, period.mailboxes)
+            began_s = self._step_began_s if period.began_s is None else period.began_s + offset_s
+            step = bisect_right(self.ends_s, began_s + _EARLY_S_MAX)
+            if step < len(self.record.lines):
+                self._add_marks(node_id, step, period)
+            elif at_s > 0 and step < len(self.ends_s):
+                node.periods.append(period)
             for change in period.changes:
-                changed_s = max(0.0, round(at_s - (activity.now_s - change.at_s), 3))
-                self._note_change(node_id, change.peer, change.state, changed_s)
+                if (changed_s := max(0.0, round(change.at_s + offset_s, 3))) <= self.ends_s[-1]:
+                    self._note_change(node_id, change.peer, change.state, changed_s)
 
     def end_process(self, node_id: str) -> None:
         """End a node's suspicions at its last reading, because the process that held them is gone."""
         node = self._nodes[node_id]
-        while node.suspicions:
-            node.suspicions.popitem()[1].until_s = round(node.read_s, 3)
+        for suspicion in node.suspicions.values() if node.read_s <= self.ends_s[-1] else ():
+            suspicion.until_s = round(max(0.0, node.read_s), 3)
+        node.suspicions.clear()
 
     def begin(self, counters: dict[str, Counters]) -> None:
         """Begin the first step with the counters of the nodes that gave any."""
@@ -89,15 +98,25 @@ class NodeRecorder:
 
     def end_step(self, at_s: float, counters: dict[str, Counters]) -> None:
         """End a step with the counters of the nodes that gave any."""
+        step = len(self.record.lines)
+        self.record.lines.append({})
+        self.record.mailboxes.append({})
         for node_id, node in self._nodes.items():
             self._append(self.record.nodes[node_id], node, counters.get(node_id), at_s - self._step_began_s)
             node.counters = counters.get(node_id, node.counters)
-            node.admission_max = node.line_max = node.mailbox_max = None
-        self.record.lines.append(self._lines)
-        self.record.mailboxes.append(self._mailboxes)
-        self._lines = {}
-        self._mailboxes = {}
+            for period in node.periods:
+                self._add_marks(node_id, step, period)
+            node.periods.clear()
         self._step_began_s = at_s
+
+    def _add_marks(self, node_id: str, step: int, period: Period) -> None:
+        """Raise the high-water marks of a step that has ended to those of a period."""
+        usage = self.record.nodes[node_id]
+        usage.admission_max[step] = max(usage.admission_max[step] or 0, period.admission)
+        usage.line_max[step] = max([usage.line_max[step] or 0, *period.lines.values()])
+        usage.mailbox_max[step] = max([usage.mailbox_max[step] or 0, *period.mailboxes.values()])
+        _raise_to(self.record.lines[step], period.lines)
+        _raise_to(self.record.mailboxes[step], period.mailboxes)
 
     def _note_change(self, node_id: str, peer: str, state: NodeState, at_s: float) -> None:
         suspicions = self._nodes[node_id].suspicions
@@ -124,9 +143,9 @@ class NodeRecorder:
         usage.cpu_share.append(cpu_share)
         usage.published.append(published)
         usage.received.append(received)
-        usage.admission_max.append(node.admission_max)
-        usage.line_max.append(node.line_max)
-        usage.mailbox_max.append(node.mailbox_max)
+        usage.admission_max.append(None)
+        usage.line_max.append(None)
+        usage.mailbox_max.append(None)
         usage.memory_mb.append(round(after.memory_bytes / 1e6, 1) if after and after.memory_bytes else None)
 
 

@@ -1,18 +1,21 @@
-"""Reads real nodes for the record of the nodes over time."""
+"""Reads real nodes for the record of the nodes over time, and for the record of versions."""
 
 import asyncio
 import re
 import time
 from collections.abc import AsyncIterator
-from contextlib import asynccontextmanager, suppress
+from contextlib import asynccontextmanager
+from dataclasses import replace
 
 import aiohttp
 from pydantic import TypeAdapter
 
 from nodes.features.load_tests.activity import Activity
 from sim.measure.gossip_counts import counters_in
+from sim.measure.propagation.readings import Ending
 from sim.runs.node_recorder import Counters, NodeRecorder
 from sim.runs.run_folder import RunFolder
+from sim.runs.version_recorder import VersionRecorder
 from sim.scenario.schema import Scenario
 from sim.util.http_sessions import direct_session
 from sim.worlds.containers.own_world import ComposeWorld
@@ -22,7 +25,13 @@ from sim.worlds.remote import RemoteWorld
 from sim.worlds.standbys import StandbyWorld
 
 _METRIC = re.compile(r"^process_(\w+) (\S+)$", re.MULTILINE)
-_TIMEOUT_S_MAX = 5.0
+_TIMEOUT_S_MAX = 4.0
+_TIMEOUT_STEPS = 0.8
+"""The timeout as a share of a step. A node that doesn't respond must not delay the next step's readings."""
+_FOLLOW_S = 1.2
+"""Longest time between two readings of a node's versions. A killed node takes the entries of that time with it."""
+_RETRY_S = 0.1
+"""Time after which a node that has stopped answering is asked again. A restarted node records nothing until it is asked."""
 _EARLY_S = 0.03
 """How long before a step's end the nodes are read, because crowds and faults tend to begin exactly with the next step."""
 
@@ -35,55 +44,107 @@ class RealSampler:
     standby serves, so such a node is asked like a remote node.
     """
 
-    def __init__(self, world: LocalWorld | ComposeWorld | RemoteWorld, scenario: Scenario, scale: float) -> None:
+    def __init__(
+        self, world: LocalWorld | ComposeWorld | RemoteWorld, scenario: Scenario, scale: float, folder: RunFolder
+    ) -> None:
         self._world = world
+        self._folder = folder
         self._recorder = NodeRecorder(scenario, list(world.urls), scale)
+        self._versions = VersionRecorder(folder.versions)
         self._activity = TypeAdapter(Activity)
-        self._start_s: float | None = None
+        self._start_s = 0.0
+        self._first_readings: dict[str, tuple[float, Activity]] = {}
+        """The readings before the load, with their times on this machine's clock."""
+        self._due_s: dict[str, float] = {}
+        """When each node that gives versions must be read again."""
 
     async def prepare(self) -> None:
         """Read the nodes' activity before the load, so that a crowd of the first moment is told from earlier requests."""
+
+        async def read(node_id: str) -> None:
+            if (activity := await self._ask_activity(session, node_id)) is not None:
+                self._first_readings[node_id] = time.monotonic(), activity
+
         async with self._session() as session:
-            await self._read_all_activity(session)
+            await asyncio.gather(*map(read, self._world.urls))
 
     @asynccontextmanager
-    async def recording(self, folder: RunFolder) -> AsyncIterator[None]:
-        """Read the nodes from now until the load or the context ends, and then write the record into the run's folder."""
-        self._start_s = time.monotonic()
-        sampling = asyncio.ensure_future(self._take_samples())
-        try:
-            yield
-        finally:
-            sampling.cancel()
-            await asyncio.wait([sampling])
-            self._recorder.record.write(folder.steps)
-        if not sampling.cancelled():
-            sampling.result()
+    async def recording(self, start_ns: int) -> AsyncIterator[None]:
+        """Read the nodes until the context ends, and write the records. ``start_ns`` is the history's zero."""
+        self._start_s = start_ns / 1e9
+        for node_id, (read_s, activity) in self._first_readings.items():
+            self._add(node_id, read_s - self._start_s, activity)
+        async with self._session() as session:
+            tasks = [asyncio.ensure_future(self._follow(session, node_id)) for node_id in self._due_s]
+            tasks.append(asyncio.ensure_future(self._take_samples(session)))
+            try:
+                yield
+            finally:
+                for task in tasks:
+                    task.cancel()
+                await asyncio.wait(tasks)
+                try:
+                    await self._end_records(session)
+                finally:
+                    self._recorder.record.write(self._folder.steps)
+        for task in tasks:
+            if not task.cancelled():
+                task.result()
 
     def _now_s(self) -> float:
-        return 0.0 if self._start_s is None else time.monotonic() - self._start_s
+        return time.monotonic() - self._start_s
 
-    async def _take_samples(self) -> None:
+    async def _take_samples(self, session: aiohttp.ClientSession) -> None:
         recorder = self._recorder
-        async with self._session() as session:
-            recorder.begin(await self._read_all_counters(session))
-            for end_s in recorder.ends_s:
-                await asyncio.sleep(end_s - _EARLY_S - self._now_s())
-                counters, _ = await asyncio.gather(self._read_all_counters(session), self._read_all_activity(session))
-                recorder.end_step(end_s, counters)
+        await asyncio.sleep(-self._now_s())
+        recorder.begin(await self._read_all_counters(session))
+        for end_s in recorder.ends_s:
+            await asyncio.sleep(end_s - _EARLY_S - self._now_s())
+            counters, _ = await asyncio.gather(self._read_all_counters(session), self._read_all_activity(session))
+            recorder.end_step(end_s, counters)
+
+    async def _follow(self, session: aiohttp.ClientSession, node_id: str) -> None:
+        """Read a node between the ends of long steps, after the load, and as soon as the node is back from a fault."""
+        while True:
+            await asyncio.sleep(max(_RETRY_S, self._due_s[node_id] - self._now_s()))
+            if self._due_s[node_id] <= self._now_s():
+                await self._read_activity(session, node_id)
+
+    async def _end_records(self, session: aiohttp.ClientSession) -> None:
+        """Read the nodes for the last time. A run that ends before its load does also ends its present step."""
+        await self._read_all_activity(session, "run")
+        if len(self._recorder.record.lines) < len(self._recorder.ends_s):
+            counters = await self._read_all_counters(session)
+            self._recorder.end_step(self._now_s(), counters)
 
     def _session(self) -> aiohttp.ClientSession:
-        timeout = aiohttp.ClientTimeout(total=min(_TIMEOUT_S_MAX, self._recorder.record.step_s))
+        timeout = aiohttp.ClientTimeout(total=min(_TIMEOUT_S_MAX, _TIMEOUT_STEPS * self._recorder.record.step_s))
         return direct_session(timeout=timeout, headers=self._world.credentials.operator)
 
-    async def _read_all_activity(self, session: aiohttp.ClientSession) -> None:
-        await asyncio.gather(*(self._read_activity(session, node_id) for node_id in self._world.urls))
+    async def _read_all_activity(self, session: aiohttp.ClientSession, end: Ending | None = None) -> None:
+        await asyncio.gather(*(self._read_activity(session, node_id, end) for node_id in self._world.urls))
 
-    async def _read_activity(self, session: aiohttp.ClientSession, node_id: str) -> None:
+    async def _read_activity(self, session: aiohttp.ClientSession, node_id: str, end: Ending | None = None) -> None:
+        cursor = self._versions.cursors.get(node_id)
+        if (activity := await self._ask_activity(session, node_id)) is not None:
+            is_overtaken = cursor != self._versions.cursors.get(node_id)  # another reading has brought these entries
+            self._add(node_id, self._now_s(), replace(activity, versions=None) if is_overtaken else activity, end)
+
+    async def _ask_activity(self, session: aiohttp.ClientSession, node_id: str) -> Activity | None:
+        """Return a node's activity; None if there is no response, or that of another kind of server."""
         path = f"/v1/load-tests/activity?after={self._recorder.last_period(node_id)}"
-        text = await self._get(session, node_id, path)
-        with suppress(ValueError):  # no response, or that of another kind of server
-            self._recorder.add_activity(node_id, self._now_s(), self._activity.validate_json(text))
+        if len(self._world.urls) > 1:
+            path += f"&versions_after={self._versions.cursors.get(node_id, 0)}"
+        try:
+            return self._activity.validate_json(await self._get(session, node_id, path))
+        except ValueError:
+            return None
+
+    def _add(self, node_id: str, read_s: float, activity: Activity, end: Ending | None = None) -> None:
+        self._recorder.add_activity(node_id, read_s, activity)
+        if activity.versions is not None:
+            self._versions.add(node_id, read_s, activity.versions, end)
+            self._due_s[node_id] = read_s + _FOLLOW_S
 
     async def _read_all_counters(self, session: aiohttp.ClientSession) -> dict[str, Counters]:
         found = await asyncio.gather(*(self._read_counters(session, node_id) for node_id in self._world.urls))
@@ -97,7 +158,7 @@ class RealSampler:
         if not pid or not (used := resource_usage(pid)):
             return None
         counters = Counters(self._now_s(), pid, used["cpu_s"], None, resident_bytes(pid))
-        if len(world.urls) > 1 and (metrics := await self._get(session, node_id, "/metrics")):
+        if metrics := await self._get(session, node_id, "/metrics"):
             return counters._replace(messages=counters_in(metrics))
         return counters
 

@@ -51,6 +51,16 @@ class Exchange:
         self.arrived_ns = (self.sent_ns + self.latest_arrival_ns) // 2
 
     @property
+    def id(self) -> str:
+        """The request's idempotency key. A read has no key, and is named after its line of the history."""
+        return str(self.invoke.get("key") or f"request-{self.invoke['index']}")
+
+    @property
+    def answered_id(self) -> str:
+        """The id of the reservation, session or trip in the response; empty if the response has none."""
+        return str((self.completion.get("value") or {}).get("id", ""))
+
+    @property
     def has_timing(self) -> bool:
         """Whether the response had ``Server-Timing``."""
         return "way_us" in self.completion

@@ -1,6 +1,6 @@
 """The faults of a run: type, duration, recovery, and the requests and views meanwhile."""
 
-from bisect import bisect_left, bisect_right
+from bisect import bisect_right
 from collections import Counter
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
@@ -10,8 +10,9 @@ from typing import Any
 from sim.measure.columns import Operations, Outcome, Tally
 from sim.measure.faults.recovery import Symptoms
 from sim.measure.faults.takeover_waits import Waiting, waiting
-from sim.measure.staleness import Staleness
+from sim.measure.propagation.lags import Propagation
 from sim.scenario.faults import STANDBY_KINDS
+from sim.scenario.quantities import BROKER, VEHICLES
 from sim.util.wording import duration, numeral, percent
 
 OBSERVED = "restart"
@@ -54,12 +55,24 @@ def _hosts_words(parameters: Mapping[str, Any]) -> str:
         case {"from": [*senders], "to": [*receivers]}:
             return f" from {_first_few(senders)} to {_first_few(receivers)}"
         case {"groups": [*groups]}:
-            return f" ({_first_few([_first_few(group) for group in groups], ' | ')})"
+            return f" ({_sides(groups)})"
     return ""
 
 
-def _first_few(names: Sequence[str], separator: str = ", ") -> str:
-    return separator.join(names if len(names) <= _NAMES_MAX else [*names[: _NAMES_MAX - 1], "…"])
+def _sides(groups: Sequence[Sequence[str]]) -> str:
+    """Return the sides of a partition. Nodes may be left out, but the broker and the vehicles are always shown."""
+    unlisted = [host for host in _SHARED_HOSTS if not any(host in group for group in groups)]
+    sides = []
+    for number, group in enumerate([[*groups[0], *unlisted], *groups[1:]]):
+        shared = [host for host in _SHARED_HOSTS if host in group]
+        nodes = _first_few([host for host in group if host not in shared])
+        if shared or number < _NAMES_MAX - 1 or len(groups) <= _NAMES_MAX:
+            sides.append(", ".join(filter(None, [nodes, *shared])))
+    return " | ".join(sides if len(sides) == len(groups) else [*sides, "…"])
+
+
+def _first_few(names: Sequence[str]) -> str:
+    return ", ".join(names if len(names) <= _NAMES_MAX else [*names[: _NAMES_MAX - 1], "…"])
 
 
 def details(kind: str, parameters: Mapping[str, Any]) -> str:
@@ -131,11 +144,10 @@ _DETAILS: dict[str, Callable[[Mapping[str, Any]], str]] = {
 
 _REQUEST_S_MAX = 120
 """Longest duration of a request: clients time out after 60 s at most."""
-_CONVERGING_MS = 60_000
-"""How long after a fault's end the nodes' outdated views still count towards the fault: several rounds of repair.
-
-Gossip runs in the history's time, so this is the history's time too.
-"""
+_ROUNDING_S = 1e-6
+"""Keeps a recovery that ends exactly with a hole outside that hole."""
+_SHARED_HOSTS = (BROKER, VEHICLES)
+"""The hosts other than nodes. A partition that doesn't list them has them in its first group."""
 _RESTARTS = ("crash", "restore", "move", OBSERVED, *STANDBY_KINDS)
 """The faults that are mended only when a node is ready again, which is evidence of a recovery without any request."""
 _KEEPING_DOWN = ("crash", "pause", "disk_full", "failover")
@@ -161,18 +173,18 @@ class Moment:
 
 @dataclass(frozen=True, slots=True)
 class ViewsMeanwhile:
-    """Statistics of the views read from the beginning of a fault until shortly after its end, or until the next fault."""
+    """Statistics of the lags from the beginning of a fault until its recovery ends."""
 
     looked: int
+    """Number of lags: one for each change that was missing, and each holder that lacked the change."""
     behind: int
-    """Number of stale views."""
+    """Number of lags above 0."""
     worst_ms: float
-    """Greatest staleness, in the history's time."""
+    """The greatest age that a missing change reached, in the history's time."""
     fresh_after_s: float | None
-    """Time from ``mended`` to the last view that lacked an event from before then, in the scenario's time.
-
-    0 if there was no such view, and None if there was no recovery.
-    """
+    """Time from ``mended`` until no view lacked an earlier change or was marked as stale; None if that never happened."""
+    has_hole: bool = False
+    """Whether the record of versions has a hole in that time, so that an older change may have been missing."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -195,7 +207,7 @@ class Fault:
     reasons: dict[str, int] = field(default_factory=dict)
     """Counts of the errors of the unavailable and unknown requests in ``meanwhile``, most frequent first."""
     views: ViewsMeanwhile | None = None
-    """Staleness of views during the fault, or None if no view was read."""
+    """Staleness of views during the fault, or None if no change was missing from any view."""
     parameters: dict[str, Any] = field(default_factory=dict)
     """The fault's parameters in the scenario: ``share``, ``groups``, …"""
     waiting: Waiting | None = None
@@ -205,7 +217,9 @@ class Fault:
     missed_moment: bool = False
     """Whether the fault waited in vain for its ``moment`` or a commit, and began anyway."""
     lingered_s: float | None = 0.0
-    """How long after ``mended`` drivers still got errors or stale lists. None if their requests don't show that."""
+    """How long after ``mended`` errors came, changes were missing, or peers were stale. None if that is unknown."""
+    has_hole: bool = False
+    """Whether the record of versions has a hole at the recovery's end, so that the recovery may have lasted longer."""
     by_hand: bool = False
     """Whether somebody who watched the run has ordered the fault."""
 
@@ -237,9 +251,11 @@ class Fault:
         return self.lingered_s + (self.mended.at_s - self.mending.at_s)
 
     @property
-    def why_no_recovery(self) -> str:
-        """The words that stand for a missing ``recovery_s``. A fault that outlasted the run had no chance to recover."""
-        return "never" if self.mending and not self.mended else "not measured"
+    def recovery_words(self) -> str:
+        """``recovery_s`` in words, or why there is no such time. A fault that outlasted the run had no chance to recover."""
+        if self.recovery_s is None:
+            return "never" if self.mending and not self.mended else "not measured"
+        return f"at least {duration(self.recovery_s)}" if self.has_hole else duration(self.recovery_s)
 
     @property
     def words(self) -> str:
@@ -310,34 +326,38 @@ class Faults:
         self._found.append(fault | {"parameters": {"epoch": epoch}})
         self._found.sort(key=lambda found: found["broken"].at_s)
 
-    def longest_recovery_s(self) -> float | None:
+    def longest_recovery_s(self, propagation: Propagation) -> float | None:
         """Return the longest recovery time of the scenario's faults; None if there was no fault, or one has no such time."""
-        faults = self.without_requests()
-        times_s = [
-            replace(fault, lingered_s=self._lingered_s(fault, faults)).recovery_s for fault in with_own_recovery(faults)
-        ]
+        times_s = [fault.recovery_s for fault in with_own_recovery(self.with_recoveries(propagation))]
         known_s = [time_s for time_s in times_s if time_s is not None]
         return max(known_s, default=None) if known_s == times_s else None
 
-    def _lingered_s(self, fault: Fault, faults: Sequence[Fault]) -> float | None:
-        """Return how long the symptoms outlasted a mended fault, or None if the drivers' requests don't show that."""
+    def with_recoveries(self, propagation: Propagation) -> list[Fault]:
+        """Return the faults so far, each with its recovery."""
+        faults = self.without_requests()
+        found = []
+        for fault in faults:
+            lingered_s = self._lingered_s(fault, faults, propagation)
+            end_s = fault.mended_s + (lingered_s or 0.0) + _ROUNDING_S
+            found.append(replace(fault, lingered_s=lingered_s, has_hole=bool(propagation.holes_in(end_s, end_s))))
+        return found
+
+    def _lingered_s(self, fault: Fault, faults: Sequence[Fault], propagation: Propagation) -> float | None:
+        """Return how long errors, missing changes and stale marks outlasted a mended fault, at most until the next fault.
+
+        None if they never ended, or if an overlapping fault may be their cause.
+        """
         if fault.mended is None or fault.ends_while_down(faults):
             return None
         mended_s = fault.mended_s
-        starts_s = [other.broken.at_s for other in faults if other.mended_s > mended_s]
-        next_s = min((start_s for start_s in starts_s if start_s > mended_s), default=inf)
-        last_s = self.symptoms.last_s(mended_s, next_s)
-        may_have_other_cause = last_s > mended_s and min(starts_s, default=inf) <= mended_s
-        if fault.kind in _RESTARTS:
-            return 0.0 if may_have_other_cause else last_s - mended_s
-        proof_s = self.symptoms.proof_s(last_s, next_s)
-        return None if may_have_other_cause or proof_s is None else proof_s - mended_s
-
-    def _next_ms(self, fault: Mapping[str, Any]) -> float:
-        """Return the civil time at which the first fault after a fault's end begins."""
-        mended_ms = inf if fault["mended"] is None else fault["mended"].civil_ms
-        starts_ms = (other["broken"].civil_ms for other in self._found)
-        return min((start_ms for start_ms in starts_ms if start_ms > mended_ms), default=inf)
+        next_s = _next_start_s(fault, faults)
+        last_error_s = self.symptoms.last_s(mended_s, next_s)
+        settled_s = propagation.settled_s(mended_s)
+        overlapping = [other for other in faults if other.broken.at_s <= mended_s < other.mended_s]
+        if any(last_error_s > mended_s or settled_s >= other.mended_s for other in overlapping):
+            return 0.0 if fault.kind in _RESTARTS else None
+        end_s = min(next_s, max(last_error_s, settled_s))
+        return None if end_s == inf else end_s - mended_s
 
     def without_requests(self) -> list[Fault]:
         """Return the faults so far, without counting the requests during each."""
@@ -347,21 +367,26 @@ class Faults:
         """Return the requests that were under way during any fault."""
         return {row for fault in self._found for row in _rows_meanwhile(fault, operations)}
 
-    def with_requests(self, operations: Operations, staleness: Staleness | None = None) -> list[Fault]:
+    def with_requests(self, operations: Operations, propagation: Propagation) -> list[Fault]:
         """Return the faults in order of time, each with the requests and views meanwhile."""
-        faults = self.without_requests()
+        faults = self.with_recoveries(propagation)
         return [
-            Fault(
-                **{**fault, "parameters": _more(fault)},
+            replace(
+                recovered,
+                parameters=_more(fault),
                 meanwhile=_meanwhile(fault, operations),
                 reasons=_reasons(fault, operations),
-                views=None if staleness is None else _views(fault, staleness, self._next_ms(fault)),
+                views=_views(recovered, faults, propagation),
                 waiting=_waiting(fault, operations),
                 interrupted=_interrupted(fault, operations),
-                lingered_s=self._lingered_s(bare, faults),
             )
-            for fault, bare in zip(self._found, faults, strict=True)
+            for fault, recovered in zip(self._found, faults, strict=True)
         ]
+
+
+def _next_start_s(fault: Fault, faults: Sequence[Fault]) -> float:
+    """Return when the first fault after a fault's end begins; infinite if none does."""
+    return min((other.broken.at_s for other in faults if other.broken.at_s > fault.mended_s), default=inf)
 
 
 def _more(fault: Mapping[str, Any]) -> dict[str, Any]:
@@ -390,22 +415,16 @@ def _waiting(fault: Mapping[str, Any], operations: Operations) -> Waiting | None
     return waiting(operations, _rows_meanwhile(fault, operations), fault["node"], round(fault["broken"].at_s * 1e9))
 
 
-def _views(fault: Mapping[str, Any], staleness: Staleness, next_ms: float) -> ViewsMeanwhile | None:
-    mended: Moment | None = fault["mended"]
-    begin = bisect_left(staleness.at_ms, fault["broken"].civil_ms)
-    until_ms = inf if mended is None else min(next_ms, mended.civil_ms + _CONVERGING_MS * staleness.scale)
-    end = bisect_right(staleness.at_ms, until_ms)
-    if begin == end:
+def _views(fault: Fault, faults: Sequence[Fault], propagation: Propagation) -> ViewsMeanwhile | None:
+    settled_s = propagation.settled_s(fault.mended_s)
+    period_s = fault.broken.at_s, min(settled_s, _next_start_s(fault, faults))
+    ages_ms = propagation.ages_ms(*period_s)
+    has_hole = bool(propagation.holes_in(*period_s))
+    if not ages_ms and not has_hole:
         return None
-    behind = [row for row in range(begin, end) if staleness.behind_ms[row]]
-    fresh_after_s = None
-    if mended is not None:
-        # A view that lacks only later events shows the ordinary lag of gossip.
-        of_fault = (row for row in behind if staleness.stale_since_ms(row) <= mended.civil_ms)
-        last_ms = max((staleness.at_ms[row] for row in of_fault), default=mended.civil_ms)
-        fresh_after_s = max(0, last_ms - mended.civil_ms) / 1000
-    worst_ms = max(staleness.behind_ms[row] for row in range(begin, end))
-    return ViewsMeanwhile(end - begin, len(behind), worst_ms, fresh_after_s)
+    behind = len(ages_ms) - ages_ms.count(0)
+    fresh_after_s = None if settled_s == inf else settled_s - fault.mended_s
+    return ViewsMeanwhile(len(ages_ms), behind, max(ages_ms, default=0.0), fresh_after_s, has_hole)
 
 
 def _rows_meanwhile(fault: Mapping[str, Any], operations: Operations) -> Iterator[int]:

@@ -13,11 +13,11 @@ from sim.measure.contention.race_count import count_races
 from sim.measure.drivers.vehicle_outcomes import NO_SHOW, ClassOutcomes
 from sim.measure.node_record import NodeRecord
 from sim.measure.points import PointFigures
+from sim.measure.propagation.lags import Propagation
 from sim.measure.recording import Recording
 from sim.measure.request_table import last_attempts, selected
 from sim.measure.site_power.economics import SiteEconomics, total_of
 from sim.measure.site_power.power import ClassEnergy, SitePower, over_sites
-from sim.measure.staleness import Staleness
 from sim.measure.stations import OcppMeasures
 from sim.measure.throughput import RequestTimes, counted_rows
 from sim.scenario.limits.of_sites import OF_POWER, is_named
@@ -43,7 +43,7 @@ class Measured:
 
     recording: Recording
     points: Sequence[PointFigures] = ()
-    staleness: Staleness = field(default_factory=Staleness)
+    propagation: Propagation = field(default_factory=Propagation)
     _ordered: dict[Figure, Sequence[float]] = field(default_factory=dict)
     counts_lateness: bool = True
     """Whether ``latency_ms`` counts from the intended time.
@@ -170,7 +170,9 @@ class Measured:
             return sorted(chain(*self.waits_s(figure).values()))
         if figure.name == MAILBOX_LENGTH:
             return sorted(self._queue_lengths(figure))
-        return sorted(self.times_ms(figure) if figure.name in OF_REQUESTS else self._staleness_ms(figure))
+        return sorted(
+            self.times_ms(figure) if figure.name in OF_REQUESTS else self.propagation.ages_ms(*self._window_s(figure))
+        )
 
     def waits_s(self, figure: Figure) -> dict[tuple[str, str], Sequence[float]]:
         """Return the waits of the served vehicles of a figure's site and class, by site and class."""
@@ -197,12 +199,16 @@ class Measured:
         }
         return queue_lengths(record, record.steps_in(*self._span_s(figure)), wanted)
 
-    def _staleness_ms(self, figure: Figure) -> Iterator[float]:
-        """Yield the staleness of the views that were read in a figure's window."""
-        start_ms = self.recording.begin.civil_start_ms
+    def _window_s(self, figure: Figure) -> tuple[float, float]:
+        """Return a figure's window in the history's time."""
         from_s, until_s = figure.window_s or (-inf, inf)
-        views = zip(self.staleness.at_ms, self.staleness.behind_ms, strict=True)
-        return (behind_ms for at_ms, behind_ms in views if from_s <= (at_ms - start_ms) / 1000 < until_s)
+        return from_s / self.recording.begin.scale, until_s / self.recording.begin.scale
+
+    def has_hole(self, figure: Figure) -> bool:
+        """Whether a figure depends on a period that the record of versions lacks."""
+        if figure.name == "recovery_s" and self.propagation.holes:
+            return any(fault.has_hole for fault in self.recording.faults.with_recoveries(self.propagation))
+        return figure.name == "staleness_ms" and bool(self.propagation.holes_in(*self._window_s(figure)))
 
     def times_ms(self, figure: Figure) -> Sequence[float]:
         """Return the values of a distribution of requests."""
@@ -316,7 +322,7 @@ class Measured:
 
     def recovery(self) -> float | None:
         """Return the longest time from a fault's end to full recovery."""
-        return self.recording.faults.longest_recovery_s()
+        return self.recording.faults.longest_recovery_s(self.propagation)
 
 
 _SHARES = {

@@ -107,6 +107,7 @@ NOT_TESTED = (
     "--mode local measures real latency"
 )
 _NO_WAITS = "not tested: with virtual.cpu: none, no request waits for another request to be computed"
+_HOLE = "the record of versions has a hole, so the figure is incomplete"
 NEVER = "it never pays back"
 _DECISIONS = ("goodput", "accepted", "refused")
 """Counts that are a throughput if a limit names nothing else. Beside ``offered``, they form a share."""
@@ -139,6 +140,8 @@ def judge_limit(
         return replace(judged, margin=None).with_result(LimitResult.NOT_TESTED, "no such request was sent")
     if judged.result != LimitResult.FAIL and (note := _why_not_measured(figures, measured)):
         return replace(judged, figure=None, margin=None).with_result(LimitResult.NOT_TESTED, note)
+    if judged.result != LimitResult.FAIL and any(map(measured.has_hole, figures)):
+        return replace(judged, margin=None).with_result(LimitResult.NOT_TESTED, _HOLE)
     begin = measured.recording.begin
     if holds and begin.mode == VIRTUAL and begin.cpu is None and any(figure.name == "queue_ms" for figure in figures):
         return judged.with_result(LimitResult.NOT_TESTED, _NO_WAITS)
@@ -194,11 +197,11 @@ def _why_no_data(missing: Sequence[Figure], measured: Measured) -> str:
     if any(figure.needs_nodes for figure in missing) and measured.recording.begin.mode == MODEL:
         note += " without nodes, so it doesn't count"
     elif "recovery_s" in names:
-        note += ", which needs a fault that ends, and a driver's request to each node at least every 10 s afterwards"
+        note += ", which needs a fault that ends, and a recovery that ends and that no overlapping fault prolongs"
     elif missing[0].name in (MAILBOX_LENGTH, MQTT_MESSAGES):
         note += "; the nodes give that figure only during the load"
     elif missing[0].window_s is not None and missing[0].name == "staleness_ms":
-        note = "no view of another node's point was read in its window"
+        note = "no change was on its way to another node in its window"
     elif missing[0].window_s is not None and not measured.has_requests(missing[0]):
         note = "no such request was due in its window"
     elif missing[0].name in OF_REQUESTS and _names_only_a_class(missing[0]) and not measured.has_requests(missing[0]):

@@ -40,6 +40,7 @@ def write_ci_results(report: Report, run_dir: Path) -> None:
         routes.group_table(report),
         load_summary.usage_table(report),
         load_summary.fault_table(report),
+        load_summary.propagation_words(report),
         case_table("Promise", shown),
     ]
     write_ci_files(run_dir, report.run.name, report.verdict, cases, parts)

@@ -68,12 +68,7 @@ def node_strips(report: Report, span_s: float) -> list[Strip]:
         )
         add(title, "per second", {"published": gossip.published, "received": gossip.received}, gossip.step_s)
     if (actors := report.actors) is not None:
-        add(
-            "Each node's stalest view of another node's point, where drivers read any",
-            "ms",
-            actors.stalest_ms,
-            actors.step_s,
-        )
+        add("The oldest change that each node's view lacked", "ms", actors.stalest_ms, actors.step_s)
         strips.append(_membership(report, actors.suspicions, span_s))
     return list(filter(None, strips))
 

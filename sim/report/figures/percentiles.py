@@ -95,7 +95,9 @@ def _bound_lines(bounds: Sequence[LatencyBound], x: Scale, y: Scale, scale: floa
         left, right = (x(min(x.high, at_s / scale)) for at_s in figure.window_s or (0, inf))
         yield line(left, height, right, height, "limit broken")
         if height >= free_from:
-            words = shorten(f"failed: {verdict.limit}", _LABEL_LETTERS_MAX, placeholder=" …")
+            words = shorten(
+                f"{'failed' if verdict.strict else 'missed'}: {verdict.limit}", _LABEL_LETTERS_MAX, placeholder=" …"
+            )
             yield text(words, x.at_high, height - 4, "limit-name", "end")
             free_from = height + _LABEL_HEIGHT
 

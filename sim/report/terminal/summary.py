@@ -104,7 +104,7 @@ def _load_blocks(report: Report, details: bool) -> list[Block]:
     tables += [load_summary.error_table(report)] if shows_evidence else []
     tables += [routes.group_table(report)] if details or (shows_evidence and outlier) else []
     if details:
-        tables += [actors.mailbox_table(report), actors.suspicion_table(report)]
+        tables += [actors.mailbox_table(report)]
         tables += [load_summary.whole_wait_table(report), load_summary.usage_table(report)]
     tables += [crowds.table(report)] if details or report.has_only_crowds else []
     tables.append(load_summary.fault_table(report))
@@ -114,12 +114,15 @@ def _load_blocks(report: Report, details: bool) -> list[Block]:
         else "",
         takeovers.sentence(report),
         outlier,
+        load_summary.propagation_words(report),
         *([*_rates(report), load_summary.per_vehicle_words(report)] if details else []),
         *_load(report),
         load_summary.users_words(report),
         *_control(report),
     ]
-    return [*_table_blocks(*tables), styled(filter(None, findings)), styled(_charging(report, details))]
+    suspicions = actors.suspicion_table(report)
+    membership = _section(suspicions) if details and suspicions.rows else []
+    return [*_table_blocks(*tables), membership, styled(filter(None, findings)), styled(_charging(report, details))]
 
 
 def _site_blocks(report: Report, details: bool) -> list[Block]:

@@ -28,7 +28,7 @@ class NodeFrame:
     contended: list[tuple[str, int]] = field(default_factory=list)
     """The node's points with the most requests in progress at once: sent, and not answered yet."""
     behind_ms: int | None = None
-    """Greatest staleness of the views that were read at the node."""
+    """The age of the oldest change that the node's view lacked."""
     gossip: tuple[float, float] | None = None
     """Messages per second that the node has published, and received."""
 

@@ -1,14 +1,16 @@
 """The frames of a run in progress. They come from the growing history, so watching asks the nodes for no point."""
 
-from collections import defaultdict
+from collections.abc import Collection
 from datetime import tzinfo
+from pathlib import Path
 from typing import BinaryIO
 
 import orjson
 
-from sim.measure.databases import PointLog
 from sim.measure.drivers.point_waits import PointPeriod
 from sim.measure.gossip_counts import GossipCounts
+from sim.measure.propagation.lags import LagTracker
+from sim.measure.propagation.readings import ReadingsFile
 from sim.measure.recording import Recorder
 from sim.records.history import Json
 from sim.report.watch.frames import Frame
@@ -55,18 +57,39 @@ class AcknowledgedUses:
             period.until_ms = min(period.until_ms, civil_ms)
 
 
+class LiveStaleness:
+    """Follows the record of versions while the run writes the record."""
+
+    def __init__(self, versions: Path, node_ids: Collection[str]) -> None:
+        self._file = ReadingsFile(versions)
+        self._tracker = LagTracker(node_ids)
+
+    def __call__(self, _frame: int) -> dict[str, float]:
+        """Return the age of the oldest missing change at each node that was read since the last call."""
+        readings = self._file.new_readings()
+        self._tracker.add(readings)
+        oldest_ms = {reading.node: 0.0 for reading in readings}
+        ended = self._tracker.found.lags
+        for lag in (*ended, *self._tracker.open_lags()):
+            if lag.node in oldest_ms:
+                oldest_ms[lag.node] = max(oldest_ms[lag.node], lag.age_ms())
+        ended.clear()
+        return oldest_ms
+
+
 class LiveRecord:
     """Reads a history while the history is written, and builds its frames."""
 
-    def __init__(self, layout: Layout, no_show_ms: dict[str, int], frame_s: int, zone: tzinfo | None) -> None:
+    def __init__(
+        self, layout: Layout, no_show_ms: dict[str, int], frame_s: int, zone: tzinfo | None, versions: Path
+    ) -> None:
         self.gossip = GossipCounts()
         self._layout = layout
         self._frame_s = frame_s
         self._zone = zone
         self._occupancy = Occupancy(layout.place_of, is_exact=False)
         self._uses = AcknowledgedUses(self._occupancy, no_show_ms)
-        self._logs: dict[str, PointLog] = defaultdict(PointLog)
-        """The versions of each point, with the time at which a driver first got the version."""
+        self._staleness = LiveStaleness(versions, layout.row_of)
         self._recorders: tuple[Recorder, FrameRecorder] | None = None
         self._incomplete = b""
 
@@ -108,16 +131,8 @@ class LiveRecord:
             return
         recorder, _ = self._recorders
         recorder.take(line)
-        if line["type"] != "ok":
-            return
-        civil_ms = recorder.recording.civil_ms(line["time_ns"])
-        self._uses.take(line, civil_ms)
-        if "witness" in line and "point" in line:
-            log = self._logs[line["point"]]
-            _, seq = line["witness"]
-            if not log.seqs or seq > log.seqs[-1]:
-                log.seqs.append(seq)
-                log.at_ms.append(civil_ms)
+        if line["type"] == "ok":
+            self._uses.take(line, recorder.recording.civil_ms(line["time_ns"]))
 
     def _begin(self, line: Json) -> None:
         recorder = Recorder(line)
@@ -125,7 +140,7 @@ class LiveRecord:
             self._layout,
             recorder.recording,
             occupancy=self._occupancy,
-            logs=self._logs,
+            staleness_ms=self._staleness,
             gossip=self.gossip,
             frame_s=self._frame_s,
             zone=self._zone,

@@ -1,7 +1,7 @@
 """Builds the frames of a run's view from the run's record. The live view and the replay both use this code."""
 
 from collections import Counter, defaultdict
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from datetime import UTC, datetime, tzinfo
 from itertools import accumulate
@@ -9,12 +9,10 @@ from itertools import accumulate
 from nodes.domain.ids import owner_of
 from sim.measure.columns import BOOKINGS, Outcome
 from sim.measure.contention.race_count import Claim, count_races, find_races
-from sim.measure.databases import PointLog
 from sim.measure.faults.effects import Fault
 from sim.measure.gossip_counts import GossipCounts
 from sim.measure.node_record import NodeRecord
 from sim.measure.recording import Recording
-from sim.measure.staleness import view_age_ms
 from sim.report.watch.frames import Frame, NodeFrame, Notice, Totals
 from sim.report.watch.hosts import fault_notices, is_active, state_of
 from sim.report.watch.layout import Layout
@@ -43,12 +41,12 @@ class FrameRecorder:
         recording: Recording,
         *,
         occupancy: Occupancy,
-        logs: Mapping[str, PointLog],
+        staleness_ms: Callable[[int], Mapping[str, float]],
         gossip: GossipCounts | NodeRecord,
         frame_s: int,
         zone: tzinfo | None,
     ) -> None:
-        """``logs`` has the times of each point's events, with which views are compared.
+        """``staleness_ms`` returns, for a frame's number, the age of the oldest missing change at each node that was read.
 
         Without ``zone``, the frames' clock starts at 00:00:00, and so shows the time since the start.
         """
@@ -58,7 +56,7 @@ class FrameRecorder:
         self._recording = recording
         self._operations = recording.operations
         self._occupancy = occupancy
-        self._logs = logs
+        self._staleness_ms = staleness_ms
         self._gossip = gossip
         self._frame_s = frame_s
         self._zone = zone
@@ -68,7 +66,6 @@ class FrameRecorder:
         """The claims whose races aren't listed yet, by point."""
         self._next_row = 0
         self._next_claim = 0
-        self._next_view = 0
         self._next_wait = 0
         self._totals = Totals(requests=0, errors=0, races=0, granted=0)
 
@@ -106,7 +103,7 @@ class FrameRecorder:
         nodes = [NodeFrame(state_of(name, active, from_s)) for name in self._layout.rows]
         self._mark_silent(nodes, ended)
         self._add_contention(nodes, ended, point_ids)
-        self._add_staleness(nodes, civil_ms)
+        self._add_staleness(nodes, from_s // self._frame_s)
         self._add_gossip(nodes)
 
         outcomes = Counter(self._operations.outcome[row] for row in ended)
@@ -183,18 +180,10 @@ class FrameRecorder:
             if peak > 1 and owner is not None and len(nodes[owner].contended) < _CONTENDED_MAX:
                 nodes[owner].contended.append((point_id, peak))
 
-    def _add_staleness(self, nodes: list[NodeFrame], civil_ms: int) -> None:
-        views = self._recording.views
-        point_ids = list(views.points)
-        node_ids = list(views.nodes)
-        while (view := self._next_view) < len(views.at_ms) and views.at_ms[view] < civil_ms:
-            self._next_view += 1
-            point_id = point_ids[views.point[view]]
-            node_id = node_ids[views.node[view]]
-            if point_id in self._logs and owner_of(point_id) != node_id:
-                civil_behind_ms = view_age_ms(self._logs[point_id], views.seq[view], views.at_ms[view])
-                node = nodes[self._layout.row_of[node_id]]
-                node.behind_ms = max(node.behind_ms or 0, round(civil_behind_ms / self._recording.begin.scale))
+    def _add_staleness(self, nodes: list[NodeFrame], frame: int) -> None:
+        for node_id, age_ms in self._staleness_ms(frame).items():
+            node = nodes[self._layout.row_of[node_id]]
+            node.behind_ms = max(node.behind_ms or 0, round(age_ms))
 
     def _add_gossip(self, nodes: list[NodeFrame]) -> None:
         for node_id, (published, received) in self._gossip.rates_at(self.until_s - self._frame_s / 2).items():

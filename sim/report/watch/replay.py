@@ -1,6 +1,6 @@
 """The replay of a finished run: all frames, from the run's history and databases."""
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from datetime import tzinfo
 from math import inf
 from typing import Any
@@ -8,6 +8,8 @@ from typing import Any
 from sim.measure.databases import NodeDatabase
 from sim.measure.drivers.point_waits import PointPeriod
 from sim.measure.node_record import read_node_record
+from sim.measure.propagation.figures import oldest_missing_ms
+from sim.measure.propagation.lags import Propagation, read_propagation
 from sim.measure.recording import Recording
 from sim.records.history import Json, read_history
 from sim.report.watch.frames import Notice
@@ -36,7 +38,7 @@ def replay_of(
         layout,
         recording,
         occupancy=occupancy,
-        logs={point_id: log for database in databases for point_id, log in database.logs.items()},
+        staleness_ms=_staleness_of_frames(read_propagation(folder.versions, layout.row_of), frame_s),
         gossip=read_node_record(folder.steps, recording.duration_s),
         frame_s=frame_s,
         zone=zone,
@@ -47,6 +49,17 @@ def replay_of(
         if all(other.text != notice.text for other in notices):
             notices.append(notice)
     return layout.to_json() | {"frame_s": frame_s, "scale": recording.begin.scale, "frames": frames}
+
+
+def _staleness_of_frames(propagation: Propagation, frame_s: int) -> Callable[[int], dict[str, float]]:
+    """Return a function that gives the oldest missing change of a frame, at each node that has no hole then."""
+    by_node = oldest_missing_ms(propagation.lags, frame_s)
+
+    def of_frame(frame: int) -> dict[str, float]:
+        unknown = {hole.node for hole in propagation.holes_in(frame * frame_s, (frame + 1) * frame_s)}
+        return {node_id: oldest.get(frame, 0.0) for node_id, oldest in by_node.items() if node_id not in unknown}
+
+    return of_frame
 
 
 def _uses(databases: Sequence[NodeDatabase], recording: Recording) -> Iterator[tuple[Use, PointPeriod]]:

@@ -58,7 +58,7 @@ class WatchedRun:
         self._frame_s = round_frame_s((time.duration_s + time.drain_s) / time.scale)
         self._layout = Layout(list(self._urls), network["locations"], {fault.on_node for fault in self.scenario.faults})
         zone = time.zone if has_times_of_day(self.scenario) else None
-        self._record = LiveRecord(self._layout, network["no_show_ms"], self._frame_s, zone)
+        self._record = LiveRecord(self._layout, network["no_show_ms"], self._frame_s, zone, self.folder.versions)
         self._frames: list[str] = []
         self._has_last_frame = False
         self._faults: list[str] = []

@@ -39,7 +39,7 @@ DISTRIBUTIONS: dict[str, str] = {
     TOTAL_LATENCY: "from when a request's first attempt should have been sent to the response to its last attempt",
     "queue_ms": "of a request's latency, in the mailbox of the point; of a trip, until its coordinator begins it",
     "service_ms": "of that, until the point's owner has decided and written to disk; of a trip, its coordinator",
-    "staleness_ms": "age of a node's view of another node's point, when the view was read",
+    "staleness_ms": "time from a change's commit until a node that holds the point knows the change",
     MAILBOX_LENGTH: "the longest queue of a point in each step of the load, in its mailbox or in a line before the mailbox",
     "waited_s": "of served vehicles, from the wished start to plugging in",
 }

@@ -203,7 +203,9 @@ def _run_side(folder: Path) -> Side:
     played = {name: value for name, value in resolved.items() if name not in _IGNORED_KEYS}
     own_keys = _SET_BY_REMOTE_RUNS if begin.mode == "remote" else ()
     fates = select_history(files.folder.history, ("fate",))
-    observed = observe(files.scenario, files.recording, files.databases, report.usage, fates) if is_load_test else None
+    observed = (
+        observe(files.scenario, files.recording, files.propagation, report.usage, fates) if is_load_test else None
+    )
     return Side(
         begin.name,
         [run],

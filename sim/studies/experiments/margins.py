@@ -83,7 +83,13 @@ def _measured(files: RunFiles, span: Interval, from_s: float, outcomes: Iterable
     economics = sites_economics(files.scenario, recording, files.databases, files.power, from_s) if is_of_money else []
     load_s = arrivals_end_s(files.scenario, recording)
     measured = Measured(
-        recording, points, power=power, economics=economics, load_s=load_s, node_record=files.read_node_record()
+        recording,
+        points,
+        files.propagation,
+        power=power,
+        economics=economics,
+        load_s=load_s,
+        node_record=files.read_node_record(),
     )
     if not from_s:
         return measured

@@ -211,7 +211,7 @@ _ALL = (
         "staleness p99",
         MILLISECONDS,
         0,
-        "How far the views that drivers read were behind their owners.",
+        "How long a change took to reach a node that holds its point.",
         (VIEWS, 0.99),
     ),
     Measure(MQTT_RATE, "MQTT messages a second", _NUMBER, 0, "Those that all nodes published and received together."),

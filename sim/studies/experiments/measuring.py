@@ -1,6 +1,5 @@
 """Measures one replication: the value of each measure after the warm-up."""
 
-from bisect import bisect_left
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
 
@@ -13,10 +12,10 @@ from sim.measure.intervals import Interval, clipped
 from sim.measure.load_samples import arrivals_end_s, requests_per_h
 from sim.measure.node_record import NodeRecord
 from sim.measure.points import use_by_point
+from sim.measure.propagation.lags import Propagation
 from sim.measure.recording import Recording
 from sim.measure.site_power.economics import sites_economics, total_of
 from sim.measure.site_power.power import SitePower, over_sites, sites_power
-from sim.measure.staleness import staleness
 from sim.measure.throughput import counted_rows
 from sim.records.history import Json, select_history
 from sim.report.model import Report
@@ -64,6 +63,7 @@ class Records:
     power: Sequence[Json] = ()
     """The records of the sites' power."""
     nodes: NodeRecord | None = None
+    propagation: Propagation = field(default_factory=Propagation)
 
     @property
     def start_ms(self) -> int:
@@ -75,7 +75,8 @@ def records_of(files: RunFiles) -> Records:
     """Return the records of a run whose files were read. Raises ``OSError``."""
     outcomes = select_history(files.folder.history, ("fate",))
     vehicles = _vehicles_of(outcomes, files.recording)
-    return Records(files.scenario, files.recording, files.databases, vehicles, files.power, files.read_node_record())
+    nodes = files.read_node_record()
+    return Records(files.scenario, files.recording, files.databases, vehicles, files.power, nodes, files.propagation)
 
 
 def _vehicles_of(outcomes: Iterable[Json], recording: Recording) -> list[VehicleRecord]:
@@ -209,9 +210,9 @@ def _load_figures(records: Records, from_s: float, until_s: float) -> tuple[dict
 
 
 def _staleness_ms(records: Records, from_s: float) -> Sequence[float]:
-    """Return the staleness of each view that was read after the warm-up."""
-    views = staleness(records.recording.views, records.databases, records.recording.begin.scale)
-    return views.behind_ms[bisect_left(views.at_ms, records.start_ms + from_s * 1000) :]
+    """Return the lags after the warm-up; none if the record has a hole then, because the longest lags may be missing."""
+    from_s /= records.recording.begin.scale
+    return [] if records.propagation.holes_in(from_s) else records.propagation.ages_ms(from_s)
 
 
 def _mqtt_per_s(records: Records, from_s: float, until_s: float) -> float | None:

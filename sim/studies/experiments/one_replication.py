@@ -74,7 +74,7 @@ def _played(task: Task, loaded: LoadedScenario, folder: RunFolder, started_s: fl
         "failures": failures_of(report),
     }
     if report.kind == "load":
-        observed = observe(files.scenario, files.recording, files.databases, report.usage, fates)
+        observed = observe(files.scenario, files.recording, files.propagation, report.usage, fates)
         members["observations"] = observed.to_bytes()
     return _result(task, loaded, found, started_s, report.findings, **members, notes=report.notes, report=page)
 

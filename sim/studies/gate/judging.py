@@ -126,7 +126,7 @@ class _Direction:
 
 
 def _scope(pairs: Pairs, rule: LastingRule) -> str:
-    nouns = {WAIT: "request", UNSERVED: "visit", STALENESS: "view"}
+    nouns = {WAIT: "request", UNSERVED: "visit", STALENESS: "lag"}
     numbers = {noun: sum(len(after[source].at) for _, after in pairs) for source, noun in nouns.items()}
     judged = listed(count(number, noun) for noun, number in numbers.items() if number)
     if (factor := rule.smallest_slowdown()) is None:

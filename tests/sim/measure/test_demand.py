@@ -8,7 +8,7 @@ import pytest
 from sim.errors import MeasureError
 from sim.measure.points import Demand, demand_by_point, total_demand
 from sim.measure.recording import Recording, read_recording
-from sim.measure.staleness import refused_by_view
+from sim.measure.refusals_by_view import refused_by_view
 from sim.measure.timeline import timeline
 from sim.report.build import build_report
 from tests.sim.measure.made_run import MadeRun

@@ -196,14 +196,15 @@ def test_the_report_shows_stale_views_and_mqtt_messages_while_the_broker_is_down
     assert 1_000 < report.slo[1].figure <= 5_100
     assert min(report.gossip.received[:4]) > 0 == max(report.gossip.received[6:9])
     page = (folder / "report.html").read_text()
-    assert "stalest view of another node" in page
+    assert "view lacked" in page
     assert "MQTT messages of all nodes" in page
 
 
 def test_the_chart_of_latency_draws_the_bounds_of_failed_limits_only(tmp_path):
-    slo = ["p50(reserve) < 1ms from 2s", "p99 < 10s", "p99 < p50"]
+    slo = ["p50(reserve) < 1ms from 2s", "p99 < 10s", "p99 < p50", {"limit": "p99 < 10ms", "strict": False}]
     page = (play(tmp_path / "run", slo=slo, fleet={"rate_per_s": 2}) / "report.html").read_text()
     assert set(re.findall(r">failed: ([^<]*)</text>", page)) == {"p50(reserve) &lt; 1ms from 2s"}
+    assert ">missed: p99 &lt; 10ms</text>" in page
 
 
 def test_a_limit_on_a_node_that_does_not_exist_is_an_error_before_the_run():
@@ -224,9 +225,9 @@ def test_a_limit_on_a_point_that_does_not_exist_is_an_error_before_the_run(limit
         recarga.run({"name": "s", "extends": "short_visits", "slo": [limit]})
 
 
-def test_staleness_counts_neither_the_audits_last_reads_nor_a_later_fault(tmp_path):
+def test_staleness_of_a_fault_counts_no_later_fault(tmp_path):
     faults = [
-        {"kind": "pause", "node": "server2", "at_s": 1, "for_s": 0.2},
+        {"kind": "pause", "node": "server2", "at_s": 1, "for_s": 0.7},
         {"kind": "broker_crash", "at_s": 4, "for_s": 8},
     ]
     network = {"nodes": 2, "points_per_node": 15}
@@ -235,4 +236,3 @@ def test_staleness_counts_neither_the_audits_last_reads_nor_a_later_fault(tmp_pa
     report = read_report(folder)
     pause, outage = report.faults
     assert pause.views.worst_ms < 1_000 < outage.views.worst_ms
-    assert 0 < report.staleness.looked <= sum("seen" in line for line in history(folder))

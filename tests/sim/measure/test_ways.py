@@ -41,7 +41,7 @@ def test_whole_trips_and_searches_wait_in_no_mailbox(tmp_path: Path) -> None:
         (queue.node, queue.requests, queue.max_ms)
         for queue in queues(operations, NodeRecord(1, {}), [], 60.0, 1.0, 60).nodes
     ] == [("server1", 1, 2.0)]
-    slow = slowest(operations)[0]
+    slow = slowest(operations, tmp_path / "run" / "history.jsonl")[0]
     assert (slow.kind, slow.forward_ms, slow.network_ms) == ("trip", 300.0, pytest.approx(50.0))
     measured = Measured(_recording(run, tmp_path / "again"))
     for text, figure in (("max(queue_ms) < 9", 2.0), ("max(trip.queue_ms) < 9", 50.0)):
@@ -54,8 +54,8 @@ def test_the_slowest_come_first_and_say_what_is_known(tmp_path: Path) -> None:
         run.request(number, 0.010 + number / 1_000, way_us=(1, 2, 3, 4))
     run.request(40.0, 2.0, kind="fail", error="owner-timeout", status=504, f="stop")
     run.request(50.0, None)
-    found = slowest(_recording(run, tmp_path).operations)
-    assert len(found) == SLOWEST_MAX
+    found = slowest(_recording(run, tmp_path).operations, tmp_path / "run" / "history.jsonl")
+    assert len({slow.id for slow in found}) == SLOWEST_MAX
     assert (found[0].kind, found[0].error, found[0].queue_ms, found[0].network_ms) == (
         "stop",
         "owner-timeout",

@@ -60,6 +60,18 @@ def test_the_one_slow_node_is_named(seed: int, kind: str, tmp_path: Path) -> Non
     assert report.verdict == "PASS"
 
 
+@pytest.mark.parametrize(("at_s", "for_s", "factor"), [(0, DURATION_S, 12), (5, DURATION_S / 3, 50)])
+def test_a_node_is_named_although_it_was_only_a_little_slow_or_for_a_third_of_the_run(
+    at_s: float, for_s: float, factor: int, tmp_path: Path
+) -> None:
+    fault = {"kind": "disk_slow", "node": "server2", "at_s": at_s, "for_s": for_s, "factor": factor}
+    report = play(tmp_path, Random(1), 3, [fault], rate_per_s=30)
+    assert report.requests is not None
+    medians_ms = report.requests.owner_medians["changes"].local_ms
+    assert medians_ms["server2"] < medians_ms["server1"] + 20
+    assert list(slow_nodes(report.requests)) == ["server2"]
+
+
 @pytest.mark.parametrize("seed", SEEDS)
 def test_no_node_is_named_for_a_crowd_or_a_crash(seed: int, tmp_path: Path) -> None:
     rng = Random(seed)

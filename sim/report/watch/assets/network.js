@@ -58,7 +58,7 @@ export function createNetwork({ rows, frame_s, urls = {} }) {
     return perSecond > 0 && s("path", { d, class: look, "stroke-width": 1.2 + Math.log1p(perSecond) });
   }
 
-  /** Draw the last of some recent frames. Views are read seldom, so the latest reading counts. */
+  /** Draw the last of some recent frames. Not every frame has a reading of each view, so the latest reading counts. */
   function show(recent) {
     const frame = recent.at(-1);
     drawDiagram(recent);

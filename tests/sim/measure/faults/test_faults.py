@@ -6,6 +6,7 @@ import pytest
 from sim.errors import MeasureError
 from sim.measure.columns import Tally
 from sim.measure.faults.effects import Fault
+from sim.measure.propagation.lags import Propagation
 from sim.measure.recording import read_recording
 from sim.scenario.faults import Fault as ScenarioFault
 from tests.sim.measure.made_run import START_MS, MadeRun
@@ -13,7 +14,7 @@ from tests.sim.measure.made_run import START_MS, MadeRun
 
 def _faults(run: MadeRun, tmp_path: Path) -> list[Fault]:
     recording = read_recording(run.write(tmp_path / "run") / "history.jsonl")
-    return recording.faults.with_requests(recording.operations)
+    return recording.faults.with_requests(recording.operations, Propagation())
 
 
 def test_a_fault_has_three_moments_in_both_times(tmp_path: Path) -> None:
@@ -78,7 +79,7 @@ SAID = {
     "broker_crash": ("crash of the broker", {}, ""),
     "broker_pause": ("pause of the broker", {}, ""),
     "partition": (
-        "network partition (server1, broker | server2)",
+        "network partition (server1, broker, vehicles | server2)",
         {"groups": [["server1", "broker"], ["server2"]]},
         "server1, broker | server2",
     ),
@@ -138,7 +139,14 @@ def test_the_name_of_a_fault_of_many_hosts_stays_short(tmp_path: Path) -> None:
     run = MadeRun()
     run.fault("partition", None, 10.0, 12.0, 13.0, groups=[list("abcdef"), ["g"], ["h"], ["i"]])
     (fault,) = _faults(run, tmp_path)
-    assert fault.words == "network partition (a, b, … | g | …)"
+    assert fault.words == "network partition (a, b, …, broker, vehicles | g | …)"
+
+
+def test_the_name_of_a_partition_shows_the_sides_of_the_broker_and_the_vehicles(tmp_path: Path) -> None:
+    run = MadeRun()
+    run.fault("partition", None, 10.0, 12.0, 13.0, groups=[["a"], ["b"], ["c"], [*"defg", "broker"]])
+    (fault,) = _faults(run, tmp_path)
+    assert fault.words == "network partition (a, vehicles | b | d, e, …, broker | …)"
 
 
 def test_a_crash_within_a_longer_crash_has_no_recovery_and_spoils_no_limit(tmp_path: Path) -> None:
@@ -147,8 +155,12 @@ def test_a_crash_within_a_longer_crash_has_no_recovery_and_spoils_no_limit(tmp_p
     run.fault("crash", "server1", 15.0, 18.0, 18.0, for_s=3)
     run.fault("crash", "server2", 16.0, 19.0, 20.0)
     recording = read_recording(run.write(tmp_path / "run") / "history.jsonl")
-    assert [fault.recovery_s for fault in recording.faults.with_requests(recording.operations)] == [1.5, None, 1]
-    assert recording.faults.longest_recovery_s() == 1.5
+    assert [fault.recovery_s for fault in recording.faults.with_requests(recording.operations, Propagation())] == [
+        1.5,
+        None,
+        1,
+    ]
+    assert recording.faults.longest_recovery_s(Propagation()) == 1.5
 
 
 def test_no_kind_of_a_scenario_is_without_words() -> None:

@@ -4,13 +4,14 @@ from pathlib import Path
 
 from sim.fleet.client.request_client import SingleUseIdentities
 from sim.measure.faults.takeover_waits import Waiting
+from sim.measure.propagation.lags import Propagation
 from sim.measure.recording import read_recording
 from tests.sim.measure.made_run import MadeRun
 
 
 def _waiting(run: MadeRun, tmp_path: Path) -> list[Waiting | None]:
     recording = read_recording(run.write(tmp_path / "run") / "history.jsonl")
-    return [fault.waiting for fault in recording.faults.with_requests(recording.operations)]
+    return [fault.waiting for fault in recording.faults.with_requests(recording.operations, Propagation())]
 
 
 def test_a_driver_waits_from_the_first_attempt_to_the_decision(tmp_path: Path) -> None:

@@ -7,9 +7,9 @@ from typing import Any
 import pytest
 
 from sim.measure.limits.judging import FAIL, INVALID, NO_DATA, PASS, LimitVerdict, Measured, judge_limit
+from sim.measure.propagation.lags import Lag, Propagation
 from sim.measure.recording import read_recording
 from sim.measure.simulated_latency import has_fixed_latency
-from sim.measure.staleness import Staleness
 from sim.scenario.limits.parser import Limit
 from sim.scenario.load import scenario_from_data
 from tests.sim.measure.made_run import MadeRun
@@ -42,8 +42,8 @@ def _run() -> MadeRun:
 @pytest.fixture(scope="module")
 def measured(tmp_path_factory: pytest.TempPathFactory) -> Measured:
     path = _run().write(tmp_path_factory.mktemp("limits") / "run")
-    views = Staleness(at_ms=[0] * 4, behind_ms=[0.0, 0.0, 0.0, 40.0])
-    return Measured(read_recording(path / "history.jsonl"), staleness=views)
+    lags = [Lag(0, "server1.p1", (1, 2), "server2", until_s, "gossip") for until_s in (0, 0, 0, 0.04)]
+    return Measured(read_recording(path / "history.jsonl"), propagation=Propagation(lags=lags))
 
 
 def _judge(measured: Measured, text: str, **more: Any) -> LimitVerdict:

@@ -76,7 +76,9 @@ def test_requests_and_races_add_up_to_those_of_the_report(folder):
 def test_the_live_view_of_a_history_that_comes_in_pieces_agrees_with_the_databases(folder):
     replay = replay_in(folder)
     locations = {place["name"]: (place["lat"], place["lon"]) for place in replay["places"]}
-    live = LiveRecord(Layout(replay["rows"], locations, ()), dict.fromkeys(locations, 900_000), 5, UTC)
+    live = LiveRecord(
+        Layout(replay["rows"], locations, ()), dict.fromkeys(locations, 900_000), 5, UTC, folder / "versions.jsonl"
+    )
     history = (folder / "history.jsonl").read_bytes()
     assert live.frames_until(10, io.BytesIO(history[:20])) == []
     shown = points_by_use(replay, [frame.places for frame in live.frames_until(600, io.BytesIO(history[20:]))])
