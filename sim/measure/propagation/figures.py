@@ -74,8 +74,11 @@ def oldest_missing_ms(lags: Iterable[Lag], step_s: float) -> dict[str, dict[int,
     for lag in lags:
         oldest = by_node[lag.node]
         for step in range(int(lag.from_s // step_s), int(lag.until_s // step_s) + 1):
-            oldest[step] = max(oldest.get(step, 0.0), lag.age_ms((step + 1) * step_s))
-    return by_node
+            end_s = (step + 1) * step_s
+            age_s = min(lag.until_s, end_s) - lag.from_s
+            if step not in oldest or age_s > oldest[step]:
+                oldest[step] = age_s
+    return {node: {step: round(1000 * age_s, 3) for step, age_s in oldest.items()} for node, oldest in by_node.items()}
 
 
 def _percentile(ordered: list[float], share: float) -> float | None:
