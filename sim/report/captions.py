@@ -250,7 +250,7 @@ def staleness_caption(report: Report) -> str:
     """Title the staleness of views."""
     seen = report.staleness
     figures = [f"p99 {staleness(seen.p99_ms)}", f"max {staleness(seen.max_ms)}"] if seen.looked else []
-    figures += ["incomplete"] if seen.holes else []
+    figures += ["incomplete"] if figures and seen.holes else []
     return _title("Staleness of views of other nodes' points", *figures)
 
 

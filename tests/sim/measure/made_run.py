@@ -7,11 +7,13 @@ from typing import Any
 import sqlalchemy
 import yaml
 
+from nodes.features.load_tests.versions import VersionEntry, Versions
 from nodes.store import models
 from nodes.store.schema_version import SCHEMA_VERSION
 from nodes.store.sqlite.file import open_engine
 from sim.records.history import HistoryWriter
 from sim.runs.run_folder import RunFolder
+from sim.runs.version_recorder import VersionRecorder
 from tests.support.databases import empty_database
 
 START_MS = 1_777_921_200_000
@@ -50,6 +52,7 @@ class MadeRun:
     end_more: dict[str, Any] = field(default_factory=dict)
     _lines: list[_Line] = field(default_factory=list)
     _rows: list[tuple[str, sqlalchemy.Table, dict[str, Any]]] = field(default_factory=list)
+    _changes: list[tuple[float, str, int]] = field(default_factory=list)
     _requests: int = 0
 
     @property
@@ -119,6 +122,7 @@ class MadeRun:
         """Add an event of a point to its node's journal."""
         row = {"ver": len(self._rows) + 1, "node": _node_of(point), "epoch": 1, "point_id": point, "point_seq": seq}
         self._rows.append((point, models.JournalRow.__table__, row | {"at_ms": START_MS + civil_s * 1000}))
+        self._changes.append((civil_s / self.scale, point, seq))
 
     def fate(self, at_s: float, fate: str, class_name: str = "car", **facts: Any) -> None:
         """Say what a vehicle comes to."""
@@ -196,7 +200,22 @@ class MadeRun:
         self._write_history(folder)
         for node in self.nodes:
             self._write_database(folder, node)
+        self._write_versions(folder)
         return folder.path
+
+    def _write_versions(self, folder: RunFolder) -> None:
+        """Write a record in which each event reaches the other nodes 40 ms after its commit."""
+        recorder = VersionRecorder(folder.versions)
+        for node in self.nodes:
+            held = [VersionEntry(0, "held", point, 1, 0) for point in self.points if _node_of(point) != node]
+            recorder.add(node, 0, Versions(0, 0, is_snapshot=True, entries=held))
+            entries = [
+                VersionEntry(at_s, "durable", point, 1, seq)
+                if _node_of(point) == node
+                else VersionEntry(at_s + 0.04, "gossip", point, 1, seq)
+                for at_s, point, seq in self._changes
+            ]
+            recorder.add(node, self.duration_s, Versions(self.duration_s, 0, is_snapshot=False, entries=entries), "run")
 
     def _write_scenario(self, folder: RunFolder) -> None:
         scenario = {

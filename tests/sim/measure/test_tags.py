@@ -227,7 +227,7 @@ def test_a_limit_on_a_point_that_does_not_exist_is_an_error_before_the_run(limit
 
 def test_staleness_of_a_fault_counts_no_later_fault(tmp_path):
     faults = [
-        {"kind": "pause", "node": "server2", "at_s": 1, "for_s": 0.7},
+        {"kind": "pause", "node": "server2", "at_s": 2.5, "for_s": 0.5},
         {"kind": "broker_crash", "at_s": 4, "for_s": 8},
     ]
     network = {"nodes": 2, "points_per_node": 15}

@@ -60,7 +60,7 @@ def test_the_one_slow_node_is_named(seed: int, kind: str, tmp_path: Path) -> Non
     assert report.verdict == "PASS"
 
 
-@pytest.mark.parametrize(("at_s", "for_s", "factor"), [(0, DURATION_S, 12), (5, DURATION_S / 3, 50)])
+@pytest.mark.parametrize(("at_s", "for_s", "factor"), [(0, DURATION_S, 9), (5, DURATION_S / 3, 50)])
 def test_a_node_is_named_although_it_was_only_a_little_slow_or_for_a_third_of_the_run(
     at_s: float, for_s: float, factor: int, tmp_path: Path
 ) -> None:

@@ -147,6 +147,13 @@ def test_a_run_that_could_not_play_its_crowds_is_invalid(tmp_path):
     assert "of the 12 crowds of fleet.crowds[0] were played" in report.explanation
 
 
+def test_the_report_tells_a_full_line_from_a_full_mailbox(tmp_path):
+    report = play(tmp_path, fleet={"crowds": [{"drivers": 400}]}, virtual={"limits": {"mailbox_capacity": 100}})
+    (note,) = (note.text for note in report.notes if note.key == "mailbox_capacity")
+    assert report.actors.mailboxes[0].greatest_length < 100
+    assert "the line before a point's mailbox was full" in note
+
+
 def test_the_report_names_a_full_mailbox_and_load_that_never_came(tmp_path):
     fleet = {"crowds": [{"drivers": 20}], "crowds_per_hour": 0.01}
     virtual = {"limits": {"mailbox_capacity": 1}, "operator_acts_per_hour": 36_000}
