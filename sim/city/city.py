@@ -14,7 +14,17 @@ from nodes.domain.ids import owner_of, point_id, slug_from
 from nodes.domain.point import Terms
 from nodes.util.documents import DocumentError
 from sim.city.companies import Companies
-from sim.city.generated_points import CitySite, Place, add_sites, place_in, place_of, scattered_kind, scattered_points
+from sim.city.generated_points import (
+    CitySite,
+    Place,
+    add_sites,
+    numbered_slugs,
+    place_in,
+    place_of,
+    point_stream,
+    scattered_kind,
+    scattered_points,
+)
 from sim.city.popularity import PointGroup, choose
 from sim.city.prices import PointPrices
 from sim.city.site_power.power_sites import PowerSite
@@ -179,7 +189,7 @@ def build_city(
     """
     files: dict[str, Json] = {}
     warnings: list[str] = []
-    without_file = [node_id for node_id in network.node_ids if node_id not in network.points_files]
+    without_file = network.nodes_without_file
     for node_id in network.node_ids:
         if node_id in network.points_files:
             file = network.points_files[node_id]
@@ -195,8 +205,7 @@ def build_city(
             slugs = [slug_from(station) for station in mine]
             files[node_id] = {"points": scattered_points(network, randomness, node_id, slugs, mine)}
         else:
-            per_node = network.points_per_node or 0
-            slugs = [f"p{number:0{len(str(per_node))}d}" for number in range(1, per_node + 1)]
+            slugs = numbered_slugs(network, node_id)
             names = [f"{node_id} {slug}" for slug in slugs]
             files[node_id] = {"points": scattered_points(network, randomness, node_id, slugs, names)}
     sites = add_sites(network, randomness, files)
@@ -248,7 +257,7 @@ def kinds_of(network: Network, city: City, randomness: Randomness) -> Iterator[t
             for entry in file["points"]:
                 identifier = point_id(node_id, entry["id"])
                 if identifier in city.by_id and identifier not in at_sites:
-                    yield identifier, scattered_kind(network, randomness.stream("point", identifier))
+                    yield identifier, scattered_kind(network, point_stream(network, randomness, node_id, entry["id"]))
 
 
 def _add_stations(network: Network, randomness: Randomness, files: dict[str, Json]) -> list[CityStation]:

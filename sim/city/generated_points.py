@@ -1,6 +1,7 @@
 """The charging points that a scenario describes itself, as entries of points files: scattered over an area, and at sites."""
 
 import math
+import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from functools import cached_property
@@ -21,6 +22,7 @@ _SITE_RADIUS_M = 10.0
 """Margin on a site's radius, which covers the rounding of coordinates."""
 _SITE_SLUG_CHARS = 56
 """Maximum length of a site's slug, which leaves room for the number of a charger in a point's id."""
+_NUMBERED_SLUG = re.compile(r"p\d+")
 
 
 @dataclass(frozen=True, slots=True)
@@ -74,6 +76,26 @@ def place_of(entry: Json, area: Area) -> Place:
     return Place(location.get("lat", area.lat), location.get("lon", area.lon))
 
 
+def numbered_slugs(network: Network, node_id: str) -> list[str]:
+    """Return the slugs of a node's part of ``points``, or of its ``points_per_node``.
+
+    Each node gets consecutive numbers, so that the points' order and popularity don't depend on the number of nodes.
+    """
+    highest = network.points or network.points_per_node or 0
+    numbers = range(1, highest + 1)
+    if network.points is not None:
+        nodes = network.nodes_without_file
+        turn = nodes.index(node_id)
+        numbers = numbers[turn * highest // len(nodes) : (turn + 1) * highest // len(nodes)]
+    return [f"p{number:0{len(str(highest))}d}" for number in numbers]
+
+
+def point_stream(network: Network, randomness: Randomness, node_id: str, slug: str) -> Random:
+    """Return the random stream of a scattered point. A point of ``network.points`` has the same stream at any node."""
+    is_dealt_out = network.points is not None and _NUMBERED_SLUG.fullmatch(slug)
+    return randomness.stream("point", slug if is_dealt_out else point_id(node_id, slug))
+
+
 def scattered_kind(network: Network, rng: Random) -> PointKind:
     """Draw the kind of a scattered point: the first number of its stream."""
     return rng.choices(network.kinds, [kind.share for kind in network.kinds])[0]
@@ -85,7 +107,7 @@ def scattered_points(
     """Return points at random places in the network's area, of random kinds."""
     made: list[Json] = []
     for slug, name in zip(slugs, names, strict=True):
-        rng = randomness.stream("point", f"{node_id}.{slug}")
+        rng = point_stream(network, randomness, node_id, slug)
         kind = scattered_kind(network, rng)
         place = place_in(network.area, rng)
         made.append(_entry(network, kind, slug, name, {"lat": place.lat, "lon": place.lon}))

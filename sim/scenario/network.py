@@ -15,7 +15,7 @@ from nodes.responses.record_models import ModelOf
 from nodes.util.documents.problems import found
 from sim.scenario.ocpi import Party
 from sim.scenario.own_code import is_own_code
-from sim.scenario.partners import Company, check_companies
+from sim.scenario.partners import Company, check_companies, with_nodes_dealt_out
 from sim.scenario.quantities import NOT_NODES, NodeId, ScenarioModel
 from sim.scenario.site_power.power import NetworkPower, Power
 from sim.scenario.site_power.sites import NO_TARIFF, ChargerKind, Site, SiteChargers, TariffRef, area_around
@@ -104,7 +104,10 @@ class Network(ScenarioModel):
     """Sites: places with their own chargers and their own demand."""
     points_per_node: Annotated[int, Field(ge=1, le=POINTS_MAX)] | None = 20
     """Points generated for each node, scattered over ``area``. Ignored if points come from files or from replayed
-    sessions. Default with ``sites``: none."""
+    sessions. Default with ``sites`` or ``points``: none."""
+    points: Annotated[int, Field(ge=1, le=500 * POINTS_MAX)] | None = None
+    """Points generated for the whole network, instead of ``points_per_node``. The points lie at the same places with any
+    number of nodes, and are dealt out to the nodes without a points file."""
     kinds: Annotated[list[PointKind], Field(min_length=1)] = [PointKind()]
     """Types of charging point, assigned by share."""
     terms: TermsModel = TermsModel()
@@ -149,6 +152,16 @@ class Network(ScenarioModel):
         if isinstance(self.nodes, int):
             return [f"server{number}" for number in range(1, self.nodes + 1)]
         return list(self.nodes)
+
+    @property
+    def nodes_without_file(self) -> list[str]:
+        """Ids of the nodes whose points are generated."""
+        return [node_id for node_id in self.node_ids if node_id not in self.points_files]
+
+    @property
+    def scattered_count(self) -> int:
+        """Number of the points that ``points`` or ``points_per_node`` asks for."""
+        return self.points or len(self.node_ids) * (self.points_per_node or 0)
 
     def charger_kinds(self) -> Iterator[tuple[tuple[str | int, ...], ChargerKind]]:
         """Yield every kind of charger that the scenario describes, with its path in this section."""
@@ -205,9 +218,30 @@ class Network(ScenarioModel):
         nodes = list(dict.fromkeys(identifier for identifier in ids if isinstance(identifier, str))) or ["server1"]
         return {"nodes": nodes} | ({"points_per_node": None} if sites else {}) | area_around(sites) | data
 
+    @model_validator(mode="before")
+    @classmethod
+    def _no_points_per_node_beside_points(cls, data: object) -> object:
+        if isinstance(data, dict) and data.get("points") is not None:
+            return {"points_per_node": None} | data
+        return data
+
+    @model_validator(mode="after")
+    def _can_deal_out_points(self) -> Network:
+        if self.points is None:
+            return self
+        if self.points_per_node is not None:
+            raise ValueError("points: can't be combined with points_per_node; remove one of the two keys")
+        nodes = len(self.nodes_without_file)
+        if nodes and not nodes <= self.points <= nodes * POINTS_MAX:
+            raise ValueError(
+                f"points: expected {nodes} to {nodes * POINTS_MAX}, because a node has 1 to {POINTS_MAX} points; "
+                f"found {self.points}"
+            )
+        return self
+
     @model_validator(mode="after")
     def _has_valid_sites(self) -> Network:
-        if not self.sites and self.points_per_node is None:
+        if not self.sites and not self.scattered_count:
             raise ValueError("points_per_node: expected a whole number, found nothing (null)")
         names: set[str] = set()
         counts: Counter[str] = Counter()
@@ -253,6 +287,8 @@ class Network(ScenarioModel):
         for node in self.points_files:
             if node not in ids:
                 raise ValueError(f"points_files.{node}: there is no such node; there are {', '.join(ids)}")
+        # The model is frozen, and the key must not count as given.
+        object.__setattr__(self, "companies", with_nodes_dealt_out(self.companies, ids))
         check_companies(self.companies, ids)
         return self
 

@@ -11,6 +11,9 @@ from sim.scenario.quantities import NodeId, ScenarioModel
 
 Lie = Literal["inflates", "invents", "repeats", "reprices", "pads", "epochs", "history", "searches"]
 
+_NODES_MAX = 50
+"""Maximum number of nodes of one company."""
+
 
 class Company(ScenarioModel):
     """A company with its own nodes and drivers.
@@ -20,8 +23,15 @@ class Company(ScenarioModel):
 
     name: Annotated[str, Field(min_length=1, max_length=100)]
     """Name of the company in the report."""
-    nodes: Annotated[list[NodeId], Field(min_length=1, max_length=50)]
-    """Ids of the company's nodes. Every node belongs to exactly one company."""
+    given_nodes: (
+        Annotated[int, Field(ge=1, le=_NODES_MAX)]
+        | Annotated[list[NodeId], Field(min_length=1, max_length=_NODES_MAX)]
+        | None
+    ) = Field(None, alias="nodes")
+    """Ids or number of the company's nodes. Every node belongs to exactly one company.
+
+    Default: the remaining nodes are dealt out to the companies without this key, the greatest ``share`` first.
+    """
     share: Annotated[float, Field(gt=0, allow_inf_nan=False)] = 1
     """Relative weight of this company when drivers are assigned to companies."""
     partners: Annotated[list[str], Field(max_length=50)] | None = None
@@ -45,6 +55,12 @@ class Company(ScenarioModel):
     """
 
     @property
+    def nodes(self) -> list[str]:
+        """Ids of the company's nodes."""
+        assert isinstance(self.given_nodes, list), "a network deals out its nodes when it is validated"
+        return self.given_nodes
+
+    @property
     def has_proxy(self) -> bool:
         """Whether a proxy alters the replies of the company's nodes before partners receive them."""
         return bool(self.lies) or self.restored_after_bills is not None
@@ -52,6 +68,33 @@ class Company(ScenarioModel):
     def offers_to(self, other: Company) -> bool:
         """Whether this company offers an agreement to ``other``."""
         return other.name != self.name and (self.partners is None or other.name in self.partners)
+
+
+def with_nodes_dealt_out(companies: Sequence[Company], node_ids: Sequence[str]) -> list[Company]:
+    """Return the companies, each with the ids of its nodes. Raises ``ValueError`` if there are too few nodes."""
+    named = {node for company in companies if isinstance(company.given_nodes, list) for node in company.given_nodes}
+    free = [node for node in node_ids if node not in named]
+    counts = [company.given_nodes or 1 for company in companies if not isinstance(company.given_nodes, list)]
+    if sum(counts) > len(free):
+        raise ValueError(
+            f"companies: need at least {len(named) + sum(counts)} nodes, because no two companies share a node; "
+            f"network.nodes has {len(node_ids)}"
+        )
+    nodes: dict[int, list[str]] = {}
+    for number, company in enumerate(companies):
+        if isinstance(company.given_nodes, list):
+            nodes[number] = company.given_nodes
+        elif company.given_nodes is not None:
+            nodes[number] = [free.pop(0) for _ in range(company.given_nodes)]
+    others = [number for number in range(len(companies)) if number not in nodes]
+    others.sort(key=lambda number: -companies[number].share)
+    for turn, number in enumerate(others):
+        nodes[number] = free[turn :: len(others)]
+        if len(nodes[number]) > _NODES_MAX:
+            raise ValueError(
+                f"companies[{number}]: would get {len(nodes[number])} nodes; expected at most {_NODES_MAX}"
+            )
+    return [company.model_copy(update={"given_nodes": nodes[number]}) for number, company in enumerate(companies)]
 
 
 def check_companies(companies: Sequence[Company], node_ids: Sequence[str]) -> None:
@@ -74,4 +117,7 @@ def check_companies(companies: Sequence[Company], node_ids: Sequence[str]) -> No
                 known = ", ".join(others) or "none"
                 raise ValueError(f"{path}.partners[{place}]: there is no other company {name!r}; there are {known}")
     if companies and (left := [node for node in node_ids if node not in owners]):
-        raise ValueError(f"companies: expected every node in a company; none has {', '.join(left)}")
+        raise ValueError(
+            f"companies: expected every node in a company; none has {', '.join(left)}; "
+            "a company without the key nodes gets the remaining nodes"
+        )

@@ -284,7 +284,7 @@ def _about_chargers(scenario: Scenario) -> Iterator[Note]:
         return
     if scenario.fleet.replay is None and not any(kind.may_charge for kind in scenario.fleet.classes):
         return
-    has_scattered = network.points_per_node is not None and len(network.points_files) < len(network.node_ids)
+    has_scattered = network.scattered_count and network.nodes_without_file
     kinds = {path: kind for path, kind in network.charger_kinds() if has_scattered or path[0] != "kinds"}
     if (
         kind := next((kind for kind in kinds.values() if "max_power_w" not in kind.model_fields_set), None)

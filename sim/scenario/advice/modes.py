@@ -52,7 +52,7 @@ _PLAYED_IN: dict[str, frozenset[str]] = {
     **_each("time", "start", _OWN_POINTS),
     **_each("time", "scale", _REAL),
     **_each("network", "nodes area points_files", _ALL),
-    **_each("network", "points_per_node terms currency tariff", _OWN_POINTS),
+    **_each("network", "points points_per_node terms currency tariff", _OWN_POINTS),
     **_each("", "tariffs", _OWN_POINTS),
     **_each("network.sites[]", "tariff", _OWN_POINTS),
     **_each("network", "strategy keep_history_s", _WITH_NODES - {"remote"}),

@@ -9,6 +9,7 @@ from dataclasses import dataclass
 from sim.scenario.fleet import LOAD_KEYS, Fleet
 from sim.scenario.schema import Scenario
 
+_POINT_COUNTS = ("network.points", "network.points_per_node")
 _GENERATED_VEHICLES = (*LOAD_KEYS, "pause_s", "arrivals", "classes", "candidates", "look_radius_m")
 """Keys of ``fleet`` that only generated vehicles use."""
 _RESERVING = (
@@ -61,7 +62,7 @@ def _overridden(scenario: Scenario, *, has_nodes: bool) -> Iterator[Overridden]:
     has_only_files = all(node in network.points_files for node in network.node_ids)
     if has_only_files:
         yield Overridden(
-            ("network.points_per_node", *kinds),
+            (*_POINT_COUNTS, *kinds),
             "every node has a points file, so no points are generated",
             "vary network.points_files over several files",
         )
@@ -69,10 +70,10 @@ def _overridden(scenario: Scenario, *, has_nodes: bool) -> Iterator[Overridden]:
         yield from _by_replay(scenario, has_others=has_others, has_only_files=has_only_files)
         return
     yield from _by_load_key(fleet)
-    if network.points_per_node is None and kinds:
+    if not network.scattered_count and kinds:
         yield Overridden(kinds, "sites have their own chargers", "vary those, such as network.sites.0.chargers")
     if not fleet.mean_vehicles(scenario.time.duration_s) and scenario.visited_sites:
-        yield from _by_sites(scenario, () if has_others else ("network.points_per_node", *kinds))
+        yield from _by_sites(scenario, () if has_others else (*_POINT_COUNTS, *kinds))
 
 
 def _by_load_key(fleet: Fleet) -> Iterator[Overridden]:
@@ -90,7 +91,7 @@ def _by_replay(scenario: Scenario, *, has_others: bool, has_only_files: bool) ->
     assert scenario.fleet.replay is not None
     if (name := scenario.fleet.replay.site) is not None:
         number = [site.name for site in scenario.network.sites].index(name)
-        scattered = () if has_others else ("network.points_per_node", "network.kinds")
+        scattered = () if has_others else (*_POINT_COUNTS, "network.kinds")
         yield Overridden(
             (*scattered, "fleet.replay.reserve_ahead_s"),
             f"replayed vehicles come to {name} without a reservation, and use only the chargers there",
@@ -101,7 +102,7 @@ def _by_replay(scenario: Scenario, *, has_others: bool, has_only_files: bool) ->
             "to try numbers of chargers, name a site with chargers in fleet.replay.site, "
             "and vary network.sites.0.chargers.count"
         )
-        yield Overridden(("network.points_per_node",), "fleet.replay makes one point per recorded station", chargers)
+        yield Overridden(_POINT_COUNTS, "fleet.replay makes one point per recorded station", chargers)
         if not has_others and not has_only_files:  # with files only, a site may supply a point that a station lacks
             yield Overridden(("network.sites",), "replayed vehicles use only their recorded stations", chargers)
     connectors = (f"network.kinds.{number}.connector" for number in range(len(scenario.network.kinds)))
@@ -141,7 +142,7 @@ def _by_sites(scenario: Scenario, scattered: tuple[str, ...]) -> Iterator[Overri
     walk_up = "all these drivers come without a reservation"
     if all(vehicle_class.walk_up_share == 1 for vehicle_class in coming):
         yield Overridden(("fleet.candidates",), walk_up, "set walk_up_share of their class below 1")
-    is_only_place = len(network.sites) == 1 and network.points_per_node is None and not network.points_files
+    is_only_place = len(network.sites) == 1 and not network.scattered_count and not network.points_files
     for number, vehicle_class in enumerate(classes):
         own = f"fleet.classes.{number}"
         if vehicle_class not in coming:

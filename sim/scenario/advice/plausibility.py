@@ -169,7 +169,7 @@ def _places(scenario: Scenario) -> Iterator[Finding]:
         return
     anywhere = fleet.mean_vehicles(scenario.time.duration_s)
     is_given = "points_per_node" in network.model_fields_set
-    without_file = [node for node in network.node_ids if node not in network.points_files]
+    without_file = network.nodes_without_file
     if network.points_files and without_file and network.points_per_node and not is_given:
         message = (
             f"{', '.join(without_file)} {'has' if len(without_file) == 1 else 'have'} no points file, so "
@@ -179,7 +179,7 @@ def _places(scenario: Scenario) -> Iterator[Finding]:
             ("network", "points_files"),
             f"{message}; network.nodes: [{', '.join(network.points_files)}] leaves them out",
         )
-    if network.sites and not network.points_per_node and not network.points_files and anywhere:
+    if network.sites and not network.scattered_count and not network.points_files and anywhere:
         if scenario.visited_sites:
             message = f"{count(round(anywhere, 1), 'more vehicle comes', 'more vehicles come')} anywhere in network.area, besides those that come to sites"
             yield ("fleet",), message
@@ -189,7 +189,7 @@ def _places(scenario: Scenario) -> Iterator[Finding]:
             )
             yield ("network", "sites", 0), message
     if not network.sites and not network.points_files:
-        points = len(network.node_ids) * (network.points_per_node or 0)
+        points = network.scattered_count
         seen = points * min(1, fleet.look_radius_m / network.area.radius_m) ** 2
         if seen < min(points, _FEW_POINTS) and any(kind.walk_up_share >= 0.5 for kind in fleet.classes):
             message = f"a driver sees {numeral(seen, 1)} of {count(points, 'point')} on average, as they are scattered over network.area"
@@ -207,5 +207,6 @@ def _beside_replay(scenario: Scenario) -> Iterator[Finding]:
             ("network", "sites"),
             f"{message} and lower the occupancy; remove the sites, or name one in fleet.replay.site",
         )
-    if "points_per_node" in network.model_fields_set and network.points_per_node is not None:
-        yield ("network", "points_per_node"), "has no effect, because fleet.replay makes one point per recorded station"
+    key = "points" if network.points else "points_per_node"
+    if key in network.model_fields_set and network.scattered_count:
+        yield ("network", key), "has no effect, because fleet.replay makes one point per recorded station"

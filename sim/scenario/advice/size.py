@@ -83,7 +83,7 @@ def _numbers(scenario: Scenario) -> dict[str, float]:
     if not (fleet.user_ramp and any(kind.behaviour for kind in fleet.classes)):  # only a run shows such users' pace
         vehicles += fleet.mean_vehicles(duration_s)
     listed = sum(crowd.drivers * crowd.count(duration_s) for crowd in fleet.crowds)
-    points = len(network.node_ids) * (network.points_per_node or 0)
+    points = network.scattered_count
     vehicles = vehicles if fleet.only is None else len(fleet.only)
     requests = (_requests_of_visit(kind, fleet.meter_every_s) for kind in fleet.classes)
     return {

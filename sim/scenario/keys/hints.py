@@ -22,7 +22,7 @@ _SYNONYMS = {
     "time.duration_s": "duration maxduration runtime during length",
     "time.drain_s": "gracefulstop gracefulrampdown stoptimeout",
     "network.nodes": "servers replicas instances",
-    "network.points_per_node": "points chargers chargingpoints",
+    "network.points": "chargers chargingpoints",
     "fleet.vehicles": "iterations rampusers drivers cars clients",
     "fleet.users": "vus constantconcurrentusers",
     "fleet.pause_s": "waittime sleep pause",

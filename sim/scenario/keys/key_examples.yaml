@@ -219,6 +219,7 @@
     companies:
       - {name: Aurora, nodes: [north], lies: [inflates, epochs]}
       - {name: Brisa, nodes: [south], restored_after_bills: 4}
+- network: {nodes: 4, points: 2000}
 - name: with_a_hub
   network:
     stations: {per_node: 2}

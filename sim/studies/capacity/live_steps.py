@@ -105,7 +105,7 @@ class LivePlayer:
         if network.points_files:
             return
         self._of_targets.append(f"network.nodes={orjson.dumps(self.nodes).decode()}")
-        if not any(change.startswith("network.points_per_node=") for change in self._plan.changes):
+        if not any(change.startswith(("network.points=", "network.points_per_node=")) for change in self._plan.changes):
             # the same scenario serves every mode, so only an option is worth the warning that it has no effect
             self._of_targets.append(f"network.points_per_node={Network().points_per_node}")
         if "area" not in network.model_fields_set:
