@@ -45,6 +45,7 @@ nav:
           - guides/write_a_scenario.md
       - Test under load:
           - guides/choose_a_load_test.md
+          - guides/how_many_nodes.md
           - guides/measure_capacity.md
           - reference/report.md
           - guides/sweep_and_compare.md

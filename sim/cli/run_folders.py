@@ -105,6 +105,10 @@ def report(
     ],
     json: JsonOption = False,
     details: DetailsOption = False,
+    charts: Annotated[
+        bool,
+        typer.Option("--charts", help="Also write each chart as an SVG file for slides, into the run's folder charts."),
+    ] = False,
 ) -> None:
     """Audit a run again, and rewrite report.html, report.json and the tables.
 
@@ -123,7 +127,7 @@ def report(
         if not run_mark(run_dir).is_file():
             checked_output(folder.report_html, "a report", lambda start: " · Recarga ".encode() in start)
         check_ci_files(run_dir)
-        raise typer.Exit(int(report_on(folder, json=json, details=details)))
+        raise typer.Exit(int(report_on(folder, json=json, details=details, charts=charts)))
 
 
 def replay(

@@ -1,6 +1,6 @@
 """The record of the nodes over time, as the run's ``steps.json`` holds it: CPU, memory, gossip, queues and suspicions.
 
-All series share one grid of steps, which covers the load. Times are the history's.
+All series share one grid of steps, which covers the load. Only the busy times go on afterwards. Times are the history's.
 """
 
 from collections.abc import Iterable, Sequence
@@ -119,6 +119,17 @@ class GossipRates:
 
 
 @dataclass(slots=True)
+class BusyTimes:
+    """How long each resource was busy in each step of the load, and in further steps until the last driver has left."""
+
+    ends_s: list[float] = field(default_factory=list)
+    seconds: dict[str, list[float | None]] = field(default_factory=dict)
+    """The busy time in each step, by the resource's name. A step has None if the resource wasn't measured."""
+    left_s: float | None = None
+    """When the last driver had left, or the remaining drivers were sent away. None: the run ended before that."""
+
+
+@dataclass(slots=True)
 class NodeRecord(Usage):
     """The usage of all nodes, with what only some points and nodes have in a step."""
 
@@ -127,6 +138,7 @@ class NodeRecord(Usage):
     mailboxes: list[dict[str, int]] = field(default_factory=list)
     """For each step, the greatest length of each mailbox that was used."""
     suspicions: list[Suspicion] = field(default_factory=list)
+    busy: BusyTimes = field(default_factory=BusyTimes)
 
     def steps_in(self, from_s: float, until_s: float) -> range:
         """Return the numbers of the recorded steps that overlap a period."""

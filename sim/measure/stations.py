@@ -2,7 +2,7 @@
 
 from array import array
 from collections import Counter, defaultdict, deque
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from math import ceil
 from pathlib import Path
@@ -134,6 +134,8 @@ class OcppMeasures:
 
     load: StationLoad
     latencies_ms: dict[str, array[float]]
+    calls_s: Sequence[float] = ()
+    """The time of each call of the load."""
 
     def value(self, figure: Figure) -> float | None:
         """Return a figure of ``sim.scenario.limits.parser.OF_STATIONS``; its ``kind`` is an action. None: no data."""
@@ -182,6 +184,7 @@ class _Reader:
     def __init__(self, duration_s: float) -> None:
         self.bucket_s = max(duration_s, 0.001) / _BUCKETS
         self.calls: defaultdict[str, _Tally] = defaultdict(_Tally)
+        self.calls_s = array("d")
         self.commands: defaultdict[str, _Tally] = defaultdict(_Tally)
         self.buckets = [_Tally() for _ in range(_BUCKETS)]
         self.levels: list[tuple[int, int]] = []
@@ -220,6 +223,8 @@ class _Reader:
 
     def _take_call(self, line: Json, bucket: _Tally) -> None:
         outcome = line["outcome"]
+        if "tidying" not in line:
+            self.calls_s.append(line["at_s"])
         for tally in () if "tidying" in line else (self.calls[line["action"]], bucket):
             tally.add(line)
             if _has_latency(line):
@@ -308,7 +313,7 @@ def measure_stations(log: Path, record: Path) -> OcppMeasures | None:
         reader.timeline(),
         transactions,
     )
-    return OcppMeasures(load, {action: tally.times_ms for action, tally in reader.calls.items()})
+    return OcppMeasures(load, {action: tally.times_ms for action, tally in reader.calls.items()}, reader.calls_s)
 
 
 def _transactions(stations: list[Json]) -> Iterator[OcppTransaction]:

@@ -10,7 +10,7 @@ from math import inf
 
 from sim.measure.columns import Tally
 from sim.measure.drivers.results import UNFINISHED, Slot
-from sim.measure.drivers.vehicle_outcomes import GAVE_UP, GOT_ONE
+from sim.measure.drivers.vehicle_outcomes import GAVE_UP, GOT_ONE, SERVED
 from sim.measure.faults.effects import with_own_recovery
 from sim.measure.latency import ALL
 from sim.measure.points import most_contended
@@ -84,6 +84,14 @@ def outcomes_by_cause(report: Report) -> dict[str, int]:
     return Counter(report.drivers.outcomes) - Counter({GAVE_UP: report.drivers.unanswered}) + unanswered
 
 
+def unserved_words(report: Report) -> str:
+    """Return a sentence on how many drivers didn't charge for which reason; empty if all charged."""
+    outcomes = Counter(outcomes_by_cause(report))
+    del outcomes[SERVED]
+    causes = [f"{number:,} {outcome_words(name)}" for name, number in outcomes.most_common()]
+    return f"Of the drivers who didn't charge, {listed(causes)}." if causes else ""
+
+
 def start_refusal_words(report: Report) -> str:
     """Return a sentence on why drivers with a reservation could not plug in; empty if there were no such drivers."""
     causes = []
@@ -100,7 +108,9 @@ def _has_waits(report: Report) -> bool:
 
 def tells_of_drivers(report: Report) -> bool:
     """Whether a load report has something to tell about drivers: more than a few lacked energy or waited, or chargers failed."""
-    satisfied = 0 if report.service is None else report.service.satisfied or 0
+    satisfied = 0
+    if report.service is not None:
+        satisfied = (report.service.satisfied or 0) if report.run.has_wishes else report.service.served
     return satisfied < (1 - _FEW) * report.drivers.vehicles or _has_waits(report) or bool(outage_words(report))
 
 

@@ -16,6 +16,7 @@ from sim.measure.drivers.results import Activity, Drivers
 from sim.measure.drivers.vehicle_outcomes import ClassOutcomes, HourlyService, Service
 from sim.measure.faults.effects import Fault
 from sim.measure.faults.outages import Outages
+from sim.measure.headroom import Headroom
 from sim.measure.latency import LatencyPair
 from sim.measure.latency_breakdown import Queues, SlowRequest, WaySpread
 from sim.measure.limits.judging import LimitVerdict
@@ -116,6 +117,8 @@ class Run(BaseModel):
     """Whether the load follows ``fleet.ramp``."""
     has_times_of_day: bool = True
     """Whether times are shown as times of day. If false, they are shown as the scenario's time since the start."""
+    has_wishes: bool = True
+    """Whether the scenario is about the energy that drivers want. If false, the summary and the page leave that energy out."""
 
     @property
     def zone(self) -> tzinfo:
@@ -293,6 +296,8 @@ class Report(BaseModel):
     """Drivers and users over time; None without requests to nodes, and in files of older versions."""
     actors: Actors | None = None
     """Mailboxes, suspicions and each node's views; None without requests to nodes, and in files of older versions."""
+    headroom: Headroom | None = None
+    """How many times the load the nodes would take; None without nodes, and in files of older versions."""
 
     @property
     def load_s(self) -> float:

@@ -1,6 +1,7 @@
 """Turns readings of the nodes into the record of the nodes over time, in virtual time and on real nodes alike."""
 
 from bisect import bisect_right
+from collections.abc import Iterable
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
@@ -13,16 +14,18 @@ from sim.scenario.schema import Scenario
 
 _EARLY_S_MAX = 0.05
 """How long before a step's beginning a period may begin, and still belong to that step. Real nodes are read a little early."""
+_LATER_STEP_SHARE = 0.005
+"""Least length of a step after the load, as a share of the time so far. Visits may last far longer than the load."""
 
 
 class Counters(NamedTuple):
-    """The running totals of a node at one moment of the history. A figure that the node doesn't give is None."""
+    """The running totals of a node or another resource at one moment of the history. A figure that it doesn't give is None."""
 
     at_s: float
     process: float | None
     """What tells the node's process from its next one, whose totals begin anew."""
     cpu_s: float | None
-    messages: tuple[int, int] | None
+    messages: tuple[int, int] | None = None
     """The MQTT messages that were published, and received."""
     memory_bytes: float | None = None
 
@@ -31,7 +34,6 @@ class Counters(NamedTuple):
 class _Followed:
     """What the recorder remembers of a node."""
 
-    counters: Counters | None = None
     epoch: int = 0
     period: int = 0
     """The number of the last period that was read."""
@@ -43,7 +45,11 @@ class _Followed:
 
 
 class NodeRecorder:
-    """Collects the record. A sampler reads every node for ``begin``, and for ``end_step`` at each of ``ends_s``."""
+    """Collects the record.
+
+    A sampler reads every resource for ``begin``, for ``end_step`` at each of ``ends_s``, and afterwards for
+    ``end_later_step`` at each ``later_end_s``.
+    """
 
     def __init__(self, scenario: Scenario, node_ids: list[str], scale: float) -> None:
         """``scale``: the scenario's seconds per second of the history."""
@@ -52,7 +58,14 @@ class NodeRecorder:
         self.ends_s = step_ends_s(load_s, step_s)
         self.record = NodeRecord(step_s, {node_id: NodeUsage() for node_id in node_ids})
         self._nodes = {node_id: _Followed() for node_id in node_ids}
+        self._counters: dict[str, Counters] = {}
+        """The latest counters of each resource."""
         self._step_began_s = 0.0
+
+    @property
+    def later_end_s(self) -> float:
+        """When the present step ends, if the load is over."""
+        return self._step_began_s + max(self.record.step_s, _LATER_STEP_SHARE * self._step_began_s)
 
     def last_period(self, node_id: str) -> int:
         """Return the number of the last period of a node's activity that was added."""
@@ -91,23 +104,38 @@ class NodeRecorder:
             suspicion.until_s = round(max(0.0, node.read_s), 3)
         node.suspicions.clear()
 
-    def begin(self, counters: dict[str, Counters]) -> None:
-        """Begin the first step with the counters of the nodes that gave any."""
-        for node_id, node in self._nodes.items():
-            node.counters = counters.get(node_id)
+    def begin(self, counters: dict[str, Counters], resources: Iterable[str]) -> None:
+        """Begin the first step with the counters of those ``resources`` that gave any."""
+        self._counters = dict(counters)
+        self.record.busy.seconds = {name: [] for name in resources}
 
     def end_step(self, at_s: float, counters: dict[str, Counters]) -> None:
-        """End a step with the counters of the nodes that gave any."""
+        """End a step of the load with the counters of the resources that gave any."""
         step = len(self.record.lines)
         self.record.lines.append({})
         self.record.mailboxes.append({})
         for node_id, node in self._nodes.items():
-            self._append(self.record.nodes[node_id], node, counters.get(node_id), at_s - self._step_began_s)
-            node.counters = counters.get(node_id, node.counters)
+            usage = self.record.nodes[node_id]
+            _append(usage, self._counters.get(node_id), counters.get(node_id), at_s - self._step_began_s)
             for period in node.periods:
                 self._add_marks(node_id, step, period)
             node.periods.clear()
+        self.end_later_step(at_s, counters)
+
+    def end_later_step(self, at_s: float, counters: dict[str, Counters]) -> None:
+        """End a step of which only the busy times are recorded."""
+        step_s = at_s - self._step_began_s
+        if step_s > 0:
+            self.record.busy.ends_s.append(at_s)
+            for name, times_s in self.record.busy.seconds.items():
+                share = _cpu_share(self._counters.get(name), counters.get(name), step_s)
+                times_s.append(None if share is None else round(share * step_s, 6))
+        self._counters |= counters
         self._step_began_s = at_s
+
+    def note_departure(self, at_s: float) -> None:
+        """Note that the last driver has left, or that the remaining drivers are sent away."""
+        self.record.busy.left_s = at_s
 
     def _add_marks(self, node_id: str, step: int, period: Period) -> None:
         """Raise the high-water marks of a step that has ended to those of a period."""
@@ -126,27 +154,37 @@ class NodeRecorder:
             suspicions[peer] = Suspicion(node_id, peer, state.value.lower(), at_s)
             self.record.suspicions.append(suspicions[peer])
 
-    def _append(self, usage: NodeUsage, node: _Followed, after: Counters | None, step_s: float) -> None:
-        """Append a step to each series of a node. Rates need two readings of one process."""
-        before = node.counters
-        cpu_share = published = received = None
-        if before and after and before.process == after.process:
-            # A reading that came late is followed by one too soon for the 10 ms in which CPU time is counted.
-            passed_s = max(after.at_s - before.at_s, step_s)
-            if before.cpu_s is not None and after.cpu_s is not None:
-                cpu_share = round(max(0.0, after.cpu_s - before.cpu_s) / passed_s, 5)
-            if before.messages and after.messages:
-                published = round((after.messages[0] - before.messages[0]) / passed_s, 3)
-                received = round((after.messages[1] - before.messages[1]) / passed_s, 3)
-        elif after:
-            usage.last_start = len(usage.cpu_share)
-        usage.cpu_share.append(cpu_share)
-        usage.published.append(published)
-        usage.received.append(received)
-        usage.admission_max.append(None)
-        usage.line_max.append(None)
-        usage.mailbox_max.append(None)
-        usage.memory_mb.append(round(after.memory_bytes / 1e6, 1) if after and after.memory_bytes else None)
+
+def _append(usage: NodeUsage, before: Counters | None, after: Counters | None, step_s: float) -> None:
+    """Append a step to each series of a node. Rates need two readings of one process."""
+    published = received = None
+    if before and after and before.process == after.process:
+        if before.messages and after.messages:
+            passed_s = _passed_s(before, after, step_s)
+            published = round((after.messages[0] - before.messages[0]) / passed_s, 3)
+            received = round((after.messages[1] - before.messages[1]) / passed_s, 3)
+    elif after:
+        usage.last_start = len(usage.cpu_share)
+    cpu_share = _cpu_share(before, after, step_s)
+    usage.cpu_share.append(None if cpu_share is None else round(cpu_share, 5))
+    usage.published.append(published)
+    usage.received.append(received)
+    usage.admission_max.append(None)
+    usage.line_max.append(None)
+    usage.mailbox_max.append(None)
+    usage.memory_mb.append(round(after.memory_bytes / 1e6, 1) if after and after.memory_bytes else None)
+
+
+def _cpu_share(before: Counters | None, after: Counters | None, step_s: float) -> float | None:
+    """Return the share of a step in which a resource was busy; None without two readings of one process."""
+    if not before or not after or before.process != after.process or before.cpu_s is None or after.cpu_s is None:
+        return None
+    return max(0.0, after.cpu_s - before.cpu_s) / _passed_s(before, after, step_s)
+
+
+def _passed_s(before: Counters, after: Counters, step_s: float) -> float:
+    """Return the time between two readings. A late reading is followed by one too soon for the 10 ms in which CPU time is counted."""
+    return max(after.at_s - before.at_s, step_s)
 
 
 def _raise_to(marks: dict[str, int], others: dict[str, int]) -> None:

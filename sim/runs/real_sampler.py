@@ -9,14 +9,17 @@ from dataclasses import replace
 
 import aiohttp
 from pydantic import TypeAdapter
+from simpy import Event
 
 from nodes.features.load_tests.activity import Activity
 from nodes.util.http_sessions import direct_session
 from sim.measure.gossip_counts import counters_in
 from sim.measure.propagation.readings import Ending
+from sim.runs.local_resources import LocalResources
 from sim.runs.node_recorder import Counters, NodeRecorder
 from sim.runs.run_folder import RunFolder
 from sim.runs.version_recorder import VersionRecorder
+from sim.scenario.quantities import BROKER, SHARED_CORES, WRITER_SUFFIX
 from sim.scenario.schema import Scenario
 from sim.worlds.containers.own_world import ComposeWorld
 from sim.worlds.local import LocalWorld
@@ -41,7 +44,8 @@ class RealSampler:
 
     The system tells the CPU time and memory of a local node, also while the node is too busy to respond. A process
     counts from when it is ready, because its start is no load. Only the proxy knows which process of a node with a
-    standby serves, so such a node is asked like a remote node.
+    standby serves, so such a node is asked like a remote node. The other resources of a network are measured only beside
+    local nodes.
     """
 
     def __init__(
@@ -57,9 +61,16 @@ class RealSampler:
         """The readings before the load, with their times on this machine's clock."""
         self._due_s: dict[str, float] = {}
         """When each node that gives versions must be read again."""
+        self._local: LocalResources | None = None
+        if isinstance(world, LocalWorld) and not isinstance(world, StandbyWorld):
+            self._local = LocalResources(world, self._now_s)
 
-    async def prepare(self) -> None:
-        """Read the nodes' activity before the load, so that a crowd of the first moment is told from earlier requests."""
+    async def prepare(self, closing: Event) -> None:
+        """Read the nodes' activity before the load, so that a crowd of the first moment is told from earlier requests.
+
+        ``closing`` is the event at which the last driver has left, or the remaining drivers are sent away.
+        """
+        closing.callbacks.append(lambda _: self._recorder.note_departure(self._now_s() + _EARLY_S))
 
         async def read(node_id: str) -> None:
             if (activity := await self._ask_activity(session, node_id)) is not None:
@@ -97,11 +108,18 @@ class RealSampler:
     async def _take_samples(self, session: aiohttp.ClientSession) -> None:
         recorder = self._recorder
         await asyncio.sleep(-self._now_s())
-        recorder.begin(await self._read_all_counters(session))
+        node_ids = list(self._world.urls)
+        writers = [node_id + WRITER_SUFFIX for node_id in node_ids]
+        broker = [BROKER] if len(node_ids) > 1 else []
+        recorder.begin(await self._read_all_counters(session), [*node_ids, *writers, SHARED_CORES, *broker])
         for end_s in recorder.ends_s:
             await asyncio.sleep(end_s - _EARLY_S - self._now_s())
             counters, _ = await asyncio.gather(self._read_all_counters(session), self._read_all_activity(session))
             recorder.end_step(end_s, counters)
+        while recorder.record.busy.left_s is None:
+            end_s = recorder.later_end_s
+            await asyncio.sleep(end_s - _EARLY_S - self._now_s())
+            recorder.end_later_step(end_s, await self._read_all_counters(session))
 
     async def _follow(self, session: aiohttp.ClientSession, node_id: str) -> None:
         """Read a node between the ends of long steps, after the load, and as soon as the node is back from a fault."""
@@ -148,7 +166,8 @@ class RealSampler:
 
     async def _read_all_counters(self, session: aiohttp.ClientSession) -> dict[str, Counters]:
         found = await asyncio.gather(*(self._read_counters(session, node_id) for node_id in self._world.urls))
-        return {node_id: counters for node_id, counters in zip(self._world.urls, found, strict=True) if counters}
+        of_nodes = {node_id: counters for node_id, counters in zip(self._world.urls, found, strict=True) if counters}
+        return of_nodes if self._local is None else of_nodes | self._local.read_beside(of_nodes)
 
     async def _read_counters(self, session: aiohttp.ClientSession, node_id: str) -> Counters | None:
         world = self._world

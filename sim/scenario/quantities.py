@@ -41,6 +41,10 @@ BROKER = "broker"
 VEHICLES = "vehicles"
 NOT_NODES = (BROKER, VEHICLES)
 """Hosts that are not nodes: the broker, and all vehicles together. No node may have these ids."""
+SHARED_CORES = "shared cores"
+WRITER_SUFFIX = " writer"
+"""Follows a node's id in the name of the node's writer process. The nodes, their writers, the cores that these share, and the
+broker are a network's *resources*."""
 Host = NodeId
 """A host of the network: a node's id, ``broker`` or ``vehicles``."""
 Hosts = Annotated[list[Host], Field(min_length=1, max_length=52)]

@@ -370,6 +370,7 @@ def report_on(
     details: bool = False,
     runs_checks: bool = False,
     audited: Audited | None = None,
+    charts: bool = False,
 ) -> ExitCode:
     """Audit a run, write the report, print the summary, and return the exit code. See ``audit_and_report``."""
     from sim.report.audited import audit_and_report
@@ -378,6 +379,8 @@ def report_on(
 
     remove_earlier_results(folder.path)
     report = audit_and_report(folder.path, runs_checks=runs_checks, audited=audited)
+    if charts:
+        _write_charts(folder, json=json)
     if json:
         paths = {"folder": str(folder.path), "report": str(folder.report_html)}
         contention = {
@@ -389,6 +392,16 @@ def report_on(
     else:
         print_report(report, folder.path, console(), details=details)
     return _EXIT_CODES[report.verdict]
+
+
+def _write_charts(folder: RunFolder, *, json: bool) -> None:
+    from sim.report.chart_files import write_charts
+
+    files = write_charts(folder.report_html.read_text(encoding="utf-8"), folder.charts)
+    if json:
+        say(event="charts", files=list(map(str, files)))
+    else:
+        console().print(f"Charts: {len(files)} in {folder.charts}", markup=False, soft_wrap=True)
 
 
 _EXIT_CODES = {"PASS": ExitCode.PASS, "INVALID": ExitCode.INVALID, "FAIL": ExitCode.VIOLATION}

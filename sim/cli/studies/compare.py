@@ -176,10 +176,14 @@ def _print(found: Comparison, *, fail_on_regression: bool) -> None:
     from sim.studies.experiments.changes import SAME
     from sim.studies.experiments.comparison_page import agreement_words
     from sim.studies.experiments.load_comparison_page import main_table
+    from sim.studies.experiments.prediction import prediction_notes, prediction_table
 
     if found.is_of_load_tests:
         print_tables(console(), main_table(found))
     elif found.spans_worlds:
+        print_tables(console(), prediction_table(found))
+        for words in prediction_notes(found):
+            console().print(words)
         console().print(_table(found.changes, found.modes))
     elif any(change.verdict != SAME for change in found.changes):
         console().print(_table([change for change in found.changes if change.verdict != SAME]))

@@ -10,7 +10,9 @@ from rich.text import Text
 from sim.cli.progress import SweepDisplay
 from sim.cli.terminal import CommandError, ExitCode, console, say, stopping_in_order, warn
 from sim.report.wording import listed
+from sim.scenario.limits.terms import HEADROOM
 from sim.studies.experiments.figures import format_estimate, format_range
+from sim.studies.experiments.limit_figures import limit_table
 from sim.studies.experiments.measures import OF_BOOKINGS, OF_CONTENTION, OF_GOSSIP, OF_LOAD, REVENUE, TOO_DEAR, Measure
 from sim.studies.experiments.model import SweepReport
 from sim.studies.experiments.page import CSV_FILE, HTML_FILE, JSON_FILE
@@ -93,6 +95,11 @@ class Sweeping(SweepPlan):
         for names in _measures_by_table(report):
             if shown := report.measured(names):
                 console().print(_table(report, shown))
+        if (limits := limit_table(report)).rows:
+            table = Table(*limits.columns, box=None)
+            for row in limits.rows:
+                table.add_row(*map(Text, row))
+            console().print(table)
         if (ranked := ranking(report.cells)) is not None:
             console().print(_ranking_table(report, ranked))
         if report.assumptions and not report.leading_measures:  # most are about drivers; the page has them
@@ -123,7 +130,13 @@ def _measures_by_table(report: SweepReport) -> list[Sequence[str]]:
     if report.is_about_contention:
         return [OF_CONTENTION]
     if report.leading_measures:
-        return [OF_LOAD, OF_GOSSIP, OF_BOOKINGS, [name for name in _OF_DRIVERS if name != REVENUE], _OF_SITES]
+        return [
+            OF_LOAD,
+            (HEADROOM, *OF_GOSSIP),
+            OF_BOOKINGS,
+            [name for name in _OF_DRIVERS if name != REVENUE],
+            _OF_SITES,
+        ]
     is_nonzero = {name for cell in report.cells for name, estimate in cell.estimates.items() if estimate.value}
     of_balance = [name for name in _OF_BALANCE if name in is_nonzero]
     return [_OF_DRIVERS, _OF_SITES, of_balance, OF_BOOKINGS]

@@ -11,6 +11,7 @@ from sim.measure.actors import queue_lengths
 from sim.measure.contention.concentration import concentration, fairness
 from sim.measure.contention.race_count import count_races
 from sim.measure.drivers.vehicle_outcomes import NO_SHOW, ClassOutcomes
+from sim.measure.headroom import Headroom
 from sim.measure.node_record import NodeRecord
 from sim.measure.points import PointFigures
 from sim.measure.propagation.lags import Propagation
@@ -23,6 +24,7 @@ from sim.measure.throughput import RequestTimes, counted_rows
 from sim.scenario.limits.of_sites import OF_POWER, is_named
 from sim.scenario.limits.terms import (
     COUNTS,
+    HEADROOM,
     MAILBOX_LENGTH,
     MQTT_MESSAGES,
     OF_REQUESTS,
@@ -73,6 +75,7 @@ class Measured:
     are_last_attempts: bool = False
     """Whether ``rows`` is known to have no request that a retry follows."""
     node_record: NodeRecord = field(default_factory=lambda: NodeRecord(1, {}))
+    headroom: Headroom = field(default_factory=Headroom)
 
     def value(self, figure: Figure) -> float | None:
         """Return the value of a figure, or None if there is no data."""
@@ -344,5 +347,6 @@ _SCALARS: Mapping[str, Callable[[Measured], float | None]] = {
     "idle_share": lambda measured: measured.mean_of_points(lambda point: point.idle_share),
     "recovery_s": Measured.recovery,
     "races": lambda measured: count_races(measured.recording.claims, measured.recording.operations).count,
+    HEADROOM: lambda measured: measured.headroom.factor,
     "double_bookings": lambda measured: measured.double_bookings,
 }

@@ -14,6 +14,7 @@ from sim.scenario.limits.implied import ImpliedLimit
 from sim.scenario.limits.parser import Limit
 from sim.scenario.limits.terms import (
     COUNTS,
+    HEADROOM,
     KINDS,
     MAILBOX_LENGTH,
     MQTT_MESSAGES,
@@ -196,6 +197,8 @@ def _why_no_data(missing: Sequence[Figure], measured: Measured) -> str:
     note = f"there is no data for {', '.join(names)}"
     if any(figure.needs_nodes for figure in missing) and measured.recording.begin.mode == MODEL:
         note += " without nodes, so it doesn't count"
+    elif HEADROOM in names and measured.headroom.why_none:
+        note += f", because {measured.headroom.why_none}"
     elif "recovery_s" in names:
         note += ", which needs a fault that ends, and a recovery that ends and that no overlapping fault prolongs"
     elif missing[0].name in (MAILBOX_LENGTH, MQTT_MESSAGES):

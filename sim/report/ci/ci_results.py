@@ -3,7 +3,8 @@
 from pathlib import Path
 
 from sim.measure.run_metadata import FAIL, INVALID, MODEL, PASS
-from sim.report import load_summary, routes
+from sim.report import headroom, load_summary, routes
+from sim.report.answers import unserved_words
 from sim.report.challenges import why_untested
 from sim.report.ci.ci_files import Case, case_table, write_ci_files
 from sim.report.findings import VERDICTS
@@ -33,6 +34,8 @@ def write_ci_results(report: Report, run_dir: Path) -> None:
         load_summary.users_words(report),
         Table("", ["Figure", "Value", "Details"], figures, words=3),
         load_summary.limit_table(report),
+        *(headroom.sentences(report) if report.kind == "load" else ()),
+        unserved_words(report),
         *(f"Warning: {text}" for text in report.warnings),
         load_summary.kind_table(report),
         load_summary.error_table(report),

@@ -10,7 +10,18 @@ from sim.audit.reading.trimmed import NOT_CHECKED
 from sim.measure.latency import ALL
 from sim.measure.points import most_contended
 from sim.measure.run_metadata import NO_DATA, PASS
-from sim.report import actors, crowds, key_figures, load_summary, partners, routes, stations, takeovers, waiting
+from sim.report import (
+    actors,
+    crowds,
+    headroom,
+    key_figures,
+    load_summary,
+    partners,
+    routes,
+    stations,
+    takeovers,
+    waiting,
+)
 from sim.report.answers import (
     MISSED,
     all_requests,
@@ -19,6 +30,7 @@ from sim.report.answers import (
     outage_words,
     reasons,
     shortage,
+    unserved_words,
 )
 from sim.report.captions import first_faults, longest_fault, throughput_words
 from sim.report.challenges import challenge_words, untested_sentence, why_untested
@@ -28,7 +40,7 @@ from sim.report.own_checks.results import violation_lines
 from sim.report.site_power import balance, economics, power
 from sim.report.terminal.blocks import STYLES, Block, fitted, print_blocks, styled, table_lines
 from sim.report.text_table import Table
-from sim.report.verdict import NOT_TESTED, PROMISES, Promise, limit_value, served_sentences, story_of
+from sim.report.verdict import NOT_TESTED, PROMISES, Promise, limit_value, served_sentences, served_words, story_of
 from sim.report.wording import (
     NOTHING,
     count,
@@ -105,10 +117,11 @@ def _load_blocks(report: Report, details: bool) -> list[Block]:
     tables += [routes.group_table(report)] if details or (shows_evidence and outlier) else []
     if details:
         tables += [actors.mailbox_table(report)]
-        tables += [load_summary.whole_wait_table(report), load_summary.usage_table(report)]
+        tables += [load_summary.whole_wait_table(report), load_summary.usage_table(report), headroom.table(report)]
     tables += [crowds.table(report)] if details or report.has_only_crowds else []
     tables.append(load_summary.fault_table(report))
     findings = [
+        *headroom.sentences(report),
         "The durations of faults are real time, not the drivers' time."
         if report.faults and report.run.scale != 1
         else "",
@@ -256,8 +269,8 @@ def _drivers(report: Report, *, shows_shortage: bool) -> list[str]:
     outages = [words] if (words := outage_words(report)) else []
     if report.service is None or not report.service.vehicles:
         return outages
-    served = " ".join(served_sentences(report.service))
-    lines = [power.without_repetition(report, served)]
+    served = " ".join(served_sentences(report.service)) if report.run.has_wishes else f"{served_words(report.service)}."
+    lines = [f"{power.without_repetition(report, served)} {unserved_words(report)}".rstrip()]
     if report.generator.is_interrupted:
         under_way = report.drivers.vehicles - report.service.vehicles
         lines += [f"These figures leave out {count(under_way, 'vehicle')} still under way."] if under_way else []

@@ -81,6 +81,7 @@ class Scalar(NamedTuple):
     """Whether the figure is known during the run, so that a limit on it can end the run."""
 
 
+HEADROOM = "headroom"
 OF_RUN = {
     "jain_fairness": Scalar(
         "Jain's index of the shares of each class's vehicles that got a charger; 1: all classes alike",
@@ -111,6 +112,7 @@ OF_RUN = {
         "reservations that were granted although another reservation held some of their time", "count", "nodes"
     ),
     "races": Scalar("groups of simultaneous requests for overlapping, free time at one point", "count", "nodes"),
+    HEADROOM: Scalar("how many times the load the nodes would take, by their busiest resource", "mean", "nodes"),
     "peak_cpu_share": Scalar("highest share of a core that a node used in a step of the load", "%", "nodes"),
     "peak_memory_mb": Scalar("highest resident memory of a node during the load", "MB", "real nodes"),
     "memory_growth_mb": Scalar("greatest growth of a node's memory in the second half of the load", "MB", "real nodes"),

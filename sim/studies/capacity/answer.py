@@ -128,7 +128,8 @@ def step_warnings(steps: Sequence[Step], plan: CapacityPlan) -> Iterator[str]:
     if held.unfinished_share > _MOST:
         yield (
             f"{percent(held.unfinished_share, 2)} of the visits outlast a step, which plays in real time, so the load has few "
-            "of their later requests; raise --step-s, or shorten the visits as the scenario short_visits does"
+            "of their later requests; for whole visits, read the headroom that recarga run reports "
+            "(docs/guides/how_many_nodes.md), or else raise --step-s"
         )
     requests = sum(held.requests.values())
     if (refused := held.refused_share * requests / max(1, requests - held.requests.get("read", 0))) > _MOST:

@@ -5,14 +5,13 @@ from collections.abc import Sequence
 from heapq import nlargest
 
 from sim.measure.columns import Operations
+from sim.measure.headroom import SATURATED
 from sim.measure.recording import Recording
 from sim.scenario.limits.parser import Limit
 from sim.scenario.limits.terms import COUNTS
 from sim.studies.capacity.model import Busy, Cause, Step
 from sim.util.wording import percent
 
-SATURATED = 0.85
-"""Busy share from which a process counts as the bottleneck: requests come in bursts, so queues grow before 100 %."""
 _SLOWEST_SHARE = 0.05
 """Share of the slowest requests whose time is examined. Limits are about this tail."""
 _MOST = 0.5

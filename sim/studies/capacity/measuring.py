@@ -6,6 +6,7 @@ from dataclasses import replace
 from itertools import accumulate
 
 from sim.measure.columns import Operations, Outcome
+from sim.measure.headroom import SATURATED
 from sim.measure.limits.figures import Measured
 from sim.measure.limits.judging import judge_limit
 from sim.measure.recording import Recording
@@ -16,7 +17,7 @@ from sim.report.verdict import failed_words
 from sim.runs.run_folder import RunFolder
 from sim.scenario.limits.parser import Limit
 from sim.scenario.limits.terms import Figure
-from sim.studies.capacity.causes import SATURATED, cause_of
+from sim.studies.capacity.causes import cause_of
 from sim.studies.capacity.model import Busy, Step
 from sim.studies.capacity.plan import COOL_DOWN_S, WARM_UP_S
 from sim.util.wording import whole

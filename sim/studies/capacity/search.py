@@ -13,6 +13,7 @@ from nodes.util.version import VERSION
 from sim.audit import audit
 from sim.audit.verdicts import Verdict
 from sim.errors import ExperimentError
+from sim.measure.headroom import SATURATED
 from sim.measure.recording import SharedReading, read_recording
 from sim.measure.run_metadata import FAIL
 from sim.report.audited import audit_and_report
@@ -22,7 +23,6 @@ from sim.scenario.limits.parser import Limit
 from sim.scenario.load import load_scenario
 from sim.scenario.schema import VEHICLES_MAX, Scenario
 from sim.studies.capacity.answer import Answer, answer_of, bracket, broken_answer, rounded, step_warnings
-from sim.studies.capacity.causes import SATURATED
 from sim.studies.capacity.measuring import BACKLOG_LIMIT, measure_step
 from sim.studies.capacity.model import CapacityReport, Step
 from sim.studies.capacity.page import write_capacity

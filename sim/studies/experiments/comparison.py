@@ -46,6 +46,8 @@ _TOLERANCE = 0.05
 """The default tolerance, except for load tests."""
 _WITHOUT_OBSERVATIONS = {ALL_P99: -1, "reserve_p50_ms": -1, ERRORS: -1, "served_share": 1}
 """The figures that judge a load test's sweep without observations, each with its better direction."""
+_SET_BY_REMOTE_RUNS = ("time.start", "network.points_files")
+"""Keys that a remote run writes into its scenario, so that they say nothing about the user's file."""
 _VIRTUAL_NOTE = (
     "virtual time finds changes of behaviour and settings, but takes CPU times from a profile; to find slower code, "
     "compare runs on real processes (--mode local)"
@@ -117,6 +119,8 @@ class Comparison:
     """A sentence for each side with an invalid run, which names the run and gives the reason."""
     still_failing: dict[str, str] = field(default_factory=dict)
     """Settings of load tests with a run that fails as a run of the baseline did, with the reason."""
+    has_one_pace: bool = True
+    """Whether both sides were played at the same ``time.scale``. Virtual time has the scale 1."""
 
     @property
     def outcome(self) -> ComparisonOutcome:
@@ -237,6 +241,7 @@ def compare_sides(one: dict[str, Side], other: dict[str, Side], tolerance: float
         still_failing={
             late.label: run.why_failed for _, late in matched if are_load_tests for run in late.failed.values()
         },
+        has_one_pace=all(first.scale == second.scale for first, second in matched),
         invalid_runs=[words for both in matched for words in _invalid_runs(*both)],
     )
 
@@ -341,7 +346,7 @@ def _undecided_note(before: Side, after: Side) -> str:
         return ""
     return (
         f"{after.label}: {share(_mean(before, UNDECIDED), 1)} of the requests to reserve got no decision before, and "
-        f"{share(_mean(after, UNDECIDED), 1)} after; that lowers the refused requests {side}, and may lower the latency"
+        f"{share(_mean(after, UNDECIDED), 1)} after; that lowers the refused reservations {side}, and may lower the latency"
     )
 
 
@@ -361,7 +366,8 @@ def _matched(before: Side, after: Side) -> tuple[Side, Side]:
 
 def _scenario_differences(before: Side, after: Side) -> dict[str, tuple[str | None, str | None]]:
     """Return both values at each path at which the scenarios of two single runs differ."""
-    paths = sorted(before.scenario.keys() | after.scenario.keys())
+    ignored = _SET_BY_REMOTE_RUNS if "remote" in (before.mode, after.mode) else ()
+    paths = sorted(path for path in before.scenario.keys() | after.scenario.keys() if not path.startswith(ignored))
     both = {path: (before.scenario.get(path), after.scenario.get(path)) for path in paths}
     return {path: (one, other) for path, (one, other) in both.items() if one != other}
 

@@ -20,6 +20,7 @@ from sim.studies.experiments.figures import format_difference, format_value
 from sim.studies.experiments.load_comparison_page import load_context
 from sim.studies.experiments.measures import REVENUE, SHARE
 from sim.studies.experiments.page import page_environment, style_of_pages
+from sim.studies.experiments.prediction import prediction_notes, prediction_table
 from sim.studies.experiments.summary import interval_of
 from sim.util.wording import percent
 
@@ -96,6 +97,8 @@ def _context(found: Comparison, sides: Sequence[Side]) -> Mapping[str, object]:
         "word": word,
         "css": css,
         "reasons": _reasons(found),
+        "prediction": prediction_table(found),
+        "prediction_notes": prediction_notes(found),
         "headlines": [by_name[name] for name in _main_figures(found, _HEADLINES_MAX) if name in by_name],
         "by_setting": _by_setting(found, settings) if len(settings) > 1 else [],
         "css_of": _css,
@@ -122,7 +125,7 @@ def _main_figures(found: Comparison, most: int) -> list[str]:
     wanted = [*_OF_SITES, *_HEADLINES] if "peak_w" in measured else _HEADLINES
     names = [name for name in dict.fromkeys(wanted) if name in measured]
     differing = {change.measure.name for change in found.changes if change.verdict != SAME}
-    if REVENUE not in differing:
+    if REVENUE not in differing or found.spans_worlds:
         return names[:most]
     others = names[:_BY_SETTING_MAX]
     return [REVENUE, *others] if differing == {REVENUE} else [*others, REVENUE]
@@ -189,7 +192,9 @@ def agreement_words(found: Comparison) -> str:
     titles = list(dict.fromkeys(change.measure.title for change in found.disagreements))
     if not titles and not _has_agreeing_figure(found):
         return f"{modes} can't be compared: each figure is 0, or depends on the machine"
-    return f"{modes} differ beyond chance in: {listed(titles)}" if titles else f"{modes} agree where they should"
+    return (
+        f"{modes} differ beyond chance in: {listed(titles)}" if titles else f"{modes} agree on what drivers experience"
+    )
 
 
 def result_words(change: Change) -> str:

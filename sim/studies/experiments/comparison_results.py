@@ -12,6 +12,7 @@ from sim.studies.experiments.comparison import Comparison, ComparisonOutcome
 from sim.studies.experiments.comparison_page import result_words
 from sim.studies.experiments.figures import format_value
 from sim.studies.experiments.load_comparison_page import change_words, load_sentences, main_table
+from sim.studies.experiments.prediction import prediction_notes, prediction_table
 
 _VERDICTS = {ComparisonOutcome.WORSE: FAIL, ComparisonOutcome.INVALID: INVALID}
 
@@ -40,7 +41,7 @@ def write_results(found: Comparison, page: Path) -> None:
         parts = [*sentences, main_table(found)]
     else:
         cases += _figure_cases(found.changes)
-        parts = [case_table("Figure", cases)]
+        parts = [prediction_table(found), *prediction_notes(found), case_table("Figure", cases)]
     folder = results_folder(page)
     try:
         folder.mkdir(exist_ok=True)

@@ -32,7 +32,6 @@ _FAILED = ("FAIL", "MISTAKE")
 _INVALID = "INVALID"
 _IGNORED_KEYS = ("seed", "sweep", "slo")
 """Keys of a scenario that don't change the load on the nodes, or differ between replications."""
-_SET_BY_REMOTE_RUNS = ("time.start", "network.points_files")
 
 
 @dataclass(frozen=True, slots=True)
@@ -201,7 +200,6 @@ def _run_side(folder: Path) -> Side:
     )
     resolved = load_scenario(RunFolder(folder).scenario).resolved
     played = {name: value for name, value in resolved.items() if name not in _IGNORED_KEYS}
-    own_keys = _SET_BY_REMOTE_RUNS if begin.mode == "remote" else ()
     fates = select_history(files.folder.history, ("fate",))
     observed = (
         observe(files.scenario, files.recording, files.propagation, report.usage, fates) if is_load_test else None
@@ -209,7 +207,7 @@ def _run_side(folder: Path) -> Side:
     return Side(
         begin.name,
         [run],
-        scenario={path: value for path, value in _flat("", played) if not path.startswith(own_keys)},
+        scenario=dict(_flat("", played)),
         has_nodes=begin.has_nodes,
         mode=begin.mode,
         vehicles=len(records.vehicles),

@@ -128,7 +128,7 @@ def _major_unit(measure: Measure) -> tuple[int, str]:
     return (1, "minor units") if measure.currency is None else (10 ** minor_digits(measure.currency), measure.currency)
 
 
-_RATES = {PER_HOUR: "per h", KWH_PER_HOUR: "kWh/h"}
+_UNIT_WORDS = {PER_HOUR: "per h", KWH_PER_HOUR: "kWh/h", "/s": "per s", "MB": "MB"}
 
 
 def _tenths(value: float) -> str:
@@ -210,7 +210,7 @@ def sweep_figure(measure: Measure, axis: str, series: Sequence[Series], label: s
     places = _axis_places(axis, series)
     intervals = [cell.estimates[measure.name] for one in series for cell in one.cells if measure.name in cell.estimates]
     y_top = max(0, *map(_top, intervals))
-    y_bottom = min(0, *(interval.value for interval in intervals)) if measure.is_money else 0  # a margin may be a loss
+    y_bottom = min(0, *(interval.value for interval in intervals))  # a margin may be a loss
     size, unit = _unit(measure, y_top - y_bottom)
     ticks = [
         size * tick for tick in round_ticks((min(y_top, 1.0) if measure.unit == SHARE else y_top - y_bottom) / size, 4)
@@ -320,7 +320,7 @@ def _unit(measure: Measure, highest: float) -> tuple[float, str]:
     if measure.load_s is not None:
         unit = rate_unit(measure.load_s)
         return 3_600 / unit.seconds, f"per real {unit.symbol}" if measure.has_two_clocks else f"per {unit.symbol}"
-    return 1.0, {MILLISECONDS: "ms", **_RATES}.get(measure.unit, "")
+    return 1.0, {MILLISECONDS: "ms", **_UNIT_WORDS}.get(measure.unit, "")
 
 
 def _tick(measure: Measure, tick: float) -> str:

@@ -1,6 +1,6 @@
 """The grid of a sweep: the varying settings, and a cell for each combination of values."""
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from itertools import product
 from math import prod
@@ -15,6 +15,7 @@ from sim.scenario.durations import unit_of_key, with_plain_durations
 from sim.scenario.fleet import other_name_of
 from sim.scenario.load import LoadedScenario, load_scenario
 from sim.scenario.sweep import spread
+from sim.studies.experiments.setting_names import NODES
 
 CELLS_MAX = 10_000
 """Maximum number of cells of a sweep. The limit catches typing errors: a grid grows with the product of the axes."""
@@ -98,20 +99,35 @@ def repeated(options: Sequence[str]) -> Iterator[str]:
         given[axis.path] = [*given.get(axis.path, []), *axis.values]
 
 
-def cells_of(scenario: Path, axes: Sequence[Axis]) -> list[Cell]:
+def cells_of(scenario: Path, axes: Sequence[Axis], warn: Callable[[str], None] = lambda _: None) -> list[Cell]:
     """Return the cells of the grid. Raises ``DocumentError`` for values that the scenario doesn't accept, and
     ``BadSweep``.
+
+    A setting that fails only by its number of nodes, such as two nodes for three companies, is left out with a warning.
     """
     size = prod(len(axis.values) for axis in axes)
     if size > CELLS_MAX:
         raise BadSweep(f"expected at most {CELLS_MAX:,} cells, found {size:,}")
     varied = {axis.path for axis in axes if len(axis.values) > 1}
     cells: list[Cell] = []
-    for number, values in enumerate(product(*(axis.values for axis in axes))):
+    refused: list[tuple[dict[str, Plain], DocumentError]] = []
+    for values in product(*(axis.values for axis in axes)):
         settings = {axis.path: value for axis, value in zip(axes, values, strict=True)}
         changes = [f"{path}={yaml_text(value)}" for path, value in settings.items()]
-        loaded = _without_sweep(load_scenario(scenario, changes))
-        cells.append(Cell(number, {path: value for path, value in settings.items() if path in varied}, changes, loaded))
+        varying = {path: value for path, value in settings.items() if path in varied}
+        try:
+            cells.append(Cell(len(cells), varying, changes, _without_sweep(load_scenario(scenario, changes))))
+        except DocumentError as error:
+            if NODES not in varied or any(problem.path.startswith(NODES) for problem in error.problems):
+                raise
+            refused.append((varying, error))
+    for varying, refusal in refused:
+        fits_other_nodes = any(cell.settings == varying | {NODES: cell.settings[NODES]} for cell in cells)
+        if not fits_other_nodes:
+            raise refusal
+        setting = ", ".join(f"{path}={yaml_text(value)}" for path, value in varying.items())
+        problem = refusal.problems[0]
+        warn(f"{setting} is impossible, and was left out: {problem.path}: {problem.message}")
     return cells
 
 

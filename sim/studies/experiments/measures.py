@@ -3,6 +3,8 @@
 from dataclasses import dataclass, replace
 from math import inf
 
+from sim.scenario.limits.terms import HEADROOM
+
 SHARE = "share"
 SECONDS = "s"
 MILLISECONDS = "ms"
@@ -92,6 +94,9 @@ DECIDED, ALL_P99, ERRORS, CPU = OF_LOAD = ("decided_per_h", "request_p99_ms", "e
 """Measures that only a load test has, and that its sweep shows first."""
 STALENESS, MQTT_RATE = OF_GOSSIP = ("staleness_p99_ms", "mqtt_per_s")
 """Measures that only a load test of several nodes has."""
+CPU_PER_REQUEST = "cpu_per_request_ms"
+OF_PREDICTION = (CPU_PER_REQUEST, HEADROOM)
+"""Measures of a load test that virtual time predicts from its CPU profile, whatever ``time.scale`` is."""
 _ALL = (
     Measure("offered_per_h", "vehicles that came", PER_HOUR, 0, "Vehicles that decided to charge, per hour."),
     Measure("served_per_h", "vehicles that charged", PER_HOUR, 1, "Vehicles that charged, per hour."),
@@ -117,7 +122,7 @@ _ALL = (
     Measure("waiting_p90_s", "waiting time p90", SECONDS, -1, "90th percentile of the waiting time.", (WAITING, 0.9)),
     Measure(
         "granted_per_h",
-        "accepted requests",
+        "accepted reservations",
         PER_HOUR,
         1,
         "Rate of accepted requests to reserve. A trip counts as one.",
@@ -126,11 +131,13 @@ _ALL = (
     Measure(
         DOUBLE_BOOKINGS, "double bookings", _NUMBER, 0, "Reservations that overlapped another one, in a whole run."
     ),
-    Measure(GOODPUT, "goodput", PER_HOUR, 0, "Rate of accepted or refused requests to reserve."),
-    Measure("refused_share", "refused requests", SHARE, -1, "Share of the requests to reserve that owners refused."),
+    Measure(GOODPUT, "decided reservations", PER_HOUR, 0, "Rate of accepted or refused requests to reserve."),
+    Measure(
+        "refused_share", "refused reservations", SHARE, -1, "Share of the requests to reserve that owners refused."
+    ),
     Measure(
         "unanswered_share",
-        "undecided requests",
+        "undecided reservations",
         SHARE,
         -1,
         "Share of the requests to reserve that were unavailable or whose outcome is unknown.",
@@ -206,6 +213,8 @@ _ALL = (
     ),
     Measure(ERRORS, "errors", SHARE, 0, "Share of the requests of all kinds that got no decision."),
     Measure(CPU, "busiest node's CPU", SHARE, 0, "Share of one core that the busiest node used during the load."),
+    Measure(CPU_PER_REQUEST, "CPU time for a request", MILLISECONDS, 0, "Of the nodes, without their writers."),
+    Measure(HEADROOM, "headroom", _NUMBER, 0, "How many times this load the busiest resource has room for."),
     Measure(
         STALENESS,
         "staleness p99",
@@ -223,7 +232,7 @@ OF_BOOKINGS = ("granted_per_h", "refused_share", "unanswered_share", "reserve_p9
 UNDECIDED = "unanswered_share"
 UNDECIDED_MAX = 0.01
 """Share of undecided requests (the measure ``UNDECIDED``) up to which these requests don't determine the p99."""
-OF_NODES = frozenset({"unanswered_share", "reserve_p50_ms", *OF_CONTENTION, *OF_LOAD, *OF_GOSSIP})
+OF_NODES = frozenset({"unanswered_share", "reserve_p50_ms", *OF_CONTENTION, *OF_LOAD, *OF_GOSSIP, *OF_PREDICTION})
 """Measures without data in a run without nodes."""
 DEFAULT_MEASURES = ("served_share", "waiting_mean_s")
 """Measures that the stopping rule uses by default."""

@@ -22,6 +22,7 @@ from sim.report.model import Report
 from sim.report.run_files import RunFiles
 from sim.report.site_power.balance import is_shared
 from sim.scenario.limits.of_sites import OF_POWER
+from sim.scenario.limits.terms import HEADROOM
 from sim.scenario.report_kind import report_kind
 from sim.scenario.schema import Scenario
 from sim.scenario.vehicle_class import is_satisfied
@@ -29,6 +30,7 @@ from sim.studies.experiments.measures import (
     ALL_LATENCY,
     ALL_P99,
     CPU,
+    CPU_PER_REQUEST,
     DECIDED,
     DOUBLE_BOOKINGS,
     ERRORS,
@@ -116,8 +118,11 @@ class Measured:
     """``vehicles_present`` of the run, if its rule is ``mser5``."""
 
     def add_report(self, report: Report) -> None:
-        """Add the figure that only the report of a run with nodes has."""
+        """Add the figures that only the report of a run with nodes has."""
         self.figures[DOUBLE_BOOKINGS] = report.promises["P1"].double_bookings
+        if report.kind == "load" and report.headroom is not None:
+            self.figures[HEADROOM] = report.headroom.factor
+            self.figures[CPU_PER_REQUEST] = report.headroom.cpu_per_request_ms
 
 
 def measured_span(records: Records, from_s: float) -> Interval:

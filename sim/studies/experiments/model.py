@@ -6,7 +6,8 @@ from math import isclose
 from typing import Any
 
 from sim.measure.run_metadata import FAIL, MODEL, PASS, VIRTUAL
-from sim.studies.experiments.measures import MEASURES, OF_CONTENTION, OF_LOAD, Measure
+from sim.scenario.report_kind import OF_WISHES
+from sim.studies.experiments.measures import DECIDED, MEASURES, OF_CONTENTION, OF_LOAD, Measure
 from sim.studies.experiments.setting_names import STRATEGY, shapes_contention
 from sim.util.statistics.estimate import estimate
 
@@ -121,6 +122,8 @@ class CellRow:
     """A hash of the load that the cell's scenario asks for; empty in files of older versions."""
     nameless_load_hash: str = ""
     """A hash of the load that leaves out the names of the vehicle classes."""
+    limit_figures: dict[str, Interval] = field(default_factory=dict)
+    """The mean of each limit's figure, by limit of the scenario; empty in files of older versions."""
 
     def shown(self, measure: Measure) -> Measure:
         """Return a measure with the currency and the unit in which the cell's values are shown."""
@@ -188,11 +191,15 @@ class SweepReport:
     """Warnings to read before the figures, for example about a setting without effect."""
     assumptions: list[str] = field(default_factory=list)
     """Defaults and terms that shaped the figures."""
+    has_wishes: bool = True
+    """Whether the scenario is about the energy that drivers want. If not, a load test's tables leave that energy out."""
 
     def measured(self, names: Iterable[str]) -> list[Measure]:
         """Return the measures present in some cell. Accepted requests are included only if drivers asked to reserve."""
         known = {name for cell in self.cells for name in cell.estimates}
         known -= set() if "refused_share" in known else {"granted_per_h"}
+        if DECIDED in known and not self.has_wishes:
+            known -= set(OF_WISHES)
         return [MEASURES[name] for name in names if name in known]
 
     @property

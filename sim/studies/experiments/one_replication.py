@@ -21,7 +21,7 @@ from sim.report.run_files import read_run_files
 from sim.runs.choice import play_to_end, run_in_mode
 from sim.runs.run_folder import RunFolder
 from sim.scenario.load import LoadedScenario, scenario_from_data
-from sim.studies.experiments.margins import margins_of
+from sim.studies.experiments.margins import limit_results
 from sim.studies.experiments.measuring import Measured, measure, records_of
 from sim.studies.experiments.replication import Result, Task
 
@@ -66,8 +66,10 @@ def _played(task: Task, loaded: LoadedScenario, folder: RunFolder, started_s: fl
     if task.has_nodes:
         found.add_report(report)
     fates = list(select_history(folder.history, ("fate",)))
+    limits = limit_results(report.slo, files, records, found.from_s, fates)
     members: dict[str, Any] = {
-        "margins": margins_of(report.slo, files, records, found.from_s, fates),
+        "margins": limits.margins,
+        "limit_figures": limits.figures,
         "verdict": report.verdict,
         "explanation": explanation_words(report),
         "trace_hash": report.run.trace_hash,

@@ -36,6 +36,7 @@ from sim.studies.experiments.figures import (
     sweep_figure,
 )
 from sim.studies.experiments.grid import yaml_text
+from sim.studies.experiments.limit_figures import limit_measures, limit_table, with_limits_as_estimates
 from sim.studies.experiments.measures import (
     MARGIN,
     MEASURES,
@@ -45,6 +46,7 @@ from sim.studies.experiments.measures import (
     OF_GOSSIP,
     OF_LOAD,
     OF_NODES,
+    OF_PREDICTION,
     REVENUE,
     SECONDS,
     TOO_DEAR,
@@ -88,7 +90,7 @@ _TABLE = (
     REVENUE,
 )
 _TABLES = {
-    "Load": (*OF_LOAD, *OF_GOSSIP),
+    "Load": (*OF_LOAD, *OF_PREDICTION, *OF_GOSSIP),
     "Drivers": _TABLE,
     "Power of sites": tuple(OF_POWER),
     "Requests to reserve": OF_BOOKINGS,
@@ -137,19 +139,23 @@ def render(report: SweepReport) -> str:
 
 def _context(report: SweepReport) -> Mapping[str, object]:
     series = _series(report)
-    panels = _panels(report, series, _by_interest(report))
+    panels = _panels(report, series, report.measured(_by_interest(report)))
+    of_limits = with_limits_as_estimates(report)
     main = next(iter(report.measured(_by_interest(report))), None)
     verdicts = sum((Counter(cell.verdicts) for cell in report.cells), Counter[str]())
     verdict_words = {FAIL: "missed", PASS: "held"} if report.scope and not report.has_nodes else {}
     without = {*(() if report.has_nodes else OF_NODES), *(() if report.measured(OF_POWER) else OF_POWER)}
     without |= set() if report.measured(OF_A_YEAR) else set(OF_A_YEAR)
     without |= set() if report.measured(OF_LOAD) else set(OF_LOAD)
+    without |= set() if report.measured(OF_PREDICTION) else set(OF_PREDICTION)
     without |= set() if report.measured(OF_GOSSIP) else set(OF_GOSSIP)
     without |= set() if report.measured([TOO_DEAR]) else {TOO_DEAR}
     return {
         "report": report,
         "ranking": ranking(report.cells),
         "leading": report.leading_measures,
+        "limit_table": limit_table(report),
+        "limit_panels": _panels(report, _series(of_limits), limit_measures(report)),
         "style": style_of_pages(),
         "script": _text(_STYLE_OF_RUNS / "report.js"),
         "first": panels[:_FIRST_MAX],
@@ -251,13 +257,14 @@ def _series(report: SweepReport) -> list[Series]:
     return [Series(name, cells) for name, cells in list(found.items())[:SERIES_MAX]]
 
 
-def _panels(report: SweepReport, series: Sequence[Series], names: Sequence[str]) -> list[tuple[Measure, Markup]]:
+def _panels(report: SweepReport, series: Sequence[Series], measures: Sequence[Measure]) -> list[tuple[Measure, Markup]]:
     panels: list[tuple[Measure, Markup]] = []
     currencies = {cell.currency for one in series for cell in one.cells} - {None}
-    for name in names:
-        if MEASURES[name].is_money and len(currencies) != 1:  # an axis has one unit
+    for plain in measures:
+        name = plain.name
+        if plain.is_money and len(currencies) != 1:  # an axis has one unit
             continue
-        measure = report.cells[0].shown(MEASURES[name]).in_currency(next(iter(currencies), None))
+        measure = report.cells[0].shown(plain).in_currency(next(iter(currencies), None))
         if any(name in cell.estimates for one in series for cell in one.cells) and not _is_nothing(series, name):
             axis = report.axes[0]
             label = f"{measure.title} over {axis.title or axis.path}, with 95 % confidence intervals; the section All settings has the figures"
@@ -312,7 +319,7 @@ def read_sweep(folder: Path) -> SweepReport:
 
 
 def _table(report: SweepReport) -> str:
-    """Return the CSV file, in long format: one line per cell and measure, for pandas, R and spreadsheets."""
+    """Return the CSV file, in long format: one line per cell and measure or limit, for pandas, R and spreadsheets."""
     paths = [axis.path for axis in report.axes]
     header = ["cell", *paths, "measure", "value", "low", "high", "half_width", "replications", "currency"]
     rows = []
@@ -320,9 +327,10 @@ def _table(report: SweepReport) -> str:
         values = [cell.settings[path] for path in paths]
         # As text, a negative number would be guarded like a formula.
         settings = [value if type(value) in (int, float) else yaml_text(value) for value in values]
-        for name, estimate in cell.estimates.items():
+        for name, estimate in (cell.estimates | cell.limit_figures).items():
+            is_money = name in MEASURES and MEASURES[name].is_money
             figures = [estimate.value, estimate.low, estimate.high, estimate.half_width, estimate.count]
-            rows.append([cell.number, *settings, name, *figures, cell.currency if MEASURES[name].is_money else None])
+            rows.append([cell.number, *settings, name, *figures, cell.currency if is_money else None])
         if cell.payback is not None:
             rows.append(
                 [

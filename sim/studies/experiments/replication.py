@@ -21,7 +21,7 @@ from sim.studies.experiments.grid import Cell
 from sim.studies.experiments.warm_up import WarmUp
 from sim.util.statistics.samples import Histogram
 
-RESULT_SCHEMA = 11
+RESULT_SCHEMA = 12
 """Version of the results, and part of the cache key.
 
 Raise the version when a measure changes its meaning or a sweep needs more of a result: old results are then computed
@@ -97,6 +97,8 @@ class Result:
     """The HTML report, in transit from the worker. On disk the report is a separate file."""
     margins: dict[str, float | None] = field(default_factory=dict)
     """Distance of each limit's figure to the bound: negative if the limit doesn't hold, None without data."""
+    limit_figures: dict[str, float] = field(default_factory=dict)
+    """The figure of each limit that has one."""
     currency: str | None = None
     """Currency of the revenue; None: there is no such figure."""
     later_energy_share: float | None = None

@@ -7,6 +7,7 @@ from typing import Any
 from sim.scenario.schema import Scenario
 from sim.util.wording import count, flow_text, numeral, percent
 
+NODES = "network.nodes"
 STRATEGY = "network.strategy"
 """Path of the setting that chooses the nodes' concurrency control."""
 _LIMIT = re.compile(r"network\.(?:sites\.(\d+)\.)?power\.(?:circuits\.(\d+)\.)?limit_([wa])")

@@ -16,6 +16,7 @@ from sim.measure.simulated_latency import has_fixed_latency, is_about_latency
 from sim.report.findings import rank
 from sim.report.model import Note
 from sim.report.wording import count, duration
+from sim.scenario.report_kind import has_wishes
 from sim.scenario.schema import Scenario
 from sim.studies.experiments.answers.limits import (
     IMPLIED,
@@ -29,7 +30,8 @@ from sim.studies.experiments.answers.limits import (
 from sim.studies.experiments.answers.saving import saving_answer
 from sim.studies.experiments.answers.strategy import strategy_answer
 from sim.studies.experiments.grid import Axis, Cell
-from sim.studies.experiments.measures import MEASURES, UNDECIDED, UNDECIDED_MAX, Measure
+from sim.studies.experiments.limit_figures import limit_measure
+from sim.studies.experiments.measures import GOODPUT, MEASURES, UNDECIDED, UNDECIDED_MAX, Measure
 from sim.studies.experiments.model import SCHEMA_VERSION, AxisRow, CellRow, Interval, RunRow, SweepReport
 from sim.studies.experiments.payback import payback_answer, payback_of
 from sim.studies.experiments.replication import Result
@@ -110,11 +112,12 @@ def summarise(options: SweepOptions, schedule: Schedule, report_of: ReportOf) ->
         cpu_s=round(sum(result.cpu_s for result in results), 1),
         cells=rows,
         answer=" ".join(filter(None, answers)),
+        has_wishes=has_wishes(first.scenario),
         mode="local" if options.is_local else VIRTUAL if options.has_nodes else MODEL,
         warnings=[
             *_notes(schedule, is_warning=True),
             *_later_energy(results, later_energy_max, 1),
-            *_undecided(rows, "goodput" if is_about_contention else "accepted requests"),
+            *_undecided(rows, MEASURES[GOODPUT if is_about_contention else "granted_per_h"].title),
             *(_untested(schedule) if options.has_nodes and not options.is_local else ()),
         ],
         assumptions=[
@@ -241,6 +244,7 @@ def _row(
         differences={} if before is None else differences(before.in_order, results),
         runs=[_run(result, options.command_of(state, result.seed), report_of(result)) for result in results],
         margins=_margins(results, [result for other in schedule.cells for result in other.in_order]),
+        limit_figures=_limit_figures(results),
         currency=currency_of(results),
         payback=payback_of(estimates),
         load_s=cell.loaded.scenario.time.duration_s,
@@ -261,6 +265,19 @@ def _margins(results: Sequence[Result], of_sweep: Sequence[Result]) -> dict[str,
         margins = [result.margins.get(limit, 0.0) for result in results if limit in result.margins or limit in implied]
         mean = estimate([margin for margin in margins if margin is not None])
         found[limit] = None if mean is None or None in margins else interval_of(mean)
+    return found
+
+
+def _limit_figures(results: Sequence[Result]) -> dict[str, Interval]:
+    """Return the mean of each limit's figure over the replications that have the figure."""
+    found = {}
+    for limit in dict.fromkeys(limit for result in results for limit in result.limit_figures):
+        values = [result.limit_figures[limit] for result in results if limit in result.limit_figures]
+        mean = estimate(values)
+        assert mean is not None
+        lowest, highest = limit_measure(limit).bounds
+        is_bounded = all(lowest <= value <= highest for value in values)  # a difference of two figures may be negative
+        found[limit] = interval_of(mean.within(lowest, highest) if is_bounded else mean)
     return found
 
 
@@ -339,7 +356,7 @@ def _previous_cell(schedule: Schedule, state: CellState, varied: Sequence[Axis])
     if at == 0:
         return None
     wanted = settings | {axis.path: axis.values[at - 1]}
-    return next(cell_state for cell_state in schedule.cells if cell_state.cell.settings == wanted)
+    return next((cell_state for cell_state in schedule.cells if cell_state.cell.settings == wanted), None)
 
 
 def _judge(schedule: Schedule, *, has_nodes: bool) -> tuple[str, str]:

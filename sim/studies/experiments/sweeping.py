@@ -36,6 +36,7 @@ from sim.studies.experiments.page import write_sweep
 from sim.studies.experiments.replication import Result, Results, Task, task_of
 from sim.studies.experiments.running import OnProgress, SweepRunner
 from sim.studies.experiments.schedule import CellState, Schedule, StoppingRule
+from sim.studies.experiments.setting_names import NODES
 from sim.studies.experiments.summary import SweepOptions, summarise
 from sim.studies.experiments.sweep_results import write_sweep_results
 from sim.studies.experiments.warm_up import WarmUp, common_warm_up_s, is_terminating, usual_warm_up
@@ -96,7 +97,9 @@ class SweepPlan:
         axes = axes_of(self.settings.set, self.changes)
         varied = [axis.path for axis in axes if len(axis.values) > 1]
         no_effect = list(self._check_effect_in_mode(varied))
-        cells = cells_of(self.scenario, axes)
+        of_grid: list[str] = []
+        cells = cells_of(self.scenario, axes, of_grid.append)
+        of_grid += _growing_points(varied, cells[0].loaded.scenario)
         self._check_effect_in_scenario(varied, cells)
         if not self.has_nodes:
             refuse_companies(cells[0].loaded)
@@ -107,7 +110,7 @@ class SweepPlan:
         ignored = [] if self.has_nodes else self._warnings_without_nodes(cells[0].loaded.scenario)
         ignored += self._check_local(cells) if self.is_local else []
         mode = "local" if self.is_local else "virtual" if self.has_nodes else "model"
-        warn([*no_effect, *repeated(self.changes), *cells[0].loaded.warnings(mode), *city.warnings, *ignored])
+        warn([*no_effect, *repeated(self.changes), *of_grid, *cells[0].loaded.warnings(mode), *city.warnings, *ignored])
         chosen = self.settings.warm_up
         warm_up = _usual_warm_up(cells) if chosen is None else chosen
         _check_length(warm_up, cells)
@@ -132,7 +135,7 @@ class SweepPlan:
             warm_ups = list(map(_warm_up_of, pilots.cells))
         schedule = run(self._schedule(cells, warm_ups, results))
         report = summarise(options, schedule, lambda result: _link(results, folder, result))
-        report = replace(report, warnings=[*ignored, *report.warnings])
+        report = replace(report, warnings=[*of_grid, *ignored, *report.warnings])
         if no_effect:  # an answer would ascribe the result to the setting
             named = tuple(f"{path}: has no effect" for path in varied)  # the runs say so, too
             others = [text for text in report.warnings if not text.startswith(named)]
@@ -269,6 +272,12 @@ def settings_of(scenario: Path, given: dict[str, object]) -> Sweep:
 def cores() -> int:
     """Return the default number of parallel processes."""
     return usable_cores()
+
+
+def _growing_points(varied: Sequence[str], scenario: Scenario) -> Iterator[str]:
+    """Yield a warning if a sweep looks for the number of nodes at which limits hold, but each node brings more points."""
+    if NODES in varied and scenario.slo and scenario.network.points_per_node and scenario.fleet.replay is None:
+        yield "each node adds network.points_per_node points; to compare nodes on the same points, set network.points"
 
 
 def _warm_up_of(pilots: CellState) -> float | None:

@@ -9,6 +9,7 @@ from pathlib import Path
 
 from sim.errors import TargetError
 from sim.measure.columns import Outcome
+from sim.measure.headroom import SATURATED
 from sim.measure.limits.figures import Measured
 from sim.measure.limits.judging import judge_limit
 from sim.measure.recording import Recording
@@ -18,7 +19,6 @@ from sim.report.verdict import failed_words
 from sim.scenario.limits.terms import Figure
 from sim.scenario.schema import Scenario
 from sim.studies.capacity.answer import AUDITED, Answer, answer_of
-from sim.studies.capacity.causes import SATURATED
 from sim.studies.capacity.measuring import is_falling_behind
 from sim.studies.capacity.model import Busy, CapacityReport, Cause, Rates, Step
 from sim.studies.capacity.plan import PRECISION, WARM_UP_S, CapacityPlan, left_out, limits_of

@@ -15,7 +15,7 @@ from sim.city.city import City
 from sim.city.site_power.power_setup import own_schedulers
 from sim.records.archives import FOLDER
 from sim.scenario.faults import ClockJump
-from sim.scenario.quantities import BROKER
+from sim.scenario.quantities import BROKER, SHARED_CORES, WRITER_SUFFIX
 from sim.scenario.schema import Scenario
 from sim.worlds.virtual.clock import VirtualClock
 from sim.worlds.virtual.cpu import Cores, Cpu, points_near
@@ -149,9 +149,9 @@ class Machines:
         for host in self.all.values():
             if (cpu := host.disk.cpu) is not None:
                 used[host.id] = used.get(host.id, 0.0) + cpu.busy_s
-                used[f"{host.id} writer"] = used.get(f"{host.id} writer", 0.0) + cpu.writer_busy_s
+                used[host.id + WRITER_SUFFIX] = used.get(host.id + WRITER_SUFFIX, 0.0) + cpu.writer_busy_s
         if used and self._cores is not None:
-            used["shared cores"] = self._cores.busy_s
+            used[SHARED_CORES] = self._cores.busy_s
         if used:
             used[BROKER] = self._shared.broker.busy_s
         return used

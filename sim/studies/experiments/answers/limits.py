@@ -9,7 +9,14 @@ from sim.report.wording import listed, money
 from sim.scenario.limits.parser import parse_limit
 from sim.scenario.schema import Scenario
 from sim.studies.experiments.model import AxisRow, CellRow
-from sim.studies.experiments.setting_names import has_unit, is_connection, is_scheduler, value_words, without_unit
+from sim.studies.experiments.setting_names import (
+    NODES,
+    has_unit,
+    is_connection,
+    is_scheduler,
+    value_words,
+    without_unit,
+)
 from sim.util.wording import flow_text, numeral, power, share
 
 _COUNTED = ("chargers", "nodes", "points", "vehicles", "own vehicles", "drivers")
@@ -96,7 +103,18 @@ def limits_answer(axes: Sequence[AxisRow], cells: Sequence[CellRow], scenario: S
         return _of_schedulers(scheduler.path, cells, limits)
     if scheduler is not None and len(axes) == 2 and len((other := axes[axes[0] is scheduler]).values) <= _RANKINGS_MAX:
         return " ".join(_rankings(scheduler.path, other, cells))
-    return _of_values(axes[0], cells, limits, scenario) if limits and len(axes) == len(numeric) == 1 else ""
+    if not limits or not len(axes) == len(numeric) == 1:
+        return ""
+    answer = _of_values(axes[0], cells, limits, scenario)
+    return f"{_fewest_nodes(cells, limits)} {answer}".lstrip() if axes[0].path == NODES else answer
+
+
+def _fewest_nodes(cells: Sequence[CellRow], limits: Sequence[str]) -> str:
+    """Return the smallest number of nodes that is enough, or else the limits that no number of nodes has met."""
+    if enough := [cell.settings[NODES] for cell in cells if hold_all(cell, limits)]:
+        return f"The smallest tested number of nodes that is enough is {min(enough)}."
+    never_met = [limit for limit in limits if not any(hold_all(cell, [limit]) for cell in cells)]
+    return f"No tested number of nodes meets {listed(never_met)}." if never_met else ""
 
 
 def hold_all(cell: CellRow, limits: Sequence[str], *, is_whole: bool = False) -> bool:
@@ -272,7 +290,7 @@ def _what(limits: Sequence[str]) -> str:
 
 
 def _span(values: Sequence[str]) -> str:
-    return f"{values[0]} to {values[-1]}"
+    return " to ".join(dict.fromkeys((values[0], values[-1])))
 
 
 def _named(value: str, title: str) -> str:

@@ -11,13 +11,13 @@ from sim.util.wording import listed
 
 _ALL_SAFE = "No strategy booked a point twice;"
 _SAME_GOODPUT_SHARE = 0.98
-"""Share of the highest goodput from which a strategy counts as equally good."""
+"""Share of the highest rate of decided reservations from which a strategy counts as equally good."""
 
 
 def strategy_answer(axes: Sequence[AxisRow], cells: Sequence[CellRow]) -> str:
-    """Return sentences on the strategies that booked twice, and on the goodput of the other strategies.
+    """Return sentences on the strategies that booked twice, and on the other strategies' decided reservations.
 
-    Goodput is compared in the busiest setting. The result is empty if the strategy doesn't vary, or if a figure is
+    Their rate is compared in the busiest setting. The result is empty if the strategy doesn't vary, or if a figure is
     missing.
     """
     other_axes = [axis for axis in axes if axis.path != STRATEGY]
@@ -37,13 +37,13 @@ def strategy_answer(axes: Sequence[AxisRow], cells: Sequence[CellRow]) -> str:
     figures = "; ".join(map(_figures, rivals))
     is_only_one_left = unsafe and len(rivals) == 1
     outcome = f"Only {culprits} booked a point twice" if is_only_one_left else f"{safety} {_leaders(rivals)}"
-    return f"{outcome}. Goodput and p99{where}: {figures}."
+    return f"{outcome}. Decided reservations and p99{where}: {figures}."
 
 
 def _leaders(rivals: Sequence[CellRow]) -> str:
-    """Return a clause that names the strategies with about the highest goodput, and the quickest of them.
+    """Return a clause that names the strategies that decided about the most reservations, and the quickest of them.
 
-    ``rivals`` are sorted by goodput, the highest first. A lead counts only beyond chance.
+    ``rivals`` are sorted by their decided reservations, the highest first. A lead counts only beyond chance.
     """
     first = rivals[0]
     leaders = []
@@ -55,8 +55,8 @@ def _leaders(rivals: Sequence[CellRow]) -> str:
     names = [cell.settings[STRATEGY] for cell in leaders]
     quickest, *others = (cell.estimates[P99] for cell in leaders)
     if not others:
-        return f"{names[0]} had the highest goodput"
-    clause = f"{listed(names)} can't be told apart by goodput"
+        return f"{names[0]} decided the most reservations"
+    clause = f"{listed(names)} can't be told apart by their decided reservations"
     if not all(map(quickest.is_below, others)):
         return clause
     among = "" if len(leaders) == len(rivals) else " of these"
@@ -64,6 +64,6 @@ def _leaders(rivals: Sequence[CellRow]) -> str:
 
 
 def _figures(cell: CellRow) -> str:
-    """Return a strategy with its goodput and p99: ``mailbox 167 per s, 18 ms``."""
+    """Return a strategy with its decided reservations and p99: ``mailbox 167 per s, 18 ms``."""
     values = (format_value(cell.shown(MEASURES[name]), cell.estimates[name].value) for name in (GOODPUT, P99))
     return f"{cell.settings[STRATEGY]} {', '.join(values)}"

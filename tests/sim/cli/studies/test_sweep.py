@@ -337,7 +337,7 @@ def test_the_table_of_strategies_leads_with_double_bookings_goodput_and_p99() ->
     options = ("--set", "network.strategy=mailbox,row_lock,none", "--replications", "2", "--workers", "1")
     said = recarga("sweep", "strategies", *words, *options, "--out", "out")
     (header,) = (line for line in said.out.splitlines() if "reserve p99 with errors" in line)
-    titles = "strategy runs double bookings goodput reserve p99 with errors"
+    titles = "strategy runs double bookings decided reservations reserve p99 with errors"
     assert header.split() == titles.split()
     assert "BRL" not in said.out
     assert "of the requests to reserve got no decision with strategy row_lock" in said.out

@@ -76,5 +76,5 @@ def test_terminal_json_and_page_say_which_figures_agree(tmp_path: Path) -> None:
         assert "should agree, but DIFFERS" in text
         assert "depends on the machine or on time.scale" in text
 
-    assert "agree where they should" in recarga(*compare, "--tolerance", "10").out
+    assert "agree on what drivers experience" in recarga(*compare, "--tolerance", "10").out
     assert "regression" in recarga(*compare, "--fail-on-regression").out

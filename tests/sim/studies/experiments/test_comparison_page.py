@@ -35,7 +35,7 @@ def test_what_matters_comes_first_with_its_uncertainty() -> None:
     page = read_page(render(found, SIDES))
     table, folded = page.all("table")
     assert [row.all("th")[0].text for row in table.all("tr")[1:]] == [
-        "mean waiting time", "share that charged", "refused requests",
+        "mean waiting time", "share that charged", "refused reservations",
     ]  # fmt: skip
     assert "\N{MINUS SIGN}10.0 ± 2.0 points" in table.text
     assert "vehicles that came" in folded.text
@@ -87,4 +87,4 @@ def test_figures_that_are_all_zero_are_no_agreement() -> None:
     for changes, word in (([zero], "UNCLEAR"), ([zero, agreeing], "AGREE")):
         page = read_page(render(_comparison(*changes, modes=("virtual", "local")), SIDES))
         assert page.all("aside")[0].text.split()[0] == word
-        assert ("agree where they should" in page.text) == (word == "AGREE")
+        assert ("agree on what drivers experience" in page.text) == (word == "AGREE")

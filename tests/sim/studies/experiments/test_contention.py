@@ -42,7 +42,7 @@ def swept(folder: Path, outcomes: Mapping[str, tuple[int, int]]) -> SweepReport:
 def test_the_answer_compares_the_safe_strategies_in_the_busiest_setting(tmp_path: Path) -> None:
     """``none`` has the highest goodput here, and must not win."""
     gist, figures = swept(tmp_path, USUAL).answer.split(". ")
-    assert gist == "Only “none” booked a point twice; of the other strategies, mailbox had the highest goodput"
+    assert gist == "Only “none” booked a point twice; of the other strategies, mailbox decided the most reservations"
     assert " 20: mailbox 0.5 per s, " in figures
     assert "; row_lock 0.222 per s, " in figures
 
@@ -53,7 +53,7 @@ def test_the_answer_compares_the_safe_strategies_in_the_busiest_setting(tmp_path
         ({"mailbox": (0, 9), "optimistic": (0, 9)}, "No strategy booked a point twice; mailbox and optimistic can't"),
         (
             USUAL | {"mailbox": (1, 90)},
-            "Only “mailbox” and “none” booked a point twice. Goodput",
+            "Only “mailbox” and “none” booked a point twice. Decided reservations",
         ),
         ({"mailbox": (1, 9), "none": (1, 9)}, "Every strategy booked a point twice."),
     ],
@@ -67,7 +67,10 @@ def test_p99_decides_between_strategies_whose_goodput_is_nearly_the_same(tmp_pat
     optimistic = report.cells[2]
     optimistic.estimates["reserve_p99_ms"] = Interval(250, 240, 260, 10, 2)
     answer = strategy_answer(report.axes, report.cells)
-    assert "mailbox and optimistic can't be told apart by goodput, and mailbox had the lowest p99." in answer
+    assert (
+        "mailbox and optimistic can't be told apart by their decided reservations, and mailbox had the lowest p99."
+        in answer
+    )
 
 
 def test_no_strategy_wins_within_the_noise(tmp_path: Path) -> None:
@@ -76,7 +79,9 @@ def test_no_strategy_wins_within_the_noise(tmp_path: Path) -> None:
     for run, goodput in zip(optimistic.runs, (100, 1_900), strict=True):
         run.figures["goodput_per_h"] = goodput
     optimistic.estimates["reserve_p99_ms"] = Interval(30, 10, 50, 20, 2)
-    assert "mailbox and optimistic can't be told apart by goodput." in strategy_answer(report.axes, report.cells)
+    assert "mailbox and optimistic can't be told apart by their decided reservations." in strategy_answer(
+        report.axes, report.cells
+    )
 
 
 def test_only_a_failure_of_none_is_called_expected(tmp_path: Path) -> None:
@@ -90,7 +95,7 @@ def test_only_a_failure_of_none_is_called_expected(tmp_path: Path) -> None:
 
 def test_the_page_leads_with_double_bookings_goodput_and_p99(tmp_path: Path) -> None:
     page = render(swept(tmp_path, USUAL))
-    titles = ("Double bookings", "Goodput", "Reserve p99 with errors", "Share that charged")
+    titles = ("Double bookings", "Decided reservations", "Reserve p99 with errors", "Share that charged")
     for markup in ('class="number">{}</th>', "<h3>{}</h3>"):
         places = [page.index(markup.format(title)) for title in titles]
         assert places == sorted(places)

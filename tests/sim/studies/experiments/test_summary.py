@@ -299,7 +299,7 @@ def test_a_sweep_shows_accepted_and_undecided_requests_beside_the_refused(tmp_pa
     (warning,) = (text for text in report.warnings if "no decision" in text)
     assert warning.startswith("40.0 % of the requests to reserve got no decision with rate_per_h 20;")
     table = render(report).partition("<h3>Requests to reserve")[2].partition("</thead>")[0]
-    assert all(title in table for title in ("Accepted requests", "Refused requests", "Undecided requests"))
+    assert all(title in table for title in ("Accepted reservations", "Refused reservations", "Undecided reservations"))
     assert not any("no decision" in text for text in summed(tmp_path, deciding(0.005)).warnings)
 
 

@@ -1,0 +1,46 @@
+"""The figures of a sweep's limits as measures and as a table, which the page, the terminal and CI share."""
+
+from dataclasses import replace
+
+from sim.report.text_table import Table
+from sim.scenario.limits.parser import parse_limit
+from sim.scenario.limits.units import compares_shares, shown_unit
+from sim.studies.experiments.answers.limits import hold_all
+from sim.studies.experiments.figures import format_interval
+from sim.studies.experiments.measures import SHARE, WATTS, Measure
+from sim.studies.experiments.model import CellRow, SweepReport
+from sim.util.wording import NOTHING
+
+
+def limit_measure(limit: str) -> Measure:
+    """Return a limit's figure as a measure, whose name and title are the limit."""
+    comparison = parse_limit(limit)
+    unit = "%" if "%" in limit and compares_shares(comparison) else shown_unit(comparison)
+    return Measure(
+        limit, limit, {"%": SHARE, "W": WATTS}.get(unit, unit), 0, "The limit's figure, as the mean of the runs."
+    )
+
+
+def limit_measures(report: SweepReport) -> list[Measure]:
+    """Return a measure for each limit that has a figure in some setting."""
+    limits = dict.fromkeys(limit for cell in report.cells for limit in cell.limit_figures)
+    return [limit_measure(limit) for limit in limits]
+
+
+def with_limits_as_estimates(report: SweepReport) -> SweepReport:
+    """Return the report with the limits' figures in place of the estimates, for the charts of ``limit_measures``."""
+    return replace(report, cells=[replace(cell, estimates=cell.limit_figures) for cell in report.cells])
+
+
+def limit_table(report: SweepReport) -> Table:
+    """Return a row for each setting, with the figure of each limit; no rows if no limit has a figure."""
+    measures = limit_measures(report)
+    rows = [[cell.label, *(_figure_words(measure, cell) for measure in measures)] for cell in report.cells]
+    return Table("Limits", ["Setting", *(measure.title for measure in measures)], rows if measures else [])
+
+
+def _figure_words(measure: Measure, cell: CellRow) -> str:
+    figure = cell.limit_figures.get(measure.name)
+    words = NOTHING if figure is None else format_interval(measure, figure)
+    is_missed = measure.name in cell.margins and not hold_all(cell, [measure.name])
+    return f"{words}, missed" if is_missed else words

@@ -1,0 +1,75 @@
+"""The headroom in the summary, on the page and in limits, in virtual time and on real nodes."""
+
+import json
+
+import pytest
+
+from tests.sim.cli.commands import recarga
+from tests.sim.report.load_tests import plain, play
+
+pytestmark = pytest.mark.slow
+LIMIT = ["headroom >= 3"]
+
+
+def test_summary_page_and_limit_have_one_figure_that_a_crowd_and_a_fault_do_not_lower(tmp_path):
+    fleet = {"rate_per_s": 8}
+    text, report = play(tmp_path / "calm", 30, fleet=fleet, slo=LIMIT)
+    factor = report["headroom"]["factor"]
+    assert (report["slo"][0]["figure"], report["verdict"]) == (factor, "PASS")
+    (line,) = (line for line in text.splitlines() if line.startswith("Headroom"))
+    assert f"about {float(f'{factor:.2g}'):,g} times this load; server1's CPU runs out first" in line
+    assert line in (tmp_path / "calm/summary.md").read_text().replace("\\", "")
+    assert "server1's writer" in plain((tmp_path / "calm/report.html").read_text())
+
+    crowds = [{"drivers": 500, "at_s": 5}]
+    faults = [{"kind": "cpu_slow", "node": "server1", "factor": 20, "at_s": 15, "for_s": 4}]
+    _, rough = play(tmp_path / "rough", 30, fleet=fleet | {"crowds": crowds}, faults=faults)
+    assert rough["headroom"]["factor"] == pytest.approx(factor, rel=0.3)
+
+
+def test_a_limit_without_a_figure_fails_and_says_why(tmp_path):
+    text, report = play(tmp_path / "run", 3, fleet={"rate_per_s": 1}, slo=LIMIT)
+    assert (report["slo"][0]["verdict"], report["verdict"]) == ("NO DATA", "FAIL")
+    assert "needs 300 requests" in report["slo"][0]["note"]
+    assert "Headroom: no figure, because an estimate needs 300 requests" in text
+
+
+def test_the_busiest_window_may_come_long_after_the_last_arrival(tmp_path):
+    """The drivers book during 100 s, and all send a reading each second while they charge ten minutes later."""
+    late = {"lead_s": 600, "stay_s": 300, "lateness_s": 0, "walk_up_share": 0, "cancel_share": 0, "no_show_share": 0}
+    fleet = {"vehicles": 5, "rate_per_h": None, "meter_every_s": 1, "classes": [late]}
+    _, report = play(tmp_path / "run", 100, fleet=fleet, time={"duration_s": 100, "drain_s": 3_600}, report="load")
+    first = report["headroom"]["resources"][0]
+    assert first["at_s"] > 600
+    assert first["requests_per_s"] == pytest.approx(5, rel=0.2)
+
+
+def test_a_folder_of_an_older_version_gets_a_report_without_a_figure(tmp_path):
+    play(tmp_path / "run", 3, fleet={"rate_per_s": 1})
+    steps = json.loads((tmp_path / "run/steps.json").read_text())
+    del steps["busy"]
+    (tmp_path / "run/steps.json").write_text(json.dumps(steps))
+    assert "Headroom: no figure, because the run has no record" in recarga("report", tmp_path / "run").out
+
+
+@pytest.mark.system
+def test_real_nodes_measure_all_resources_and_a_comparison_leads_with_the_prediction(tmp_path):
+    sections = {
+        "network": {"nodes": 2, "points": 200},
+        "fleet": {"rate_per_s": 40},
+        "generator": {"late_ms_p99_max": 5_000},
+        "slo": [],
+    }
+    _, predicted = play(tmp_path / "virtual", 5, **sections)
+    _, measured = play(tmp_path / "real", 5, "--mode", "local", **sections)
+    assert measured["headroom"]["unmeasured"] == []
+    assert {"server1", "server2 writer", "shared cores"} <= {room["name"] for room in measured["headroom"]["resources"]}
+
+    said = recarga("compare", tmp_path / "real", tmp_path / "virtual", "--out", tmp_path / "compared.html")
+    header, of_cpu, of_headroom, *of_latency = said.out.splitlines()[:5]
+    assert header.split()[:3] == ["Figure", "Predicted", "Measured"]
+    assert "CPU time for a request" in of_cpu
+    factors = [report["headroom"]["factor"] for report in (predicted, measured)]
+    assert list(map(float, of_headroom.split()[1:3])) == pytest.approx(factors, rel=0.01)
+    assert all(" ms " in line for line in of_latency)
+    assert "Does the prediction hold?" in (tmp_path / "compared.html").read_text()

@@ -1,0 +1,67 @@
+"""A sweep over the number of nodes names the smallest that is enough, and shows the figure of each limit."""
+
+import csv
+import json
+from pathlib import Path
+
+import pytest
+
+from nodes.util.documents import DocumentError
+from sim.studies.experiments.grid import Axis, cells_of
+from sim.studies.experiments.page import read_sweep
+from tests.sim.cli.commands import recarga
+
+NODES = "network.nodes"
+
+
+def scenario_file(folder: Path, **sections) -> Path:
+    network = {"points": 120, "companies": [{"name": "Alfa"}, {"name": "Beta"}]}
+    scenario = {"name": "s", "extends": "short_visits", "time": {"duration_s": "12s"}, "network": network}
+    (folder / "s.json").write_text(json.dumps(scenario | sections))
+    return folder / "s.json"
+
+
+def test_too_few_nodes_for_the_companies_are_left_out_with_the_reason(tmp_path):
+    warnings = []
+    cells = cells_of(scenario_file(tmp_path), [Axis(NODES, [1, 2, 3])], warnings.append)
+    assert [(cell.number, cell.settings[NODES]) for cell in cells] == [(0, 2), (1, 3)]
+    (warning,) = warnings
+    assert warning.startswith("network.nodes=1 is impossible")
+    assert "need at least 2 nodes" in warning
+
+
+@pytest.mark.parametrize(
+    "axes",
+    [
+        [Axis(NODES, [0, 2])],
+        [Axis(NODES, [2, 3]), Axis("fleet.rate_per_h", [100, -1])],
+        [Axis(NODES, [1, 2]), Axis("network.companies.0.nodes", [5])],
+    ],
+)
+def test_other_mistakes_still_end_the_sweep(tmp_path, axes):
+    with pytest.raises(DocumentError):
+        cells_of(scenario_file(tmp_path), axes)
+
+
+@pytest.mark.slow
+def test_the_answer_and_the_figures_of_limits(tmp_path):
+    limits = ["3 <= headroom", {"limit": "p90(forwarded.reserve) < 1ms", "strict": False}]
+    path = scenario_file(tmp_path, slo=limits)
+    out = tmp_path / "sweep"
+    said = recarga("sweep", path, "--set", f"{NODES}=1..3", "--replications", "1", "--workers", "1", "--out", out)
+    report = read_sweep(out)
+    assert report.answer.startswith("The smallest tested number of nodes that is enough is 2.")
+    assert "network.nodes=1 is impossible" in report.warnings[0]
+
+    headrooms = [cell.runs[0].figures["headroom"] for cell in report.cells]
+    rows = list(csv.DictReader((out / "sweep.csv").read_text().splitlines()))
+    assert [float(row["value"]) for row in rows if row["measure"] == limits[0]] == headrooms
+    assert [float(row["value"]) > 1 for row in rows if row["measure"] == limits[1]["limit"]] == [True, True]
+    assert limits[1]["limit"] in said.out
+    assert 'aria-label="3 &lt;= headroom over nodes' in (out / "sweep.html").read_text()
+
+    stored = json.loads((out / "sweep.json").read_text())
+    for cell in stored["cells"]:
+        del cell["limit_figures"]
+    (out / "sweep.json").write_text(json.dumps(stored))
+    assert [cell.limit_figures for cell in read_sweep(out).cells] == [{}, {}]
