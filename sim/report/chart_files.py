@@ -39,8 +39,8 @@ _OWN_STYLE = (
 _MARGIN = 24.0
 _LINE_HEIGHT = 24.0
 _SWATCH = 12.0
-_HEADING_LETTER_WIDTH = 10
-_LETTER_WIDTH = 7.5
+_HEADING_LETTER_WIDTH = 11.5
+_LETTER_WIDTH = 8.5
 
 
 class _Chart(NamedTuple):
@@ -64,7 +64,7 @@ def write_charts(page: str, folder: Path) -> list[Path]:
     rules = _rules_of(page)
     paths = []
     for number, chart in enumerate(_charts_of(page), 1):
-        subject = re.split("[:,;]", chart.title)[0]  # the rest of a title has figures, which differ between runs
+        subject = re.split("[:,;(]", chart.title)[0]  # the rest of a title has figures, which differ between runs
         path = folder / f"{number:02d}-{slug_from(subject)}.svg"
         replace_file(path, _document(chart, rules).encode(), ReportError)
         paths.append(path)
@@ -79,7 +79,7 @@ def _charts_of(page: str) -> Iterator[_Chart]:
         legend = [(colour, _plain(words)) for colour, words in keys]
         for panel, start_tag, width, height, content in _DRAWING.findall(figure):
             if f"figure-{NARROW.name}" not in start_tag:
-                title = _plain(f"{heading}: {panel}" if panel else heading)
+                title = _plain(f"{heading} of {panel.replace(' <small>', ': ')}" if panel else heading)
                 yield _Chart(title, legend, float(width), float(height), Markup(content))  # noqa: S704 - our own page
 
 
@@ -118,7 +118,7 @@ def _document(chart: _Chart, rules: Sequence[tuple[str, str]]) -> str:
         parts.append(text(line, _MARGIN, y, "heading"))
     x = chart.width + _MARGIN  # the first key begins a new line
     for colour, words in chart.legend:
-        key_width = 2 * _SWATCH + _LETTER_WIDTH * len(words)
+        key_width = 2.5 * _SWATCH + _LETTER_WIDTH * len(words)
         if x + key_width > chart.width + _MARGIN:
             x = _MARGIN
             y += _LINE_HEIGHT

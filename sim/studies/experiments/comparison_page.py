@@ -98,7 +98,6 @@ def _context(found: Comparison, sides: Sequence[Side]) -> Mapping[str, object]:
         "css": css,
         "reasons": _reasons(found),
         "prediction": prediction_table(found),
-        "prediction_notes": prediction_notes(found),
         "headlines": [by_name[name] for name in _main_figures(found, _HEADLINES_MAX) if name in by_name],
         "by_setting": _by_setting(found, settings) if len(settings) > 1 else [],
         "css_of": _css,
@@ -170,6 +169,7 @@ def _has_agreeing_figure(found: Comparison) -> bool:
 def _reasons(found: Comparison) -> list[Reason]:
     reasons = [Reason("fail", f"{name} fails, and did not before: {why}") for name, why in found.newly_broken.items()]
     if found.spans_worlds:
+        reasons += [Reason("invalid", words) for words in prediction_notes(found)]
         reasons.append(Reason(_agreement(found)[1], sentence(agreement_words(found))))
     for words, mark in ((WORSE, "fail"), (BETTER, "pass"), ("higher", "no-data"), ("lower", "no-data")):
         titles = list(dict.fromkeys(change.measure.title for change in found.changes if result_words(change) == words))

@@ -2,12 +2,15 @@
 
 from sim.measure.run_metadata import VIRTUAL
 from sim.report.text_table import Table
+from sim.studies.experiments.changes import Change
 from sim.studies.experiments.comparison import Comparison
 from sim.studies.experiments.figures import format_value
-from sim.studies.experiments.measures import ALL_P99, OF_PREDICTION
-from sim.util.wording import NOTHING, numeral
+from sim.studies.experiments.measures import ALL_P99, CPU_PER_REQUEST, OF_PREDICTION
+from sim.util.wording import NOTHING, numeral, percent
 
 _LATENCIES = ("reserve_p50_ms", ALL_P99)
+_MISS_MAX = 0.25
+"""Share by which a fitting CPU profile may miss the measured CPU time."""
 
 
 def prediction_table(found: Comparison) -> Table:
@@ -19,9 +22,7 @@ def prediction_table(found: Comparison) -> Table:
         for change in found.changes:
             if change.measure.name != name:
                 continue
-            is_predicted_first = found.modes[0] == VIRTUAL
-            predicted = change.before if is_predicted_first else change.after
-            measured = change.after if is_predicted_first else change.before
+            predicted, measured = _predicted_and_measured(found, change)
             rows.append(
                 [
                     f"{change.cell}: {change.measure.title}" if has_settings else change.measure.title,
@@ -34,11 +35,18 @@ def prediction_table(found: Comparison) -> Table:
 
 
 def prediction_notes(found: Comparison) -> list[str]:
-    """Return a sentence for each kind of figure that ``prediction_table`` lacks."""
+    """Return a sentence if the CPU profile doesn't fit, and for each kind of figure that ``prediction_table`` lacks."""
     if not _is_prediction(found):
         return []
     compared = {change.measure.name for change in found.changes}
     notes = []
+    cpu_times_ms = (
+        _predicted_and_measured(found, change) for change in found.changes if change.measure.name == CPU_PER_REQUEST
+    )
+    if any(abs(predicted - measured) > _MISS_MAX * measured for predicted, measured in cpu_times_ms):
+        notes.append(
+            f"The predicted CPU time is off by more than {percent(_MISS_MAX)}; recarga calibrate measures a machine."
+        )
     if not compared.issuperset(OF_PREDICTION):
         notes.append(
             "CPU time and headroom are not compared, because a side has no load report with a figure of headroom."
@@ -46,6 +54,10 @@ def prediction_notes(found: Comparison) -> list[str]:
     if not found.has_one_pace:
         notes.append("Latency is not compared, because the real side ran at another pace; set time.scale to 1.")
     return notes
+
+
+def _predicted_and_measured(found: Comparison, change: Change) -> tuple[float, float]:
+    return (change.before, change.after) if found.modes[0] == VIRTUAL else (change.after, change.before)
 
 
 def _is_prediction(found: Comparison) -> bool:

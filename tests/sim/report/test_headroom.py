@@ -72,4 +72,6 @@ def test_real_nodes_measure_all_resources_and_a_comparison_leads_with_the_predic
     factors = [report["headroom"]["factor"] for report in (predicted, measured)]
     assert list(map(float, of_headroom.split()[1:3])) == pytest.approx(factors, rel=0.01)
     assert all(" ms " in line for line in of_latency)
+    predicted_ms, measured_ms = (report["headroom"]["cpu_per_request_ms"] for report in (predicted, measured))
+    assert ("recarga calibrate" in said.out) == (abs(predicted_ms / measured_ms - 1) > 0.25)
     assert "Does the prediction hold?" in (tmp_path / "compared.html").read_text()

@@ -84,9 +84,7 @@ def check_drivers(folder, text, page):
         assert "charged" not in text
         return
     assert f"{len(served):,} of {len(outcomes):,} vehicles charged" in text
-    wanted_wh = sum(outcome.get("wanted_wh", 0) for outcome in outcomes)
-    percent = 100 * sum(outcome["energy_wh"] for outcome in served) / wanted_wh
-    assert float(re.search(r"([\d.]+) % of the wanted energy", text)[1]) == pytest.approx(percent, abs=0.06)
+    assert "wanted energy" not in text  # these drivers name no wish
     if block := page.partition("Were the drivers served?")[2]:
         assert f"{len(served):,} of {len(outcomes):,}" in block
         fates = Counter(outcome["fate"] for outcome in outcomes)
