@@ -81,6 +81,7 @@ def test_writing_again_replaces_what_was_there(tmp_path: Path) -> None:
         write_report(report, folder)
     assert sorted(path.name for path in folder.iterdir()) == [
         "history.jsonl", "junit.xml", "nodes", "report.html", "report.json", "scenario.yaml", "summary.md", "tables",
+        "versions.jsonl",
     ]  # fmt: skip
 
 

@@ -21,6 +21,7 @@ import recarga
 from sim.measure.propagation.lags import read_propagation
 from sim.report.files import read_report
 from sim.runs.version_sampler import VirtualVersionSampler
+from tests.sim.cli.commands import command
 
 pytestmark = pytest.mark.slow
 
@@ -95,9 +96,9 @@ def drawn_scenario(seed: int) -> Json:
     return scenario
 
 
-def play(scenario: Json, folder: Path, **options: Any) -> Path:
+def play(scenario: Json, folder: Path) -> Path:
     with warnings.catch_warnings(action="ignore"):
-        recarga.run(scenario, **options).save(folder)
+        recarga.run(scenario).save(folder)
     return folder
 
 
@@ -240,12 +241,14 @@ def check_reads(folder: Path, tolerance_s: float, left_out: set[str]) -> None:
     record = Record.of(folder)
     compared = 0
     for asked, response, sent_s, done_s in requests_of(folder):
-        if (asked["f"], response["type"]) != ("read", "ok") or done_s >= record.end_s or asked["node"] in left_out:
+        if (asked["f"], response["type"]) != ("read", "ok") or asked["node"] in left_out:
+            continue
+        if sent_s > record.end_s + tolerance_s:  # the first of the audit's last reads still count
             continue
         node = asked["node"]
         period = sent_s - tolerance_s, done_s + tolerance_s
         marks = record.marks_between(node, *period)
-        if asked["value"]["what"] == "view" and record.versions_between(node, asked["point"], sent_s, sent_s):
+        if asked["value"]["what"] == "view" and record.versions_between(node, asked["point"], period[0], sent_s):
             versions = record.versions_between(node, asked["point"], *period)
             assert tuple(response["witness"]) in versions, asked
             of_owner = [mark[1:] for mark in marks if asked["point"].startswith(f"{mark[0]}.")]
@@ -367,7 +370,11 @@ def test_a_full_cut_shows_however_many_drivers_read(seed, tmp_path):
 def test_the_laws_hold_on_real_nodes(tmp_path):
     scenario = steady_scenario(1, 3, [{"kind": "broker_crash", "at_s": 2, "for_s": 3}])
     scenario["time"]["duration_s"] = 8
-    folder = play(scenario, tmp_path / "run", mode="local")
+    folder = tmp_path / "run"
+    (tmp_path / "laws.yaml").write_text(json.dumps(scenario))
+    with command(tmp_path, "run", "laws.yaml", "--mode", "local", "--out", folder) as running:
+        said = running.end()
+    assert (folder / "report.json").exists(), said.err
     tolerance_s = 0.02  # the nodes' clocks are known only as well as their quickest response allows
     check_order_of_times(folder, tolerance_s, set())
     check_one_lag_for_each_holder(folder, tolerance_s)
