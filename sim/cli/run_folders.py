@@ -107,7 +107,7 @@ def report(
     details: DetailsOption = False,
     charts: Annotated[
         bool,
-        typer.Option("--charts", help="Also write each chart as an SVG file for slides, into the run's folder charts."),
+        typer.Option("--charts", help="Also write each chart as an SVG file."),
     ] = False,
 ) -> None:
     """Audit a run again, and rewrite report.html, report.json and the tables.

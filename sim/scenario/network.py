@@ -106,8 +106,8 @@ class Network(ScenarioModel):
     """Points generated for each node, scattered over ``area``. Ignored if points come from files or from replayed
     sessions. Default with ``sites`` or ``points``: none."""
     points: Annotated[int, Field(ge=1, le=500 * POINTS_MAX)] | None = None
-    """Points generated for the whole network, instead of ``points_per_node``. The points lie at the same places with any
-    number of nodes, and are dealt out to the nodes without a points file."""
+    """Points generated for the whole network, instead of ``points_per_node``. Their places don't depend on the number of
+    nodes."""
     kinds: Annotated[list[PointKind], Field(min_length=1)] = [PointKind()]
     """Types of charging point, assigned by share."""
     terms: TermsModel = TermsModel()

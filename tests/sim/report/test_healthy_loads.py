@@ -84,7 +84,7 @@ def check_drivers(folder, text, page):
         assert "charged" not in text
         return
     assert f"{len(served):,} of {len(outcomes):,} vehicles charged" in text
-    assert "wanted energy" not in text  # these drivers name no wish
+    assert "% of the wanted energy" not in text  # these drivers name no wish
     if block := page.partition("Were the drivers served?")[2]:
         assert f"{len(served):,} of {len(outcomes):,}" in block
         fates = Counter(outcome["fate"] for outcome in outcomes)

@@ -126,12 +126,15 @@ def test_crowds_that_meet_at_one_point_are_drawn_as_races_with_one_winner_each(t
 
 @pytest.mark.slow
 @pytest.mark.usefixtures("sweeps_in_process")
-def test_a_sweep_over_a_load_test_leads_with_rate_p99_and_cpu(tmp_path):
+def test_a_sweep_over_a_load_test_leads_with_limits_rate_p99_and_cpu(tmp_path):
     path = tmp_path / "load.yaml"
     path.write_text("name: load\nextends: short_visits\ntime: {duration_s: 1s}\nnetwork: {points_per_node: 5}\n")
     said = recarga("sweep", path, "--set", "network.nodes=1,2", "--replications", "2", "--out", tmp_path / "out")
-    first_table = (tmp_path / "out" / "sweep.html").read_text().partition("<table")[2].partition("</thead>")[0]
-    assert plain(first_table).endswith("All decided requests P99 latency Errors Busiest node's CPU")
+    _, of_limits, of_load, *_ = (tmp_path / "out" / "sweep.html").read_text().split("<table")
+    assert "p99 < 250ms" in plain(of_limits.partition("</thead>")[0])
+    assert plain(of_load.partition("</thead>")[0]).endswith(
+        "All decided requests P99 latency Errors Busiest node's CPU"
+    )
     assert said.out.index("CPU") < said.out.rindex("charged")
     assert "revenue" not in said.out.lower()
 
