@@ -80,7 +80,9 @@ def headroom(
     """
     unmeasured = [name for name, times_s in busy.seconds.items() if all(time_s is None for time_s in times_s)]
     if len(unmeasured) == len(busy.seconds):
-        return Headroom(why_none="the run has no record of the nodes' CPU time, as with virtual.cpu: none")
+        return Headroom(
+            why_none="the run has no record of the nodes' CPU time (virtual.cpu: none, or an older version)"
+        )
     all_steps = _steps(busy.ends_s, sorted(requests_s))
     steady_steps = _without_events(all_steps, busy.ends_s, events)
     # The drivers who are sent away at the end all cancel or unplug at once, which is no load.

@@ -30,7 +30,7 @@ def test_a_planner_sees_the_whole_table_on_a_desktop(tmp_path: Path) -> None:
     with opened(tmp_path / "sweep.html", Window(1280)) as page:
         assert page.evaluate("document.documentElement.scrollHeight") < 3500
         open_sections(page)
-        assert page.locator(".scroll").evaluate_all("all => all.map(e => e.scrollWidth - e.clientWidth)") == [0] * 4
+        assert page.locator(".scroll").evaluate_all("all => all.map(e => e.scrollWidth - e.clientWidth)") == [0] * 5
 
 
 @pytest.mark.long
