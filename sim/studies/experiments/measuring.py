@@ -1,6 +1,5 @@
 """Measures one replication: the value of each measure after the warm-up."""
 
-from bisect import bisect_left
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
 
@@ -13,16 +12,17 @@ from sim.measure.intervals import Interval, clipped
 from sim.measure.load_samples import arrivals_end_s, requests_per_h
 from sim.measure.node_record import NodeRecord
 from sim.measure.points import use_by_point
+from sim.measure.propagation.lags import Propagation
 from sim.measure.recording import Recording
 from sim.measure.site_power.economics import sites_economics, total_of
 from sim.measure.site_power.power import SitePower, over_sites, sites_power
-from sim.measure.staleness import staleness
 from sim.measure.throughput import counted_rows
 from sim.records.history import Json, select_history
 from sim.report.model import Report
 from sim.report.run_files import RunFiles
 from sim.report.site_power.balance import is_shared
 from sim.scenario.limits.of_sites import OF_POWER
+from sim.scenario.limits.terms import HEADROOM
 from sim.scenario.report_kind import report_kind
 from sim.scenario.schema import Scenario
 from sim.scenario.vehicle_class import is_satisfied
@@ -30,6 +30,7 @@ from sim.studies.experiments.measures import (
     ALL_LATENCY,
     ALL_P99,
     CPU,
+    CPU_PER_REQUEST,
     DECIDED,
     DOUBLE_BOOKINGS,
     ERRORS,
@@ -64,6 +65,7 @@ class Records:
     power: Sequence[Json] = ()
     """The records of the sites' power."""
     nodes: NodeRecord | None = None
+    propagation: Propagation = field(default_factory=Propagation)
 
     @property
     def start_ms(self) -> int:
@@ -75,7 +77,8 @@ def records_of(files: RunFiles) -> Records:
     """Return the records of a run whose files were read. Raises ``OSError``."""
     outcomes = select_history(files.folder.history, ("fate",))
     vehicles = _vehicles_of(outcomes, files.recording)
-    return Records(files.scenario, files.recording, files.databases, vehicles, files.power, files.read_node_record())
+    nodes = files.read_node_record()
+    return Records(files.scenario, files.recording, files.databases, vehicles, files.power, nodes, files.propagation)
 
 
 def _vehicles_of(outcomes: Iterable[Json], recording: Recording) -> list[VehicleRecord]:
@@ -115,8 +118,11 @@ class Measured:
     """``vehicles_present`` of the run, if its rule is ``mser5``."""
 
     def add_report(self, report: Report) -> None:
-        """Add the figure that only the report of a run with nodes has."""
+        """Add the figures that only the report of a run with nodes has."""
         self.figures[DOUBLE_BOOKINGS] = report.promises["P1"].double_bookings
+        if report.kind == "load" and report.headroom is not None:
+            self.figures[HEADROOM] = report.headroom.factor
+            self.figures[CPU_PER_REQUEST] = report.headroom.cpu_per_request_ms
 
 
 def measured_span(records: Records, from_s: float) -> Interval:
@@ -209,9 +215,9 @@ def _load_figures(records: Records, from_s: float, until_s: float) -> tuple[dict
 
 
 def _staleness_ms(records: Records, from_s: float) -> Sequence[float]:
-    """Return the staleness of each view that was read after the warm-up."""
-    views = staleness(records.recording.views, records.databases, records.recording.begin.scale)
-    return views.behind_ms[bisect_left(views.at_ms, records.start_ms + from_s * 1000) :]
+    """Return the lags after the warm-up; none if the record has a hole then, because the longest lags may be missing."""
+    from_s /= records.recording.begin.scale
+    return [] if records.propagation.holes_in(from_s) else records.propagation.ages_ms(from_s)
 
 
 def _mqtt_per_s(records: Records, from_s: float, until_s: float) -> float | None:
