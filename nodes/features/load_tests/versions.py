@@ -4,11 +4,13 @@ from collections import deque
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from itertools import islice
-from typing import Literal
+from typing import TYPE_CHECKING, Literal
 
-from nodes.core.core import Core
 from nodes.domain.trips.trip import TRIP_EVENTS
-from nodes.ports import JournalEvent
+
+if TYPE_CHECKING:  # the laboratory reads entries also in runs without nodes, which mustn't wait for these imports
+    from nodes.core.core import Core
+    from nodes.ports import JournalEvent
 
 ENTRIES_MAX = 65_536
 """Size of the ring, about 8 MB. A load test reads real nodes every second, and a node applies far fewer versions in that time."""
