@@ -86,10 +86,16 @@ class StationClock:
     async def adjusted(self, session: Session, report: TransactionReport) -> TransactionReport:
         """Return a report that is about to be recorded, after aligning its times and the session's times."""
         is_end = report.phase is Phase.ENDED
-        if session.tariff_id is None or not session.is_open or not (report.readings or is_end):
+        if not session.is_open or not (report.readings or is_end):
             return report
         now_ms = self._clock.now_ms()
         at_ms = _time_of(report)
+        is_first_sample = report.phase is Phase.UPDATED and session.metered_ms is None
+        if is_first_sample and now_ms - JITTER_MS <= at_ms <= now_ms < session.started_ms:
+            # The node's clock has stepped back since the start. A sample that counts from 0 would be dropped as an old one.
+            return _moved(report, session.started_ms - at_ms)
+        if session.tariff_id is None:
+            return report
         if is_end and self._is_ahead:
             for since_ms, until_ms in offline_spans(session, at_ms):
                 await self._note(session, session.lag_ms or 0, until_ms=since_ms, skipped_ms=until_ms - since_ms)

@@ -244,3 +244,21 @@ def _steps(*sizes_s):
 
 def test_a_step_is_undone_once_and_only_by_an_opposite_step_of_its_size():
     assert _steps(180, -181, 180, 180, -600, -180) == [None, 1, None, None, None, 4]
+
+
+@pytest.mark.parametrize("version", VERSIONS)
+@pytest.mark.parametrize("zero_wh", [109_000, 0], ids=["total register", "samples from zero"])
+def test_samples_count_while_the_nodes_clock_is_behind_the_start_of_their_charge(tmp_path, version, zero_wh):
+    async def story(place):
+        await by_the_minute(place)
+        box = await place.box(version)
+        await asyncio.sleep(1_000)
+        await box.begin(register=109_000)
+        await asyncio.sleep(110)
+        _step(place, -50 * MINUTE_MS)
+        for register_wh in (zero_wh + 124, zero_wh + 247):
+            await box.meter(register_wh, ago_s=-3_000)
+            await asyncio.sleep(120)
+        assert (await place.session((await place.point())["session_id"]))["energy_wh"] == 247
+
+    play(tmp_path, story)
