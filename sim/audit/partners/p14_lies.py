@@ -78,6 +78,7 @@ def _has_spare_authorization(audit_input: AuditInput, companies: Companies, copy
 
     The home must owe nothing else for the bill's session, and no more bills at the bill's point than the home has
     authorized. A free cancellation deletes a reservation's authorization, which still counts if a bill had used it up.
+    So does the authorization of an undecided move, which the confirmation of a retry deletes.
     """
     owed = [
         other
@@ -103,7 +104,17 @@ def _has_spare_authorization(audit_input: AuditInput, companies: Companies, copy
     }
     spent = {(other.spent or "").partition(" ")[0] for other in of_same_kind}
     given = {authorization.id for authorization in authorizations} | (spent & cancelled)
-    return is_in_time and not is_repeated and len(of_same_kind) <= len(given)
+    deleted = min(len(spent - given - {""}), _undecided_moves(audit_input, driver_id, copy.point_id))
+    return is_in_time and not is_repeated and len(of_same_kind) <= len(given) + deleted
+
+
+def _undecided_moves(audit_input: AuditInput, driver_id: str, point_id: str) -> int:
+    """Return the number of attempts to move a driver's reservations at a point that got no decision."""
+    own = {
+        row.id for row in audit_input.reservations.values() if (row.driver_id, row.point_id) == (driver_id, point_id)
+    }
+    moves = (operation for operation in audit_input.history.operations if operation.f == "move")
+    return sum(move.outcome == "info" and move.asked.get("id") in own for move in moves)
 
 
 def _is_fee(copy: PartnerBillRow) -> bool:

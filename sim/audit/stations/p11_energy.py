@@ -166,6 +166,25 @@ def _follows_timeout(audit_input: AuditInput, transaction: Transaction, row: Ses
     return not any(max(called_off_ms) < other.started_ms <= row.started_ms for other in others)
 
 
+def _is_for_a_car_that_stayed(audit_input: AuditInput, transaction: Transaction, row: SessionRow) -> bool:
+    """Whether a driver's running start by app has begun a charge of another driver's car, which was still plugged in.
+
+    A station's restart had ended that car's charge. No node can tell whose car is at a connector.
+    """
+    stations = audit_input.stations
+    assert stations is not None
+    began = audit_input.events_of(row)[0]
+    began_ms = transaction.start_ms - transaction.clock_skew_ms
+    is_by_app = began.data.get("station_id") is None and transaction.card not in stations.cards
+    was_running = began_ms <= (row.ended_ms or inf)
+    has_stayed = any(
+        (earlier.point, earlier.visitor, earlier.reason) == (transaction.point, transaction.visitor, "Reboot")
+        and earlier.left_ms is None
+        for earlier in stations.transactions
+    )
+    return is_by_app and was_running and has_stayed
+
+
 def _called_off_starts(audit_input: AuditInput, transaction: Transaction, row: SessionRow) -> list[SessionRow]:
     """Return the driver's earlier starts at the charge's point that no station had begun. Empty if a driver pays."""
     if row.driver_id != f"card:{row.id_tag}":
@@ -242,7 +261,7 @@ def _check(
         violated("billed-less" if rows else "not-billed", f"but {billed_wh or 'no'} Wh are billed")
     driver = stations.driver_of(transaction)
     for row in paying:
-        excuses = _lacks_consent, _may_be_next_car, _has_two_claimants, _follows_timeout
+        excuses = _lacks_consent, _may_be_next_car, _has_two_claimants, _follows_timeout, _is_for_a_car_that_stayed
         is_unknown = _is_unvouched(audit_input, row) or any(holds(audit_input, transaction, row) for holds in excuses)
         if driver is not None and audit_input.ocpi.name_of(row.driver_id) != driver and not is_unknown:
             violated("wrong-driver", f"which {driver} took, but {row.driver_id} pays for {_billed_wh(row)} Wh")

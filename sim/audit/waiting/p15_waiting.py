@@ -255,6 +255,8 @@ class _Replay:
         unsure_ms = self._clocks.date_error_ms(node_id, since_ms, until_ms, written_by_ns=self._reached_ns)
         from_ns = metadata.end_ns - (self._ended_ms - since_ms + unsure_ms + _RECOVERY_MS) * 1_000_000
         until_ns = metadata.end_ns - (self._ended_ms - until_ms - unsure_ms) * 1_000_000
+        if from_ns + _RECOVERY_MS * 1_000_000 > self._reached_ns:  # a leap forward has skipped the period
+            return False
         if metadata.heal_ns is not None and from_ns >= metadata.heal_ns:
             return True
         is_undisturbed = metadata.is_undisturbed(node_id, from_ns, until_ns)

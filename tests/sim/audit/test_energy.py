@@ -5,12 +5,14 @@ import sqlite3
 from collections.abc import Callable
 from contextlib import closing
 from pathlib import Path
+from types import SimpleNamespace as Record
 from typing import Any
 
 import orjson
 import pytest
 
 from sim.audit import Verdict, audit
+from sim.audit.stations.p11_energy import _is_for_a_car_that_stayed
 from sim.runs.run_folder import RunFolder
 from sim.runs.virtual_run import VirtualRun
 from sim.scenario.load import load_scenario
@@ -191,3 +193,32 @@ def test_nobody_pays_only_for_a_refused_charge_after_the_failed_starts_of_two_dr
             values = ", ".join(changed.get(name, name) for name in columns)
             database.execute(f"insert into session select {values} from session where id = ?", [charge])
     assert ("wrong-driver" not in checks(folder)) == is_excused
+
+
+@pytest.mark.parametrize(
+    ("changed", "is_excused"),
+    [
+        ({}, True),
+        ({"station_id": "cp1"}, False),
+        ({"card": "A1"}, False),
+        ({"ended_ms": 999}, False),
+        ({"reason": "Local"}, False),
+        ({"left_ms": 900}, False),
+        ({"visitor": "bia"}, False),
+    ],
+)
+def test_only_a_running_start_by_app_pays_for_a_car_that_stayed_through_a_restart(changed, is_excused) -> None:
+    facts = {
+        "station_id": None,
+        "card": "APP1",
+        "ended_ms": 2_000,
+        "reason": "Reboot",
+        "left_ms": None,
+        "visitor": "ana",
+    }
+    facts = Record(**facts | changed)
+    earlier = Record(point="p", visitor=facts.visitor, reason=facts.reason, left_ms=facts.left_ms)
+    charge = Record(point="p", visitor="ana", card=facts.card, start_ms=1_000, clock_skew_ms=0)
+    stations = Record(cards={"A1": "rui"}, transactions=[earlier])
+    run = Record(stations=stations, events_of=lambda _: [Record(data={"station_id": facts.station_id})])
+    assert _is_for_a_car_that_stayed(run, charge, Record(ended_ms=facts.ended_ms)) == is_excused

@@ -38,10 +38,25 @@ CASES = {
 
 @pytest.mark.parametrize(("others", "reservations", "passes"), CASES.values(), ids=CASES)
 def test_an_invented_bill_needs_an_authorization_of_its_own(others, reservations, passes):
+    assert findings_about(others, reservations) == ([] if passes else ["untrue-bill-owed"])
+
+
+@pytest.mark.parametrize(
+    ("moves", "passes"),
+    [([("r1", "info")] * 2, True), ([("r1", "info"), ("r1", "fail"), ("r1", "ok"), ("another", "info")], False)],
+)
+def test_each_undecided_move_of_the_driver_explains_one_deleted_authorization(moves, passes):
+    operations = [Record(f="move", asked={"id": name}, outcome=outcome) for name, outcome in moves]
+    found = findings_about([owed("b1", "first"), owed("b2", "second")], [reservation("r1", "FULFILLED")], operations)
+    assert found == ([] if passes else ["untrue-bill-owed"])
+
+
+def findings_about(others, reservations, operations=()):
     invented = owed("invented", "r1")
     books = Books({}, [], [], {}, [*others, invented], [AuthorizationRow("r1", CONTRACT, POINT, 0)])
     run = Record(raw_books={"home": books}, reservations={row.id: row for row in reservations})
+    run.history = Record(operations=operations)
     found = []
     findings = Record(checked=0, violated=lambda check, *_, **__: found.append(check))
     check_untrue_copies(run, Record(revealed={CONTRACT: "ana"}.get), {invented: None}, findings)
-    assert found == ([] if passes else ["untrue-bill-owed"])
+    return found
