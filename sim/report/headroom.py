@@ -1,6 +1,7 @@
 """A run's headroom in words and as a table, which the page, the terminal and ``summary.md`` share."""
 
 from collections.abc import Sequence
+from decimal import Decimal
 
 from sim.measure.headroom import ResourceRoom
 from sim.report.model import Report
@@ -49,7 +50,8 @@ def table(report: Report) -> Table:
 
 def _factor_words(room: ResourceRoom) -> str:
     """Format a factor with two significant digits, because the estimate is no more exact."""
-    return f"{'at most' if room.is_saturated else 'about'} {numeral(float(f'{room.factor:.2g}'))}"
+    rounded = round(room.factor, 1 - Decimal(room.factor).adjusted())
+    return f"{'at most' if room.is_saturated else 'about'} {numeral(rounded)}"
 
 
 def _time_words(report: Report, room: ResourceRoom) -> str:

@@ -238,10 +238,16 @@ async def repair_fetches_nothing(_original: Any, _anti_entropy: Any, node: NodeV
     settings={"virtual": {"crash_at_commit_share": 0}, "random_faults": _NO_DRAWN_FAULTS},
 )
 def charging_point_dropped(
-    original: Callable[..., bool], view: View, point_id: str, version: PointVersion, data: Availability
+    original: Callable[..., bool],
+    view: View,
+    point_id: str,
+    version: PointVersion,
+    data: Availability,
+    *,
+    is_repair: bool = False,
 ) -> bool:
     """A view drops a point for as long as a car charges there. Reported as ``view-missing``."""
-    is_stored = original(view, point_id, version, data)
+    is_stored = original(view, point_id, version, data, is_repair=is_repair)
     if data.status == "CHARGING" and point_id in view.points:
         view.forget(point_id)
     return is_stored

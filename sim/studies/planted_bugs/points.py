@@ -114,7 +114,9 @@ def clock_that_went_back_believed(original: Callable[..., int], point: Point, cl
 
 
 @planted_bug("nodes.util.trusted_clock:TrustedClock._compare", "P8", budget_seeds=30, scenario=("clock_jump",))
-def clock_leap_believed(original: Callable[..., int], self: TrustedClock, machine_ms: int) -> int:
+def clock_leap_believed(
+    original: Callable[..., int], self: TrustedClock, machine_ms: int, expected_ms: int, passed_s: float
+) -> int:
     """A node follows its machine's clock wherever the clock leaps, without a doubt, and ends all bookings that are over by then.
 
     Reported as ``ended-early``.

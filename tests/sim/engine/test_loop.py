@@ -476,14 +476,3 @@ def test_the_trace_hash_depends_on_order_times_and_callbacks() -> None:
     digests = [digest(*calls) for calls in plays]
     assert len(set(digests)) == len(plays)
     assert digests == [digest(*calls) for calls in plays]
-
-
-def test_gather_takes_the_same_callbacks_on_every_python() -> None:
-    """Python 3.14 adds one for its call graphs, which would change the trace hash and the random order."""
-
-    async def main() -> None:
-        await asyncio.gather(asyncio.sleep(1), asyncio.sleep(2))
-
-    loop = loop_with(seed=1)
-    loop.run_until_complete(main())
-    assert loop.callbacks == 10

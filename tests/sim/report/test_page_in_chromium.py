@@ -41,7 +41,7 @@ def test_a_load_test_shows_whole_tables_and_the_time_since_its_start(tmp_path: P
     recarga("run", tmp_path / "wide.yaml", "--out", tmp_path / "out")
     with opened(tmp_path / "out" / "report.html", Window(1280)) as page:
         charts = page.locator("#charts figure").all()
-        assert [chart.locator(".fault >> visible=true").count() for chart in charts] == [1] * 6
+        assert [chart.locator(".fault >> visible=true").count() for chart in charts] == [1] * 7
         assert charts[2].evaluate(BOTTOM) <= 1350, "a screen and a half"
         assert clipped_tables(page) == []
         assert page.inner_text(".watch-clock").startswith("00:0")
