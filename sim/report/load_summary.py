@@ -229,7 +229,7 @@ def propagation_words(report: Report) -> str:
         messages = figures.messages_per_change
         cost = "" if messages is None else f"; {numeral(messages, 2)} MQTT messages for each change"
         sentences.append(
-            f"All holders knew a change after {staleness(figures.all_know_p50_ms)} in the median, and "
+            f"All nodes that hold a point knew its change after {staleness(figures.all_know_p50_ms)} in the median, and "
             f"{staleness(figures.all_know_p99_ms)} at p99{cost}."
         )
     if figures.holes:

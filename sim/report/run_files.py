@@ -35,14 +35,18 @@ class RunFiles:
 
     @cached_property
     def propagation(self) -> Propagation:
-        """How the changes have spread among the nodes. Raises ``MeasureError``."""
+        """How the load's changes have spread among the nodes, without those of the audit. Raises ``MeasureError``."""
         node_ids = self.scenario.network.node_ids if self.recording.begin.has_nodes else ()
-        return read_propagation(self.folder.versions, node_ids)
+        last_response_s = max(self.recording.operations.done_ns, default=0) / 1e9
+        return read_propagation(self.folder.versions, node_ids).made_until(max(self._load_s, last_response_s))
+
+    @property
+    def _load_s(self) -> float:
+        return arrivals_end_s(self.scenario, self.recording) / self.recording.begin.scale
 
     def read_node_record(self) -> NodeRecord:
         """Read the record of the nodes over time. Raises ``MeasureError``."""
-        load_s = arrivals_end_s(self.scenario, self.recording) / self.recording.begin.scale
-        return read_node_record(self.folder.steps, load_s)
+        return read_node_record(self.folder.steps, self._load_s)
 
 
 def read_run_files(run_dir: Path, on_lines: OnLines = lambda _: None, recording: Recording | None = None) -> RunFiles:

@@ -2,7 +2,7 @@
 
 from collections import defaultdict
 from collections.abc import Collection, Iterator, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from math import inf
 from operator import itemgetter
 from pathlib import Path
@@ -87,6 +87,11 @@ class Propagation:
     """One lag for each change and each node that held the point then."""
     marks: list[StaleMark] = field(default_factory=list)
     holes: list[Hole] = field(default_factory=list)
+
+    def made_until(self, until_s: float) -> Propagation:
+        """Return the propagation without the changes that became durable after a moment."""
+        changes = [change for change in self.changes if change.at_s <= until_s]
+        return replace(self, changes=changes, lags=[lag for lag in self.lags if lag.from_s <= until_s])
 
     def ages_ms(self, from_s: float = -inf, until_s: float = inf) -> list[float]:
         """Return the age that each change which was missing in a period reached by the period's end."""

@@ -221,8 +221,16 @@ def check_one_lag_for_each_holder(folder: Path, tolerance_s: float) -> None:
     for lag, recounted in zip(sorted(found), sorted(expected), strict=True):
         assert lag == pytest.approx(recounted, abs=tolerance_s)
     figures = read_report(folder).staleness
+    # The figures have every change of the load, and none that the audit has made afterwards.
+    audit_s = min((sent_s for asked, _, sent_s, _ in requests_of(folder) if is_audits_last(asked)), default=inf)
+    assert sum(lag.from_s <= LOAD_S for lag in lags) <= figures.looked <= sum(lag.from_s < audit_s for lag in lags)
+    lags = sorted(lags)[: figures.looked]
     assert (figures.looked, figures.never_arrived) == (len(lags), sum(not lag.has_arrived for lag in lags))
     assert figures.max_ms == pytest.approx(1000 * max(lag.until_s - lag.from_s for lag in lags), abs=0.01)
+
+
+def is_audits_last(asked: dict[str, Any]) -> bool:
+    return asked["f"] == "reserve" and asked["value"].get("driver_id", "").startswith("aftermath-")
 
 
 def end_of_lag(periods: list[list[Any]], version: tuple[int, ...], durable_s: float) -> tuple[float, bool]:
