@@ -88,6 +88,7 @@ async def test_a_migrated_database_equals_a_new_one_and_keeps_its_rows(place, ne
         assert not before.pop("point_lag", None)
         for mark in before.get("clock_mark", ()):  # an hourly mark moves to the last change
             mark["at_ms"] = max(mark["at_ms"], *(point["updated_ms"] for point in before["charging_point"]))
+    assert not before.pop("restore_mark", None)  # each start on PostgreSQL writes new marks
     after = all_rows(place)
     for name, rows in before.items():
         assert [row | kept for row, kept in zip(after[name], rows, strict=True)] == after[name], name
