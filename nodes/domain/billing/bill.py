@@ -209,6 +209,8 @@ class DueBill:
     awaits_station: bool
     is_redated: Annotated[bool, IN_MEMORY] = False
     """Whether the check is due because the correction of a clock has changed the session's times."""
+    is_stepped: Annotated[bool, IN_MEMORY] = False
+    """Whether that clock is the node's."""
     is_deleted: Annotated[bool, IN_MEMORY] = False
 
 

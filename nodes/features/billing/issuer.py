@@ -15,6 +15,7 @@ from nodes.actors.node_actor import NodeActor
 from nodes.actors.point_actor import OverChange
 from nodes.domain.billing import rules
 from nodes.domain.billing.bill import Bill, BillCause, BillQuery, Corrections, DueBill, bill_id
+from nodes.domain.billing.clock_steps import steps_between
 from nodes.domain.billing.usage import may_stay_parked
 from nodes.domain.commands import ReportChargeState
 from nodes.domain.ids import point_of
@@ -198,9 +199,9 @@ class BillIssuer:
                     self.issue(draft, cause)
         elif booking.status is SessionStatus.INVALID:
             pass
-        elif change == "redated":
+        elif change in ("redated", "stepped"):
             if booking.id not in self.due:  # a bill that is due keeps its wait
-                self._set_due(booking.id, 0, is_redated=True)
+                self._set_due(booking.id, 0, is_redated=True, is_stepped=change == "stepped")
         elif booking.is_parked:
             # A link that comes and goes adds no time.
             if booking.states[-1][1] == ChargeState.PARKED or booking.id not in self.due:
@@ -238,10 +239,8 @@ class BillIssuer:
         point = self._point(held.point_id)
         return rules.reservation_bill(held, point, self.site_id(point), tariff, could_be_used=point.could_be_used(held))
 
-    def _set_due(
-        self, booking_id: str, wait_ms: int, *, awaits_station: bool = False, is_redated: bool = False
-    ) -> None:
-        due = self.due[booking_id] = DueBill(booking_id, self._clock.now_ms() + wait_ms, awaits_station, is_redated)
+    def _set_due(self, booking_id: str, wait_ms: int, *, awaits_station: bool = False, **reasons: bool) -> None:
+        due = self.due[booking_id] = DueBill(booking_id, self._clock.now_ms() + wait_ms, awaits_station, **reasons)
         self._journal.register(due)
         self._wake_at(due.due_ms)
 
@@ -305,9 +304,16 @@ class BillIssuer:
         if former is None:
             if draft.session_id or draft.incl_minor > 0:
                 self.issue(draft, cause)
-        elif rules.differs(draft, former):
+        elif rules.differs(draft, former) and (not due.is_stepped or self._has_step(former)):
             news = "a correction of a clock" if due.is_redated else "a report of the meter"
             self.issue(draft, cause, former, why=f"{news} came after the bill")
+
+    def _has_step(self, bill: Bill) -> bool:
+        """Whether the node's clock stepped between the start of a charge and its bill.
+
+        Only then does a later step replace the bill. Any other bill was counted on one clock, which may have been the right one.
+        """
+        return bool(steps_between(self._clock.steps.latest, bill.started_ms, bill.issued_ms))
 
     async def _draft_due(self, session_id: str) -> tuple[Bill | None, Bill, BillCause]:
         if (found := await self.find(BillQuery(session_id=session_id, is_current=True))) is not None:

@@ -173,9 +173,9 @@ def _is_for_a_car_that_stayed(audit_input: AuditInput, transaction: Transaction,
     """
     stations = audit_input.stations
     assert stations is not None
-    began = audit_input.events_of(row)[0]
+    began_without_station = any(began.data.get("station_id") is None for began in audit_input.events_of(row)[:1])
     began_ms = transaction.start_ms - transaction.clock_skew_ms
-    is_by_app = began.data.get("station_id") is None and transaction.card not in stations.cards
+    is_by_app = began_without_station and transaction.card not in stations.cards
     was_running = began_ms <= (row.ended_ms or inf)
     has_stayed = any(
         (earlier.point, earlier.visitor, earlier.reason) == (transaction.point, transaction.visitor, "Reboot")
