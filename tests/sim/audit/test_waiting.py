@@ -80,6 +80,7 @@ def test_only_a_fault_of_its_own_node_excuses_an_entry_that_fits_by_time(run, no
         Fault(1, 400 * 10**9, "pause", node_id, "mended"),
     ]
     replay = _Replay(audit_input, audit_input.databases["server1"], Findings("P15"))
+    replay._reached_ns = metadata.end_ns
     served = [
         replay._has_served(metadata.civil_ms(at_s * 10**9), metadata.civil_ms((at_s + 5) * 10**9))
         for at_s in (200, 350, 480, 500)
