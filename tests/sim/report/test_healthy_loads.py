@@ -49,6 +49,7 @@ def test_the_report_of_a_shipped_load_test_agrees_with_its_history(shipped):
     check_requests(folder, text, page)
     check_drivers(folder, text, page)
     check_active_drivers(folder)
+    assert ("% of the wanted energy" in text) == (name == "match_night")  # only these drivers name a wish
     troubles = [words for words in TROUBLES if words in text + page]
     assert troubles == (["most wanted"] if name == "match_night" else [])  # whose fans all want one charger
 
@@ -84,7 +85,10 @@ def check_drivers(folder, text, page):
         assert "charged" not in text
         return
     assert f"{len(served):,} of {len(outcomes):,} vehicles charged" in text
-    assert "% of the wanted energy" not in text  # these drivers name no wish
+    if stated := re.search(r"([\d.]+) % of the wanted energy", text):
+        wanted_wh = sum(outcome.get("wanted_wh", 0) for outcome in outcomes)
+        percent = 100 * sum(outcome["energy_wh"] for outcome in served) / wanted_wh
+        assert float(stated[1]) == pytest.approx(percent, abs=0.06)
     if block := page.partition("Were the drivers served?")[2]:
         assert f"{len(served):,} of {len(outcomes):,}" in block
         fates = Counter(outcome["fate"] for outcome in outcomes)
