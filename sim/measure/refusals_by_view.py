@@ -18,7 +18,7 @@ Seen = tuple[int, int]
 
 @dataclass(slots=True)
 class Views:
-    """For every refusal the view that its driver had seen, in columns."""
+    """The view that each refused driver had seen, in columns."""
 
     points: Names = field(default_factory=Names)
     refused_point: array[int] = column("I")

@@ -20,7 +20,7 @@ _LATENCY_STEPS = 60
 _MEDIAN_REQUESTS_MIN = 5
 """Number of requests below which a node's median may be luck."""
 _THIRD_REQUESTS_MIN = 10
-"""The same number for a third of the load. Five thirds overlap, so luck has more chances."""
+"""Fewest requests for a median in a third of the load. Five periods are tested, so chance needs a higher bar."""
 _Comparable = Mapping[str, Sequence[Mapping[str, Sequence[int]]]]
 """The rows of changes and of reads, for each of the ``ROUTES``, by owner."""
 

@@ -25,7 +25,7 @@ class Reading:
     entries: list[tuple[float, EntryKind, str, int, int]]
     """The members of each ``VersionEntry``."""
     end: Ending | None = None
-    """What ended with this reading, so that no later entry is missing."""
+    """The process or the run that ended with this reading, so that no later entry is missing."""
 
 
 class ReadingsFile:
