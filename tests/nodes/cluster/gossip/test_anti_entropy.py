@@ -336,3 +336,19 @@ async def test_the_hash_of_a_former_area_does_not_make_a_new_area_count_as_loade
         owner.on_ask = ping_once
         await reader.clock.advance(ROUND_S)
         assert reader.versions() == POINTS
+
+
+@pytest.mark.parametrize(("pinged", "questions"), [(None, 1), ((1, 10), 0), ((1, 9), 1), ((2, 10), 1)])
+async def test_a_response_to_a_ping_saves_the_question_only_if_it_confirms_the_new_event(pinged, questions):
+    owner = Owner(dict(POINTS))
+    async with Reader(owner) as reader:
+        reader.digest()
+        await reader.clock.advance(ROUND_S)
+        node = reader.view.nodes["server2"]
+        owner.ver = 10
+        reader.digest(node.digest, ver=10)
+        owner.asked.clear()
+        if pinged:
+            reader.view.confirm(node, pinged)
+        await reader.clock.advance(60)
+        assert (len(owner.asked), node.attested) == (questions, (1, 10))
