@@ -3,7 +3,7 @@
 from dataclasses import dataclass, replace
 from enum import StrEnum
 from fractions import Fraction
-from typing import Annotated
+from typing import Annotated, Literal
 
 from nodes.domain.fields import (
     IN_MEMORY,
@@ -150,6 +150,9 @@ class Correction:
         )
 
 
+CorrectedClock = Literal["node", "station"]
+
+
 @dataclass(slots=True, kw_only=True)
 class Bill:
     """A bill for a session, for an unused reservation, or for energy that an operator has assigned.
@@ -207,10 +210,8 @@ class DueBill:
     id: SessionId
     due_ms: Millis
     awaits_station: bool
-    is_redated: Annotated[bool, IN_MEMORY] = False
-    """Whether the check is due because the correction of a clock has changed the session's times."""
-    is_stepped: Annotated[bool, IN_MEMORY] = False
-    """Whether that clock is the node's."""
+    corrected_clock: Annotated[CorrectedClock | None, IN_MEMORY] = None
+    """The clock whose correction has changed the session's times, if that is why the bill is checked again."""
     is_deleted: Annotated[bool, IN_MEMORY] = False
 
 

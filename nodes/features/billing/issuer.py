@@ -14,7 +14,7 @@ from dataclasses import replace
 from nodes.actors.node_actor import NodeActor
 from nodes.actors.point_actor import OverChange
 from nodes.domain.billing import rules
-from nodes.domain.billing.bill import Bill, BillCause, BillQuery, Corrections, DueBill, bill_id
+from nodes.domain.billing.bill import Bill, BillCause, BillQuery, CorrectedClock, Corrections, DueBill, bill_id
 from nodes.domain.billing.clock_steps import steps_between
 from nodes.domain.billing.usage import may_stay_parked
 from nodes.domain.commands import ReportChargeState
@@ -200,8 +200,11 @@ class BillIssuer:
         elif booking.status is SessionStatus.INVALID:
             pass
         elif change in ("redated", "stepped"):
-            if booking.id not in self.due:  # a bill that is due keeps its wait
-                self._set_due(booking.id, 0, is_redated=True, is_stepped=change == "stepped")
+            due = self.due.get(booking.id)
+            if (
+                due is None or due.corrected_clock == "node"
+            ):  # any other due bill keeps its wait, and is checked in full
+                self._set_due(booking.id, 0, corrected_clock="node" if change == "stepped" else "station")
         elif booking.is_parked:
             # A link that comes and goes adds no time.
             if booking.states[-1][1] == ChargeState.PARKED or booking.id not in self.due:
@@ -239,8 +242,17 @@ class BillIssuer:
         point = self._point(held.point_id)
         return rules.reservation_bill(held, point, self.site_id(point), tariff, could_be_used=point.could_be_used(held))
 
-    def _set_due(self, booking_id: str, wait_ms: int, *, awaits_station: bool = False, **reasons: bool) -> None:
-        due = self.due[booking_id] = DueBill(booking_id, self._clock.now_ms() + wait_ms, awaits_station, **reasons)
+    def _set_due(
+        self,
+        booking_id: str,
+        wait_ms: int,
+        *,
+        awaits_station: bool = False,
+        corrected_clock: CorrectedClock | None = None,
+    ) -> None:
+        due = self.due[booking_id] = DueBill(
+            booking_id, self._clock.now_ms() + wait_ms, awaits_station, corrected_clock
+        )
         self._journal.register(due)
         self._wake_at(due.due_ms)
 
@@ -304,8 +316,8 @@ class BillIssuer:
         if former is None:
             if draft.session_id or draft.incl_minor > 0:
                 self.issue(draft, cause)
-        elif rules.differs(draft, former) and (not due.is_stepped or self._has_step(former)):
-            news = "a correction of a clock" if due.is_redated else "a report of the meter"
+        elif rules.differs(draft, former) and (due.corrected_clock != "node" or self._has_step(former)):
+            news = "a correction of a clock" if due.corrected_clock else "a report of the meter"
             self.issue(draft, cause, former, why=f"{news} came after the bill")
 
     def _has_step(self, bill: Bill) -> bool:
