@@ -51,6 +51,8 @@ class Books:
         self.disputes = disputes
         self.on_change: Observers[[str]] = Observers()
         """Called with the id of a partner for which there is a new bill or a changed dispute."""
+        self.on_saved: Observers[[PartnerBill, bool]] = Observers()
+        """Called with each row that is stored, and with whether the row is new."""
         self._outside_parties = outside_parties
         self._journal = journal
         self._store = store
@@ -60,6 +62,10 @@ class Books:
         self._publications = publications
         self._find_tariff = find_tariff
         self._lock = asyncio.Lock()
+
+    async def flushed(self) -> None:
+        """Wait until all writes so far have been committed."""
+        await self._journal.flushed()
 
     async def read[*Ts, T](self, query: Query[*Ts, T], *arguments: *Ts) -> T:
         """Run a query after all writes so far have been committed."""
@@ -82,7 +88,7 @@ class Books:
         month = self._agreements.running_month(home)
         entry = bills.entry_of(bill, home, partner.sent + 1, month, is_payable=False)
         entry = self._outside_parties.current.complete_bill(entry)
-        self._save(entry)
+        self._save(entry, is_new=True)
         self._agreements.change(home, sent=entry.sequence, sent_key=entry.id)
         self.on_change(home)
 
@@ -122,7 +128,7 @@ class Books:
         known = await self._published(copy, entry.bill)  # before the lock, because it may wait for the partner
         async with self._lock:
             for row in await self._judged(copy, entry.bill, readable, known):
-                self._save(row)
+                self._save(row, is_new=row.id == copy.id)
             self._agreements.change(partner, received=entry.sequence, received_key=copy.id)
         return True
 
@@ -196,9 +202,10 @@ class Books:
                     self._save(changed)
                     self.on_change(copy.partner)
 
-    def _save(self, row: PartnerBill) -> None:
+    def _save(self, row: PartnerBill, *, is_new: bool = False) -> None:
         self._journal.register(row)
         self.disputes.on_saved(row)
+        self.on_saved(row, is_new)
 
     def _contract_of(self, copy: PartnerBill) -> Contract | None:
         """Return the contract that a bill names, or None if the contract is unknown or is with another partner."""

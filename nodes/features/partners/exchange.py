@@ -33,7 +33,7 @@ _RETRY_S = (0.5, 10.0)
 """The first and the longest pause before a failed exchange is repeated."""
 _RESPONSE_MS = 5_000
 _COMPARE_S = 60.0
-"""Shortest time between two comparisons of totals in the background. Each comparison adds up two months of bills."""
+"""Shortest time between two comparisons of totals in the background."""
 _IDLE_ROUNDS_MAX = 50
 """Maximum number of rounds per exchange that bring only known bills.
 
@@ -178,7 +178,7 @@ class Exchange:
         while node_id in self._uncompared:
             self._uncompared.discard(node_id)
             with suppress(StoreUnreadable):
-                await self._comparisons.compare(node_id, None)
+                await self._comparisons.compare(node_id, None, is_routine=True)
             await self._clock.sleep_s(_COMPARE_S)
 
     async def _exchange(self, node_id: str) -> bool:

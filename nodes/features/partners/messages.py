@@ -100,6 +100,8 @@ class Totals(Message):
     sent_key: _Text
     received_key: _Text
     months: Annotated[dict[_Month, MonthTotals], Field(max_length=_MONTHS_MAX)]
+    is_routine: bool = False
+    """Whether the receiver may respond from memory. When an operator asks, both sides add up their stored rows."""
 
 
 class Price(Message):

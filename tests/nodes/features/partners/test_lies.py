@@ -188,6 +188,21 @@ async def test_a_further_bill_takes_two_messages_and_its_totals_are_compared_aft
     assert sent[2:] == ["Sync", "Totals"]
 
 
+async def test_totals_are_kept_up_with_new_bills_instead_of_read_again(net, monkeypatch):
+    await agree(net)
+    await charge(net, driver(net, "ana"), "server2.a", 1_000)
+    home = net.nodes[A].partners
+    month = (await statement(net, A, B))["month"]
+    await home.comparisons.compare(B, None)
+    await charge(net, driver(net, "ana"), "server2.a", 2_000)
+    with monkeypatch.context() as without_reading:
+        without_reading.delattr(totals_module.queries, "sum_amounts")
+        theirs = await net.nodes[B].partners.comparisons._totals(A, [month], is_routine=True)
+        kept = await home.comparisons.respond(B, theirs)
+    assert home.comparisons.notes(B, month) == []
+    assert kept.months[month].payable == {"BRL": (await statement(net, A, B))["payable"][0]["incl_minor"]}
+
+
 async def test_an_erasure_takes_the_name_out_of_a_dispute_on_both_sides(net, bill):
     await ok(operator(net, A).send("PUT", f"/v1/statements/disputes/{bill.id}", {"reason": "ana was at home"}))
     await correct(net, bill.id, refund_minor=1)
