@@ -3,7 +3,8 @@
 import difflib
 import json
 import re
-from collections.abc import Iterable
+from bisect import bisect_left
+from collections.abc import Collection, Iterable
 from dataclasses import dataclass
 
 from nodes.errors import RecargaError
@@ -19,6 +20,7 @@ WHOLE_DOCUMENT = "(document)"
 
 SHOWN_PROBLEMS_MAX = 20  # a screenful; all of them are in ``DocumentError.problems``
 PROBLEMS_MAX = 1_000  # then a check stops: each takes time, and aliases can repeat one a million times
+_NEIGHBOURS = 1_000  # on each side of a misspelt word; comparing it with 100,000 words would take seconds
 TOO_MANY_PROBLEMS = f"the check has stopped after {PROBLEMS_MAX:,} problems; there may be more"
 _VALUE_CHARS_MAX = 60
 _MESSAGE_CHARS_MAX = 500
@@ -106,8 +108,18 @@ def suggestion(word: object, known: Iterable[str]) -> str:
     if not isinstance(word, str) or len(word) > _VALUE_CHARS_MAX:
         return ""
     words = {candidate.lower(): candidate for candidate in known}
-    near = difflib.get_close_matches(word.lower(), words, n=1)
+    near = difflib.get_close_matches(word.lower(), _neighbours(word.lower(), words), n=1)
     return f"; did you mean {words[near[0]]!r}?" if near else ""
+
+
+def _neighbours(word: str, known: Collection[str]) -> set[str]:
+    """Return the known words whose beginning or end is most like the word's. A typo leaves one of the two intact."""
+    neighbours: set[str] = set()
+    for direction in (1, -1):
+        ordered = sorted(candidate[::direction] for candidate in known)
+        at = bisect_left(ordered, word[::direction])
+        neighbours.update(near[::direction] for near in ordered[max(0, at - _NEIGHBOURS) : at + _NEIGHBOURS])
+    return neighbours
 
 
 def one_line(message: str) -> str:

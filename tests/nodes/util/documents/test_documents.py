@@ -24,6 +24,7 @@ from nodes.util.documents import (
     parsing,
     read_document,
 )
+from nodes.util.documents.problems import suggestion
 
 
 def said(content: str | bytes, name: str = "f.yaml") -> str:
@@ -325,6 +326,12 @@ def test_whole_numbers_may_have_a_decimal_point() -> None:
 def test_a_problem_says_what_was_expected_and_what_was_found(text: str, message: str) -> None:
     """The message is all that a user has."""
     assert problems_of(text) == [f"s.yaml:{message}"]
+
+
+@pytest.mark.parametrize("typo", ["sever7.p04321", "server7.p04321x", "server7p04321", "Aerver7.p04321"])
+def test_a_typo_at_any_place_finds_its_word_among_many(typo: str) -> None:
+    known = [f"server{node}.p{number:05}" for node in range(10) for number in range(5_000)]
+    assert suggestion(typo, known) == "; did you mean 'server7.p04321'?"
 
 
 @pytest.mark.parametrize(
