@@ -11,6 +11,7 @@ from sim.report.build import build_report
 from sim.report.files import read_report, write_report
 from sim.report.model import Report
 from sim.report.own_checks.check_runner import run_checks
+from sim.report.stamp import stamp_report
 from sim.report.verdict import Promise, promises_from
 from sim.runs.run_folder import RunFolder
 
@@ -56,4 +57,5 @@ def audit_and_report(run_dir: Path, *, runs_checks: bool = False, audited: Audit
         run_checks(run_dir, promises)
     report = build_report(run_dir, promises, recording=recording)
     write_report(report, run_dir, recording)
+    stamp_report(run_dir)
     return report

@@ -16,6 +16,7 @@ from sim.report.answers import explanation_words, failures_of
 from sim.report.build import report_of
 from sim.report.model import Report
 from sim.report.run_files import read_run_files
+from sim.report.stamp import stamped_report
 from sim.runs.run_folder import RunFolder
 from sim.scenario.load import load_scenario
 from sim.studies.experiments.grid import yaml_text
@@ -178,7 +179,7 @@ def _cell_side(cell: CellRow, folder: Path, report: SweepReport) -> Side:
 def _run_side(folder: Path) -> Side:
     files = read_run_files(folder)
     begin = files.recording.begin
-    report = report_of(files, audit(folder).to_json(), optimum=False)
+    report = stamped_report(folder) or report_of(files, audit(folder).to_json(), optimum=False)
     records = records_of(files)
     measured = measure(records)
     is_load_test = report.kind == "load"
