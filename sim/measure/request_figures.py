@@ -116,7 +116,7 @@ class Requests:
     owner_medians: dict[str, OwnerMedians] = field(default_factory=dict)
     """The medians of accepted ``changes`` and of ``reads``, without crowds, trips, and nodes with few requests."""
     thirds: list[Third] = field(default_factory=list)
-    """The same medians in five overlapping thirds of the load."""
+    """The medians of ``owner_medians`` in five overlapping thirds of the load."""
 
 
 def request_figures(recording: Recording, load_s: float, shortest_fault_s: float) -> Requests:

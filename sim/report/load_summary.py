@@ -228,10 +228,13 @@ def propagation_words(report: Report) -> str:
     if figures.changes:
         messages = figures.messages_per_change
         cost = "" if messages is None else f"; {numeral(messages, 2)} MQTT messages for each change"
-        sentences.append(
-            f"All nodes that hold a point knew its change after {staleness(figures.all_know_p50_ms)} in the median, and "
-            f"{staleness(figures.all_know_p99_ms)} at p99{cost}."
-        )
+        times_ms = {"in the median": figures.all_know_p50_ms, "at p99": figures.all_know_p99_ms}
+        times = [f"{staleness(time_ms)} {name}" for name, time_ms in times_ms.items() if time_ms is not None]
+        if times:
+            sentences.append(f"All running nodes that hold a point knew its change after {', and '.join(times)}{cost}.")
+        if figures.unfinished:
+            unfinished = f"{figures.unfinished:,} of {count(figures.changes, 'change')}"
+            sentences.append(f"When the run ended, {unfinished} had not reached every node that holds the point.")
     if figures.holes:
         first = figures.holes[0]
         until = "the end" if first.until_s is None else duration(first.until_s)

@@ -3,6 +3,7 @@
 from collections import defaultdict
 from collections.abc import Iterable
 from dataclasses import dataclass, field
+from math import inf
 
 from sim.measure.node_record import GossipRates
 from sim.measure.propagation.lags import Change, Hole, Lag, Propagation
@@ -30,8 +31,13 @@ class StalenessFigures:
     never_arrived: int = 0
     """Number of lags that ended without the change, because the holder dropped the point, or was no longer read."""
     all_know_p50_ms: float | None = None
-    """Median time until all holders knew a change."""
+    """Median time until no holder lacked a change; None if that change is among the ``unfinished``.
+
+    A node that drops the point, or whose process ends, is no holder from then on.
+    """
     all_know_p99_ms: float | None = None
+    unfinished: int = 0
+    """Number of changes that a holder still lacked when the run ended. These changes rank as the slowest."""
     messages_per_change: float | None = None
     """The MQTT messages that all nodes published and received during the load, for each change of that time."""
     holes: list[Hole] = field(default_factory=list)
@@ -47,7 +53,7 @@ def staleness_figures(
     last_ms: defaultdict[Change, float] = defaultdict(float)
     for lag, age_ms in zip(lags, ages_ms, strict=True):
         change = lag.change
-        last_ms[change] = max(last_ms[change], age_ms)
+        last_ms[change] = max(last_ms[change], inf if lag.ended_by == "run" else age_ms)
     ages_ms.sort()
     all_know_ms = sorted(last_ms.values())
     changes_of_load = sum(change.at_s < load_s for change in propagation.changes)
@@ -63,6 +69,7 @@ def staleness_figures(
         never_arrived=sum(not lag.has_arrived for lag in lags),
         all_know_p50_ms=_percentile(all_know_ms, 0.5),
         all_know_p99_ms=_percentile(all_know_ms, 0.99),
+        unfinished=all_know_ms.count(inf),
         messages_per_change=gossip.mean_per_s * load_s / changes_of_load if gossip and changes_of_load else None,
         holes=propagation.holes,
     )
@@ -82,4 +89,5 @@ def oldest_missing_ms(lags: Iterable[Lag], step_s: float) -> dict[str, dict[int,
 
 
 def _percentile(ordered: list[float], share: float) -> float | None:
-    return percentile(ordered, share) if ordered else None
+    value = percentile(ordered, share) if ordered else inf
+    return None if value == inf else value

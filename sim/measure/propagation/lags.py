@@ -70,7 +70,7 @@ class Hole:
     node: str
     from_s: float
     until_s: float | None
-    """None: until the run's end."""
+    """The end of the hole; None if the hole lasts until the run's end."""
 
     @property
     def end_s(self) -> float:

@@ -1,6 +1,7 @@
 """What the readings of two nodes say about lags, holes, limits and recoveries."""
 
 from pathlib import Path
+from types import SimpleNamespace
 
 import orjson
 import pytest
@@ -14,6 +15,7 @@ from sim.measure.observations import Observations, Series
 from sim.measure.propagation.figures import oldest_missing_ms, staleness_figures
 from sim.measure.propagation.lags import Hole, Lag, Propagation, StaleMark, read_propagation
 from sim.measure.recording import read_recording
+from sim.report.load_summary import propagation_words
 from sim.report.watch.live_record import LiveStaleness
 from sim.runs.version_recorder import VersionRecorder
 from sim.scenario.limits.parser import Limit
@@ -131,6 +133,16 @@ def test_the_figures_tell_when_the_last_holder_knew():
     assert (figures.all_know_p50_ms, figures.all_know_p99_ms) == (300, 2_500)
     assert figures.worst_ms == [-1, 1_000, 2_000, 2_500, -1, 300]
     assert oldest_missing_ms(lags, 2) == {"b": {0: 100, 2: 200}, "c": {0: 1_000, 1: 2_500, 2: 300}}
+
+
+def test_a_change_that_a_holder_still_lacks_at_the_end_has_no_time_until_all_knew():
+    lags = [lag(1, 1.1), lag(2, 2.2), lag(3, 3.3), lag(3, 3.4, "c", "run")]
+    figures = staleness_figures(Propagation([one.change for one in lags[:3]], lags), None, 6, 1, 6)
+    assert (figures.all_know_p50_ms, figures.all_know_p99_ms, figures.unfinished) == (200, None, 1)
+    assert propagation_words(SimpleNamespace(staleness=figures)) == (
+        "All running nodes that hold a point knew its change after 200 ms in the median. "
+        "When the run ended, 1 of 3 changes had not reached every node that holds the point."
+    )
 
 
 @pytest.mark.parametrize(

@@ -226,6 +226,12 @@ def check_one_lag_for_each_holder(folder: Path, tolerance_s: float) -> None:
     assert sum(lag.from_s <= LOAD_S for lag in lags) <= figures.looked <= sum(lag.from_s < audit_s for lag in lags)
     lags = sorted(lags)[: figures.looked]
     assert (figures.looked, figures.never_arrived) == (len(lags), sum(not lag.has_arrived for lag in lags))
+    for share, all_know_ms in ((0.5, figures.all_know_p50_ms), (0.99, figures.all_know_p99_ms)):
+        lacking = (
+            lag for lag in lags if lag.ended_by == "run" or lag.age_ms() > (inf if all_know_ms is None else all_know_ms)
+        )
+        slower = len({lag.change for lag in lacking})
+        assert (slower > (1 - share) * figures.changes) == (all_know_ms is None)
     assert figures.max_ms == pytest.approx(1000 * max(lag.until_s - lag.from_s for lag in lags), abs=0.01)
 
 
