@@ -1,7 +1,7 @@
 """Finds the requests that an id names, and tells the story of each as a sequence diagram."""
 
 import sys
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 
 import orjson
@@ -13,7 +13,8 @@ from sim.measure.contention.races import JournalEvent, journal_events, trip_even
 from sim.records.history import read_history
 from sim.report.diagram import Diagram
 from sim.report.run_files import RunFiles
-from sim.report.sequences import DiagramWriter, trip_diagram
+from sim.report.sequences import DiagramWriter
+from sim.report.trip_diagrams import trip_diagram
 
 STORIES_MAX = 8
 
@@ -33,7 +34,7 @@ def stories_of(files: RunFiles, wanted_id: str) -> Stories:
         raise ReportError("this run has no requests that nodes answered; run the scenario in virtual time")
     named = []
     example = None
-    for exchange in exchanges_of(read_history(files.folder.history)):
+    for exchange in _with_drivers(exchanges_of(read_history(files.folder.history))):
         if wanted_id in _ids_of(exchange):
             named.append(exchange)
         if example is None and exchange.is_accepted and exchange.invoke["f"] == "reserve":
@@ -48,6 +49,18 @@ def stories_of(files: RunFiles, wanted_id: str) -> Stories:
     writer = DiagramWriter(files, files.recording.faults.without_requests())
     diagrams = [_story(files, writer, exchange) for exchange in named[:STORIES_MAX]]
     return Stories(diagrams, list(dict.fromkeys(exchange.id for exchange in named[STORIES_MAX:])))
+
+
+def _with_drivers(exchanges: Iterable[Exchange]) -> Iterator[Exchange]:
+    """Yield the requests, and add the driver to each request that names only a reservation, a session or a trip."""
+    drivers: dict[object, str] = {}
+    for exchange in exchanges:
+        asked = exchange.asked
+        driver_id = asked.get("driver_id") or drivers.get(asked.get("id") or asked.get("reservation_id"))
+        if driver_id:
+            asked["driver_id"] = driver_id
+            drivers |= dict.fromkeys(filter(None, (exchange.answered_id, *_stops_of(exchange))), driver_id)
+        yield exchange
 
 
 def _ids_of(exchange: Exchange) -> set[object]:

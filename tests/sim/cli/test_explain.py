@@ -43,6 +43,11 @@ def test_a_reservation_is_followed_to_the_other_nodes_views(folder):
         assert "the view of server3" in (folder / "explain.html").read_text()
 
 
+def test_a_cancellation_names_its_driver_and_belongs_to_the_drivers_story(folder):
+    driver_id = responses(folder, "ok")[0]["value"]["driver_id"]
+    assert f"{driver_id} asks to cancel" in recarga("explain", folder, driver_id).out
+
+
 def test_a_refusal_names_the_booking_that_won_and_the_requests_ahead(folder):
     lost = max(responses(folder, "fail"), key=lambda line: line["way_us"][0])
     (won,) = (line["value"] for line in responses(folder, "ok") if line["witness"] == lost["witness"])
