@@ -31,6 +31,7 @@ BENCHMARKS = {
     "crowds": "time to send 500 and 5,000 drivers, beside k6 and plain sockets; their cost in virtual time (7 min)",
     "station_load": "memory and CPU time of 5,000 simulated stations in one process (1 min)",
     "virtual": "speed of virtual time, compared with real time and with runs without nodes, --mode model (6 min)",
+    "causes": "CPU time of five scenarios as users write them, by phase and by the callback that runs (2 min)",
     "cpu": "CPU time that a calibrated profile gives each kind of request, beside that of real nodes (3 min)",
     "prediction": "capacity that virtual time predicts after a calibration, beside that of real processes (7 min)",
     "network": "CPU time per request of 3 to 200 nodes in virtual time, and capacity of up to 50 (25 min)",
@@ -42,6 +43,7 @@ BENCHMARKS = {
     "worlds": "whether vehicles fare alike with and without nodes, --mode model (3 min)",
     "profiles": "energy and charging profiles of a site through OCPP, compared with the optimum (15 min)",
     "trip": "a trip of three stops on three nodes, compared with a single reservation (2 min)",
+    "partners": "CPU time of a bill between two companies' nodes, after 1,000 and after 100,000 bills (3 min)",
     "rough": "bookings while the broker, nodes and links of a real network fail (3 min)",
     "cluster": "50 real nodes on a RabbitMQ cluster: start, memory, and gossip after a member fails (8 min)",
     "takeover": "time until a standby serves after kill -9, a freeze and a planned stop (6 min)",
@@ -149,6 +151,7 @@ def _parse(argv: Sequence[str] | None) -> argparse.Namespace:
         help="node: loop, for only the CPU time of the event loop; "
         "overload: some of node,baselines,retries,proxy,keys,standby,refusal; "
         "prediction: some of mailbox,row_lock,optimistic,many_points,trips,stations; "
+        "causes: names in bench/own_scenarios, or files; "
         "release: some of start,start_with_broker,run,day; "
         "fairness: some of none,stations,lists,company,quotes; "
         "takeover: some of 1000,20000; charges: some of sqlite,postgres; history: postgres instead of SQLite; "
