@@ -1,7 +1,7 @@
 """Where the CPU time of a run goes, by phase and by cause, on scenarios as users write them.
 
 A flat profile by function hides work that many functions share. Here a timer samples the stack. While the run plays, a
-sample's *cause* is the callback that the virtual loop is running; in the other phases it is the step of that phase.
+sample's *cause* is the callback that the virtual loop is running, without the layers that only deliver it; in the other phases it is the step of that phase.
 """
 
 import signal
@@ -25,7 +25,7 @@ _CAUSES_SHOWN = 8
 _PHASES = {"play": "sim/engine/loop.py", "audit": "sim/audit/", "report": "sim/report/"}
 """The code by which a stack shows its phase. The first match counts, and all other work is set-up."""
 _PASSING_ON = (
-    *("sim/engine/", "nodes/util/", "sim/worlds/virtual/cpu", "sim/worlds/virtual/network"),
+    *("sim/engine/", "nodes/util/", "sim/worlds/virtual/", "nodes/core/dispatcher.py", "nodes/actors/mailbox.py"),
     *("sim/audit/audit.py", "sim/report/audited.py", "sim/report/build.py", "sim/report/files.py"),
 )
 """Code that only passes work on, and so is no cause."""
@@ -77,7 +77,7 @@ def cause_of(innermost: FrameType | None) -> Cause:
         begin = next((at for at, code in enumerate(own) if _file_of(code).startswith(marker)), None)
         if begin is not None:
             working = (code for code in own[begin:] if not _file_of(code).startswith(_PASSING_ON))
-            return Cause(phase, _name_of(next(working, own[begin])))
+            return Cause(phase, _name_of(next(working, own[-1])))
     return Cause("set-up", "imports, scenario and city")
 
 

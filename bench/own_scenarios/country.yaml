@@ -5,7 +5,7 @@ network:
   nodes: 4
   points: 12000
   currency: PLN
-  area: {lat: 52.1, lon: 19.4, radius_m: 250000}
+  area: {lat: 52.1, lon: 19.4, radius_m: 200000}
 fleet:
   vehicles: 500
   look_radius_m: 20000

@@ -3,7 +3,7 @@
 from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 
-from sqlalchemy import Connection
+from sqlalchemy import Connection, bindparam
 from sqlmodel import col, func, select
 
 from nodes.domain.calendar import Window
@@ -17,6 +17,9 @@ from nodes.store.queries import first_record, records
 
 _USED_DAYS_MAX = 200_000
 """The most reservations that are loaded for one site: a week of a thousand busy points."""
+
+_WITH_ID = select(WaitingEntryRow).where(WaitingEntryRow.id == bindparam("id"))
+"""Built once, because waiting drivers read their entries often."""
 
 
 class Loaded(NamedTuple):
@@ -64,7 +67,7 @@ def _load_walk_ins(start: Start) -> list[Session]:
 
 def find_entry(connection: Connection, entry_id: str) -> WaitingEntry | None:
     """Return an entry."""
-    return first_record(connection, WaitingEntry, select(WaitingEntryRow).where(WaitingEntryRow.id == entry_id))
+    return first_record(connection, WaitingEntry, _WITH_ID, id=entry_id)
 
 
 def reservations_at(connection: Connection, point_ids: Iterable[str], span: Window, limit: int) -> list[Reservation]:

@@ -46,6 +46,7 @@ class StationConnections:
         self._network = network
         self._hosts = hosts
         self._open: dict[StationConnection, None] = {}
+        self._latest: dict[Station, StationConnection] = {}
         self.received: set[tuple[str, str]] = set()
         """Station id and message id of the last message before each hang-up, if the node received the message and
         had time to store it.
@@ -65,15 +66,17 @@ class StationConnections:
                 )
                 connection.on_received = self.received.add
                 self._open[connection] = None
+                self._latest[station] = connection
                 await connection.run()
             is_stable = loop.time() - began_s > _CONNECT_S + _STABLE_S
             failures = 0 if is_stable else failures + 1
 
     def working(self, station: Station) -> StationConnection | None:
         """Return a station's connection, or None if the station and its node can't talk now."""
-        return next(
-            (connection for connection in self._open if connection.is_of(station) and connection.is_working), None
-        )
+        connection = self._latest.get(station)
+        if connection is None or connection not in self._open:
+            return None
+        return connection if connection.is_of(station) and connection.is_working else None
 
     def lose_next(self, station: Station, *, is_answered: bool) -> None:
         """Break a station's connection at the next message about the beginning or end of a transaction.
