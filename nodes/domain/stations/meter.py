@@ -9,7 +9,7 @@ are on another scale than its start.
 
 from dataclasses import replace
 
-from nodes.domain.amounts import cost_minor, energy_limit_wh
+from nodes.domain.amounts import cost_minor, energy_limit_wh, plausible_energy_wh
 from nodes.domain.frozen import replaced
 from nodes.domain.session import Session
 
@@ -111,7 +111,7 @@ def with_stop(session: Session, at_ms: int, stop_wh: int) -> Session:
     if _has_not_moved(session, stop_wh):
         return _with_reading(session, 0, at_ms, stop_wh, None)
     if stop_wh == 0 and session.meter_peak_wh == _ONE_LEAP:  # nothing shows that the register has moved
-        return replace(_with_reading(session, 0, at_ms, 0, None), implausible_wh=last_wh)
+        return _without_leap(session, at_ms)
     if _is_plausible_stop(session, at_ms, stop_wh):
         return _with_reading(session, stop_wh - start_wh, at_ms, stop_wh, None)
     if stop_wh < last_wh or stop_wh == start_wh:
@@ -125,6 +125,22 @@ def with_stop(session: Session, at_ms: int, stop_wh: int) -> Session:
     if start_wh == 0 and read.meter_stop_wh == stop_wh > read.energy_wh:
         return replace(read, meter_start_wh=stop_wh - read.energy_wh)  # the start had not been read
     return read
+
+
+def without_stop(session: Session) -> Session:
+    """Return a session that has ended without the register of a stop.
+
+    The samples decide, unless they are one step from 0 that the point's own power can't have delivered.
+    """
+    last_ms = _last_ms(session)
+    possible_wh = plausible_energy_wh(session.max_power_w, last_ms - session.started_ms + _CLOCK_MS, None)
+    is_total_register = session.meter_peak_wh == _ONE_LEAP and session.energy_wh > possible_wh
+    return _without_leap(session, last_ms) if is_total_register else session
+
+
+def _without_leap(session: Session, at_ms: int) -> Session:
+    """Return the session without energy, and with its only step from 0 as implausible."""
+    return replace(_with_reading(session, 0, at_ms, 0, None), implausible_wh=session.meter_stop_wh)
 
 
 def with_energy(session: Session, energy_wh: int) -> Session:

@@ -97,6 +97,14 @@ def test_a_leap_from_0_is_billed_only_if_something_confirms_it(samples, stop_wh,
     assert (session.energy_wh, session.implausible_wh) == (billed_wh, implausible_wh)
 
 
+@pytest.mark.parametrize(("minutes", "billed_wh", "implausible_wh"), [(75, 0, 42_000), (300, 42_000, None)])
+def test_without_a_stop_a_leap_from_0_is_billed_only_if_the_point_can_deliver_it(minutes, billed_wh, implausible_wh):
+    point = charged(0, [42_000], None, step_minutes=minutes)
+    accepted(point, ReportTransaction("CP1", "t1", ended_ms=at(minutes + 1)), at(minutes + 1))
+    session = session_of(point)
+    assert (session.energy_wh, session.implausible_wh) == (billed_wh, implausible_wh)
+
+
 @pytest.mark.parametrize("total_wh", [50_000, 312_000])
 @pytest.mark.parametrize("idle", [0, NIGHT])
 def test_a_start_that_was_not_read_does_not_bill_the_total_register(total_wh, idle):
