@@ -62,7 +62,8 @@ def test_the_last_driver_of_a_crowd_waits_for_the_decisions_of_all_others(tmp_pa
     reserve = next(way for way in report.ways if way.kind == "reserve")
     decision_ms = default_profile().loop_us.reserve / 1000
     assert reserve.decide.mean_ms == pytest.approx(decision_ms, rel=0.01)
-    assert reserve.queue.max_ms == pytest.approx(drivers * decision_ms, rel=0.2)
+    commits_ms = max(0, drivers - 64) * default_profile().loop_us.record / 1000  # those of the earlier turns
+    assert reserve.queue.max_ms == pytest.approx(drivers * decision_ms + commits_ms, rel=0.2)
     assert report.queues.nodes[0].deepest >= drivers - 64
 
 
