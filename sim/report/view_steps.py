@@ -25,11 +25,11 @@ def lags_of(exchange: Exchange, propagation: Propagation) -> list[Lag]:
     """Return the lags of a request's change, in the order of their end: of many, the first few and the last."""
     if not exchange.is_accepted or exchange.invoke["f"] == "read":
         return []
-    alike = (
-        change for change in propagation.changes if (change.point, change.version) == (exchange.point, exchange.version)
-    )
+    point = exchange.point
+    version = exchange.version
+    alike = [change for change in propagation.changes if change.point == point and change.version == version]
     own = min(alike, key=lambda change: abs(change.at_s - exchange.left_ns / 1e9), default=None)
-    lags = [lag for lag in propagation.lags if lag.point == exchange.point and lag.change == own]
+    lags = [lag for lag in propagation.lags if lag.point == point and lag.change == own]
     lags.sort(key=lambda lag: lag.until_s)
     return lags if len(lags) <= _VIEWS_MAX else [*lags[: _VIEWS_MAX - 1], lags[-1]]
 
