@@ -41,6 +41,8 @@ class ResourceRoom:
     """Busy share without any request; 0 if the run had no quiet time, which makes ``factor`` cautious."""
     at_s: float
     """Beginning of the window, in the history's time."""
+    until_s: float
+    """End of the window. With few requests the window is long, and so averages over a peak."""
     requests_per_s: float
     """Requests to all nodes in the window, with the calls of stations."""
     is_saturated: bool
@@ -194,6 +196,7 @@ def _room(
         busy_share=idle_share + load_share,
         idle_share=idle_share,
         at_s=window[0].from_s,
+        until_s=window[-1].from_s + window[-1].length_s,
         requests_per_s=_requests(window) / _length_s(window) / scale,
         is_saturated=played_share >= SATURATED,
     )

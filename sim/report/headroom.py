@@ -21,7 +21,7 @@ def sentences(report: Report) -> list[str]:
         return [f"Headroom: no figure, because {headroom.why_none}."]
     first = headroom.resources[0]
     verb = "run" if first.name == SHARED_CORES else "runs"
-    window = f"at {_time_words(report, first)}, with {numeral(first.requests_per_s, 2)} requests a second"
+    window = f"{_time_words(report, first)}, with {numeral(first.requests_per_s, 2)} requests a second"
     room = f"{'none, ' if first.factor < 1 else ''}{_factor_words(first)} times this load"
     bottleneck = f"{_resource_words(first.name)} {verb} out first ({percent(first.busy_share, 2)} busy {window})"
     lines = [f"Headroom: {room}; {bottleneck}."]
@@ -45,7 +45,7 @@ def table(report: Report) -> Table:
         for room in rooms[:_ROWS_MAX]
     ]
     of_all = f" (first {len(rows)} of {len(rooms):,})" if len(rows) < len(rooms) else ""
-    return Table("Headroom", [f"Resource{of_all}", "Room for", "Busy", "When idle", "Busiest at", "Requests"], rows)
+    return Table("Headroom", [f"Resource{of_all}", "Room for", "Busy", "When idle", "Busiest", "Requests"], rows)
 
 
 def _factor_words(room: ResourceRoom) -> str:
@@ -56,7 +56,9 @@ def _factor_words(room: ResourceRoom) -> str:
 
 def _time_words(report: Report, room: ResourceRoom) -> str:
     run = report.run
-    return run.clock(round((run.civil_start.timestamp() + room.at_s * run.scale) * 1000))
+    start_s = run.civil_start.timestamp()
+    begin, end = (run.clock(round((start_s + at_s * run.scale) * 1000)) for at_s in (room.at_s, room.until_s))
+    return f"at {begin}" if begin == end else f"from {begin} to {end}"
 
 
 def _resource_words(name: str) -> str:

@@ -5,6 +5,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from itertools import pairwise
 from typing import Any
 
+from sim.measure.run_metadata import FAIL
 from sim.report.wording import listed, money
 from sim.scenario.limits.parser import parse_limit
 from sim.scenario.schema import Scenario
@@ -110,9 +111,12 @@ def limits_answer(axes: Sequence[AxisRow], cells: Sequence[CellRow], scenario: S
 
 
 def _fewest_nodes(cells: Sequence[CellRow], limits: Sequence[str]) -> str:
-    """Return the smallest number of nodes that is enough, or else the limits that no number of nodes has met."""
-    if enough := [cell.settings[NODES] for cell in cells if hold_all(cell, limits)]:
-        return f"The smallest tested number of nodes that is enough is {min(enough)}."
+    """Return the smallest number of nodes that is enough, or else the limits that no number of nodes has met.
+
+    A number is enough if the limits hold on average, and none of its runs has failed.
+    """
+    if enough := [cell.settings[NODES] for cell in cells if hold_all(cell, limits) and not cell.verdicts.get(FAIL)]:
+        return f"The smallest tested number of nodes that is enough in every run is {min(enough)}."
     never_met = [limit for limit in limits if not any(hold_all(cell, [limit]) for cell in cells)]
     return f"No tested number of nodes meets {listed(never_met)}." if never_met else ""
 

@@ -50,7 +50,7 @@ def test_the_answer_and_the_figures_of_limits(tmp_path):
     out = tmp_path / "sweep"
     said = recarga("sweep", path, "--set", f"{NODES}=1..3", "--replications", "1", "--workers", "1", "--out", out)
     report = read_sweep(out)
-    assert report.answer.startswith("The smallest tested number of nodes that is enough is 2.")
+    assert report.answer.startswith("The smallest tested number of nodes that is enough in every run is 2.")
     assert "network.nodes=1 is impossible" in report.warnings[0]
 
     headrooms = [cell.runs[0].figures["headroom"] for cell in report.cells]

@@ -1,11 +1,12 @@
 """From which setting on the limits hold: what people who plan chargers ask a sweep."""
 
+from dataclasses import replace
 from typing import Any
 
 import pytest
 
 from sim.scenario.schema import Scenario
-from sim.studies.experiments.answers.limits import axis_title, delay_answer, limits_answer
+from sim.studies.experiments.answers.limits import _fewest_nodes, axis_title, delay_answer, limits_answer
 from sim.studies.experiments.model import AxisRow, CellRow, Interval, RunRow
 
 SERVED = "served_share >= 90 %"
@@ -124,3 +125,10 @@ def test_a_connection_is_named_with_the_minutes_that_it_costs() -> None:
     assert delay_answer([AxisRow(path, [150_000, 300_000])], cells).endswith(
         "10.5 min with 150 kW and 0.5 min with 300 kW."
     )
+
+
+def test_a_number_of_nodes_with_a_failed_run_is_not_enough():
+    limit = "headroom >= 3"
+    two, three = (cell(nodes, {"network.nodes": nodes}, {}, {limit: 1}) for nodes in (2, 3))
+    assert _fewest_nodes([two, three], [limit]).endswith(" is 2.")
+    assert _fewest_nodes([replace(two, verdicts={"PASS": 1, "FAIL": 1}), three], [limit]).endswith(" is 3.")
