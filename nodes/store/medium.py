@@ -1,12 +1,21 @@
 """The interface to what differs between SQLite and PostgreSQL."""
 
 from contextlib import AbstractContextManager
+from enum import Enum, auto
 from typing import Protocol
 
 from sqlalchemy import Connection
 
 from nodes.errors import StoreError
 from nodes.store.batch import BatchWriter
+
+
+class Rollback(Enum):
+    """Whether a database has gone back to an earlier state since the node's last start."""
+
+    NONE = auto()
+    POSSIBLE = auto()
+    CERTAIN = auto()
 
 
 class Medium(Protocol):
@@ -30,8 +39,8 @@ class Medium(Protocol):
     def make_room(self, connection: Connection) -> None:
         """Create what must exist before the tables do, such as a schema."""
 
-    def notice_restore(self, connection: Connection) -> bool:
-        """Return whether the database's own tools have restored the tables since the last call."""
+    def notice_rollback(self, connection: Connection) -> Rollback:
+        """Return whether another program has put an earlier state in place. The start has already raised the epoch."""
 
     def batches(self, connection: Connection, node_id: str, epoch: int) -> BatchWriter:
         """Return a batch writer on the writing connection, which is used for nothing else afterwards."""

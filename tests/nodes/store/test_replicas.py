@@ -79,15 +79,19 @@ async def test_the_name_of_a_subscriber_that_is_away_is_refused(primary: Postgre
         await start(url)
 
 
-async def test_the_wildcard_is_accepted_where_no_subscriber_can_connect(primary: Postgres) -> None:
+async def test_the_wildcard_and_an_archivers_name_are_refused_also_where_no_subscriber_can_connect(
+    primary: Postgres,
+) -> None:
     _, url = urls_of(primary)
     physical = SMALL | {"wal_level": "replica"}
     primary.stop()
     primary.start(**physical)
     with _started(programs(), primary, physical):
-        wait_for(primary, "*")
-        wait_until(lambda: primary.sql("select sync_state from pg_stat_replication") == "sync")
-        await start(url)
+        wait_until(lambda: primary.sql(SENDERS) == "1")
+        for names in ("*", "walreceiver, pg_receivewal"):
+            wait_for(primary, names)
+            with pytest.raises(StoreFailed, match=r'WAL archiver.*"walreceiver"'):
+                await start(url)
 
 
 async def test_several_hosts_are_refused_while_the_replica_is_down(primary: Postgres, tmp_path: Path) -> None:
