@@ -22,7 +22,6 @@ VISITOR = {"lead_s": 0, "stay_s": 300, "walk_up_share": 0, "cancel_share": 1, "p
 SEARCH_US = 8_000
 """The cost of a search on the slow machine. All other costs keep their proportions in the shipped profile."""
 NIGHTLY_SEEDS = range(*map(int, os.environ.get("HEADROOM_SEEDS", "200:220").split(":")))
-TOO_CAUTIOUS = {212: "the node is only 53 % busy at the promised load, where it batches more gossip and commits"}
 SEEDS = [
     *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(len(BOTTLENECKS))),
     *(pytest.param(seed, marks=pytest.mark.nightly) for seed in NIGHTLY_SEEDS),
@@ -89,11 +88,7 @@ def failed_limits(report: dict) -> list[str]:
 
 
 @pytest.mark.parametrize("seed", SEEDS)
-def test_the_nodes_take_the_promised_load_and_not_far_more(
-    seed: int, tmp_path: Path, request: pytest.FixtureRequest
-) -> None:
-    if seed in TOO_CAUTIOUS:
-        request.applymarker(pytest.mark.xfail(reason=TOO_CAUTIOUS[seed], strict=True))
+def test_the_nodes_take_the_promised_load_and_not_far_more(seed: int, tmp_path: Path) -> None:
     drawn = Drawn.of(seed)
     rate = 0.5 if drawn.bottleneck == "broker" else 3
     quiet_s = 300 / rate
