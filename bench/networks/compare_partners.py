@@ -140,6 +140,7 @@ def _cpu_ms_per_bill(earlier_bills: int) -> float:
         with pair.serving() as servers:
             wait_until("a charge that warms the nodes up", pair.charge)
             time.sleep(_PAUSE_S)
+            pair.checked_bills()  # a node adds up its bills once after its start, and for each statement
             before_s = sum(server.cpu_s() for server in servers)
             for _ in range(_MEASURED_BILLS):
                 pair.charge()
