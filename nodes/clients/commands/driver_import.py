@@ -41,6 +41,8 @@ class _NodeData:
     contacts: dict[str, Any]
     """The contacts, by driver id."""
     card_holders: dict[str, str]
+    card_statuses: dict[str, str]
+    """The statuses of the cards that can't charge."""
     groups: dict[str, Any]
     """The groups, by name."""
 
@@ -74,10 +76,11 @@ async def import_drivers(
             context.warn(plain(str(problem)))
         context.warn("nothing was imported")
         raise typer.Exit(ExitCode.BAD_INPUT)
+    statuses = {card: status for node in nodes for card, status in node.card_statuses.items()}
     for node in nodes:
         additions = _compare(drivers, node)
         if not dry_run:
-            await _write(network, additions)
+            await _write(network, additions, statuses)
         _report(context, additions, dry_run=dry_run)
     if (invite or mail) and not dry_run:
         await _invite(context, drivers, known, url, mail=mail)
@@ -94,7 +97,7 @@ def _read(file: Path) -> DriverTable:
 
 
 async def _read_nodes(network: Network) -> list[_NodeData]:
-    """Return the data of all nodes. Raises if a node is missing, because that node may have other holders for the cards."""
+    """Return the data of all nodes. Raises if a node is missing, because that node may have a card's block or other holder."""
     from nodes.clients.company import visit_company
 
     async def read_node(node_id: str) -> _NodeData:
@@ -105,8 +108,10 @@ async def _read_nodes(network: Network) -> list[_NodeData]:
         groups = await by_key("/v1/groups", "name")
         contacts = await by_key("/v1/contacts", "driver_id")
         pages = network.pages("/v1/cards", node=node_id)
-        card_holders = {card["id_tag"]: card["driver_id"] async for page in pages for card in page["items"]}
-        return _NodeData(node_id, contacts, card_holders, groups)
+        cards = [card async for page in pages for card in page["items"]]
+        holders = {card["id_tag"]: card["driver_id"] for card in cards}
+        statuses = {card["id_tag"]: card["status"] for card in cards if card["status"] != "ACCEPTED"}
+        return _NodeData(node_id, contacts, holders, statuses, groups)
 
     return list((await visit_company(network, read_node)).complete().values())
 
@@ -140,8 +145,11 @@ def _compare(drivers: list[PlannedDriver], node: _NodeData) -> _Additions:
     return additions
 
 
-async def _write(network: Network, additions: _Additions) -> None:
-    """Write the additions to a node. Cards and groups are written conditionally, to keep concurrent changes."""
+async def _write(network: Network, additions: _Additions, card_statuses: dict[str, str]) -> None:
+    """Write the additions to a node. Cards and groups are written conditionally, to keep concurrent changes.
+
+    A card keeps its status at the other nodes, because a block's notice misses the nodes that its token wasn't for.
+    """
     from nodes.clients.driver_api import contact_path
 
     ask = network.client.ask
@@ -149,7 +157,8 @@ async def _write(network: Network, additions: _Additions) -> None:
     for name, contact in additions.contacts.items():  # first, so that a repeated import finds each driver by number
         await ask("PATCH", contact_path(name, node_id), body=contact)
     for card, name in additions.cards.items():
-        await ask("PUT", f"/v1/cards/{quote(card, safe='')}?node={node_id}&if_new=true", body={"driver_id": name})
+        new_card = {"driver_id": name, "status": card_statuses.get(card, "ACCEPTED")}
+        await ask("PUT", f"/v1/cards/{quote(card, safe='')}?node={node_id}&if_new=true", body=new_card)
     for name, members in additions.members.items():
         group = additions.groups.get(name, {"version": 0, "drivers": []})
         body = {"drivers": sorted(members.union(group["drivers"]))}

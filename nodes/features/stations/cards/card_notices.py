@@ -47,6 +47,8 @@ class CardNotices:
         self._gateway = gateway
         self._registry = gateway.registry
         self._blocks = blocks
+        self._only_added: set[str] = set()
+        """The cards that this process has only added. Their writer has seen no other copy, so every notice applies."""
         blocks.on_card_notice.add(self._follow)
 
     def needs_notice(self, card: Card, *, if_new: bool) -> bool:
@@ -61,6 +63,25 @@ class CardNotices:
         former = self._registry.cards.get(card.id_tag)
         is_reduced = former is not None and _takes_away(former, card)
         return latest is not None or card.status is not CardStatus.ACCEPTED or is_reduced
+
+    def to_save(self, card: Card, *, if_new: bool) -> Card:
+        """Return the card to save for a client's request.
+
+        A card that is only added gets the block or the expiry of its latest notice, and follows a notice that comes late.
+        """
+        if not if_new:
+            self._only_added.discard(card.id_tag)
+        if not if_new or card.id_tag in self._registry.cards:
+            return card
+        latest = self._blocks.latest(card_subject(card.id_tag))
+        if latest is not None and latest.card is None:
+            return card  # the card was deleted, and is registered anew
+        self._only_added.add(card.id_tag)
+        if latest is None or card.status is not CardStatus.ACCEPTED:
+            return card
+        assert latest.card is not None
+        is_same_driver = latest.card.driver == state_of(card).driver
+        return _as_announced(card, latest.card) if latest.is_blocked or is_same_driver else card
 
     def is_announced(self, card: Card) -> bool:
         """Whether a notice has brought this very change ahead of the client, which writes to all nodes at once."""
@@ -85,9 +106,11 @@ class CardNotices:
         self.just_deleted.pop(id_tag, None)
 
     def _older_copy(self, notice: DriverNotice) -> Card | None:
-        """Return this node's copy of a notice's card, unless a client has written the copy after the notice."""
+        """Return this node's copy of a notice's card, unless a client has changed the copy after the notice."""
         copy = self._registry.cards.get(self._id_tags.get(notice.subject, ""))
-        return copy if copy is not None and copy.created_ms <= notice.at_ms else None
+        if copy is None:
+            return None
+        return copy if copy.created_ms <= notice.at_ms or copy.id_tag in self._only_added else None
 
     @cached_property
     def _id_tags(self) -> dict[str, str]:

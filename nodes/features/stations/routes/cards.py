@@ -115,6 +115,7 @@ def cards_router(
 
         A block, another driver or an earlier expiry also reaches the card's copies at the other nodes that the operator's
         token is for, and so does every later change of that card. A node that is down follows before it serves again.
+        A card that is added with `if_new` gets such a block too.
         """
         card = Card(
             id_tag=canonical_tag(id_tag),
@@ -131,7 +132,7 @@ def cards_router(
             changes_nothing = known is not None and record_json(known) == record_json(card)
             if not (changes_nothing or card_notices.is_announced(card)):
                 check_version(if_version, operator.card_version(card.id_tag))
-            put = partial(operator.put_card, card, if_new=if_new)
+            put = partial(operator.put_card, card_notices.to_save(card, if_new=if_new), if_new=if_new)
             if card_notices.needs_notice(card, if_new=if_new):
                 return await with_notice(http, card.id_tag, card, put)
             return await put()

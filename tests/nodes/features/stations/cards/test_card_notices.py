@@ -117,3 +117,35 @@ async def test_the_limit_on_notices_stops_no_block(tmp_path, monkeypatch):
         assert await net.block("eva") == []
         await put(net, **BLOCKED)
         assert (await copy_at(net, "server2"))["status"] == "BLOCKED"
+
+
+@pytest.mark.parametrize(("change", "status"), [(BLOCKED, "BLOCKED"), ({"expires_ms": 5}, "EXPIRED")])
+async def test_a_card_that_is_only_added_gets_what_another_node_has_taken_from_it(tmp_path, change, status):
+    async with companies(tmp_path) as net:
+        await put(net)
+        await put(net, **change)
+        await put(net, "server2", "?if_new=true")
+        assert (await copy_at(net, "server2"))["status"] == status
+        await put(net)
+        assert (await copy_at(net, "server2"))["status"] == "ACCEPTED"
+
+
+async def test_a_late_block_reaches_a_card_that_was_only_added_meanwhile(tmp_path):
+    async with companies(tmp_path) as net:
+        await net.stop("server2")
+        await put(net, **BLOCKED)
+        await net.stop("server1")
+        await net.start("server2")
+        await put(net, "server2", "?if_new=true")
+        await net.start("server1")
+        await until(lambda: net.nodes["server2"].drivers.latest(card_subject(TAG)) is not None)
+        assert (await copy_at(net, "server2"))["status"] == "BLOCKED"
+
+
+async def test_a_deleted_card_can_be_added_again(tmp_path):
+    async with companies(tmp_path) as net:
+        await put(net, **BLOCKED)
+        assert (await net.operator().send("DELETE", PATH)).status == 200
+        for node_id in NODES:
+            await put(net, node_id, "?if_new=true", driver_id="rui")
+        assert [(await copy_at(net, node_id))["status"] for node_id in NODES] == ["ACCEPTED", "ACCEPTED"]

@@ -2,14 +2,22 @@
 
 import { allItems, call, query } from "../../core/api.js";
 import { contactPath } from "../../core/contacts.js";
-import { changeEverywhere } from "../../core/everywhere.js";
+import { changeEverywhere, everywhere } from "../../core/everywhere.js";
+import { missingError } from "../../core/problems.js";
 import { mailInvitation } from "./invite_dialog.js";
 
-/** Write the drivers of a preview to all nodes. Resolves and throws as `changeEverywhere` does. */
-export function writeDrivers(drivers) {
+/**
+ * Write the drivers of a preview to all nodes. Resolves and throws as `changeEverywhere` does. Writes nothing while a
+ * node's cards can't be read, because a card keeps the block that it has at any node.
+ */
+export async function writeDrivers(drivers) {
+  const { answers, missing } = await everywhere((node) => allItems("/v1/cards", { node }));
+  if (missing.length > 0) throw missingError(missing);
+  const unusable = answers.flat().filter((card) => card.status !== "ACCEPTED");
+  const statuses = new Map(unusable.map((card) => [card.id_tag, card.status]));
   return changeEverywhere(async (node) => {
     await addContacts(node, drivers); // first, so that a repeated import finds each driver by staff number
-    await addCards(node, drivers);
+    await addCards(node, drivers, statuses);
     await addMemberships(node, drivers);
   });
 }
@@ -24,14 +32,14 @@ async function addContacts(node, drivers) {
   }
 }
 
-async function addCards(node, drivers) {
+async function addCards(node, drivers, statuses) {
   const knownCards = await allItems("/v1/cards", { node });
   const holders = new Map(knownCards.map((card) => [card.id_tag, card.driver_id]));
   for (const { driver_id: driverId, cards } of drivers) {
     // The node refuses another driver's card, because of `if_new`. A blocked card of this driver stays blocked.
     for (const tag of cards.filter((card) => holders.get(card) !== driverId)) {
       const path = `/v1/cards/${encodeURIComponent(tag)}${query({ node, if_new: true })}`;
-      await call("PUT", path, { body: { driver_id: driverId } });
+      await call("PUT", path, { body: { driver_id: driverId, status: statuses.get(tag) } });
     }
   }
 }
