@@ -1,7 +1,8 @@
 """Comparing and listing names as people do."""
 
 import unicodedata
-from collections.abc import Iterable
+from collections.abc import Container, Iterable
+from contextvars import ContextVar
 
 _STROKED = str.maketrans({"ø": "o", "ł": "l", "đ": "d", "ħ": "h", "\N{LATIN SMALL LETTER DOTLESS I}": "i"})
 """Plain replacements for letters whose mark Unicode doesn't separate."""
@@ -9,6 +10,20 @@ _ACCENTS = dict.fromkeys(range(0x300, 0x370))
 """The combining accents to remove. The marks of Indic scripts and kana make other syllables, and so are kept."""
 _NAMED_MAX = 5
 """How many names a message lists."""
+
+
+stored_spellings: ContextVar[Container[str]] = ContextVar("stored_spellings", default=())
+"""The drivers' names that aren't normal, and that the node of the present request has from an earlier version."""
+
+
+def normal(name: str) -> str:
+    """Return a name without surrounding white space, in Unicode's composed form (NFC)."""
+    return unicodedata.normalize("NFC", name.strip())
+
+
+def driver_name(given: str) -> str:
+    """Return the driver that a request's name stands for: the normal name, unless the node has stored the given one."""
+    return given if given in stored_spellings.get() else normal(given)
 
 
 def folded(name: str) -> str:

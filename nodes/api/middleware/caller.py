@@ -13,6 +13,7 @@ from nodes.api.server.root_path import PREFIX_HEADER, is_path
 from nodes.cluster.peers.http_encoding import BEHALF_HEADER, EPOCH_HEADER, FORWARDED_HEADER, MET_HEADER
 from nodes.errors import DriverBlocked, Forbidden, Unauthenticated
 from nodes.requests.principal import GUEST, Caller, Principal, Role
+from nodes.util.names import normal
 
 FORWARDED_HOST = b"x-forwarded-host"
 """Header with the host that a proxy was asked for. CORS forbids another site's page to set this header."""
@@ -192,7 +193,7 @@ def driver_of(http: HttpRequest, named: str | None) -> str | None:
     identity: CallerIdentity | None = http.scope.get(SCOPE_KEY)
     if identity is None or identity.principal.role is not Role.DRIVER:
         return named
-    if named is not None and named != identity.principal.sub:
+    if named is not None and normal(named) != normal(identity.principal.sub):
         raise Forbidden(f"driver_id: expected {identity.principal.sub}, the token's driver")
     return identity.principal.sub
 

@@ -8,7 +8,7 @@ import typer
 from nodes.clients.commands.command import CommandContext
 from nodes.clients.errors import BadInput, ClientError, MissingNode
 from nodes.clients.output import plain
-from nodes.util.names import folded
+from nodes.util.names import folded, normal
 
 if TYPE_CHECKING:
     from nodes.clients.driver_api import Driver
@@ -41,8 +41,8 @@ async def check_names(context: CommandContext, typed: Sequence[str], *, is_new: 
 
 
 def _chosen(typed: str, similar: Sequence[str], *, is_new: bool) -> str:
-    """Return a name without the spaces around it, unless a stored driver has exactly these spaces."""
-    name = typed if typed in similar else typed.strip()
+    """Return the normal name, unless a stored driver has exactly the typed spelling."""
+    name = typed if typed in similar else normal(typed)
     if similar and not is_new and name not in similar:
         raise BadInput("bad.similar_name", typed=plain(name), known=plain(", ".join(similar)))
     return name

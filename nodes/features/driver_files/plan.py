@@ -2,10 +2,11 @@
 
 from collections import defaultdict
 from collections.abc import Iterable
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from nodes.features.driver_files.table import NAME_CHARS_MAX, DriverRow, DriverTable
 from nodes.util.documents.tables import simplified
+from nodes.util.names import normal
 
 
 class KnownDrivers:
@@ -59,7 +60,8 @@ def plan_import(table: DriverTable, known: KnownDrivers, *, allows_similar_names
     """
     people: dict[tuple[str, str], list[DriverRow]] = defaultdict(list)
     numbers_by_name: dict[str, set[str]] = defaultdict(set)
-    for row in table.rows:
+    for typed in table.rows:
+        row = typed if typed.name in known.names else replace(typed, name=normal(typed.name))  # as a node reads it
         if row.staff_number:
             people[_number_key(row.staff_number), ""].append(row)
             numbers_by_name[simplified(row.name)].add(_number_key(row.staff_number))

@@ -15,7 +15,7 @@ from nodes.domain.stations.station import CardStatus
 from nodes.ports import Start
 from nodes.store.models import BillRow, CardRow, ContactRow, DriverNoticeRow, InvitationRow, ReservationRow, SessionRow
 from nodes.store.queries import records
-from nodes.util.names import folded
+from nodes.util.names import folded, normal
 
 
 class Loaded(NamedTuple):
@@ -23,6 +23,8 @@ class Loaded(NamedTuple):
 
     invitations: dict[str, Invitation]
     notices: list[DriverNotice]
+    stored_spellings: set[str]
+    """The drivers' names that earlier versions have stored, and that aren't normal."""
 
 
 def load(start: Start) -> Loaded:
@@ -35,6 +37,7 @@ def load(start: Start) -> Loaded:
     return Loaded(
         {invitation.id: invitation for invitation in invitations if not invitation.is_over(now_ms)},
         list(map(_with_cards, records(connection, DriverNotice, select(DriverNoticeRow).where(is_needed)))),
+        {name for name in _all_names(connection, ()) if name != normal(name)},
     )
 
 
@@ -68,10 +71,14 @@ def known_names(connection: Connection, others: Collection[str]) -> set[str]:
 
 def sorted_names(connection: Connection, others: Collection[str]) -> list[tuple[str, str]]:
     """Return ``others`` and every name that ``look_up`` can find, as sorted pairs of the folded name and the name."""
+    return sorted((folded(name), name) for name in _all_names(connection, others))
+
+
+def _all_names(connection: Connection, others: Collection[str]) -> set[str]:
     names = known_names(connection, others)
     for column in (CardRow.driver_id, DriverNoticeRow.driver_id, InvitationRow.holder):
         names.update(filter(None, connection.scalars(select(column))))
-    return sorted((folded(name), name) for name in names)
+    return names
 
 
 class Stored(NamedTuple):

@@ -35,6 +35,7 @@ def test_an_import_only_adds_at_all_nodes_and_can_be_repeated(nodes, driver, tab
     assert "0012E100" not in cards(nodes[0])
     assert [line["cards"] for line in driver.lines("import", file)] == [2, 1]
     assert cards(nodes[1]).items() >= {"0012E100": ("eva", "ACCEPTED"), "LOST": ("eva", "BLOCKED")}.items()
+    assert cards(nodes[0])["LOST"] == ("eva", "BLOCKED")
     assert [get(node, "/v1/groups/staff")["drivers"] for node in nodes] == [["a/b", "eva"], ["a/b", "eva", "old"]]
     assert [line["email"] for line in driver.lines("contact", "a/b")] == ["ab@works.example"] * 2
     driver.run("block", "eva")
@@ -77,3 +78,10 @@ def test_namesakes_stay_apart_when_one_of_them_is_imported_again(nodes, driver, 
     holders = [cards(nodes[1])[card][0] for card in ("T1", "T2", "T3")]
     assert holders == ["Timo Brandt (1041)", "Timo Brandt (1187)", "Timo Brandt (1187)"]
     assert "staff number: 1041" in driver.run("contact", "Timo Brandt (1041)").stdout
+
+
+def test_a_table_with_combining_accents_can_be_imported_again(nodes, driver, table):
+    file = table("Noe\N{COMBINING ACUTE ACCENT},,NOE1,")
+    driver.run("import", file)
+    assert [line["cards"] for line in driver.lines("import", file)] == [0, 0]
+    assert cards(nodes[1])["NOE1"] == ("Noé", "ACCEPTED")

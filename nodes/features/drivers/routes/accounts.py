@@ -14,14 +14,14 @@ from nodes.api.middleware.caller import asked_hosts, asked_prefix, caller_of, ch
 from nodes.api.operations import EVERYBODY, NODES, OPERATORS, Operations
 from nodes.api.parameters import AskedNode
 from nodes.api.request_handler import RequestHandler, ok, read_headers
-from nodes.api.schemas.fields import DriverId, NodeId
+from nodes.api.schemas.fields import ExactDriverId, NodeId
 from nodes.auth.grants import Authority
 from nodes.cluster.fan_out import Question, api_get
 from nodes.core.core import Core
 from nodes.domain.drivers import DriverQuery, Invitation
 from nodes.domain.ids import is_node_id
 from nodes.domain.json_object import Json
-from nodes.errors import InvitationInvalid
+from nodes.errors import InvitationInvalid, PeerUnreachable
 from nodes.features.drivers.blocks import NOTICES_PATH, Blocks, device_subject, driver_subject
 from nodes.features.drivers.invitations import Invitations
 from nodes.features.drivers.notices import NoticePage, Notices
@@ -44,7 +44,7 @@ from nodes.requests.request import Request
 from nodes.responses.problem_types import PROBLEM_TYPES
 from nodes.responses.problems import problem
 from nodes.responses.response import Response
-from nodes.util.names import folded
+from nodes.util.names import driver_name, folded
 
 _DevicePath = Annotated[
     str,
@@ -79,13 +79,14 @@ def _add_list_and_inviting(api: Operations, handler: RequestHandler, blocks: Blo
             str | None, Query(max_length=100, description="only drivers whose name contains this text")
         ] = None,
         like: Annotated[
-            DriverId | None, Query(description="only drivers whose name equals this text, apart from case and accents")
+            ExactDriverId | None,
+            Query(description="only drivers whose name equals this text, apart from case and accents"),
         ] = None,
         asked: Annotated[
             NodeId | None,
             Query(alias="node", description="only this node's drivers; default: the drivers of all nodes"),
         ] = None,
-        cursor: Annotated[DriverId | None, Query(description="`next_cursor` of the previous page")] = None,
+        cursor: Annotated[ExactDriverId | None, Query(description="`next_cursor` of the previous page")] = None,
         limit: Annotated[int, Query(ge=1, le=limits.page_size_max)] = limits.page_size,
     ) -> HttpResponse:
         """Returns a page of drivers, sorted by name.
@@ -242,8 +243,9 @@ def _add_blocking(
         """
 
         async def respond() -> Response:
-            notice = notices.write(driver_subject(body.driver_id), authority_of(handler, http), is_blocked=body.blocked)
-            return ok({"pending": await blocks.deliver(replace(notice, driver_id=body.driver_id))})
+            name = await name_in_network(node, body.driver_id, caller_of(http))
+            notice = notices.write(driver_subject(name), authority_of(handler, http), is_blocked=body.blocked)
+            return ok({"pending": await blocks.deliver(replace(notice, driver_id=name))})
 
         return await handler.respond_at(http, asked or handler.callers_node(http), respond, body.model_dump())
 
@@ -362,6 +364,21 @@ async def drivers_of_other_nodes(node: Core, query: DriverQuery, caller: Caller 
         return {"items": [], "next_cursor": None}
 
     return await all_drivers(node, no_drivers, query, caller)
+
+
+async def name_in_network(node: Core, given: str, caller: Caller | None) -> str:
+    """Return the driver that a name stands for: the normal name, unless any node has stored the given spelling.
+
+    Raises ``PeerUnreachable`` if a node that may have stored the spelling doesn't respond.
+    """
+    if (name := driver_name(given)) == given:
+        return given
+    page = await drivers_of_other_nodes(node, DriverQuery(_SIMILAR_MAX, like=given), caller)
+    if any(driver["id"] == given for driver in page["items"]):
+        return given
+    if page["missing"]:
+        raise PeerUnreachable(page["missing"][0]["node"], f"it may have a driver who is spelt {given!r}, not {name!r}")
+    return name
 
 
 async def all_drivers(
