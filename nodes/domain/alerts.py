@@ -37,7 +37,7 @@ class AlertKind(StrEnum):
     DOUBTFUL_BILL = "doubtful_bill"
     """A bill is in doubt. The subject is a session, a bill or a station. `fault` says what is wrong."""
     STOP_MISSING = "stop_missing"
-    """A station hasn't reported a stop. The subject is a session, or a station that has many such sessions."""
+    """A station hasn't carried out or reported a stop. The subject is a session, or a station that has many such sessions."""
     SITE_PROBLEM = "site_problem"
     """A point of a site doesn't charge, or its limit can't be set or verified.
 

@@ -69,6 +69,8 @@ OF_LINK = (ChargeState.ONLINE, ChargeState.OFFLINE)
 OF_BAY = (ChargeState.CLEARED, ChargeState.AWAITED, ChargeState.PARKED)
 OF_CLOCK = (ChargeState.TIMED, ChargeState.SKIPPED, ChargeState.CONFIRMED)
 """The ``OF_…`` tuples are tracks: groups of mutually exclusive states. A session begins in the first of each."""
+ENDED_BY_NODE = ("driver", "window-over", "fault", "point-retired")
+"""The reasons of a session's end after which the node tells the station to stop."""
 _OF_USAGE = Layout(is_public=False, is_nullable=True, since=9)
 
 
@@ -198,7 +200,7 @@ class Session:
         """Whether the session has ended at the point, but the station hasn't confirmed the stop, so energy may
         still flow.
         """
-        return self.is_open and self.reason in ("driver", "window-over", "fault", "point-retired")
+        return self.is_open and self.reason in ENDED_BY_NODE
 
     @property
     def has_closing_reading(self) -> bool:

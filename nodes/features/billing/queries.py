@@ -19,15 +19,17 @@ from sqlalchemy import (
 )
 from sqlmodel import col, func, tuple_
 
+from nodes.domain.alerts import AlertKind
 from nodes.domain.billing.bill import Bill, BillKind, BillQuery, BillTotals, DueBill
 from nodes.domain.billing.charges import RUNNING_MS, Charge, ChargeQuery, ChargeStatus, ChargeTotals, charge_of
 from nodes.domain.billing.clock_steps import ClockStep
 from nodes.domain.billing.figures import Figures, Revenue
-from nodes.domain.session import SessionStatus
+from nodes.domain.session import ENDED_BY_NODE, SessionStatus
 from nodes.ports import Start
 from nodes.store.models import (
     NOT_COMPLETED,
     OF_SETTINGS,
+    AlertRow,
     BillRow,
     ClockStepRow,
     ContactRow,
@@ -225,6 +227,12 @@ def _recent(connection: Connection, query: ChargeQuery) -> Subquery:
     ids = union_all(running_or_invalid, waiting_for_bill)
     is_running = _SESSION.status == SessionStatus.ACTIVE.value
     is_invalid = _SESSION.status == SessionStatus.INVALID.value
+    alert = AlertRow.__table__.c
+    alerted = select(alert.subject).where(alert.kind == AlertKind.STOP_MISSING.value, alert.closed_ms.is_(None))
+    is_stop_pending = (
+        _SESSION.station_id.is_not(None) & _SESSION.stop_reason.is_(None) & _SESSION.reason.in_(ENDED_BY_NODE)
+    )
+    is_stop_refused = is_stop_pending & _SESSION.id.in_(alerted)
     status = case(
         (is_running, ChargeStatus.RUNNING.value),
         (is_invalid, ChargeStatus.INVALID.value),
@@ -235,7 +243,7 @@ def _recent(connection: Connection, query: ChargeQuery) -> Subquery:
         case((is_invalid, 0), else_=_SESSION.cost_minor).label("cost_minor"),
         status.label("status"),
         case((is_running, _SESSION.started_ms + RUNNING_MS), else_=_SESSION.ended_ms).label("at_ms"),
-    ).where(_SESSION.id.in_(ids), *([is_running] if query.is_running else []))
+    ).where(_SESSION.id.in_(ids), *([is_running | is_stop_refused] if query.is_running else []))
     found = sessions.limit(_ALL_ROWS).subquery()
     conditions = _charge_conditions(found.c, func.coalesce(found.c.ended_ms, query.now_ms), query)
     if (part := query.bills.driver_contains) is not None:

@@ -257,7 +257,9 @@ class DraftAnswer(ResponseModel):
 class ChargesParameters(Filters):
     """Filters of a list of charges."""
 
-    running: bool = Field(default=False, description="only running charges")
+    running: bool = Field(
+        default=False, description="only running charges, including those whose station has refused the stop"
+    )
     cursor: str | None = Field(default=None, pattern=_CHARGE_CURSOR)
 
 

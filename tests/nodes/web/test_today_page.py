@@ -1,5 +1,6 @@
 """The operator's page Today."""
 
+import json
 import re
 from collections.abc import Iterator
 from datetime import UTC, datetime, timedelta
@@ -169,3 +170,29 @@ def test_a_new_network_shows_no_map_on_a_phone_until_a_point_has_a_position(url:
     page.wait_for_selector(".map", state="hidden")
     assert ask(f"{url}/v1/points/server1.a", "PATCH", {"location": {"lat": -12.97, "lon": -38.51}}).status == 200
     page.locator(".marks > g").first.wait_for()
+
+
+def test_a_refused_stop_is_not_called_an_end(url: str, user: BrowserUser) -> None:
+    point = {"id": "a", "name": "A", "max_power_w": 22_000, "price_per_kwh_minor": 150, "currency": "BRL"}
+    ask(f"{url}/v1/points", "POST", point | {"connector": "IEC_62196_T2"})
+    ask(f"{url}/v1/stations/CP1", "PUT", {"connectors": {"1": "server1.a"}})
+    ask(f"{url}/v1/cards/TAG1", "PUT", {"driver_id": "Ana"})
+    page = user.open(url, "/ui/#/operator")
+    with connect(f"{url.replace('http', 'ws')}/ocpp/CP1", subprotocols=["ocpp1.6"]) as connection:
+        call(connection, "BootNotification", chargePointVendor="Faisca", chargePointModel="F-22")
+        began = datetime.now(UTC).isoformat()
+        started = call(connection, "StartTransaction", connectorId=1, idTag="TAG1", meterStart=0, timestamp=began)
+        page.get_by_role("button", name="Stop the charge of Ana at A").click()
+        page.get_by_role("dialog").get_by_role("button", name="Stop the charge").click()
+        action = None
+        while action != "RemoteStopTransaction":
+            _, call_id, action, _ = json.loads(connection.recv(timeout=30))
+            connection.send(json.dumps([3, call_id, {} if action == "GetConfiguration" else {"status": "Rejected"}]))
+        page.get_by_text("Station CP1 has not confirmed the stop. Energy may still flow at A").wait_for()
+        page.get_by_role("row", name="Stop not confirmed").wait_for()
+        alert = page.get_by_role("link", name="Station CP1 hasn't reported the end of a charge")
+        alert.wait_for()
+        ended = datetime.now(UTC).isoformat()
+        call(connection, "StopTransaction", transactionId=started["transactionId"], meterStop=10, timestamp=ended)
+    page.get_by_text("Nobody is charging at the moment.").wait_for()
+    alert.wait_for(state="detached")

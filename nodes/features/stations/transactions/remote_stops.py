@@ -11,6 +11,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, replace
 from functools import partial
 
+from nodes.domain.alerts import AlertKind
 from nodes.domain.point import Point
 from nodes.domain.session import Session
 from nodes.features.stations.actor import StationActor
@@ -85,6 +86,10 @@ class RemoteStops:
                 self.on_answered(session.id, status)
             if status not in ACCEPTING or stop.was_accepted:
                 actor.warnings.warn(f"{_may_flow(session)}: {_failure(status)}. The stop is repeated")
+                alert = (
+                    f"{_may_flow(session)}, because the station hasn't carried out the stop. Stop the charge on site"
+                )
+                actor.warnings.alert(alert, session.id, AlertKind.STOP_MISSING)
             stop.was_accepted |= status in ACCEPTING
             self._calls.later(_SWITCH_OFF_S, partial(self._pause, actor, connector, stop, status))
 

@@ -6,7 +6,11 @@ from pathlib import Path
 
 import pytest
 
+from nodes.domain.billing.bill import BillQuery
+from nodes.domain.billing.charges import ChargeQuery
+from nodes.domain.commands import Stop
 from nodes.domain.stations.readings import Reading
+from nodes.features.billing.queries import list_charges
 from nodes.features.stations.transactions.doubts import PowerTotal
 from tests.nodes.features.alerts.alerting import alerts
 from tests.nodes.features.billing.charges import bills, correct
@@ -160,5 +164,30 @@ def test_a_session_is_suspended_while_its_station_says_so(tmp_path: Path, versio
         for state in ("SuspendedEVSE", "Charging", "SuspendedEV"):
             await (box.shows(state) if box.is_16 else box.tells(state, 5_000))
             assert states.is_suspended(session) == (state != "Charging")
+
+    play(tmp_path, story)
+
+
+@pytest.mark.parametrize("version", VERSIONS)
+@pytest.mark.parametrize("reply", ["Rejected", "error", None, "Accepted"])
+def test_a_charge_that_does_not_stop_is_running_and_has_an_alert(tmp_path: Path, version, reply: str | None) -> None:
+    async def running(place: VirtualSite) -> list[str]:
+        query = ChargeQuery(BillQuery(limit=10), place.node.clock.now_ms(), is_running=True)
+        charges, _ = await place.node.store.read(list_charges, query)
+        return [charge.id for charge in charges]
+
+    async def story(place: VirtualSite) -> None:
+        box, session_id = await charging(place, version)
+        box.replies[box.stop_action] = reply
+        await place.ask(Stop(session_id))
+        for minute in range(1, 121):
+            await asyncio.sleep(60)
+            await box.meter(5_000 + 100 * minute)
+        assert [alert["subject"] for alert in await alerts(place, "stop_missing")] == [session_id]
+        assert await running(place) == [session_id]
+        await box.end(17_050)
+        await asyncio.sleep(1)
+        assert await alerts(place, "stop_missing") == []
+        assert await running(place) == []
 
     play(tmp_path, story)

@@ -192,10 +192,12 @@ function runningSection(onStopped) {
       "span",
       { class: "today-actions" },
       isOffline && tag(t("today.offline"), "warn"),
-      stopButton(charge.session_id, {
-        label: t("stop.of", { driver: charge.driver_id, point: nameOf(charge) }),
-        onStopped: remove,
-      }),
+      charge.ended_ms === null
+        ? stopButton(charge.session_id, {
+            label: t("stop.of", { driver: charge.driver_id, point: nameOf(charge) }),
+            onStopped: remove,
+          })
+        : tag(t("charge.stop_pending"), "bad"),
     );
   }
 

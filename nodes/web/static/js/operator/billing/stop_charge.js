@@ -10,11 +10,14 @@ import { nameOfPoint, refreshPoint } from "../../core/point_store.js";
 import { toastError } from "../../core/problems.js";
 import { toast } from "../../core/toast.js";
 
+const CONFIRM_READS = 10;
+const CONFIRM_PAUSE_MS = 500;
+
 /** Ask, saying what a stop does at this point, and then stop the charge. Resolves to whether it is over. */
 export async function stopCharge(sessionId) {
   const path = `/v1/sessions/${sessionId}`;
   try {
-    const session = await get(path);
+    let session = await get(path);
     const values = {
       driver: session.driver_id,
       point: nameOfPoint(session.point_id),
@@ -26,15 +29,35 @@ export async function stopCharge(sessionId) {
       const effect = h("p", { class: link === "offline" ? "note bad" : "soft" }, t(`stop.${link}`, values));
       const fee = link === "online" && (await hasIdleFee(session)) && softText(t("stop.idle_fee"));
       if (!(await confirm(t("stop.ask", values), t("stop.button"), t("stop.no"), stack(effect, fee)))) return false;
-      await call("POST", `${path}/stop?by=operator`, { body: {} });
-      toast(t(link === "offline" ? "stop.done_offline" : "stop.done", values));
-    } else toast(t("stop.over", values));
+      session = (await call("POST", `${path}/stop?by=operator`, { body: {} })).data;
+      if (link === "offline") toast(t("stop.done_offline", values));
+      else {
+        session = await afterConfirmation(session);
+        tellEnd(session, "stop.done", values);
+      }
+    } else tellEnd(session, "stop.over", values);
     refreshPoint(session.point_id).catch(() => {}); // events bring it, too
-    return true;
+    return !session.stop_pending;
   } catch (error) {
     toastError(error);
     return false;
   }
+}
+
+/** Resolve to a stopped session as soon as its station has confirmed the stop, or else after a few seconds. */
+async function afterConfirmation(stopped) {
+  let session = stopped;
+  for (let reads = 0; session.stop_pending && reads < CONFIRM_READS; reads++) {
+    await new Promise((resolve) => setTimeout(resolve, CONFIRM_PAUSE_MS));
+    session = await get(`/v1/sessions/${session.id}`).catch(() => session);
+  }
+  return session;
+}
+
+/** Show the text `key`, unless energy may still flow. */
+function tellEnd(session, key, values) {
+  if (session.stop_pending) toast(t("stop.unconfirmed", values), "bad");
+  else toast(t(key, values));
 }
 
 /** Return `online`, `offline` or `no_station`. A point's state says "offline" only after some seconds, so ask its node. */
