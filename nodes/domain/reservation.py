@@ -62,7 +62,7 @@ class Reservation:
     reason: str | None = None
     """Why the reservation ended: ``driver``, ``no-show``, ``window-over``, ``fault``, ``point-unavailable``,
     ``trip-aborted``, ``stop-replaced``, ``point-retired``, ``declined``, ``not-taken``, ``charged-nearby``,
-    ``operator``, ``relocated``, ``over-limit``.
+    ``operator``, ``relocated``, ``over-limit``, ``coordinator-removed``.
     """
     created_ms: Millis
     epoch: Counter

@@ -3,7 +3,7 @@
 The coordinator's row is the decision: the reservations in it if the trip was confirmed, else none. Every stop on every
 node and every response is compared with it.
 
-Only the decision ends a prepared stop (``unilateral-end``).
+Only the decision ends a prepared stop (``unilateral-end``), unless the stop's window is over or its coordinator removed.
 """
 
 from collections import defaultdict
@@ -109,7 +109,10 @@ def _check_trip(audit_input: AuditInput, trip_id: str, stops: list[ReservationRo
     else:
         decision = "the trip was confirmed without it" if trip.status in CONFIRMED else f"the trip is {trip.status}"
     for row in stops:
-        if row.status in _STOOD and row.id not in named:
+        if row.status == "REJECTED" and row.reason == "window-over":
+            if _has_ended_early(audit_input, row):
+                violated("unilateral-end", row.point_id, f"stop {row.id} was given up before the end of its window")
+        elif row.status in _STOOD and row.id not in named:
             violated("half-a-trip", row.point_id, f"stop {row.id} of {trip_id} is {row.status}, but {decision}")
         elif row.status == "REJECTED" and row.id in named:
             violated("half-a-trip", row.point_id, f"stop {row.id} was rejected, but {trip_id} was confirmed with it")
@@ -123,6 +126,14 @@ def _check_trip(audit_input: AuditInput, trip_id: str, stops: list[ReservationRo
         if name not in by_id:
             point = name.rpartition(".")[0]
             violated("stop-lost", point, f"{trip_id} was confirmed with stop {name}, which its node's database lacks")
+
+
+def _has_ended_early(audit_input: AuditInput, stop: ReservationRow) -> bool:
+    """Whether the journal shows that a stop was released before the end of the window that was prepared."""
+    events = {event.type: event for event in audit_input.events_about(stop.point_id, stop.id)}
+    prepared = events.get("reservation.prepared")
+    released = events.get("reservation.released")
+    return prepared is not None and released is not None and released.at_ms < prepared.data["end_ms"]
 
 
 def _named(trip: TripRow | None) -> list[str]:

@@ -1,6 +1,6 @@
 """Rules for a trip's stop on one point: prepare, then commit or abort as the coordinator decides.
 
-A prepared stop is changed by nothing else: two-phase commit with presumed abort (Mohan, Lindsay and Obermarck,
+Only its owner's giving up ends a prepared stop otherwise. This is two-phase commit with presumed abort (Mohan, Lindsay and Obermarck,
 *Transaction Management in the R* Distributed Database Management System*, 1986).
 """
 
@@ -18,6 +18,10 @@ TRIP_ABORTED = "trip-aborted"
 """Release reason: the trip was aborted. An owner that is in doubt about another stop of the trip may rely on this."""
 STOP_REPLACED = "stop-replaced"
 """Release reason: the trip uses another point for this stop. It says nothing about the trip's decision."""
+COORDINATOR_REMOVED = "coordinator-removed"
+"""Release reason: an operator has removed the coordinator, so no decision will come."""
+WINDOW_OVER = "window-over"
+"""Release reason: the window has passed without a decision, and is of no use to the trip."""
 
 
 def decide_stop(point: Point, command: PrepareStop | CommitStop | AbortStop, now_ms: int) -> Sequence[Event] | Refusal:
@@ -74,6 +78,6 @@ def abort(point: Point, command: AbortStop, now_ms: int) -> Sequence[Event] | Re
     reservation_id = point.in_doubt.get((command.trip_id, command.stop))
     if reservation_id is None:
         return UnknownReservation(f"stop {command.stop} of {command.trip_id}")
-    reason = STOP_REPLACED if command.is_replaced else TRIP_ABORTED
+    reason = command.without_decision or (STOP_REPLACED if command.is_replaced else TRIP_ABORTED)
     released_ms = min(now_ms, point.reservations[reservation_id].end_ms)  # what lies behind its end may be another's
     return [ReservationReleased(reservation_id, ReservationStatus.REJECTED, released_ms, reason)]

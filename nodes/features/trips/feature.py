@@ -38,10 +38,19 @@ class TripsFeature(Trips, Feature):
         locate = partial(locate_stops, cells.search, core.config.limits.trip_candidates_max)
         self._supervisor = core.supervisor
         ask = core.dispatcher.ask
+        membership = core.membership
         super().__init__(
-            core.actor, core.store, core.clock, core.point_index, ask, core.membership.is_foreign, locate, core.roaming
+            core.actor,
+            core.store,
+            core.clock,
+            core.point_index,
+            ask,
+            membership.is_foreign,
+            membership.is_removed,
+            locate,
+            core.roaming,
         )
-        route_trips(core.dispatcher, self, core.actor, core.membership)
+        route_trips(core.dispatcher, self, core.actor, membership)
         core.events.durable.add(self.in_doubt.on_durable)
 
     def routers(self, handler: RequestHandler) -> Iterable[APIRouter]:

@@ -2,7 +2,8 @@
 
 The stop's owner asks the coordinator and, if the coordinator is unreachable, the owners of the trip's other stops (the
 cooperative termination protocol of Bernstein, Hadzilacos and Goodman, *Concurrency Control and Recovery in Database
-Systems*, ch. 7.4). An owner never decides alone.
+Systems*, ch. 7.4). An owner never decides for the trip. It gives a stop up only when the stop's window is over, or an
+operator has removed the coordinator.
 """
 
 import asyncio
@@ -14,14 +15,15 @@ from nodes.domain.commands import AbortStop, CommitStop
 from nodes.domain.events import ReservationConfirmed, ReservationPrepared, ReservationReleased
 from nodes.domain.ids import owner_of, point_of
 from nodes.domain.reservation import Reservation, ReservationStatus
-from nodes.domain.trips.stop_rules import TRIP_ABORTED
+from nodes.domain.trips.stop_rules import COORDINATOR_REMOVED, TRIP_ABORTED, WINDOW_OVER
 from nodes.domain.trips.trip import Known, TripStatus
 from nodes.features.trips import queries
 from nodes.features.trips.replies import Decision, StopStatus, read_reply
-from nodes.ports import Clock, JournalEvent, Store
+from nodes.ports import JournalEvent, Store
 from nodes.requests.actions import ReadDecision, ReadStop
 from nodes.requests.request import Ask, Request
 from nodes.util.backoff import backoff
+from nodes.util.trusted_clock import TrustedClock
 
 _RESPONSE_MS = 2_000
 """Time limit of one request: other stops in doubt wait meanwhile."""
@@ -34,16 +36,18 @@ class InDoubtStops:
         self,
         node_actor: NodeActor,
         store: Store,
-        clock: Clock,
+        clock: TrustedClock,
         ask: Ask,
-        is_foreign: Callable[[str], bool] = lambda _node_id: False,
+        is_foreign: Callable[[str], bool],
+        is_removed: Callable[[str], bool],
     ) -> None:
         """``ask`` sends a request to its target node, which may be this node.
 
         ``is_foreign`` tells whether a node is another company's. Such a node isn't asked about this company's trips, and
-        its own trips don't delay this company's trips.
+        its own trips don't delay this company's trips. ``is_removed`` tells whether an operator has removed a node.
         """
         self._is_foreign = is_foreign
+        self._is_removed = is_removed
         self._node_actor = node_actor
         self._store = store
         self._clock = clock
@@ -121,9 +125,18 @@ class InDoubtStops:
         longest_ms = self._limits.trip_retry_ms[1]
         pause_ms = backoff(first_ms, longest_ms, tried) * (1 + crc32(reservation_id.encode()) % 256 / 1024)
         self._due[reservation_id] = (self._clock.monotonic_s() + pause_ms / 1000, tried + 1)
-        command = await self._decision(stop)
+        command = await self._decision(stop) or self._giving_up(stop)
         if command is not None:
             await self._ask(Request(stop.point_id, command, timeout_ms=_RESPONSE_MS))
+
+    def _giving_up(self, stop: Reservation) -> AbortStop | None:
+        """Return the command that ends a stop without a decision; None while a decision may come and be of use."""
+        assert stop.trip_id is not None and stop.trip_stop is not None
+        if self._is_removed(owner_of(stop.trip_id)):
+            return AbortStop(stop.trip_id, stop.trip_stop, without_decision=COORDINATOR_REMOVED)
+        if self._clock.now_ms() >= stop.end_ms and not self._clock.is_in_doubt():
+            return AbortStop(stop.trip_id, stop.trip_stop, without_decision=WINDOW_OVER)
+        return None
 
     def _stop(self, reservation_id: str) -> Reservation | None:
         actor = self._node_actor.actors.get(point_of(reservation_id))

@@ -33,19 +33,20 @@ class Trips:
         clock: TrustedClock,
         point_index: PointIndex,
         ask: Ask,
-        is_foreign: Callable[[str], bool] = lambda _node_id: False,
+        is_foreign: Callable[[str], bool],
+        is_removed: Callable[[str], bool],
         locate: Locate | None = None,
         roaming: ExtensionPoint[Roaming] | None = None,
     ) -> None:
         """``ask`` sends a request to its target node, which may be this node.
 
-        ``is_foreign``: see ``InDoubtStops``. ``locate`` and ``roaming``: see ``Coordinator``.
+        ``is_foreign`` and ``is_removed``: see ``InDoubtStops``. ``locate`` and ``roaming``: see ``Coordinator``.
         """
         limit = node_actor.config.limits.trip_candidates_max
         self.coordinator = Coordinator(
             node_actor, store, clock, ask, partial(candidates, point_index, limit=limit), locate, roaming
         )
-        self.in_doubt = InDoubtStops(node_actor, store, clock, ask, is_foreign)
+        self.in_doubt = InDoubtStops(node_actor, store, clock, ask, is_foreign, is_removed)
         self._node_actor = node_actor
         self._clock = clock
 

@@ -211,3 +211,17 @@ def test_a_key_that_made_two_trips_is_found(tmp_path: Path):
     run.add_trip("server2.trip.t1-1", KEY, at(106), "CONFIRMED", [other])
     run.confirm_stop(other, at(106))
     expect(run, tmp_path, "P4", "two-effects")
+
+
+@pytest.mark.parametrize(("ended_s", "checks"), [(219, ["unilateral-end"]), (220, [])])
+def test_a_stop_may_be_given_up_only_after_its_window(tmp_path: Path, ended_s: int, checks: list[str]):
+    """The trip was confirmed, but the first stop's owner has never learnt of it."""
+    run = scripted_run().copy().run
+    first, second = stops(run)
+    run.add_trip(TRIP, KEY, at(106), "CONFIRMED", [first, second])
+    run.confirm_stop(second, at(106))
+    ended = {"status": "REJECTED", "released_ms": at(ended_s), "reason": "window-over"}
+    epoch, seq = run.add_event(A, "reservation.released", at(ended_s), reservation_id=first["id"], **ended)
+    first |= ended | {"epoch": epoch, "seq": seq}
+    violations = run.audit_in(tmp_path).promises["P3"].violations
+    assert [violation.check for violation in violations] == checks

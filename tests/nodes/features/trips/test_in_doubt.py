@@ -206,3 +206,35 @@ async def test_a_coordinator_that_stops_announces_an_outcome_and_the_next_life_h
     await world.eventually(lambda: world.statuses() == [])
     again = await world.plan(*stops)
     assert (again.status, kind(again)) == (409, "trip-aborted")
+
+
+async def stop_of_a_lost_coordinator(world: TripWorld) -> Reservation:
+    """Prepare a stop at server1 for server2, which is down."""
+    await world.hosts[1].stop()
+    point = world.points()[0]
+    prepare = PrepareStop(TRIP, 0, "ana", world.hour_ms, world.hour_ms + HOUR_MS)
+    stop = body(await world.ask(Request(point, prepare, "k"), 0))
+    return world.point(point).reservations[stop["id"]]
+
+
+@played()
+async def test_an_undecided_stop_lasts_until_the_end_of_its_window(world: TripWorld) -> None:
+    """A coordinator that is only away may have confirmed the trip."""
+    stop = await stop_of_a_lost_coordinator(world)
+    await asyncio.sleep((stop.end_ms - world.hosts[0].clock.now_ms()) / 1000 - 1)
+    assert stop.status is ReservationStatus.PENDING
+    await asyncio.sleep(20)
+    assert (stop.status, stop.reason) == (ReservationStatus.REJECTED, "window-over")
+    assert body(await world.ask(Request(stop.point_id, ReadStop(stop.point_id, TRIP)), 0))["known"] == Known.NOTHING
+
+
+@played()
+async def test_removing_the_coordinator_ends_its_undecided_stop(world: TripWorld) -> None:
+    """The owner learns of the removal from another node, and tells nobody that the trip was aborted."""
+    stop = await stop_of_a_lost_coordinator(world)
+    await asyncio.sleep(60)
+    other = world.hosts[2].node
+    assert other is not None and other.membership.remove("server2")
+    await asyncio.sleep(30)
+    assert (stop.status, stop.reason) == (ReservationStatus.REJECTED, "coordinator-removed")
+    assert body(await world.ask(Request(stop.point_id, ReadStop(stop.point_id, TRIP)), 0))["known"] == Known.NOTHING
