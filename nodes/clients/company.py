@@ -35,6 +35,8 @@ class Visit[R]:
     missing: list[MissingNode] = field(default_factory=list)
     refusals: dict[str, ClientError] = field(default_factory=dict)
     """The errors of the nodes that have decided against the request."""
+    named_otherwise: list[str] = field(default_factory=list)
+    """The nodes that weren't asked only because their company has another name."""
 
     def unrefused(self) -> Visit[R]:
         """Return the visit. Raises the first refusal, if there is one."""
@@ -68,9 +70,9 @@ async def visit_company[R](
     """
     token_nodes, nodes = await asyncio.gather(_token_nodes(network), network.nodes())
     others = set() if token_nodes else {node.id for node in nodes if node.is_other_company}
-    if own_only and not token_nodes:
-        others |= await _named_otherwise(network, nodes[0].id)
     others |= {without} - {nodes[0].id}
+    named_otherwise = await _named_otherwise(network, nodes[0].id) - others if own_only and not token_nodes else set()
+    others |= named_otherwise
     wanted = [node for node in nodes if not token_nodes or node.id in token_nodes]
     wanted = [node for node in wanted if not (own_only and node.id in others)] or nodes[:1]  # that node says why not
     wanted.sort(key=lambda node: node.id)
@@ -94,7 +96,7 @@ async def visit_company[R](
     outcomes = await asyncio.gather(*map(outcome_at, wanted))
     if denials and all(isinstance(outcome, MissingNode) for outcome in outcomes):
         raise denials[0]
-    visit: Visit[R] = Visit()
+    visit: Visit[R] = Visit(named_otherwise=sorted(named_otherwise))
     for node, outcome in zip(wanted, outcomes, strict=True):
         if isinstance(outcome, MissingNode):
             if node.id not in others:

@@ -51,9 +51,11 @@ async def _invite(
     """Print a link that signs one device in for 180 days; on a terminal also its QR code. It works once, within 7 days."""
     from nodes.clients.driver_api import Invitation
 
-    name, drivers, _ = await check_name(context, name, is_new=new)
-    if any(driver.id == name for driver in drivers) and is_asked(yes):
-        context.confirm(context.localizer("invite_known", name=plain(name)))
+    name, drivers, errors = await check_name(context, name, is_new=new)
+    context.warn_unavailable(errors)
+    is_known = any(driver.id == name for driver in drivers)
+    if (is_known or errors) and is_asked(yes):
+        context.confirm(context.localizer("invite_known" if is_known else "invite_unchecked", name=plain(name)))
     body = {"driver_id": name, "is_new": True, "page_url": url}
     if mail:
         body["mail"] = True
@@ -138,8 +140,8 @@ async def _sign_out(
 
 async def _block(context: CommandContext, name: _Name, new: New = False) -> None:
     """Block a driver at all nodes: cards, devices and tokens. Reservations and a running charge stay."""
-    name, drivers, _ = await check_name(context, name, is_new=new)
-    if not drivers and not new:
+    name, drivers, errors = await check_name(context, name, is_new=new)
+    if not drivers and not errors and not new:
         context.warn(context.localizer("driver_unknown", name=plain(name)))
     if others := [driver.id for driver in drivers if driver.id != name and not driver.blocked]:
         context.warn(context.localizer("similar_unblocked", names=", ".join(f'"{plain(other)}"' for other in others)))

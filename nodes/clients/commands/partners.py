@@ -1,5 +1,6 @@
 """``recarga partner``: agreements with other companies."""
 
+import asyncio
 import os
 import sys
 from collections.abc import Awaitable, Callable
@@ -11,7 +12,7 @@ import typer
 
 from nodes.clients.commands.command import CommandContext, add_command
 from nodes.clients.commands.station import _group
-from nodes.clients.errors import BadInput
+from nodes.clients.errors import BadInput, ClientError, NotAllowed
 from nodes.clients.output import json_line, plain
 from nodes.clients.times import local_zone, parse_duration_s
 from nodes.util.files import read_secret
@@ -131,7 +132,20 @@ async def _end(context: CommandContext, partner: _Partner, server: _Servers = No
     async def end(node_id: str) -> Partner:
         return await context.network.read(Partner, "DELETE", _path(partner), None, {"node": node_id})
 
-    await _change(context, partner, server, end)
+    async def name_if_agreed(node_id: str) -> None:
+        values = {"node": plain(node_id), "partner": plain(partner)}
+        try:
+            partners = await context.network.items(Partner, "/v1/partners", node=node_id)
+        except NotAllowed:
+            return  # the node is another company's
+        except ClientError:
+            context.warn(context.localizer("agreement.unread", **values))
+            return
+        terms = next((known.raw["own"] for known in partners if known.node == partner), None) or {}
+        if terms.get("accept_drivers") or terms.get("send_drivers"):
+            context.warn(context.localizer("agreement.left_out", **values))
+
+    await _change(context, partner, server, end, name_if_agreed)
 
 
 async def _connect(
@@ -276,15 +290,24 @@ def _path(partner: str) -> str:
 
 
 async def _change(
-    context: CommandContext, partner: str, server: str | None, change: Callable[[str], Awaitable[Partner]]
+    context: CommandContext,
+    partner: str,
+    server: str | None,
+    change: Callable[[str], Awaitable[Partner]],
+    on_left_out: Callable[[str], Awaitable[None]] | None = None,
 ) -> None:
-    """Change an agreement at the named node, or else at each of the company's nodes that knows the partner."""
+    """Change an agreement at the named node, or else at each of the company's nodes that knows the partner.
+
+    ``on_left_out`` is called for each node that is left out only because its company has another name.
+    """
     from nodes.clients.company import visit_company
 
     if server:
         _print(context, [await change(server)])
         return
     visit = await visit_company(context.network, change, own_only=True, without=partner)
+    if on_left_out is not None:
+        await asyncio.gather(*map(on_left_out, visit.named_otherwise))
     _print(context, list(visit.where_known().responses.values()))
     context.end_change(visit)
 

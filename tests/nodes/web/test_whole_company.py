@@ -8,6 +8,7 @@ from typing import Any
 import pytest
 
 from tests.nodes.web.browser_user import BrowserUser
+from tests.nodes.web.car_park import time_ms
 from tests.nodes.web.companies import Companies, running_companies
 from tests.support.waiting import wait_until
 
@@ -70,7 +71,8 @@ def test_every_change_names_the_missing_node(companies: Companies, user: Browser
         page.get_by_role("link", name="Cards", exact=True).click()
         page.get_by_label("Card number").fill(tag)
         page.get_by_role("textbox", name="Driver").fill(f" {name} ")
-        press("Save card", f"^{name} can charge with {tag}.*{repeat}")
+        press("Save card", f"server3 does not respond, so there may already be a driver {name}")
+        press("Use this name anyway", f"^{name} can charge with {tag}.*{repeat}")
         page.get_by_role("switch", name=f"{tag} may charge").click()
         page.get_by_text(re.compile(f"{tag} is blocked. {arrives}")).wait_for()
         press(f"Delete {tag}")
@@ -113,3 +115,25 @@ def test_a_node_that_refuses_the_token_is_named_and_signs_nobody_out(companies: 
     page.get_by_role("link", name="Cards", exact=True).click()
     page.get_by_text("server3 refuses your token: its data is missing here.").wait_for()
     assert page.locator("dialog[open]").count() == 0
+
+
+def test_nothing_is_concluded_about_a_driver_while_a_node_is_missing(companies: Companies, user: BrowserUser) -> None:
+    with without_server3(companies, user, "stop") as page:
+        dialog = page.get_by_role("dialog").last
+        page.get_by_role("link", name="Drivers", exact=True).click()
+        page.get_by_role("button", name="Invite a driver").click()
+        dialog.get_by_role("textbox").fill("Olga")
+        page.keyboard.press("Enter")
+        page.get_by_text("server3 does not respond, so there may already be a driver Olga. The link").wait_for()
+
+        page.evaluate("location.hash = '#/operator/drivers/Olga'")
+        page.get_by_text("server3 does not respond").locator("visible=true").first.wait_for()
+        page.wait_for_timeout(1_000)
+        assert not page.get_by_text("No server knows").is_visible()
+
+        (point, *_) = (item for item in companies.send("sol", "GET", "points")["items"] if item["node"] == "server1")
+        window = {"start_ms": time_ms(1, 8), "end_ms": time_ms(1, 9)}
+        companies.send("sol", "POST", "reservations", {"driver_id": "Olga", "point_id": point["id"]} | window)
+        page.get_by_role("button", name="Cancel all bookings").click()
+        dialog.get_by_role("button", name="Cancel all bookings").click()
+        page.get_by_text("server3 does not respond, so bookings of Olga may still stand there").wait_for()

@@ -103,3 +103,25 @@ async def test_a_node_that_refuses_the_token_is_missing(three):
         await command(three, A, three.token(Role.OPERATOR, "ana", *token_nodes), f"statement show {B}", code=3)
     shown = await command(three, A, three.token(Role.OPERATOR, "ana"), f"statement show {B} --server {A} --json")
     assert json.loads(shown)["node"] == A
+
+
+async def test_ending_an_agreement_names_a_node_that_spells_its_company_differently(three):
+    for node_id, name in ((B, "Lua"), (C, "Lua Ltd")):
+        await agree(three, A, node_id)
+        assert (await three.operator(at=node_id).send("PUT", "/v1/company", {"name": name})).status == 200
+
+    async def knows_both_names():
+        return len((await three.operator(at=B).get("/v1/point-summary")).body["companies"].keys() & {B, C}) == 2
+
+    while not await knows_both_names():
+        await asyncio.sleep(0.1)
+    said = await command(three, B, three.token(Role.OPERATOR, "ana"), f"partner end {A}")
+    assert f"{C} names another company, and keeps its agreement with {A}" in said
+
+
+async def test_an_import_carries_a_block_whose_notice_was_not_for_the_node(three, tmp_path):
+    blocked = {"driver_id": "ines", "status": "BLOCKED"}
+    assert (await three.operator(B, at=B).send("PUT", "/v1/cards/LOST", blocked)).status == 200
+    (tmp_path / "staff.csv").write_text("name,card\nines,LOST\n")
+    await command(three, B, three.token(Role.OPERATOR, "ana", B, C), "driver import", str(tmp_path / "staff.csv"))
+    assert [card["status"] for card in (await three.operator(at=C).get("/v1/cards")).body["items"]] == ["BLOCKED"]

@@ -92,6 +92,9 @@ export function missingText(missing) {
   return reasons.map(clauseOf).join("; ");
 }
 
+/** Return that these nodes don't respond. */
+export const silenceText = (nodes) => missingText(nodes.map((node) => ({ node, reason: "no_response" })));
+
 /** Return the error of a request that can't do without these missing nodes. */
 export const missingError = (missing) =>
   new Problem(503, { type: "nodes-missing", detail: t("absent.try_later", { why: missingText(missing) }) }, null);

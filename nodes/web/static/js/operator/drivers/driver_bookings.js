@@ -1,7 +1,7 @@
 // The section of a driver's page with the reservations and waiting entries that are ahead.
 
 import { call, get, joinPages } from "../../core/api.js";
-import { confirm } from "../../core/dialog.js";
+import { confirm, inform } from "../../core/dialog.js";
 import { actionButton, setChildren } from "../../core/dom.js";
 import { endAll } from "../../core/emitter.js";
 import { capital, windowText } from "../../core/format.js";
@@ -9,7 +9,7 @@ import { t } from "../../core/i18n.js";
 import { listReader } from "../../core/list_reader.js";
 import { dataTable, poll, section, statusNote, tableColumn } from "../../core/page_parts.js";
 import { nameOfPoint, points } from "../../core/point_store.js";
-import { toastError } from "../../core/problems.js";
+import { silenceText, toastError } from "../../core/problems.js";
 import { zoneOf } from "../../core/zones.js";
 
 const MOST = 500;
@@ -60,8 +60,12 @@ export function bookingsSection(root, name) {
   async function cancelAll() {
     if (!(await confirm(t("drivers.cancel_all_ask", { name }), t("drivers.cancel_all"), t("mine.cancel_no")))) return;
     try {
-      for (const { id } of (await entries()).items) await call("DELETE", `/v1/waiting/${id}?by=operator`);
-      for (const { id } of (await reservations()).items) await call("DELETE", `/v1/reservations/${id}?by=operator`);
+      const waiting = await entries();
+      for (const { id } of waiting.items) await call("DELETE", `/v1/waiting/${id}?by=operator`);
+      const reserved = await reservations();
+      for (const { id } of reserved.items) await call("DELETE", `/v1/reservations/${id}?by=operator`);
+      const { missing } = joinPages([waiting, reserved]);
+      if (missing.length > 0) await inform(t("drivers.cancel_all_missing", { name, why: silenceText(missing) }));
     } catch (error) {
       toastError(error);
     }

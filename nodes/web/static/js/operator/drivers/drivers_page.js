@@ -149,9 +149,9 @@ function driverView(root, name) {
         .map(({ id }) => [" ", linkTo(address("drivers", id), id)]);
       isBlocked = driver?.blocked ?? false;
       const erased = erasureText(erasure ?? [], driver !== undefined);
+      const isUnknown = driver === undefined && erasure !== null && page.missing.length === 0;
       const texts = [
-        erased ??
-          (isBlocked ? t("drivers.is_blocked") : driver === undefined && erasure !== null && t("drivers.unknown")),
+        erased ?? (isBlocked ? t("drivers.is_blocked") : isUnknown && t("drivers.unknown")),
         others.length > 0 && t("drivers.others"),
       ].filter(Boolean);
       const content = h("p", {}, texts.join(" "), others);
