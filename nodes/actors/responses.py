@@ -117,7 +117,7 @@ def refused_response(
     ``ended`` is the command's reservation or session, if it has ended. Cancelling a cancelled reservation and stopping
     a stopped session succeed, because the state that the caller wanted has been reached.
     """
-    if ended is None or not _may_touch(command, ended):
+    if ended is None or not may_touch(command, ended):
         return refusal_answer(refusal, version)
     if isinstance(ended, Session):
         if isinstance(command, Stop):
@@ -144,13 +144,13 @@ def naming_clock(response: Response, refusal: Refusal, point: Point) -> Response
     return replaced(response, body=json_bytes(body))
 
 
-def _may_touch(command: Command, ended: Reservation | Session) -> bool:
+def may_touch(command: Action, subject: Reservation | Session) -> bool:
     """Whether the command's driver may read the subject."""
     if isinstance(command, Cancel):
-        return isinstance(ended, Reservation) and may_cancel(command, ended)
+        return isinstance(subject, Reservation) and may_cancel(command, subject)
     of_drivers = (StartReservation, MoveReservation, Meter, Stop, StateNeeds)
     driver_id = command.driver_id if isinstance(command, of_drivers) else None
-    return driver_id in (None, ended.driver_id)
+    return driver_id in (None, subject.driver_id)
 
 
 def query_response(

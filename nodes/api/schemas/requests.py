@@ -313,7 +313,7 @@ class ReservationBody(_WithNeeds, PlaceBody):
 
 
 class RelocateBody(Body):
-    """The point of the same site that is to take the reservation."""
+    """The point of the same node that is to take the reservation."""
 
     point_id: PointId
 

@@ -12,6 +12,7 @@ from nodes.api.schemas.fields import (
     PointId,
     PointVersion,
     SessionId,
+    Version,
     response_field,
     response_field_without_range,
 )
@@ -141,6 +142,7 @@ class ReservationAnswer(ModelOf[ResponseModel, Reservation, response_field]):
     )
     departure_ms: Millis | None = Field(default=None, description="the driver's planned departure time, if stated")
     wanted_wh: int | None = Field(default=None, description="the total energy that the driver wants, in Wh, if stated")
+    version: Version = None
     witness: PointVersion
 
 
@@ -151,6 +153,7 @@ class EntryAnswer(ModelOf[ResponseModel, WaitingEntry, response_field]):
         description="position in the line while the entry waits: 1 plus the number of older entries at the same "
         "place for an overlapping time"
     )
+    version: Version = None
 
 
 class ChangedPointAnswer(PointAnswer):

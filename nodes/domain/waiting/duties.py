@@ -1,6 +1,7 @@
 """The changes that a point owes to its site and to the waiting line after each of the point's own changes."""
 
 from collections.abc import Callable, Iterator, Sequence
+from typing import cast
 
 from nodes.domain.events import (
     Event,
@@ -64,6 +65,8 @@ class SiteDuties:
         point = self._point
         if point.spec.site_id is not None:
             self._tell_site(events, {record.id: record for record in ended if isinstance(record, Reservation)}, now_ms)
+        elif isinstance(event := events[0], ReservationReleased) and event.to_site_id is not None:
+            self._on_relocating(cast("Reservation", ended[0]), event)
         if point.spec.site_id is not None or point.context.line.entries:
             self._tell_line(events)
 

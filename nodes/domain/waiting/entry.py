@@ -66,6 +66,11 @@ class WaitingEntry:
     """When the relocated reservation was made."""
 
     @property
+    def version(self) -> int:
+        """The version that clients see. An entry changes only once, when it ends."""
+        return 1 if self.status is EntryStatus.WAITING else 2
+
+    @property
     def rank(self) -> tuple[bool, int, int, int]:
         """The key by which entries are served. Relocated reservations come first, in the order in which they were made."""
         return self.replaces is None, self.reserved_ms or 0, self.epoch, self.number

@@ -58,8 +58,11 @@ def refusal_of_window(
 
 
 def refusal_of_relocation(target: Point, held: Reservation, now_ms: int) -> Refusal | None:
-    """Return the refusal of a relocation that revives a stranded reservation, which the limits haven't counted."""
-    if not _is_stranded(target, held):
+    """Return the refusal of a relocation that adds a reservation which the limits of the target's site haven't counted.
+
+    Such a reservation is stranded, or comes from outside the site.
+    """
+    if is_neighbour(target, held.point_id) and not _is_stranded(target, held):
         return None
     return refusal_of_window(target, held.driver_id, Window(held.start_ms, held.end_ms), now_ms, held)
 

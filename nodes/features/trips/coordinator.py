@@ -42,7 +42,15 @@ from nodes.ports import Clock, Store
 from nodes.requests.actions import CancelTrip, PlanTrip, ReadDecision, ReadTrip
 from nodes.requests.principal import Caller
 from nodes.requests.request import Ask, Request
-from nodes.responses.problems import STOPS_OVERLAP, TRIP_OVER, TRIP_PENDING, UNKNOWN_TRIP, is_refusal, problem
+from nodes.responses.problems import (
+    STOPS_OVERLAP,
+    TRIP_OVER,
+    TRIP_PENDING,
+    UNKNOWN_TRIP,
+    is_refusal,
+    problem,
+    record_changed,
+)
 from nodes.responses.response import Response
 from nodes.util.backoff import backoff
 from nodes.util.hooks import ExtensionPoint
@@ -187,6 +195,8 @@ class Coordinator:
             with timing.waiting_with(active.timing):
                 await self._trip_store.durable(active)
             return trip_response(trip)
+        if request.if_version not in (None, trip.version):
+            return record_changed(trip.id)
         if not trip.cancel_asked:
             self._check_draining()
             self._trip_store.check_room()

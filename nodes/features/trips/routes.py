@@ -12,7 +12,7 @@ from nodes.api.documentation import WINDOW_PROBLEMS, command_docs, listed, query
 from nodes.api.middleware.caller import check_node, driver_of, driver_who
 from nodes.api.middleware.fair_share import turn_for
 from nodes.api.operations import DRIVERS, NODES, Operations
-from nodes.api.parameters import AuthorQuery, ReservationPath, TripPath, WhoseQuery
+from nodes.api.parameters import AuthorQuery, IfVersion, ReservationPath, TripPath, WhoseQuery
 from nodes.api.request_handler import RequestHandler, respond
 from nodes.api.routes.driver_bookings import RequestedPage, bookings_page, page_of_driver
 from nodes.api.schemas.fields import PointId, ReservationId, TripId
@@ -107,6 +107,7 @@ def trips_router(handler: RequestHandler) -> APIRouter:
         "unknown-trip",
         "trip-pending",
         "trip-over",
+        "record-changed",
         docs=command_docs(),
         source=Source.BOOKED,
     )
@@ -115,13 +116,17 @@ def trips_router(handler: RequestHandler) -> APIRouter:
         http: HttpRequest,
         driver_id: WhoseQuery = None,
         _by: AuthorQuery = None,
+        if_version: IfVersion = None,
     ) -> HttpResponse:
         """Cancels every stop whose terms still allow cancelling, and keeps the other stops.
 
         Repeating the request changes nothing. An operator who names no driver cancels free of charge, with the reason
         `operator`.
+
+        A trip's `version` doesn't cover its stops. To spare a stop that has changed, first cancel each stop's
+        reservation with that reservation's version.
         """
-        return await handler.send(http, trip_id, CancelTrip(trip_id, driver_of(http, driver_id)))
+        return await handler.send(http, trip_id, CancelTrip(trip_id, driver_of(http, driver_id)), if_version=if_version)
 
     @api.get(
         "/{id}/decision",

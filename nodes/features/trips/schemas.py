@@ -15,6 +15,7 @@ from nodes.api.schemas.fields import (
     PointVersion,
     PowerW,
     TripId,
+    Version,
     response_field,
 )
 from nodes.api.schemas.requests import time_ms
@@ -155,6 +156,7 @@ class TripAnswer(ModelOf[_OfTrip, Trip, response_field]):
     stops: list[StopAnswer]
     reason: str | None = Field(description="why the trip was aborted")
     failed_stop: int | None = Field(description="index of the stop that could not be reserved, from 0")
+    version: Version = None
 
 
 class TripPage(HeldPageAnswer):

@@ -22,7 +22,7 @@ from nodes.ports import Store
 from nodes.requests.actions import LeaveLine, ReadEntry
 from nodes.requests.request import Request
 from nodes.responses.problem_types import PROBLEM_TYPES
-from nodes.responses.problems import problem
+from nodes.responses.problems import problem, record_changed
 from nodes.responses.record_json import json_bytes, record_json
 from nodes.responses.response import Response
 from nodes.util.trusted_clock import TrustedClock
@@ -81,10 +81,10 @@ class Entries:
         return self._add(asked)
 
     def on_relocating(self, cancelled: Reservation, event: ReservationReleased) -> None:
-        """Put the driver of a relocated reservation at the head of the line, and have the site serve the entry."""
+        """Put the driver of a relocated reservation at the head of the line, and have the points serve the entry."""
         asked = {
             "driver_id": cancelled.driver_id,
-            "site_id": event.to_site_id if cancelled.is_any_point else None,
+            "site_id": (event.to_site_id or None) if cancelled.is_any_point else None,
             "point_id": event.to_point_id,
             "connector": cancelled.asked_connector,
             "start_ms": cancelled.start_ms,
@@ -96,7 +96,10 @@ class Entries:
             "reserved_ms": cancelled.created_ms,
         }
         self._add(asked)
-        self._wake_other_points(event.to_site_id or "", cancelled.point_id)
+        if event.to_point_id is None:
+            self._wake_other_points(event.to_site_id or "", cancelled.point_id)
+        else:
+            self._node_actor.actors[event.to_point_id].reprice()
 
     def _wake_other_points(self, site_id: str, point_id: str) -> None:
         site = self._sites.get(site_id)
@@ -131,7 +134,7 @@ class Entries:
     def shown(self, entry: WaitingEntry) -> Json:
         """Return an entry as JSON data, with its position."""
         position = self._position(entry) if entry.status is EntryStatus.WAITING else None
-        return record_json(entry) | {"position": position}
+        return record_json(entry) | {"position": position, "version": entry.version}
 
     async def respond(self, request: Request) -> Response:
         """Respond to ``ReadEntry`` or ``LeaveLine``, when what the response says is durable."""
@@ -147,6 +150,10 @@ class Entries:
             if isinstance(action, LeaveLine) and entry.status is EntryStatus.BOOKED:
                 detail = f"{entry.id} has been booked; cancel {entry.reservation_id} instead, which is free"
                 return problem(PROBLEM_TYPES["entry-booked"], detail, reservation_id=entry.reservation_id)
+            # A repetition succeeds, as it would under an idempotency key.
+            if entry.status is not EntryStatus.CANCELED and request.if_version not in (None, entry.version):
+                await self._node_actor.flushed()
+                return record_changed(entry.id)
             if isinstance(action, LeaveLine) and entry.status is EntryStatus.WAITING:
                 entry = self._end(entry, EntryStatus.CANCELED, "operator" if action.by_operator else "driver")
             response = Response(200, json_bytes(self.shown(entry)))

@@ -49,9 +49,9 @@ class Moves:
         return await self._node_actor.handle(request)
 
     def _other_points(self, request: Request) -> list[Point]:
-        """Return the other points of the site. A request with ``If-Match`` means its own point only."""
+        """Return the other points of the site. A request that demands a version of its point means only that point."""
         site = self._node_actor.site_of(request.point_id)
-        if site is None or request.if_match is not None:
+        if site is None or request.point_condition is not None:
             return []
         other_ids = (wired.point_id for wired in site.points if wired.point_id != request.point_id)
         return list(filter(None, map(self._node_actor.point, other_ids)))

@@ -37,14 +37,15 @@ def test_the_reservation_and_the_target_must_exist():
     assert isinstance(relocated(first, held(first), "server1.p9"), UnknownPoint)
 
 
-def test_the_target_is_another_point_of_the_same_site():
+def test_the_target_is_another_point_of_the_node():
     first, second = two_bays()
     reservation = held(first)
     assert isinstance(relocated(first, reservation, first.id), CannotRelocate)
     second.spec = replace(second.spec, site_id=None)
-    assert isinstance(relocated(first, reservation, second.id), CannotRelocate)
+    (released,) = relocated(first, reservation, second.id)
+    assert (released.reason, released.to_site_id, released.to_point_id) == (RELOCATED, "", second.id)
     first.spec = second.spec
-    assert isinstance(relocated(first, reservation, second.id), CannotRelocate)
+    assert relocated(first, reservation, second.id) == [released]
 
 
 def test_the_target_must_be_free():
