@@ -7,7 +7,16 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from nodes.clients.company import visit_company
-from nodes.clients.errors import ClientError, InvalidResponse, NotFound, TemporaryFailure, Unreachable
+from nodes.clients.errors import (
+    ClientError,
+    InvalidResponse,
+    NotFound,
+    Problem,
+    Refused,
+    ReservationChanged,
+    TemporaryFailure,
+    Unreachable,
+)
 from nodes.clients.event_stream import EventStream
 from nodes.clients.http_client import HttpClient, Query, Reply
 from nodes.clients.objects import (
@@ -32,6 +41,8 @@ _PENDING_POLL_S = 0.3
 """Interval at which a pending trip is read again. Most trips are decided within the first interval."""
 _REQUESTS_MAX = 8
 """Maximum number of concurrent requests of ``look_up``."""
+_CONDITIONAL_TRIES = 5
+"""Maximum number of attempts of a change that an older node refuses because other drivers have booked the point."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -161,26 +172,31 @@ class Network:
         """Return a reservation. Past reservations stay readable."""
         return await self.get(Reservation, f"/v1/reservations/{reservation_id}")
 
-    async def cancel(self, reservation_id: str, driver_id: str | None = None, *, key: str | None = None) -> Reservation:
-        """Cancel a reservation. If ``driver_id`` is given, the reservation must belong to this driver."""
-        reply = await self._delete(f"/v1/reservations/{reservation_id}", driver_id, key)
-        return Reservation.read(reply.data)
+    async def cancel(self, seen: Reservation, driver_id: str | None = None, *, key: str | None = None) -> Reservation:
+        """Cancel a reservation, if it is still as ``seen``. Otherwise raises ``ReservationChanged``.
+
+        If ``driver_id`` is given, the reservation must belong to this driver.
+        """
+        return await self._change(
+            seen, "DELETE", {"driver_id": driver_id}, None, key, is_done=seen.status == "CANCELED"
+        )
 
     async def move(
         self,
-        reservation_id: str,
+        seen: Reservation,
         driver_id: str | None = None,
         *,
         start_ms: int | None = None,
         end_ms: int | None = None,
         key: str | None = None,
     ) -> Reservation:
-        """Give a reservation a new start, a new end, or both.
+        """Give a reservation a new start, a new end, or both, if the reservation is still as ``seen``.
 
-        Raises ``Refused``, and the reservation is then unchanged.
+        Raises ``ReservationChanged`` or another ``Refused``, and the reservation is then unchanged.
         """
         body = {"driver_id": driver_id, "start_ms": start_ms, "end_ms": end_ms}
-        return await self._command(Reservation, "PATCH", f"/v1/reservations/{reservation_id}", body, key)
+        is_done = start_ms in (None, seen.start_ms) and end_ms in (None, seen.end_ms)
+        return await self._change(seen, "PATCH", {}, body, key, is_done=is_done)
 
     async def start(
         self,
@@ -299,12 +315,24 @@ class Network:
         """Return a driver's trips on all nodes, newest first."""
         return await self.collect(Trip, "/v1/trips", {"driver_id": driver_id}, most)
 
-    async def cancel_trip(self, trip_id: str, driver_id: str | None = None, *, key: str | None = None) -> Trip:
+    async def cancel_trip(
+        self, trip_id: str, driver_id: str | None = None, *, seen: Iterable[Reservation] = (), key: str | None = None
+    ) -> Trip:
         """Cancel the stops of a trip, as far as the terms allow.
+
+        ``seen`` are the stops' reservations as the user saw them. They are cancelled first, because only a stop's owner
+        knows the stop's version. ``ReservationChanged`` leaves the changed stop and the remaining stops in force.
 
         At the deadline, the trip's last known state is returned.
         """
-        reply = await self._delete(f"/v1/trips/{trip_id}", driver_id, key)
+        for stop in (stop for stop in seen if stop.status == "RESERVED"):
+            try:
+                await self.cancel(stop, driver_id)
+            except Refused as refusal:
+                if refusal.kind != "too-late-to-cancel":
+                    raise
+        query = {"driver_id": driver_id}
+        reply = await self.client.ask("DELETE", f"/v1/trips/{trip_id}", key=key or new_key(), query=query)
         return await self._wait_for_decision(reply)
 
     async def nodes(self) -> list[KnownNode]:
@@ -373,8 +401,37 @@ class Network:
     async def _command[T: ApiObject](self, kind: type[T], method: str, path: str, body: Json, key: str | None) -> T:
         return kind.read((await self.client.ask(method, path, body=body, key=key or new_key())).data)
 
-    async def _delete(self, path: str, driver_id: str | None, key: str | None) -> Reply:
-        return await self.client.ask("DELETE", path, key=key or new_key(), query={"driver_id": driver_id})
+    async def _change(
+        self, seen: Reservation, method: str, query: Query, body: Json | None, key: str | None, *, is_done: bool
+    ) -> Reservation:
+        """Send a change that takes effect only if the reservation is still as ``seen``.
+
+        Nodes before 0.16 check ``If-Match`` in place of ``if_version``, and so also refuse after another driver's
+        booking. The change is then repeated for the point's present version.
+
+        ``is_done`` says that ``seen`` already shows the change. A repeated command reads a later version than its first
+        run did, so the node takes its key for a reused one.
+        """
+        path = f"/v1/reservations/{seen.id}"
+        query = {**query, "if_version": seen.version}
+        witness = seen.raw["witness"]
+        tries = 0
+        while True:
+            try:
+                etag = f"{witness[0]}-{witness[1]}"
+                reply = await self.client.ask(method, path, query=query, body=body, key=key or new_key(), version=etag)
+                return Reservation.read(reply.data)
+            except Problem as refusal:
+                if is_done and refusal.kind == "idempotency-key-reused":
+                    return seen
+                tries += 1
+                if refusal.status != 412 or tries == _CONDITIONAL_TRIES:
+                    raise
+                present = await self.reservation(seen.id)
+                if refusal.kind == "record-changed" or present.raw["witness"] != seen.raw["witness"]:
+                    raise ReservationChanged(present) from None
+                witness = refusal.body["witness"]
+                key = None  # the node has stored the refusal under the key
 
     async def _wait_for_decision(self, reply: Reply) -> Trip:
         """Poll an accepted trip (202) until the status changes or the deadline passes. Return the last known state."""

@@ -15,6 +15,7 @@ from nodes.clients.errors import (
     MissingNode,
     Problem,
     Refused,
+    ReservationChanged,
     Undecided,
     Unreachable,
 )
@@ -176,6 +177,10 @@ class Localizer:
             if isinstance(no_show_ms, int)
             else ""
         )
+        if isinstance(error, ReservationChanged):
+            present = error.present
+            window = self.span(present.start_ms, present.end_ms, now_ms)
+            text = f"{text.removesuffix('.')} ({plain(present.point_id)}, {window}: {self.reservation_status(present.status)})"
         is_own = isinstance(error, Refused) and error.is_own_booking
         return text[0].lower() + text[1:].removesuffix(".") + (self("own_booking") if is_own else unused)
 

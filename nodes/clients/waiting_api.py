@@ -103,9 +103,9 @@ class Waiting:
         """Return a driver's waiting entries on all nodes, oldest first."""
         return await self._network.collect(Entry, "/v1/waiting", {"driver_id": driver_id})
 
-    async def leave(self, entry_id: str) -> Entry:
-        """Leave the line. Raises ``Refused`` if the entry has been booked."""
-        return await self._network.read(Entry, "DELETE", f"/v1/waiting/{entry_id}")
+    async def leave(self, entry_id: str, if_version: int | None = None) -> Entry:
+        """Leave the line. Raises ``Refused`` if the entry has been booked, or no longer has the version ``if_version``."""
+        return await self._network.read(Entry, "DELETE", f"/v1/waiting/{entry_id}", query={"if_version": if_version})
 
     async def between(self, driver_id: str, first_day: str, last_day: str) -> ListResult:
         """Return the entries and unused reservations that begin on these days, without the stops of trips.
@@ -141,8 +141,8 @@ class Waiting:
         """Cancel a reservation or leave a line. A refusal is returned, so that a caller can go on with other days."""
         try:
             if isinstance(booking, Entry):
-                return await self.leave(booking.id)
-            return await self._network.cancel(booking.id, booking.driver_id)
+                return await self.leave(booking.id, booking.version)
+            return await self._network.cancel(booking, booking.driver_id)
         except Refused as refusal:
             return refusal
 

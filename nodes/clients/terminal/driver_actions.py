@@ -6,7 +6,7 @@ from typing import Any
 
 from nodes.clients.api import Network, StopRequest
 from nodes.clients.descriptions import outcome_text, price_of
-from nodes.clients.errors import OUTCOME_NONE, ClientError, Problem, TemporaryFailure, Unreachable
+from nodes.clients.errors import OUTCOME_NONE, ClientError, Problem, ReservationChanged, TemporaryFailure, Unreachable
 from nodes.clients.input import driver_of
 from nodes.clients.objects import Entry, Point, Reservation, Session
 from nodes.clients.output import Localizer, plain
@@ -172,6 +172,20 @@ class DriverActions(Actions):
         self._app.run_worker(self._cancel(reservation), group="act")
 
     async def _cancel(self, reservation: Reservation) -> None:
+        """Ask, and cancel what was shown. If somebody has changed that meanwhile, show the change and ask again."""
+        try:
+            await self._ask_and_cancel(reservation)
+        except ClientError as error:
+            self._app.show_error(error)
+            if isinstance(error, ReservationChanged):
+                self._state.reservations[error.present.id] = error.present
+                if error.present.status == "RESERVED":
+                    await self._cancel(error.present)
+        self._app.show("mine", "points")
+        self._app.live.refresh_soon(reservation.point_id)
+
+    async def _ask_and_cancel(self, reservation: Reservation) -> None:
+        stops = [stop for stop in self._state.reservations.values() if stop.trip_id == reservation.trip_id]
         what = f"{self._point_name(reservation.point_id)}, {self._window(reservation)}"
         answers = [("yes", self._localizer("yes"))]
         if reservation.trip_id is not None:
@@ -179,16 +193,11 @@ class DriverActions(Actions):
         answer = await self.choose(self._localizer("ask.cancel", what=what), *answers)
         driver_id = self._state.driver_id or None
         if answer == "trip" and reservation.trip_id is not None:
-            trip = await self.call(self._network.cancel_trip(reservation.trip_id, driver_id))
-            if trip is not None:
-                self._app.show_message(self._localizer("cancelled", what=plain(trip.id)))
+            trip = await self._network.cancel_trip(reservation.trip_id, driver_id, seen=stops)
+            self._app.show_message(self._localizer("cancelled", what=plain(trip.id)))
         elif answer == "yes":
-            cancelled = await self.call(self._network.cancel(reservation.id, driver_id))
-            if cancelled is not None:
-                self._state.reservations[cancelled.id] = cancelled
-                self._app.show_message(self._localizer("cancelled", what=what))
-        self._app.show("mine", "points")
-        self._app.live.refresh_soon(reservation.point_id)
+            self._state.reservations[reservation.id] = await self._network.cancel(reservation, driver_id)
+            self._app.show_message(self._localizer("cancelled", what=what))
 
     # the trip's draft
 

@@ -23,7 +23,7 @@ class WaitingActions(Actions):
     async def leave(self, entry: Entry) -> None:
         """Leave a line after confirmation."""
         if await self.is_confirmed(self._localizer("waiting.leave_ask")):
-            await self.call(self._api.leave(entry.id))
+            await self.call(self._api.leave(entry.id, entry.version))
             self._app.live.refresh_soon()
 
     async def repeat(self, point: Point) -> None:

@@ -114,7 +114,10 @@ class Sequence:
             method, body = "DELETE", None
         elif kind == "relocate":
             path += "/relocate"
-            method, body = "POST", {"point_id": self.rng.choice([id for id in POINTS if id != seen["point_id"]])}
+            method, body = (
+                "POST",
+                {"point_id": self.rng.choice([other for other in POINTS if other != seen["point_id"]])},
+            )
         else:
             method, body = "PATCH", self.new_window()
             if kind == "move to a taken time":

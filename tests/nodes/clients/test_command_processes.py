@@ -66,7 +66,7 @@ async def test_events_ends_at_ctrl_c_or_when_its_reader_closes_the_pipe(nodes: N
                 await asyncio.sleep(0)  # closes the pipe, before the next event is written
             else:
                 listening.send_signal(signal.SIGINT)
-            await Network(client).cancel(reservation.id)
+            await Network(client).cancel(reservation)
             assert await listening.wait() == (0 if is_cut else 130)
             assert b"Traceback" not in await listening.stderr.read()
 

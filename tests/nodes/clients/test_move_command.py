@@ -21,6 +21,12 @@ def test_a_reservation_at_another_node_is_moved_extended_or_kept(client: Command
         client.run("cancel", each["id"])
 
 
+def test_a_command_is_repeated_under_its_key_although_the_version_has_changed(client: CommandRunner) -> None:
+    held = client.one("reserve", "server2.a", "--from", "+24d", "--for", "45m")
+    for command in (("move", held["id"], "--for", "1h", "--key", "longer"), ("cancel", held["id"], "--key", "gone")):
+        assert client.one(*command) == client.one(*command)
+
+
 def test_a_session_is_extended_and_a_limit_is_explained(client: CommandRunner) -> None:
     session = client.one("start", "server1.a", "--for", "30m")
     assert client.one("move", session["id"], "--for", "1h")["end_ms"] == session["started_ms"] + 3_600_000

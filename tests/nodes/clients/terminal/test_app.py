@@ -84,10 +84,29 @@ async def test_reservations_made_elsewhere_appear_and_disappear(nodes: Nodes) ->
         await terminal.press("2")
         reservation = await phone.reserve("server2.a", "olga", start_ms=start_ms, end_ms=start_ms + 1_800_000)
         await terminal.shows("Centro 2", "reserved")
-        await phone.cancel(reservation.id)
+        await phone.cancel(reservation)
         await terminal.until(lambda: not terminal.app.state.reservations[reservation.id].is_open, "cancelled")
         await terminal.press("o")
         await terminal.shows("cancelled")
+
+
+async def test_a_cancellation_asks_again_after_a_change_on_another_device(nodes: Nodes) -> None:
+    start_ms = in_days(14)
+    async with running_app(nodes[0].url, driver="wanda") as terminal, another_client(nodes[1]) as phone:
+        reservation = await phone.reserve("server2.a", "wanda", start_ms=start_ms, end_ms=start_ms + 1_800_000)
+        await terminal.until(lambda: terminal.app.state.reservations, "listed")
+        await terminal.press("2", "x")
+        await terminal.until(lambda: isinstance(terminal.app.screen, ConfirmScreen), "asked")
+        first_question = terminal.app.screen
+        moved = await phone.move(reservation, end_ms=start_ms + 3_600_000)
+        await terminal.press("enter")
+        await terminal.until(
+            lambda: isinstance(terminal.app.screen, ConfirmScreen) and terminal.app.screen is not first_question,
+            "asked again",
+        )
+        assert (await phone.reservation(reservation.id)).version == moved.version
+        await terminal.press("enter")
+        await terminal.until(lambda: not terminal.app.state.reservations[reservation.id].is_open, "cancelled")
 
 
 async def test_a_refusal_offers_the_next_free_window(nodes: Nodes) -> None:

@@ -32,7 +32,7 @@ async def test_a_driver_gets_any_point_waits_repeats_and_cancels_days(nodes: tup
         await terminal.shows("Any point of [b]Yard")
         await terminal.fill("now", "30m")
         await terminal.until(lambda: state.is_mine("server2.b"), "the other point")
-        (given,) = state.reservations
+        (given,) = state.reservations.values()
         await terminal.app.network.cancel(given)
         await terminal.app.network.reserve("server2.b", "rita", duration_s=7_200)
 
