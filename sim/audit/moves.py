@@ -1,4 +1,4 @@
-"""Checks of moved reservations (P4) and of per-driver limits (P8), which need more than the model of one point."""
+"""Checks of moved reservations (P4, P5) and of per-driver limits (P8), which need more than the model of one point."""
 
 from collections import Counter, defaultdict
 from collections.abc import Iterator
@@ -8,6 +8,7 @@ from sim.audit.point_model import PointLog, PointState
 from sim.audit.reading.audit_input import AuditInput
 from sim.audit.reading.databases import Database
 from sim.audit.reading.rows import BLOCKING, DRIVER_LIMITS, Event, ReservationRow
+from sim.audit.requests import Request
 from sim.audit.verdicts import Findings
 from sim.audit.violation_story import civil
 
@@ -57,6 +58,45 @@ def _check_ends(audit_input: AuditInput, log: PointLog, findings: Findings) -> N
         if asked and all(operation.asked.get("end_ms") is None for operation in asked):
             message = f"{before.id} got another end than {civil(before.end_ms)}, although only its start was to move"
             findings.violated("move-changed-end", log.point_id, message, operations=asked, events=[event])
+
+
+def check_named_versions(audit_input: AuditInput, findings: Findings) -> None:
+    """Check that no move or cancellation changed another version of a reservation than its ``if_version`` (P5)."""
+    points = {request.attempts[0].point for request in audit_input.requests if _named_version(request) is not None}
+    for log in audit_input.logs.values():
+        state = PointState(log.point_id)
+        for event in log.events if log.point_id in points else ():
+            before = state.reservations.get(event.data.get("reservation_id", ""))
+            state.apply(event)
+            if before is None or not (causes := _causes(audit_input, event)):
+                continue
+            findings.checked += 1
+            if all(_named_version(request) not in (None, before.seq) for request in causes):
+                message = f"{before.id} was changed in version {before.seq}, but the request named version {_named_version(causes[0])}"
+                asked = [request.attempts[-1] for request in causes]
+                findings.violated("version-ignored", log.point_id, message, operations=asked, events=[event])
+
+
+def _named_version(request: Request) -> int | None:
+    first = request.attempts[0]
+    return first.asked.get("if_version") if first.f in ("move", "cancel") else None
+
+
+def _causes(audit_input: AuditInput, event: Event) -> list[Request]:
+    """Return the requests of which one has caused an event; none if the history can't tell."""
+    callers = audit_input.callers_of(event)
+    is_moved_away = event.data.get("to_point_id") is not None and event.data.get("to_site_id") is None
+    if is_moved_away:
+        moves = audit_input.callers.about("move", event.data["reservation_id"])
+        callers = [request for request in moves if request.may_have_acted]
+    # A request that names the event's own version came later, and has changed nothing.
+    earlier = [request for request in callers if _named_version(request) != event.seq]
+    acknowledged = [
+        request
+        for request in earlier
+        if any(told.is_ok and told.version == event.version for told in request.decisions)
+    ]
+    return acknowledged or ([] if audit_input.has_other_clients else earlier)
 
 
 def check_driver_limits(audit_input: AuditInput, findings: Findings) -> None:

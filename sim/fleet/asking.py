@@ -6,8 +6,8 @@ from typing import Any
 from simpy.events import Event
 
 from nodes.domain.commands import ReserveAny
-from nodes.domain.ids import is_entry_id, point_of
-from nodes.requests.actions import LeaveLine, ReadEntry, ReadReservation
+from nodes.domain.ids import is_entry_id
+from nodes.requests.actions import LeaveLine, ReadEntry
 from nodes.requests.request import Request
 from sim.fleet.client.request_outcome import IN_LINE, RequestOutcome
 from sim.fleet.driver import Driver
@@ -60,7 +60,7 @@ class Asker:
 
     def find_replacement(self, lost: Json) -> Generator[Event, Any, Json | None]:
         """Return the reservation that replaces a relocated one, perhaps after a wait in line; None if there is none."""
-        ended = yield from self._read(lost["id"])
+        ended = yield from self._driver.read(lost["id"])
         if ended is None or ended["reason"] not in _RELOCATED:
             return None
         # The driver asks again. The refusal names the entry or the reservation that the node has made.
@@ -71,7 +71,7 @@ class Asker:
             return None
         booking_id = outcome.body["booking_id"]
         if not is_entry_id(booking_id):
-            return (yield from self._read(booking_id))
+            return (yield from self._driver.read(booking_id))
         return (yield from self._wait({"id": booking_id, "status": "WAITING", "wait_until_ms": lost["end_ms"]}))
 
     def _ask(self, start_s: float, until_s: float) -> Generator[Event, Any, RequestOutcome]:
@@ -112,20 +112,14 @@ class Asker:
             read = yield from driver.send_with_retries("read", Request(entry["id"], action), value)
             entry = read.body if read.kind == "ok" else entry
         if entry["status"] == "WAITING":
-            leave = Request(entry["id"], LeaveLine(entry["id"], driver.id))
+            leave = Request(entry["id"], LeaveLine(entry["id"], driver.id), if_version=entry.get("version"))
             left = yield from driver.send_with_retries("leave", leave, {"entry": entry["id"]})
             entry = left.body if isinstance(left.body, dict) else entry  # the refusal names the reservation, too
             self.has_left = left.kind == "ok" and driver.plan.cancels
         reservation_id = entry.get("reservation_id")
         if reservation_id is None:
             return None
-        return (yield from self._read(reservation_id))
-
-    def _read(self, reservation_id: str) -> Generator[Event, Any, Json | None]:
-        driver = self._driver
-        request = Request(point_of(reservation_id), ReadReservation(reservation_id, driver.id))
-        read = yield from driver.send_with_retries("read", request, {"what": "reservation", "id": reservation_id})
-        return dict(read.body) if read.kind == "ok" else None
+        return (yield from self._driver.read(reservation_id))
 
     def _pause(self, until_s: float) -> Generator[Event, Any]:
         client = self._driver.client

@@ -132,7 +132,9 @@ class Car:
         held = self._present(reservation)
         window: Json = self._window(in_s, for_s)
         action = MoveReservation(held["id"], driver_id=self._driver.id, **window)
-        return self._call(self._send("move", held["point_id"], action, {"id": held["id"], **window}))
+        return self._call(
+            self._send("move", held["point_id"], action, {"id": held["id"], **window}, held.get("version"))
+        )
 
     def cancel(self, reservation: Reply) -> Event:
         """Cancel a reservation.
@@ -143,7 +145,7 @@ class Car:
         """
         held = self._present(reservation)
         action = Cancel(held["id"], self._driver.id)
-        return self._call(self._send("cancel", held["point_id"], action, {"id": held["id"]}))
+        return self._call(self._send("cancel", held["point_id"], action, {"id": held["id"]}, held.get("version")))
 
     def charge(self, reservation: Reply, *, wh: float) -> Event:
         """Wait for a reservation's start, plug in, charge ``wh`` watt-hours or until the window ends, and unplug.
@@ -214,9 +216,14 @@ class Car:
             self._record.delays_s[reply.body["id"]] = start_s - wished_s + self._record.given_up_delay_s
         return reply
 
-    def _send(self, f: str, point_id: str, action: Action, value: Json) -> Generator[Event, Any, Reply]:
+    def _send(
+        self, f: str, point_id: str, action: Action, value: Json, version: int | None = None
+    ) -> Generator[Event, Any, Reply]:
         lane = self._new_lane()
-        outcome = yield from lane.send_with_retries(f, Request(point_id, action, lane.new_key()), value)
+        if isinstance(action, (Cancel, MoveReservation)):
+            outcome = yield from lane.change(f, action, value, version)
+        else:
+            outcome = yield from lane.send_with_retries(f, Request(point_id, action, lane.new_key()), value)
         self._driver.take_over(lane)
         if outcome.kind == "ok" and f == "cancel":
             self._record.held.pop(value["id"], None)

@@ -10,7 +10,9 @@ from typing import Any
 from simpy.events import Event
 
 from nodes.core.point_search.places import EARTH_RADIUS_M
-from nodes.domain.ids import owner_of
+from nodes.domain.commands import Cancel, MoveReservation
+from nodes.domain.ids import owner_of, point_of
+from nodes.requests.actions import ReadReservation
 from nodes.requests.request import Request
 from sim.city.city import City
 from sim.fleet.client.fleet_client import FleetClient
@@ -149,6 +151,27 @@ class Driver:
             attempt += 1
             if request.key is None:  # the history shows other retries by their key
                 value = value | {"retry": True}
+
+    def change(
+        self, f: str, action: Cancel | MoveReservation, value: Json, version: int | None
+    ) -> Generator[Event, Any, RequestOutcome]:
+        """Cancel or move a reservation that the driver has seen in ``version``; None if the driver has seen no version.
+
+        If the reservation has changed, the driver reads it, and repeats the request for the present version.
+        """
+        point_id = point_of(action.reservation_id)
+        while True:
+            request = Request(point_id, action, self.new_key(), if_version=version)
+            outcome = yield from self.send_with_retries(f, request, value)
+            if outcome.error != "record-changed" or (present := (yield from self.read(action.reservation_id))) is None:
+                return outcome
+            version = present["version"]
+
+    def read(self, reservation_id: str) -> Generator[Event, Any, Json | None]:
+        """Return one of the driver's reservations as it is now, or None if it can't be read."""
+        request = Request(point_of(reservation_id), ReadReservation(reservation_id, self.id))
+        read = yield from self.send_with_retries("read", request, {"what": "reservation", "id": reservation_id})
+        return dict(read.body) if read.kind == "ok" else None
 
     def _still_tries_to_stop(self, tried_s: float) -> bool:
         """Whether the driver's app sends a stop once more, after the usual retries have failed.

@@ -183,7 +183,9 @@ class Journey:
     def _cancel_trip(self, trip: Json) -> Generator[Event, Any, RequestOutcome]:
         """Cancel the stops that the terms still allow to cancel."""
         driver = self._driver
-        request = Request(trip["id"], CancelTrip(trip["id"], driver.id), driver.new_key())
+        request = Request(
+            trip["id"], CancelTrip(trip["id"], driver.id), driver.new_key(), if_version=trip.get("version")
+        )
         value = {"id": trip["id"], "driver_id": driver.id}
         outcome = yield from driver.send_with_retries("cancel_trip", request, value)
         for _ in range(_POLLS_MAX):

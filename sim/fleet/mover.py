@@ -5,7 +5,7 @@ from typing import Any
 
 from simpy.events import Event
 
-from nodes.domain.commands import MoveReservation
+from nodes.domain.commands import Cancel, MoveReservation
 from nodes.requests.request import Request
 from sim.fleet.driver import Driver
 from sim.records.history import Json
@@ -17,6 +17,8 @@ _SAME_END_SHARE = 0.3
 """Share of the drivers who come earlier that name only the new start, and so keep the end."""
 _AGAIN_SHARE = 0.5
 """Share of drivers who, after moving a reservation, also extend the running charge."""
+_DELAYED_SHARE = 0.5
+"""Share of an exploration's moves that overtake an earlier request from the driver's other device."""
 
 
 class Mover:
@@ -29,10 +31,13 @@ class Mover:
         plan = driver.plan
         self._driver = driver
         self._rng = driver.client.randomness.stream("moving", plan.vehicle if plan.stream is None else plan.stream)
+        self._has_versions = False
+        """Whether the reservation's owner checks versions. Older nodes and runs without nodes don't."""
 
     def move(self, reservation: Json) -> Generator[Event, Any, Json]:
         """Move or extend the reservation at some time before the driver would have arrived. Return it as it is then."""
         driver = self._driver
+        self._has_versions = driver.client.has_nodes and "version" in reservation
         start_ms = reservation["start_ms"]
         end_ms = reservation["end_ms"]
         arrival_s = driver.simulated_s(start_ms) + driver.plan.lateness_s
@@ -46,7 +51,26 @@ class Mover:
             window = {"start_ms": to_ms, "end_ms": to_ms + end_ms - start_ms}
             if to_ms < start_ms and self._rng.random() < _SAME_END_SHARE:
                 del window["end_ms"]
-        return (yield from self._ask(reservation["point_id"], reservation["id"], window)) or reservation
+        moved = yield from self._ask(reservation["id"], reservation.get("version"), window)
+        if moved is not None and self._has_versions and driver.client.scenario.virtual.is_exploration:
+            yield from self._deliver_delayed(reservation, moved)
+        return moved or reservation
+
+    def _deliver_delayed(self, seen: Json, moved: Json) -> Generator[Event, Any]:
+        """Perhaps deliver a cancellation or an extension that was decided on ``seen``, and that a move has overtaken.
+
+        The driver has given that request up, and ignores the response.
+        """
+        driver = self._driver
+        is_overtaken = (moved["id"], moved["version"]) != (seen["id"], seen["version"])
+        draw = driver.client.randomness.stream("delaying", driver.plan.vehicle).random()
+        if not is_overtaken or draw >= _DELAYED_SHARE:
+            return
+        f = "cancel" if draw < _DELAYED_SHARE / 2 else "move"
+        window = {} if f == "cancel" else {"end_ms": moved["end_ms"] + 1_000}
+        action = (Cancel if f == "cancel" else MoveReservation)(seen["id"], driver_id=driver.id, **window)
+        request = Request(seen["point_id"], action, driver.new_key(), if_version=seen["version"])
+        yield from driver.send_with_retries(f, request, {"id": seen["id"], **window}, patient=False)
 
     def extend(self, session: Json, end_ms: int) -> Generator[Event, Any, int]:
         """Ask, with a fixed probability, to extend the window of a session that has just started.
@@ -56,21 +80,22 @@ class Mover:
         if self._rng.random() >= _AGAIN_SHARE:
             return end_ms
         window = {"end_ms": end_ms + self._rng.randint(1, max(1, end_ms - session["started_ms"]))}
-        moved = yield from self._ask(session["point_id"], session["reservation_id"], window)
+        version = session["witness"][1] if self._has_versions else None  # the start has changed the reservation, too
+        moved = yield from self._ask(session["reservation_id"], version, window)
         return end_ms if moved is None else int(moved["end_ms"])
 
-    def _ask(self, point_id: str, reservation_id: str, window: Json) -> Generator[Event, Any, Json | None]:
+    def _ask(self, reservation_id: str, version: int | None, window: Json) -> Generator[Event, Any, Json | None]:
         driver = self._driver
         if driver.client.closing.triggered:
             return None
         window = {edge: driver.on_grid(at_ms) for edge, at_ms in window.items()}
-        request = Request(point_id, MoveReservation(reservation_id, driver_id=driver.id, **window), driver.new_key())
-        outcome = yield from driver.send_with_retries("move", request, {"id": reservation_id, **window})
+        action = MoveReservation(reservation_id, driver_id=driver.id, **window)
+        outcome = yield from driver.change("move", action, {"id": reservation_id, **window}, version)
         if outcome.kind == "ok":
             return dict(outcome.body)
         # On a grid, a driver sees the neighbour's slot, and settles for the time up to that slot.
         end_ms = window.get("end_ms", 0)
         shorter_ms = end_ms - driver.client.scenario.virtual.window_grid_s * 1000
         if outcome.error == "window-taken" and window.get("start_ms", 0) < shorter_ms < end_ms:
-            return (yield from self._ask(point_id, reservation_id, window | {"end_ms": shorter_ms}))
+            return (yield from self._ask(reservation_id, version, window | {"end_ms": shorter_ms}))
         return None

@@ -140,8 +140,7 @@ class ReservedVisit:
         wait_s = max(0.0, driver.simulated_s(reservation["start_ms"]) - driver.now_s)
         yield from driver.wait(driver.rng.random() * wait_s)
         action = Cancel(reservation["id"], driver.id)
-        request = Request(reservation["point_id"], action, driver.new_key())
-        outcome = yield from driver.send_with_retries("cancel", request, {"id": reservation["id"]})
+        outcome = yield from driver.change("cancel", action, {"id": reservation["id"]}, reservation.get("version"))
         driver.end("canceled" if outcome.kind == "ok" else "lost", error=outcome.error)
 
     def _give_up(self) -> None:

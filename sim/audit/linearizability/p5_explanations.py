@@ -309,6 +309,14 @@ def _length_ms(operation: Operation) -> int | None:
     return end_ms - start_ms if isinstance(start_ms, int) and isinstance(end_ms, int) else None
 
 
+def _record_changed(state: PointState, operation: Operation) -> Objection:
+    held = _named_reservation(state, operation)
+    if held is None:
+        return f"{operation.subject} did not exist"
+    is_founded = operation.asked.get("if_version", held.seq) != held.seq
+    return None if is_founded else f"the request named no other version than {held.seq}, which the reservation had"
+
+
 def _anothers(operation: Operation, held: ReservationRow | SessionRow) -> bool:
     return bool(operation.asked.get("driver_id", held.driver_id) != held.driver_id)
 
@@ -350,6 +358,7 @@ _REFUSAL_CHECKS: dict[str, Callable[[PointState, Operation], Objection]] = {
     "unknown-reservation": _unknown_reservation,
     "reservation-pending": _reservation_pending,
     "reservation-over": _reservation_over,
+    "record-changed": _record_changed,
     "unknown-session": _unknown_session,
     "session-over": _session_over,
     "meter-went-back": _meter_went_back,

@@ -24,6 +24,7 @@ from sim.audit.linearizability.p5_explanations import (
     objection_to_refusal,
     objection_to_repeat,
 )
+from sim.audit.moves import check_named_versions
 from sim.audit.point_model import PointLog, PointState
 from sim.audit.reading.audit_input import AuditInput
 from sim.audit.reading.history import RESPONSE_MEMBERS, Operation
@@ -206,6 +207,7 @@ def check_linearizability(audit_input: AuditInput, findings: Findings) -> None:
         "clock", unchecked, lambda total: f"{count(total, 'refusal')} depended on the clock: only the order was checked"
     )
     check_preconditions(audit_input, findings)
+    check_named_versions(audit_input, findings)
     check_authorization(audit_input, findings)
     check_black_box(audit_input, findings)
 

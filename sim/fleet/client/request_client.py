@@ -395,7 +395,7 @@ def _invoke_members(request: Request, value: Json, seen: ObservedVersion | None)
 
     The record's subject is a point or an existing trip. A site or a waiting entry is named in ``value``.
     """
-    members: Json = {"value": value}
+    members: Json = {"value": value if request.if_version is None else value | {"if_version": request.if_version}}
     action = request.action
     if request.point_id == ALL_NODES and isinstance(action, ReadBookings):
         return members

@@ -50,6 +50,11 @@ def move_without_end_grows(
     return original(point, replace(command, end_ms=held.end_ms + 7_000) if held and is_grown else command, now_ms)
 
 
+@planted_bug("nodes.actors.point_actor:PointActor._version_refusal", "P5", budget_seeds=20)
+def late_change_obeyed(original: Callable[..., Response | None], actor: PointActor, envelope: Envelope) -> None:
+    """A point ignores ``if_version``, so a delayed request overwrites a later one. Reported as ``version-ignored``."""
+
+
 @planted_bug("nodes.domain.move_rules:price_after", "P9", budget_seeds=20, needs_tariffs=True)
 def moved_at_old_price(original: Callable[..., Offer], point: Point, held: Reservation, start_ms: int) -> Offer:
     """A reservation keeps the original tariff however far the reservation is moved. Reported as ``tariff-differs``."""

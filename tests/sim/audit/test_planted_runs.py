@@ -47,6 +47,7 @@ RUNS = {
     "no-show-kept": lambda: _ABSENT,
     "first-change-of-a-row-wins": lambda: _shortened("core_exploration"),
     "move-without-end-grows": lambda: _MOVING,
+    "late-change-obeyed": lambda: _MOVING | {"virtual": TINY["virtual"] | {"exploration": True}},
     "newest-served-first": lambda: _shortened("waiting_exploration", "time.duration_s=3600"),
 }
 
