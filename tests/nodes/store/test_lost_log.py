@@ -56,7 +56,7 @@ async def test_a_lost_log_opens_an_alert_and_no_id_is_given_twice(tmp_path, capl
     async with running_node(second) as client:
         assert await alerts(client) == ["database_restored"]
         assert len(first_ids | second_ids | await book(client, (1, 2, 3))) == 9
-    assert last_issued_bill(second) == 20_000
+    assert 20_000 <= last_issued_bill(second) < 21_000  # each loss skips 10,000 numbers, and one more for each second
     assert not check_database(second / "server1.db", None).findings
 
 

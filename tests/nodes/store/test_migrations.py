@@ -83,7 +83,7 @@ async def test_a_migrated_database_equals_a_new_one_and_keeps_its_rows(place, ne
     assert node["schema_version"] == version
     node |= {"schema_version": SCHEMA_VERSION, "epoch": node["epoch"] + 1, "started_ms": now_ms}
     if "id_epoch" in node:
-        node["id_epoch"] += 1
+        node["id_epoch"] = (now_ms - node["created_ms"]) // 1000
     if version < 25:
         assert not before.pop("point_lag", None)
         for mark in before.get("clock_mark", ()):  # an hourly mark moves to the last change
@@ -205,10 +205,10 @@ async def test_a_migration_may_add_a_column_to_the_table_node(place, monkeypatch
     """That table is read before the upgrade."""
     write_older(place, 6)
     with connected(place) as connection:
-        connection.exec_driver_sql("alter table node drop column created_ms")
-    add_migration(monkeypatch, lambda op: op.add_column("node", Column("created_ms", BigInteger)))
+        connection.exec_driver_sql("alter table node drop column started_ms")
+    add_migration(monkeypatch, lambda op: op.add_column("node", Column("started_ms", BigInteger)))
     await start(place)
-    assert all_rows(place)["node"][0]["created_ms"] is None
+    assert all_rows(place)["node"][0]["started_ms"] == NOW
 
 
 async def test_a_migration_that_fails_changes_nothing(place, monkeypatch: pytest.MonkeyPatch) -> None:
