@@ -19,7 +19,7 @@ import {
 } from "./core/outbox.js";
 import { nameOfPoint, zoneAt } from "./core/point_store.js";
 import { explainFailure } from "./core/problems.js";
-import { cancellationOf, describeRequest, kindOf, subjectOf } from "./core/request_kinds.js";
+import { cancellationOf, describeRequest, kindOf, subjectOf, tripCancellations } from "./core/request_kinds.js";
 import { now } from "./core/server_time.js";
 import { toast } from "./core/toast.js";
 import { refreshBookings } from "./driver/bookings.js";
@@ -101,8 +101,11 @@ async function cancelFound(request) {
   const question = t("outbox.cancel_ask", { n: found.length });
   if (!(await confirm(question, t("outbox.cancel_yes"), t("outbox.keep"), list))) return;
   const pressedMs = Date.now();
-  for (const booking of found) {
-    const entry = await submit({ ...cancellationOf(booking, request), pressedMs }).finished;
+  const cancellations = found.flatMap((booking) =>
+    booking.stops ? tripCancellations(booking) : cancellationOf(booking, request.kind === "book_for"),
+  );
+  for (const cancellation of cancellations) {
+    const entry = await submit({ ...cancellation, pressedMs }).finished;
     if (entry.state === "refused") lateFailures.add(entry);
     if (entry.state !== "done") return;
   }

@@ -74,12 +74,18 @@ export async function askWithForm(title, content, yes, send, className = "", no 
 
 /**
  * Show a form of `fields`, which are named as the API's errors name them, until `send(values, errorElement)` resolves to
- * something other than null. What it throws is shown at the fields. Resolves as `askWithForm` does.
+ * something other than null. What it throws is shown at the fields. `hint` is a text or an element.
+ * Resolves as `askWithForm` does.
  */
 export function askForFields(title, hint, fields, yes, send) {
   const error = errorText();
-  return askWithForm(title, [hint && smallText(hint), elementsOf(fields), error], yes, () => {
-    const values = readFields(fields);
-    return values && send(values, error).catch((refusal) => showRefusal(refusal, fields, error));
-  });
+  return askWithForm(
+    title,
+    [typeof hint === "string" ? hint && smallText(hint) : hint, elementsOf(fields), error],
+    yes,
+    () => {
+      const values = readFields(fields);
+      return values && send(values, error).catch((refusal) => showRefusal(refusal, fields, error));
+    },
+  );
 }

@@ -11,6 +11,7 @@ import { call, install, Problem, retryAfterMs, Unreachable } from "./api.js";
 import { backoff, pause } from "./backoff.js";
 import { onConnection } from "./connection.js";
 import { emitter } from "./emitter.js";
+import { callIfUnchanged } from "./if_unchanged.js";
 import { kindOf } from "./request_kinds.js";
 import { now } from "./server_time.js";
 import { isCurrent, keepOwn, recallOwn } from "./user_data.js";
@@ -52,8 +53,8 @@ export const unconfirmedRequests = () =>
 
 /**
  * Send a request for a press, until its response is final or it is stopped. Returns the entry, whose promise `finished`
- * resolves when it is no longer open. `before`: the reservation that a move changes. `pressedMs`: the time of the press
- * by the browser's clock, if other requests have come in between.
+ * resolves when it is no longer open. `before`: the booking that the request changes, as the user saw it. `pressedMs`: the
+ * time of the press by the browser's clock, if other requests have come in between.
  */
 export function submit({ kind, method, path, body = undefined, before = undefined, pressedMs = Date.now() }) {
   const request = { kind, method, path, body, before };
@@ -84,8 +85,13 @@ export function submit({ kind, method, path, body = undefined, before = undefine
 
 const hasKey = (key) => (request) => request.key === key;
 
+const versionOf = ({ before }) => String(before?.witness);
+
 const isSame = (a, b) =>
-  a.method === b.method && a.path === b.path && JSON.stringify(a.body) === JSON.stringify(b.body);
+  a.method === b.method &&
+  a.path === b.path &&
+  versionOf(a) === versionOf(b) &&
+  JSON.stringify(a.body) === JSON.stringify(b.body);
 
 /**
  * Whether a new press has to reuse an unconfirmed request's key, so that the request takes effect only once. Nodes answer
@@ -139,7 +145,9 @@ async function attempt(entry, waits) {
     if (!maySend(entry)) return 0;
     entry.mayHaveArrived = true;
     const options = { body: entry.body, key: entry.key, mayRepeat: () => maySend(entry) };
-    const { status, data, headers } = await call(entry.method, entry.path, options);
+    const { status, data, headers } = await (entry.before
+      ? callIfUnchanged(entry.before, entry.method, entry.path, options)
+      : call(entry.method, entry.path, options));
     const refusal = kind.refusal?.(data);
     if (refusal) throw refusal;
     entry.answer = data;

@@ -3,6 +3,7 @@
 import { get, missingNodes, Problem, Unreachable } from "./api.js";
 import { joinFacts, time, windowText } from "./format.js";
 import { t, tOrNull } from "./i18n.js";
+import { pathOf } from "./if_unchanged.js";
 import { points, zoneAt } from "./point_store.js";
 import { zoneOf } from "./zones.js";
 
@@ -86,19 +87,31 @@ function isAskedFor(item, body) {
   return item.end_ms === body.end_ms;
 }
 
-/** Return the request that cancels a trip, a reservation or a place in line that a request of this `kind` has booked. */
-export function cancellationOf({ id, status, stops }, { kind }) {
-  if (stops) return { kind: "cancel_trip", method: "DELETE", path: `/v1/trips/${id}` };
-  const author = kind === "book_for" ? "?by=operator" : "";
-  if (status === "WAITING") return { kind: "leave", method: "DELETE", path: `/v1/waiting/${id}${author}` };
-  return { kind: "cancel", method: "DELETE", path: `/v1/reservations/${id}${author}` };
+/** Return the request that cancels a reservation or a place in line, unless it has changed since it was read. */
+export function cancellationOf(booking, isOperators = false) {
+  const path = pathOf(booking) + (isOperators ? "?by=operator" : "");
+  return { kind: booking.status === "WAITING" ? "leave" : "cancel", method: "DELETE", path, before: booking };
+}
+
+/** Return the requests that cancel a trip. The stops come first, because a trip's version doesn't cover them. */
+export function tripCancellations({ id, stops }) {
+  const reserved = stops.filter(({ status }) => status === "RESERVED");
+  return [
+    ...reserved.map((stop) => cancellationOf(stop)),
+    { kind: "cancel_trip", method: "DELETE", path: `/v1/trips/${id}` },
+  ];
 }
 
 async function newTrips(entry) {
   const trips = (await listed("trips", entry)).filter((trip) => isSince(entry, trip.created_ms));
   if (trips.some(({ status }) => status === "PENDING")) throw new Unreachable("a trip is not decided yet");
   const route = (stops) => stops.map((stop) => `${stop.point_id} ${stop.end_ms}`).join();
-  return trips.filter(({ status, stops }) => status === "CONFIRMED" && route(stops) === route(entry.body.stops));
+  const found = trips.filter(({ status, stops }) => status === "CONFIRMED" && route(stops) === route(entry.body.stops));
+  const withOwnersStops = async (trip) => ({
+    ...trip,
+    stops: await Promise.all(trip.stops.map((stop) => get(pathOf(stop)))),
+  });
+  return Promise.all(found.map(withOwnersStops)); // the coordinator knows no stop's present version
 }
 
 async function movedReservations(entry) {

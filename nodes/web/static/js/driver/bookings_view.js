@@ -25,6 +25,7 @@ import { emptyState, warningNote } from "../core/icons.js";
 import { driver, identity, onIdentity, promptForName } from "../core/identity.js";
 import { whyOut } from "../core/point_facts.js";
 import { companyOf, nameOfPoint, onPoints, points, zoneAt } from "../core/point_store.js";
+import { cancellationOf, tripCancellations } from "../core/request_kinds.js";
 import { now } from "../core/server_time.js";
 import { toast } from "../core/toast.js";
 import {
@@ -275,14 +276,17 @@ function controls(held) {
   );
   const cancel = requestButton(
     t("mine.cancel"),
-    () => ({ kind: "cancel", method: "DELETE", path: `/v1/reservations/${id}` }),
+    (seen = held) => cancellationOf(seen),
     (answer) => {
       storeBooking("reservations", answer);
-      toast(t("mine.canceled", { name: nameOf() }));
+      toast(t("mine.canceled", { name: nameOfPoint(answer.point_id) }));
     },
     {
-      question: () => [
-        t("mine.cancel_ask", { name: nameOf(), when: windowText(held.start_ms, held.end_ms, zoneAt(pointId)) }),
+      question: (seen = held) => [
+        t("mine.cancel_ask", {
+          name: nameOfPoint(seen.point_id),
+          when: windowText(seen.start_ms, seen.end_ms, zoneAt(seen.point_id)),
+        }),
         t("mine.cancel_yes"),
         t("mine.cancel_no"),
       ],
@@ -348,24 +352,26 @@ function fillReservation(element, item) {
   element.tick();
 }
 
-function newTrip(trip) {
+function newTrip() {
   const cancel = requestButton(
     t("trip.cancel"),
-    () => ({ kind: "cancel_trip", method: "DELETE", path: `/v1/trips/${trip.id}` }),
+    () => tripCancellations(element.trip),
     () => {
       refreshBookings();
       toast(t("trip.canceled"));
     },
     { question: () => [t("trip.cancel_ask"), t("trip.cancel"), t("trip.cancel_no")] },
   );
-  return h(
+  const element = h(
     "li",
     { class: "card trip" },
     cardBody(h("h3", {}), h("ol", { class: "stop-lines" }), buttonRow(cancel.button), cancel.outcome),
   );
+  return element;
 }
 
 function fillTrip(element, trip) {
+  element.trip = trip;
   const [title, list] = element.firstChild.children;
   const [first] = trip.stops;
   setText(

@@ -4,37 +4,59 @@ import { confirm } from "../core/dialog.js";
 import { actionButton, errorText, outcomeArea, setChildren } from "../core/dom.js";
 import { t } from "../core/i18n.js";
 import { icon } from "../core/icons.js";
+import { isOutdated } from "../core/if_unchanged.js";
 import { submit } from "../core/outbox.js";
+import { askAgain } from "../core/present_booking.js";
 import { failureText, showProgress } from "../core/progress.js";
 import { toast } from "../core/toast.js";
+import { refreshBookings } from "./bookings.js";
 
 /**
- * Return `{button, outcome}`. `request()` returns the request for the outbox, or an error text; `onDone(answer)` gets
- * the response. `question()` returns what to ask before: `[question, yes, no]`.
+ * Return `{button, outcome}`. `request()` returns the request for the outbox, several requests to send in order, or an
+ * error text; `onDone(answer)` gets the last response. `question()` returns what to ask before: `[question, yes, no]`.
+ * If a booking has changed meanwhile, `request` and `question` are called again, with the present booking.
  */
 export function requestButton(label, request, onDone, { className = "", symbol = null, question = null } = {}) {
   const outcome = outcomeArea();
-  const button = actionButton([symbol !== null && icon(symbol), label], act, { class: className });
-  async function act() {
-    const prepared = request();
+  const button = actionButton([symbol !== null && icon(symbol), label], () => act(), { class: className });
+  async function act(present = undefined, note = null) {
+    const prepared = request(present);
     if (typeof prepared === "string") {
       refuse(prepared);
       return;
     }
-    if (question !== null && !(await confirm(...question()))) return;
-    await send(prepared);
+    if (question !== null) {
+      const [text, yes, no] = question(present);
+      if (!(await confirm(text, yes, no, note))) return;
+    }
+    await send([prepared].flat());
   }
-  async function send(prepared) {
+  async function send(requests) {
     button.disabled = true;
-    const entry = submit(prepared);
-    await showProgress(outcome, entry);
+    const entry = await sendInOrder(requests, outcome);
     button.disabled = false;
     setChildren(outcome);
     if (entry.state === "done") onDone(entry.answer);
-    else refuse(failureText(entry, () => send(prepared)));
+    else if (isOutdated(entry.problem)) {
+      await refreshBookings();
+      await askAgain(entry.before, act);
+    } else
+      refuse(failureText(entry, () => send(requests.slice(requests.findIndex(({ path }) => path === entry.path)))));
   }
   const refuse = (why) => setChildren(outcome, errorText(why));
   return { button, outcome };
+}
+
+/** Send the requests of one press, until one is stopped or its booking has changed. Resolves to the last entry. */
+async function sendInOrder(requests, outcome) {
+  const pressedMs = Date.now();
+  let entry = null;
+  for (const prepared of requests) {
+    entry = submit({ ...prepared, pressedMs });
+    await showProgress(outcome, entry);
+    if (!["done", "refused"].includes(entry.state) || isOutdated(entry.problem)) break;
+  }
+  return entry;
 }
 
 /** Return the button that loads and opens the dialog to move a reservation. `held()` returns the reservation as it is now. */

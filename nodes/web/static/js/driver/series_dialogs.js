@@ -2,14 +2,17 @@
 
 import { Problem } from "../core/api.js";
 import { askForFields, confirm, inform } from "../core/dialog.js";
-import { actionButton, h, setChildren, setProp, setText } from "../core/dom.js";
+import { actionButton, h, setChildren, setProp, setText, stack } from "../core/dom.js";
 import { formField, needed } from "../core/form_field.js";
 import { capital, day, joinWords, time, weekday } from "../core/format.js";
 import { t } from "../core/i18n.js";
 import { driver } from "../core/identity.js";
+import { isOutdated } from "../core/if_unchanged.js";
 import { submit } from "../core/outbox.js";
+import { changeNote, changeText, readPresent } from "../core/present_booking.js";
 import { explainFailure } from "../core/problems.js";
 import { failureText, showProgress } from "../core/progress.js";
+import { cancellationOf } from "../core/request_kinds.js";
 import { now } from "../core/server_time.js";
 import { localText, midnight } from "../core/zones.js";
 import { areBookingsComplete, bookings, isOver, refreshBookings } from "./bookings.js";
@@ -174,21 +177,28 @@ export async function cancelSeries(days, progressArea) {
   await inform(t("series.cancel"), dayList(lines));
 }
 
-/** Cancel reservations and entries after a question. Resolves to a line for each result, or to null if the user declines. */
-async function cancelAll(chosen, progressArea) {
+/**
+ * Cancel reservations and entries after a question, which is asked again, with a `note`, for those that have changed.
+ * Resolves to a line for each result, or to null if the user declines.
+ */
+async function cancelAll(chosen, progressArea, note = null) {
   const list = dayList(chosen.map((item) => dayLine(wantedTime(item), placeName(item))));
-  if (!(await confirm(t("days_off.ask"), t("days_off.yes"), t("days_off.no"), list))) return null;
+  if (!(await confirm(t("days_off.ask"), t("days_off.yes"), t("days_off.no"), stack(note, list)))) return null;
   const lines = [];
+  const changed = [];
   const pressedMs = Date.now();
   for (const item of chosen) {
-    const collection = item.status === "WAITING" ? "waiting" : "reservations";
-    const path = `/v1/${collection}/${item.id}`;
-    const request = await send(progressArea, { kind: "cancel", method: "DELETE", path, pressedMs });
+    const request = await send(progressArea, { ...cancellationOf(item), pressedMs });
+    const present = isOutdated(request.problem) ? await readPresent(item).catch(() => null) : null;
     if (request.state === "done") lines.push(dayLine(wantedTime(item), t("reservation.CANCELED")));
-    else lines.push(dayLine(wantedTime(item), explainFailure(request), "refused"));
+    else if (present?.status === item.status) changed.push(present);
+    else
+      lines.push(dayLine(wantedTime(item), present ? changeText(item, present) : explainFailure(request), "refused"));
     if (!["done", "refused"].includes(request.state)) break;
   }
-  return lines;
+  if (changed.length === 0) return lines;
+  const kept = changed.map((item) => dayLine(wantedTime(item), t("move.kept"), "refused"));
+  return [...lines, ...((await cancelAll(changed, progressArea, changeNote(t("changed.some")))) ?? kept)];
 }
 
 function cancellableBetween(first, last) {

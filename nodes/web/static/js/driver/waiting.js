@@ -6,6 +6,7 @@ import { t } from "../core/i18n.js";
 import { mayManage } from "../core/identity.js";
 import { nameOfPoint, points } from "../core/point_store.js";
 import { connectorName } from "../core/point_text.js";
+import { cancellationOf } from "../core/request_kinds.js";
 import { toast } from "../core/toast.js";
 import { zoneOf } from "../core/zones.js";
 import { refreshBookings } from "./bookings.js";
@@ -72,10 +73,10 @@ export const positionText = (entry) =>
   t("waiting.position", { position: entry.position, when: moment(entry.wait_until_ms, zoneOfBooking(entry)) });
 
 /** Return the card of an entry, for `fillEntry`. */
-export function newEntry({ id, replaces }) {
+export function newEntry(entry) {
   const leave = requestButton(
     t("waiting.leave"),
-    () => ({ kind: "leave", method: "DELETE", path: `/v1/waiting/${id}` }),
+    () => cancellationOf(entry),
     () => {
       toast(t("waiting.left"));
       refreshBookings();
@@ -88,7 +89,7 @@ export function newEntry({ id, replaces }) {
     { class: "card entry" },
     cardBody(
       lines,
-      Boolean(replaces) && h("p", { class: "note bad" }, t("waiting.point_failed")),
+      Boolean(entry.replaces) && h("p", { class: "note bad" }, t("waiting.point_failed")),
       smallText(t("waiting.hint")),
       buttonRow(leave.button),
       leave.outcome,

@@ -1,14 +1,16 @@
 // The section of a driver's page with the reservations and waiting entries that are ahead.
 
-import { call, get, joinPages } from "../../core/api.js";
+import { get, joinPages } from "../../core/api.js";
 import { confirm, inform } from "../../core/dialog.js";
-import { actionButton, setChildren } from "../../core/dom.js";
+import { actionButton, h, setChildren, stack } from "../../core/dom.js";
 import { endAll } from "../../core/emitter.js";
 import { capital, windowText } from "../../core/format.js";
 import { t } from "../../core/i18n.js";
+import { callIfUnchanged, isOutdated, pathOf } from "../../core/if_unchanged.js";
 import { listReader } from "../../core/list_reader.js";
 import { dataTable, poll, section, statusNote, tableColumn } from "../../core/page_parts.js";
 import { nameOfPoint, points } from "../../core/point_store.js";
+import { changeNote } from "../../core/present_booking.js";
 import { silenceText, toastError } from "../../core/problems.js";
 import { zoneOf } from "../../core/zones.js";
 
@@ -30,8 +32,9 @@ function timeOf(booking) {
 
 /** Fill `root` with the section. Returns a function that ends it. */
 export function bookingsSection(root, name) {
+  let shown = [];
   const note = statusNote();
-  const cancelling = actionButton(t("drivers.cancel_all"), cancelAll, { hidden: true });
+  const cancelling = actionButton(t("drivers.cancel_all"), () => cancelAll(shown), { hidden: true });
   const table = dataTable({
     label: t("drivers.bookings"),
     columns: [tableColumn("drivers.booked_time", timeOf), tableColumn("operator.point", placeOf)],
@@ -48,28 +51,37 @@ export function bookingsSection(root, name) {
   const reservations = () => list("/v1/reservations", { active: true }, "RESERVED");
 
   function show(found, state) {
-    const bookings = (found?.items ?? []).sort((one, other) => one.start_ms - other.start_ms);
-    table.show(bookings, state);
-    cancelling.hidden = bookings.length === 0;
+    shown = (found?.items ?? []).sort((one, other) => one.start_ms - other.start_ms);
+    table.show(shown, state);
+    cancelling.hidden = shown.length === 0;
   }
 
   const load = async () => joinPages([await entries(), await reservations()]);
   const { read, end } = listReader({ load, show, note });
 
-  /** Cancel the entries first, so that none of them gets a point that the driver's own cancellation frees. */
-  async function cancelAll() {
-    if (!(await confirm(t("drivers.cancel_all_ask", { name }), t("drivers.cancel_all"), t("mine.cancel_no")))) return;
-    try {
-      const waiting = await entries();
-      for (const { id } of waiting.items) await call("DELETE", `/v1/waiting/${id}?by=operator`);
-      const reserved = await reservations();
-      for (const { id } of reserved.items) await call("DELETE", `/v1/reservations/${id}?by=operator`);
-      const { missing } = joinPages([waiting, reserved]);
-      if (missing.length > 0) await inform(t("drivers.cancel_all_missing", { name, why: silenceText(missing) }));
-    } catch (error) {
-      toastError(error);
-    }
-    await read();
+  /**
+   * Cancel the bookings as the user saw them, and ask again, with a `change` note, if any is left. Entries come first, so
+   * that none of them gets a point that the driver's own cancellation frees.
+   */
+  async function cancelAll(bookings, change = null) {
+    const seen = bookings.toSorted((one, other) => Number(isWaiting(other)) - Number(isWaiting(one)));
+    const lines = change && seen.map((booking) => h("li", {}, h("strong", {}, timeOf(booking)), placeOf(booking)));
+    const content = change && stack(change, h("ul", { class: "day-list", tabindex: 0 }, lines));
+    const question = t("drivers.cancel_all_ask", { name });
+    if (!(await confirm(question, t("drivers.cancel_all"), t("mine.cancel_no"), content))) return;
+    const failures = [];
+    for (const booking of seen)
+      await callIfUnchanged(booking, "DELETE", `${pathOf(booking)}?by=operator`).catch((error) => failures.push(error));
+    const left = await load().catch((error) => {
+      failures.push(error);
+      return null;
+    });
+    read();
+    const failure = failures.find((error) => !isOutdated(error));
+    if (failure !== undefined) toastError(failure);
+    else if (left.items.length > 0) await cancelAll(left.items, changeNote(t("changed.some")));
+    else if (left.missing.length > 0)
+      await inform(t("drivers.cancel_all_missing", { name, why: silenceText(left.missing) }));
   }
 
   setChildren(root, section(t("drivers.bookings"), {}, note.element, table.element, cancelling));

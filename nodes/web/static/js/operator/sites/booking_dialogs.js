@@ -1,16 +1,21 @@
 // Dialogs in which an operator cancels, moves or makes drivers' bookings. Their argument `day` is the day that the page
 // shows: `{zone, fromMs, untilMs, groupPoints}`.
 
-import { call, get } from "../../core/api.js";
+import { get } from "../../core/api.js";
 import { askForFields, closingButton, confirm, showDialog } from "../../core/dialog.js";
 import { buttonRow, h, setChildren, setText, softText } from "../../core/dom.js";
+import { bookedLine } from "../../core/estimate.js";
 import { formField, needed } from "../../core/form_field.js";
 import { capital, compareTexts, joinFacts, windowText } from "../../core/format.js";
 import { t } from "../../core/i18n.js";
+import { mayManage } from "../../core/identity.js";
+import { callIfUnchanged, isOutdated, pathOf } from "../../core/if_unchanged.js";
 import { submit } from "../../core/outbox.js";
-import { nameOfPoint, points } from "../../core/point_store.js";
+import { companyOf, nameOfPoint, points } from "../../core/point_store.js";
+import { askAgain, OUTDATED, readPresent } from "../../core/present_booking.js";
 import { explainFailure, toastError } from "../../core/problems.js";
 import { failureText, showProgress } from "../../core/progress.js";
+import { cancellationOf } from "../../core/request_kinds.js";
 import { now } from "../../core/server_time.js";
 import { toast } from "../../core/toast.js";
 import { localText, timesOf } from "../../core/zones.js";
@@ -38,68 +43,113 @@ export async function manageReservation(reservation, day) {
   if (action === "cancel") await cancelReservation(reservation, day);
 }
 
-async function cancelReservation(reservation, day) {
+async function cancelReservation(reservation, day, note = null) {
   const question = t("site_day.cancel_ask", { name: reservation.driver_id });
-  if (!(await confirm(question, t("mine.cancel_yes"), t("mine.cancel_no"), softText(describe(reservation, day)))))
-    return;
-  const request = submit(cancellation(reservation));
-  await request.finished;
-  if (request.state === "refused") toast(explainFailure(request), "bad");
+  const content = note ?? softText(describe(reservation, day));
+  if (!(await confirm(question, t("mine.cancel_yes"), t("mine.cancel_no"), content))) return;
+  await cancel(reservation, (present, why) => cancelReservation(present, day, why));
 }
 
-const cancellation = ({ id }) => ({ kind: "cancel", method: "DELETE", path: `/v1/reservations/${id}?by=operator` });
+/** Cancel a reservation or a waiting entry. If it has changed meanwhile, call `again` as `askAgain` does. */
+async function cancel(booking, again) {
+  const request = await submit(cancellationOf(booking, true)).finished;
+  if (isOutdated(request.problem)) await askAgain(booking, again);
+  else if (request.state === "refused") toast(explainFailure(request), "bad");
+}
 
-function moveReservation(reservation, day) {
+async function moveReservation(reservation, day, note = null) {
   const fields = windowFields(reservation.start_ms, reservation.end_ms, day.zone);
-  return askForFields(t("move.title"), describe(reservation, day), fields, t("save"), async (window, error) => {
-    if (window.start_ms === reservation.start_ms) window.start_ms = undefined; // a start that has passed can't be asked for
-    const path = `/v1/reservations/${reservation.id}?by=operator`;
-    return announce(await send({ kind: "move", method: "PATCH", path, body: window, before: reservation }, error), day);
-  });
+  const path = `${pathOf(reservation)}?by=operator`;
+  const move = async (body, error) =>
+    announce(await send({ kind: "move", method: "PATCH", path, body, before: reservation }, error), day);
+  const result = await askForFields(t("move.title"), note ?? describe(reservation, day), fields, t("save"), move);
+  if (result === OUTDATED) await askAgain(reservation, (present, why) => moveReservation(present, day, why));
 }
 
-/** Return the points to which a reservation can go: those of its site, or else its node's points with the same connector. */
+/** Return the points to which a reservation can go: those of its site, or else its company's with the same connector. */
 function otherPoints(reservation) {
   const own = points.get(reservation.point_id);
   const mustStay = reservation.trip_id || CONTRACT_ID.test(reservation.driver_id);
   if (own === undefined || mustStay) return [];
+  const isOfCompany = ({ node }) => mayManage(node) && companyOf(node) === companyOf(own.node);
   const fits = (point) =>
-    own.site_id ? point.site_id === own.site_id : point.node === own.node && point.connector === own.connector;
+    own.site_id ? point.site_id === own.site_id : isOfCompany(point) && point.connector === own.connector;
   const others = points.all().filter((point) => point.id !== own.id && fits(point));
-  return others.sort((a, b) => compareTexts(a.name, b.name));
+  const isElsewhere = (point) => Number(point.node !== own.node);
+  return others.sort((a, b) => isElsewhere(a) - isElsewhere(b) || compareTexts(a.name, b.name));
 }
 
-function relocateReservation(reservation, day) {
+async function relocateReservation(reservation, day, note = null) {
   const fields = { point_id: pointField(otherPoints(reservation), []) };
-  const path = `/v1/reservations/${reservation.id}/relocate`;
-  const relocate = (body, error) => send({ kind: "relocate", method: "POST", path, body }, error);
-  let booking = null;
+  const own = points.get(reservation.point_id);
+  let booking = null; // the new reservation at another node, until the old one is cancelled
 
-  /** Nodes relocate only within a site. Book first and cancel then, so that a failure never leaves the driver with nothing. */
+  async function move(body, error) {
+    const target = points.get(body.point_id);
+    if (booking === null && !(await acceptsPrice(reservation, target))) return null;
+    const relocatesAnywhere = Boolean(reservation.version); // nodes before 0.16 relocate only within a site
+    if (target.node !== own.node || !(own.site_id || relocatesAnywhere)) return rebook(body, error);
+    const path = `${pathOf(reservation)}/relocate`;
+    return announce(await send({ kind: "relocate", method: "POST", path, body, before: reservation }, error), day);
+  }
+
+  /** Book first and cancel then, so that a failure never leaves the driver with nothing. A refusal undoes the booking. */
   async function rebook({ point_id }, error) {
     const pressedMs = Date.now();
     const { driver_id, start_ms, end_ms, departure_ms, wanted_wh } = reservation;
     booking ??= await book({ point_id, driver_id, ...restOf({ start_ms, end_ms }), departure_ms, wanted_wh }, error);
     if (booking === null) return null;
-    fields.point_id.input.disabled = true;
-    if (await send({ ...cancellation(reservation), pressedMs }, error)) return announce(booking, day);
-    error.prepend(t("site_day.has_both", { name: driver_id, point: nameOfPoint(booking.point_id) }), " ");
-    if (!error.closest("dialog").open) toast(error.firstChild.textContent, "bad");
+    const request = submit({ ...cancellationOf(reservation, true), pressedMs });
+    await showProgress(error, request);
+    if (request.state === "done") return announce(booking, day);
+    if (request.state === "refused" && (await takeBack(booking, pressedMs))) booking = null;
+    if (booking === null && isOutdated(request.problem)) return OUTDATED;
+    fields.point_id.input.disabled = booking !== null;
+    const both = booking && t("site_day.has_both", { name: driver_id, point: nameOfPoint(booking.point_id) });
+    setChildren(error, both, " ", failureText(request));
+    if (both && !error.closest("dialog").open) toast(both, "bad");
     return null;
   }
 
-  const move = points.get(reservation.point_id).site_id ? relocate : rebook;
-  return askForFields(t("site_day.relocate"), describe(reservation, day), fields, t("site_day.relocate_yes"), move);
+  const hint = note ?? describe(reservation, day);
+  const result = await askForFields(t("site_day.relocate"), hint, fields, t("site_day.relocate_yes"), move);
+  if (result === OUTDATED) await askAgain(reservation, (present, why) => relocateReservation(present, day, why));
+}
+
+/** Cancel a booking that the same press has made. Resolves to whether the booking is gone. */
+async function takeBack(booking, pressedMs) {
+  const request = await submit({ ...cancellationOf(booking, true), pressedMs }).finished;
+  return request.state === "done";
+}
+
+/** Resolve to whether a reservation may move to a point: its driver pays no more there, or the operator agrees. */
+async function acceptsPrice(reservation, target) {
+  const { start_ms: startMs, end_ms: endMs } = restOf(reservation);
+  const powerW = Math.min(target.max_power_w, points.get(reservation.point_id).max_power_w);
+  const charge = {
+    driver_id: reservation.driver_id,
+    start_ms: startMs,
+    duration_s: Math.ceil((endMs - startMs) / 1000),
+    energy_wh: reservation.wanted_wh ?? Math.floor((powerW * (endMs - startMs)) / HOUR_MS), // the same at both points
+  };
+  const [here, there] = await Promise.all(
+    [reservation.point_id, target.id].map((id) => get(`/v1/points/${id}/quote`, charge)),
+  );
+  const isDearer = there.cost_minor > here.cost_minor || there.price_per_kwh_minor > reservation.price_per_kwh_minor;
+  if (!isDearer && there.currency === reservation.currency) return true;
+  const [price, before] = await Promise.all([there, reservation].map(bookedLine));
+  const question = t("site_day.dearer", { point: target.name, name: reservation.driver_id, price, before });
+  return confirm(question, t("place.dearer_yes"));
 }
 
 /** Take a waiting entry out of the line, after a question. */
 export async function removeEntry(entry) {
   if (await confirm(t("site_day.remove_ask", { name: entry.driver_id }), t("site_day.remove")))
-    await call("DELETE", `/v1/waiting/${entry.id}?by=operator`).catch(toastError);
+    await cancel(entry, removeEntry);
 }
 
 /** Ask for another time, and replace a waiting entry by a request for that time. */
-export function moveEntry(entry, day) {
+export async function moveEntry(entry, day) {
   const name = entry.driver_id;
   const startMs = entry.start_ms ?? now();
   const endMs = entry.end_ms ?? startMs + entry.duration_s * 1000;
@@ -107,13 +157,16 @@ export function moveEntry(entry, day) {
   let isInLine = true;
 
   async function leaveLine() {
-    await call("DELETE", `/v1/waiting/${entry.id}?by=operator`);
+    await callIfUnchanged(entry, "DELETE", `${pathOf(entry)}?by=operator`);
     isInLine = false;
   }
 
   async function replace(window, error) {
     const isUnchanged = window.start_ms === entry.start_ms && window.end_ms === entry.end_ms;
     if (isUnchanged && isInLine) return entry;
+    const pressedMs = Date.now();
+    // Nodes confirm the cancellation of a cancelled entry, so only a read shows that the driver has left the line.
+    if (isInLine && (await readPresent(entry)).status !== "WAITING") return OUTDATED;
     // A driver can't wait twice for the same time, so an entry that overlaps the new time has to end first.
     if (isInLine && (entry.start_ms === null || overlap(entry, window))) {
       setText(error, await obstacle(entry, window, day));
@@ -122,7 +175,12 @@ export function moveEntry(entry, day) {
     }
     const body = { ...place, ...restOf(window), driver_id: name, wanted_wh: entry.wanted_wh, wait: true };
     const booking = await book(body, error);
-    if (booking !== null && isInLine) await leaveLine().catch(toastError);
+    try {
+      if (booking !== null && isInLine) await leaveLine();
+    } catch (failure) {
+      if (isOutdated(failure) && (await takeBack(booking, pressedMs))) return OUTDATED;
+      toastError(failure);
+    }
     if (booking === null && !isInLine) {
       error.append(" ", t("site_day.requeue_failed", { name }));
       if (!error.closest("dialog").open) toast(error.textContent, "bad");
@@ -131,7 +189,8 @@ export function moveEntry(entry, day) {
   }
 
   const fields = windowFields(startMs, endMs, day.zone);
-  return askForFields(t("move.title"), t("site_day.requeue", { name }), fields, t("save"), replace);
+  const result = await askForFields(t("move.title"), t("site_day.requeue", { name }), fields, t("save"), replace);
+  if (result === OUTDATED) await askAgain(entry, (present) => moveEntry(present, day));
 }
 
 const overlap = (one, other) => one.start_ms < other.end_ms && other.start_ms < one.end_ms;
@@ -215,11 +274,12 @@ function describe(reservation, { zone }) {
   return joinFacts([nameOfPoint(reservation.point_id), when]);
 }
 
-/** Send a request through the outbox. Resolves to the response, or to null after showing the failure in `error`. */
+/** Send a request through the outbox. Resolves to the response, to `OUTDATED`, or to null after showing the failure in `error`. */
 async function send(prepared, error) {
   const request = submit(prepared);
   await showProgress(error, request);
   if (request.state === "done") return request.answer;
+  if (isOutdated(request.problem)) return OUTDATED;
   setChildren(error, failureText(request));
   return null;
 }
@@ -227,9 +287,9 @@ async function send(prepared, error) {
 const book = (body, error) =>
   send({ kind: "book_for", method: "POST", path: "/v1/reservations?by=operator", body }, error);
 
-/** Say what a driver has got, which may be on another day than the page shows. Returns `booking`, which may be null. */
+/** Say what a driver has got, which may be on another day than the page shows. Returns `booking`, which may be null or `OUTDATED`. */
 function announce(booking, { zone }) {
-  if (booking === null) return null;
+  if (booking === null || booking === OUTDATED) return booking;
   const name = booking.driver_id;
   if (booking.status === "WAITING") toast(t("site_day.queued", { name, position: booking.position }));
   else {

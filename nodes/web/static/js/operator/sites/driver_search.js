@@ -47,7 +47,7 @@ export function driverSearch(wanted) {
       return manageReservation(reservation, dayOf(group, reservation.start_ms)).then(read);
     };
     // The table keeps a button that looks the same, with its listener, so the button has to differ after a change.
-    const look = [reservation.status, reservation.start_ms, reservation.end_ms].join();
+    const look = String(reservation.witness);
     return actionButton(t("site_day.change"), change, { dataset: { look } });
   }
 
