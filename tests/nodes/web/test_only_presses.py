@@ -1,8 +1,9 @@
-"""The page changes only what its user has just pressed, in drawn sequences of one driver on two devices."""
+"""The page changes only what its user has just pressed and seen, in drawn sequences of one driver on two devices."""
 
 import random
+import re
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import ExitStack
 from dataclasses import dataclass, field
 from typing import Any
@@ -10,10 +11,10 @@ from typing import Any
 import pytest
 
 from tests.nodes.web.browser_user import TIMEOUT_MS, BrowserUser, is_connection_error, wait_until
-from tests.nodes.web.car_park import time_ms
+from tests.nodes.web.car_park import date_in, time_ms
 from tests.nodes.web.conftest import wait_for_points
 from tests.nodes.web.driver_page import press, to_tomorrow
-from tests.nodes.web.network import HOUR_MS, Process, WebNetwork, ask
+from tests.nodes.web.network import HOUR_MS, Process, WebNetwork, ask, done
 from tests.support import waiting
 
 pytestmark = [pytest.mark.system, pytest.mark.long, pytest.mark.timeout(900)]
@@ -21,6 +22,9 @@ pytestmark = [pytest.mark.system, pytest.mark.long, pytest.mark.timeout(900)]
 REPEAT_MS = 30_000
 ROUNDS = 8
 HOURS = (8, 10, 12)
+SERIES_HOUR = 3
+SERIES_DAYS = 3
+RACES = 3
 TRIP_HOURS = ((14, 16), (18, 20))
 NAMES = {"server1.farol": "Farol um", "server2.farol": "Farol dois"}
 CHARGERS = {"server1.porto": "Porto um", "server2.porto": "Porto dois"}
@@ -30,10 +34,15 @@ const realFetch = fetch;
 window.fetch = async (url, options = {}) => {
     if ((options.method ?? "GET") === "GET") return realFetch(url, options);
     const request = { method: options.method, path: url.pathname, body: JSON.parse(options.body ?? "{}") };
+    Object.assign(request, { query: url.search, headers: options.headers });
     logRequest(request, Date.now());
+    if (window.delaysRequests) {
+        logDelay(request);
+        throw new TypeError("the request hangs");
+    }
     const response = await realFetch(url, options);
     if (window.losesResponses) throw new TypeError("the response is lost");
-    if (response.status === 201) logConfirmation(request);
+    if (response.status === 201 || (response.ok && url.pathname.endsWith("/weekly"))) logConfirmation(request);
     return response;
 };
 """
@@ -43,10 +52,15 @@ PRESS_IF_OFFERED = """([button]) => {
     return isOffered;
 }"""
 """In one step, because a fault may take the button away at any moment."""
-LISTED = """[...document.querySelectorAll("li.booking, li.stop-line, .card.charge")]
+LISTED = """document.querySelectorAll("li.series details").forEach((details) => { details.open = true; }),
+    [...document.querySelectorAll("li.booking, li.stop-line, .card.charge")]
     .filter((card) => card.matches(".charge") || card.querySelector("button:not([hidden])"))
     .map((card) => card.dataset.key).sort()"""
-"""The ids of the running charges and the reservations in "My charging", without a trip's cancelled stops."""
+"""The ids of the running charges and the reservations in "My charging", without a trip's cancelled stops.
+
+The expression also opens each series, whose further days are listed a moment later.
+"""
+SERIES_ARE_DRAWN = '!document.querySelector("li.series details:not([hidden]) ul:empty")'
 
 
 @dataclass
@@ -57,9 +71,11 @@ class Press:
     path: str
     body: dict[str, Any]
     until_ms: int = 0
+    further_paths: tuple[str, ...] = ()
+    """The paths of the further requests, if the press concerns several bookings."""
 
     def allows(self, request: dict[str, Any], at_ms: int) -> bool:
-        is_same = (request["method"], request["path"]) == (self.method, self.path)
+        is_same = request["method"] == self.method and request["path"] in (self.path, *self.further_paths)
         return is_same and self.body.items() <= request["body"].items() and at_ms <= self.until_ms
 
 
@@ -75,17 +91,23 @@ class Device:
     sent: list[dict[str, Any]] = field(default_factory=list)
     unasked: list[dict[str, Any]] = field(default_factory=list)
     confirmed: list[dict[str, Any]] = field(default_factory=list)
+    delayed: list[dict[str, Any]] = field(default_factory=list)
+    """The requests that hang on their way to the node."""
 
     def start_logging(self) -> None:
         context = self.page.context
         context.expose_function("logRequest", self._log_request)
         context.expose_function("logConfirmation", self._log_confirmation)
+        context.expose_function("logDelay", self._log_delay)
         context.add_init_script(LOG_REQUESTS)
         context.clock.install()
         self.reload()
 
     def _log_confirmation(self, request: dict[str, Any]) -> None:
         self.confirmed.append(request)
+
+    def _log_delay(self, request: dict[str, Any]) -> None:
+        self.delayed.append(request)
 
     def _log_request(self, request: dict[str, Any], at_ms: int) -> None:
         self.sent.append(request)
@@ -149,13 +171,51 @@ class Device:
         self.page.get_by_role("heading", name=CHARGERS[point_id]).wait_for()
         self._press(Press("POST", f"/v1/points/{point_id}/start", {}), self._button("Charge now"))
 
-    def cancel(self) -> None:
+    def reserve_series(self) -> None:
+        point_id = self.random.choice(list(NAMES))
+        self._choose(point_id, SERIES_HOUR)
+        press(self.page, "Repeat every week")
+        self.page.get_by_label("Last day").fill(date_in(SERIES_DAYS))
+        self.page.locator("#if-full").select_option("skip")
+        self.page.locator("dialog .chip[aria-pressed=false]").evaluate_all("chips => chips.map((chip) => chip.click())")
+        wish = {"point_id": point_id, "start": f"{SERIES_HOUR:02}:00", "last_day": date_in(SERIES_DAYS)}
+        self._press(Press("POST", "/v1/reservations/weekly", wish), self._button("Reserve"))
+
+    def open_bookings(self, wanted: str | None = None) -> list[str]:
+        """Open "My charging", and return the ids of the reservations. Waits until the ``wanted`` one is among them."""
         self.go("mine")
         self.page.get_by_role("heading", name="My charging").wait_for()
-        ids = [each for each in self.page.evaluate(LISTED) if ".farol." in each]
+        if wanted is not None:
+            wait_until(self.page, f"({LISTED}).includes('{wanted}')")
+        wait_until(self.page, f"({LISTED}), {SERIES_ARE_DRAWN}")
+        return [each for each in self.page.evaluate(LISTED) if ".farol." in each]
+
+    def cancel_series(self, wanted: str | None = None) -> None:
+        self.open_bookings(wanted)
+        series = self.page.locator("li.series" if wanted is None else f"li.series:has([data-key='{wanted}'])").first
+        ids = series.locator("li.booking").evaluate_all("cards => cards.map((card) => card.dataset.key)")
+        if not ids:
+            return self.reserve_series() if wanted is None else self.cancel(wanted)
+        first, *further = (f"/v1/reservations/{each}" for each in ids)
+        button = series.get_by_role("button", name="Cancel the series")
+        return self._press(Press("DELETE", first, {}, further_paths=tuple(further)), button, is_asked=True)
+
+    def move(self, wanted: str | None = None, shift: str = "15 min later") -> None:
+        ids = self.open_bookings(wanted)
         if not ids:
             return self.reserve()
-        chosen = self.random.choice(ids)
+        chosen = wanted or self.random.choice(ids)
+        button = self.page.locator(f"li[data-key='{chosen}']").get_by_role("button", name="Change time")
+        if not button.evaluate_all(PRESS_IF_OFFERED):
+            return None
+        self.page.locator("dialog").get_by_role("button", name=shift).click()
+        return self._press(Press("PATCH", f"/v1/reservations/{chosen}", {}), self._button("Confirm"))
+
+    def cancel(self, wanted: str | None = None) -> None:
+        ids = self.open_bookings(wanted)
+        if not ids:
+            return self.reserve()
+        chosen = wanted or self.random.choice(ids)
         button = self.page.locator(f"li[data-key='{chosen}']").get_by_role("button", name="Cancel", exact=True)
         return self._press(Press("DELETE", f"/v1/reservations/{chosen}", {}), button, is_asked=True)
 
@@ -206,6 +266,8 @@ def network(tmp_path_factory: pytest.TempPathFactory) -> Iterator[WebNetwork]:
     try:
         running.start()
         wait_for_points(running)
+        for point_id in NAMES:  # a series needs a time zone
+            done(f"{running.server1.url}/v1/points/{point_id}", "PATCH", {"time_zone": "UTC"})
         yield running
     finally:
         running.stop()
@@ -214,7 +276,9 @@ def network(tmp_path_factory: pytest.TempPathFactory) -> Iterator[WebNetwork]:
 def play_round(device: Device, node: Process, draw: random.Random) -> None:
     """Draw a fault, a press during the fault, and what the user does next. Then end the fault."""
     fault = draw.choice(["none", "offline", "lost responses", "lost responses", "frozen", "killed"])
-    action = draw.choice([device.reserve, device.reserve, device.reserve_trip, device.charge, device.cancel])
+    bookings = [device.reserve, device.reserve, device.reserve_trip, device.reserve_series, device.charge]
+    changes: list[Callable[[], None]] = [device.cancel, device.move, device.cancel_series]
+    action = draw.choice([*bookings, *changes])
     sequel = draw.choice([device.edit, device.leave, device.sleep, device.try_again, device.reload, device.close_tab])
     print(device.url, fault, node.url, action.__name__, sequel.__name__)
     device.go("")
@@ -234,6 +298,38 @@ def play_round(device: Device, node: Process, draw: random.Random) -> None:
     device.reconnect()
 
 
+def play_race(network: WebNetwork, late: Device, other: Device, draw: random.Random) -> None:
+    """Let one device's change of a reservation hang until the other device has moved that reservation."""
+
+    def reserved() -> list[Any]:
+        return [item for item in held(network, "reservations") if item["status"] == "RESERVED"]
+
+    if not any(map(is_of_series, reserved())):
+        late.reserve_series()
+        late.page.get_by_text(f"Reserved: {SERIES_DAYS}.").wait_for()
+    chosen = draw.choice(reserved())
+    change = draw.choice([late.move, late.cancel, late.cancel_series])
+    print("race:", late.url, change.__name__, chosen["id"])
+    late.reload()
+    late.page.evaluate("window.delaysRequests = true")
+    change(chosen["id"])
+    late.leave()
+    late.reload()
+    request = late.delayed[0]
+    late.delayed.clear()
+
+    url = network.server1.url + request["path"]
+    seen = done(url)
+    assert request["query"] == f"?if_version={seen['version']}"
+    other.reload()
+    with other.page.expect_response(lambda response: response.request.method == "PATCH"):
+        other.move(seen["id"], "30 min longer")
+    present = done(url)
+    reply = ask(url + request["query"], request["method"], request["body"] or None, **request["headers"])
+    if present["version"] != seen["version"]:
+        assert (reply.status, done(url)["version"]) == (412, present["version"])
+
+
 def held(network: WebNetwork, collection: str) -> list[Any]:
     """Return the driver's open bookings of both nodes, once no trip is undecided."""
 
@@ -245,16 +341,25 @@ def held(network: WebNetwork, collection: str) -> list[Any]:
     return list(waiting.wait_until(read)[0])
 
 
+def is_of_series(booking: dict[str, Any]) -> bool:
+    return time.gmtime(booking["start_ms"] // 1000).tm_hour == SERIES_HOUR
+
+
 def asks_for(request: dict[str, Any], booking: dict[str, Any]) -> bool:
     if "started_ms" in booking:
         return bool(request["path"] == f"/v1/points/{booking['point_id']}/start")
+    if request["path"].endswith("/weekly"):
+        return is_of_series(booking) and bool(request["body"]["point_id"] == booking["point_id"])
     windows = request["body"].get("stops", [request["body"]])
     return any((w.get("point_id"), w.get("end_ms")) == (booking["point_id"], booking["end_ms"]) for w in windows)
 
 
 def notice_of(booking: dict[str, Any]) -> str:
+    """Return a pattern for the notice of an unconfirmed booking. The notice of a series names only one of its days."""
     if "started_ms" in booking:
-        return f"{CHARGERS[booking['point_id']]}: The charge has started."
+        return f"{CHARGERS[booking['point_id']]}: The charge has started\\."
+    if is_of_series(booking):
+        return f"{NAMES[booking['point_id']]}, .* {SERIES_HOUR:02}:00"
     return f"{NAMES[booking['point_id']]}, tomorrow {time.gmtime(booking['start_ms'] // 1000).tm_hour:02}:00"
 
 
@@ -271,6 +376,9 @@ def test_every_change_has_its_press_and_every_booking_is_shown(
 
     for _ in range(ROUNDS):
         play_round(draw.choice(devices), draw.choice([network.server1, network.server2]), draw)
+    for _ in range(RACES):
+        late, other = draw.sample(devices, 2)
+        play_race(network, late, other, draw)
 
     for device in devices:
         device.sleep()
@@ -283,12 +391,20 @@ def test_every_change_has_its_press_and_every_booking_is_shown(
         wait_until(device.page, f"({LISTED}).join() === '{','.join(ids)}'")
 
     confirmed = [request for device in devices for request in device.confirmed]
-    unconfirmed = [item for item in sessions + reservations if not any(asks_for(each, item) for each in confirmed)]
+    changes = [request for device in devices for request in device.sent if request["method"] != "POST"]
+    assert all("if_version=" in request["query"] for request in changes)
+    moves = [request for request in changes if request["method"] == "PATCH"]
+    assert all(request["body"].keys() >= {"start_ms", "end_ms"} for request in moves)
+    moved = {
+        request["path"].rpartition("/")[2] for request in moves
+    }  # the driver has seen these, and changed their times
+    unmoved = [item for item in reservations if item["id"] not in moved]
+    unconfirmed = [item for item in sessions + unmoved if not any(asks_for(each, item) for each in confirmed)]
     print(len(ids), "bookings, of which unconfirmed:", len(unconfirmed))
     for booking in unconfirmed:
 
         def has_notice(text: str = notice_of(booking)) -> bool:
-            return any(text in device.page.inner_text(".requests") for device in devices)
+            return any(re.search(text, device.page.inner_text(".requests")) for device in devices)
 
         waiting.wait_until(has_notice)
     assert any(device.sent for device in devices)

@@ -79,8 +79,10 @@ function otherPoints(reservation) {
   return others.sort((a, b) => isElsewhere(a) - isElsewhere(b) || compareTexts(a.name, b.name));
 }
 
-async function relocateReservation(reservation, day, note = null) {
-  const fields = { point_id: pointField(otherPoints(reservation), []) };
+async function relocateReservation(reservation, day, note = null, chosenId = null) {
+  const offered = otherPoints(reservation);
+  const fields = { point_id: pointField(offered, []) };
+  if (offered.some(({ id }) => id === chosenId)) fields.point_id.input.value = chosenId;
   const own = points.get(reservation.point_id);
   let booking = null; // the new reservation at another node, until the old one is cancelled
 
@@ -113,7 +115,8 @@ async function relocateReservation(reservation, day, note = null) {
 
   const hint = note ?? describe(reservation, day);
   const result = await askForFields(t("site_day.relocate"), hint, fields, t("site_day.relocate_yes"), move);
-  if (result === OUTDATED) await askAgain(reservation, (present, why) => relocateReservation(present, day, why));
+  if (result === OUTDATED)
+    await askAgain(reservation, (present, why) => relocateReservation(present, day, why, fields.point_id.input.value));
 }
 
 /** Cancel a booking that the same press has made. Resolves to whether the booking is gone. */
