@@ -76,6 +76,8 @@ export function storeBooking(kind, item) {
 
 function insert(kind, item) {
   if (item.driver_id !== store.driverId) return;
+  const isOvertaken = item.version && item.version < store[kind][item.id]?.version; // read before a change, and came after it
+  if (isOvertaken) return;
   store[kind][item.id] = item;
   if (kind !== "waiting") return;
   const hasJustExpired = item.status === "EXPIRED" && now() < item.ended_ms + EXPIRED_SHOWN_MS;
