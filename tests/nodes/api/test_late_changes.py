@@ -111,15 +111,15 @@ class Sequence:
             ["move", "move", "move to a taken time", "cancel"] + ["relocate"] * 3 * device.is_operator
         )
         if kind == "cancel":
-            method, body = "DELETE", None
+            method = "DELETE"
+            body = None
         elif kind == "relocate":
             path += "/relocate"
-            method, body = (
-                "POST",
-                {"point_id": self.rng.choice([other for other in POINTS if other != seen["point_id"]])},
-            )
+            method = "POST"
+            body = {"point_id": self.rng.choice([other for other in POINTS if other != seen["point_id"]])}
         else:
-            method, body = "PATCH", self.new_window()
+            method = "PATCH"
+            body = self.new_window()
             if kind == "move to a taken time":
                 await self.reserve(point_id=seen["point_id"], driver_id=uuid4().hex, **body)
         headers = {"Idempotency_Key": uuid4().hex}

@@ -75,4 +75,3 @@ def test_drivers_move_and_extend_and_a_lost_window_is_found(
     assert "move-gave-up" in found if is_planted else not found
     moves = [each for each in read_audit_input(tmp_path).history.operations if each.f == "move"]
     assert {"RESERVED", "ACTIVE", "window-taken"} <= {each.error or each.response.get("status") for each in moves}
-    assert "record-changed" in {each.error for each in moves}

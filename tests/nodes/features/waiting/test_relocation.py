@@ -119,15 +119,22 @@ async def test_a_driver_who_has_plugged_in_keeps_the_point(yard):
 
 
 @in_yard
-async def test_an_operator_relocates_only_to_a_free_point_of_the_site(yard):
+async def test_an_operator_relocates_only_to_a_free_point_of_the_node(yard):
     hers = await yard.reserve("ana", POINT)
     his = await yard.reserve("bia", SECOND)
     assert (await yard.send(POINT, Relocate(hers["id"], SECOND)))["problem"] == "window-taken"
-    assert (await yard.send(POINT, Relocate(hers["id"], ELSEWHERE)))["problem"] == "cannot-relocate"
+    assert (await yard.send(POINT, Relocate(hers["id"], POINT)))["problem"] == "cannot-relocate"
     assert points_of(yard, "ana") == [POINT]
     await yard.cancel(his["id"])
     assert (await yard.send(POINT, Relocate(hers["id"], SECOND)))["reason"] == "relocated"
     assert points_of(yard, "ana") == [SECOND]
+
+
+@in_yard
+async def test_an_operator_relocates_to_a_point_outside_the_site(yard):
+    hers = await yard.reserve("ana", POINT)
+    assert (await yard.send(POINT, Relocate(hers["id"], ELSEWHERE)))["reason"] == "relocated"
+    assert points_of(yard, "ana") == [ELSEWHERE]
 
 
 @in_yard
