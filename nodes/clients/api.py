@@ -13,7 +13,6 @@ from nodes.clients.errors import (
     NotFound,
     Problem,
     Refused,
-    ReservationChanged,
     TemporaryFailure,
     Unreachable,
 )
@@ -27,6 +26,7 @@ from nodes.clients.objects import (
     KnownNode,
     Point,
     Reservation,
+    ReservationChanged,
     Session,
     Trip,
     UnavailableNode,

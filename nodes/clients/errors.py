@@ -10,7 +10,7 @@
       InvalidResponse          the response is not one that a node sends
       Problem                  a node answered with an error (RFC 9457)
         Refused                409, 410, 412: the resource's state does not allow it (taken, in use, too late)
-          ReservationChanged   412: the reservation isn't as the caller has seen it
+          ReservationChanged   412: the reservation isn't as the caller has seen it (in ``objects``)
         NotFound               404
         NotAllowed             401, 403
         InvalidRequest         other 4xx
@@ -18,13 +18,10 @@
         ServerError            other 5xx
 """
 
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from nodes.clients.texts import TEXTS, find_text
 from nodes.errors import RecargaError
-
-if TYPE_CHECKING:
-    from nodes.clients.objects import Reservation
 
 PROBLEM_PREFIX = "urn:recarga:problem:"
 OUTCOME_NONE = "none"
@@ -114,16 +111,6 @@ class Refused(Problem):
 
     is_own_booking = False
     """Whether the driver's own reservation is known to be in the way. The response itself names no driver."""
-
-
-class ReservationChanged(Refused):
-    """412: somebody has changed a reservation since the caller read it. ``present`` is the reservation as it is now."""
-
-    def __init__(self, present: Reservation) -> None:
-        detail = f"{present.id} has changed since it was read"
-        super().__init__(412, {"type": f"{PROBLEM_PREFIX}record-changed", "status": 412, "detail": detail})
-        self.body["reservation"] = present.raw
-        self.present = present
 
 
 class NotFound(Problem):

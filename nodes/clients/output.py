@@ -15,7 +15,6 @@ from nodes.clients.errors import (
     MissingNode,
     Problem,
     Refused,
-    ReservationChanged,
     Undecided,
     Unreachable,
 )
@@ -177,10 +176,10 @@ class Localizer:
             if isinstance(no_show_ms, int)
             else ""
         )
-        if isinstance(error, ReservationChanged):
-            present = error.present
+        if (present := getattr(error, "present", None)) is not None:  # the reservation of ``ReservationChanged``
             window = self.span(present.start_ms, present.end_ms, now_ms)
-            text = f"{text.removesuffix('.')} ({plain(present.point_id)}, {window}: {self.reservation_status(present.status)})"
+            status = self.reservation_status(present.status)
+            text = f"{text.removesuffix('.')} ({plain(present.point_id)}, {window}: {status})"
         is_own = isinstance(error, Refused) and error.is_own_booking
         return text[0].lower() + text[1:].removesuffix(".") + (self("own_booking") if is_own else unused)
 

@@ -6,9 +6,9 @@ from typing import Any
 
 from nodes.clients.api import Network, StopRequest
 from nodes.clients.descriptions import outcome_text, price_of
-from nodes.clients.errors import OUTCOME_NONE, ClientError, Problem, ReservationChanged, TemporaryFailure, Unreachable
+from nodes.clients.errors import OUTCOME_NONE, ClientError, Problem, TemporaryFailure, Unreachable
 from nodes.clients.input import driver_of
-from nodes.clients.objects import Entry, Point, Reservation, Session
+from nodes.clients.objects import Entry, Point, Reservation, ReservationChanged, Session
 from nodes.clients.output import Localizer, plain
 from nodes.clients.terminal.base_app import BaseApp
 from nodes.clients.terminal.booking_screen import BookingScreen, WindowRequest
