@@ -1,5 +1,6 @@
 """A site with two bays for the browser tests, and times relative to today."""
 
+from collections.abc import Callable
 from datetime import UTC, datetime, timedelta
 from typing import Any
 from uuid import uuid4
@@ -39,9 +40,9 @@ class CarPark:
     def open_first_bay(self, user: BrowserUser, driver: str) -> Any:
         return user.open(self.url, f"/ui/#/point/{self.bays[0]}", width=390, zone="UTC", driver=driver)
 
-    def open_day(self, user: BrowserUser, days: int) -> Any:
+    def open_day(self, user: BrowserUser, days: int, expects: Callable[[str], bool] = is_conflict) -> Any:
         path = f"/ui/#/operator/reservations?site={self.id}&day={date_in(days)}"
-        return user.open(self.url, path, width=390, zone="UTC", expects=is_conflict)
+        return user.open(self.url, path, width=390, zone="UTC", expects=expects)
 
 
 def date_in(days: int) -> str:

@@ -139,7 +139,7 @@ def test_an_operator_is_told_of_a_past_start_and_of_a_reservation_that_has_moved
     park: CarPark, user: BrowserUser
 ) -> None:
     held = park.book("Hugo", 3)
-    page = park.open_day(user, 3)
+    page = park.open_day(user, 3, expects=lambda text: "412 (Precondition Failed)" in text)
     page.get_by_role("button", name="Hugo").wait_for()
     press(page, "Book for a visitor")
     page.get_by_label("Name", exact=True).fill("Vera")

@@ -138,7 +138,7 @@ def test_a_move_to_another_point_undoes_no_change(url: str, user: BrowserUser, d
     assert held(url, driver) == [("server1.gate", time_ms(day, 12))]
     assert page.locator("dialog select").input_value() == target
     move()
-    page.get_by_text(f"Reserved for {driver}").wait_for()
+    page.get_by_text(f"Reserved for {driver}: {target.partition('.')[2].capitalize()}").wait_for()
     assert held(url, driver) == [(target, time_ms(day, 12))]
 
 

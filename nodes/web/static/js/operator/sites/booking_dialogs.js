@@ -92,7 +92,8 @@ async function relocateReservation(reservation, day, note = null, chosenId = nul
     const relocatesAnywhere = Boolean(reservation.version); // nodes before 0.16 relocate only within a site
     if (target.node !== own.node || !(own.site_id || relocatesAnywhere)) return rebook(body, error);
     const path = `${pathOf(reservation)}/relocate`;
-    return announce(await send({ kind: "relocate", method: "POST", path, body, before: reservation }, error), day);
+    const ended = await send({ kind: "relocate", method: "POST", path, body, before: reservation }, error);
+    return ended === null || ended === OUTDATED ? ended : announce({ ...reservation, point_id: target.id }, day);
   }
 
   /** Book first and cancel then, so that a failure never leaves the driver with nothing. A refusal undoes the booking. */
