@@ -114,6 +114,7 @@ def _in_force_only(
     budget_seeds=100,
     also={"nodes.actors.point_actor:PointActor.in_force": _in_force_only},
     settings={"virtual": {"fsync_ms": {"uniform": [500, 1_500]}, "read_ms": 1, "repeat_share": 0.5}},
+    terms={"late_stop_s": 0},
 )
 def just_ended_forgotten(
     original: Callable[..., Reservation | Session | None], actor: PointActor, identifier: str

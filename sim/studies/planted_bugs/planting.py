@@ -90,6 +90,8 @@ class PlantedBug:
     """The ``faults`` of a scenario that has none, for a bug that needs a fault that few seeds draw."""
     parties: Json = field(default_factory=dict, hash=False)
     """Members that override those of each outside party, for a bug that some kinds of party hide."""
+    terms: Json = field(default_factory=dict, hash=False)
+    """Members that override the scenario's ``network.terms``, for a bug that lenient terms hide."""
 
     @property
     def needs_load(self) -> bool:
@@ -97,7 +99,9 @@ class PlantedBug:
         return self.promise == SLO or "flood" in self.scenario
 
     def provoked_in(self, data: Json) -> Json:
-        """Return the scenario with the bug's stations. The bug's other settings apply where the scenario has none."""
+        """Return the scenario with the bug's terms and stations. Its other settings apply where the scenario has none."""
+        if self.terms and (terms := (data.get("network") or {}).get("terms")):
+            data = data | {"network": data["network"] | {"terms": terms | self.terms}}
         if self.stations and (stations := (data.get("network") or {}).get("stations")):
             data = data | {"network": data["network"] | {"stations": stations | self.stations}}
         if self.lies and (companies := (data.get("network") or {}).get("companies")):
@@ -130,6 +134,7 @@ def planted_bug(
     party_faults: Json | None = None,
     faults: tuple[Json, ...] = (),
     parties: Json | None = None,
+    terms: Json | None = None,
 ) -> Callable[[Replacement], PlantedBug]:
     """Declare the decorated function as a bug that replaces the function at ``address``.
 
@@ -155,6 +160,7 @@ def planted_bug(
             party_faults=party_faults or {},
             faults=faults,
             parties=parties or {},
+            terms=terms or {},
         )
 
     return declare
