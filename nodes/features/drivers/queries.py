@@ -24,7 +24,10 @@ class Loaded(NamedTuple):
     invitations: dict[str, Invitation]
     notices: list[DriverNotice]
     stored_spellings: set[str]
-    """The drivers' names that earlier versions have stored, and that aren't normal."""
+    """The drivers' names that earlier versions have stored, and that aren't normal.
+
+    The upgrade has given a contact to each such name of the history.
+    """
 
 
 def load(start: Start) -> Loaded:
@@ -34,10 +37,12 @@ def load(start: Start) -> Loaded:
     unexpired = select(InvitationRow).where(InvitationRow.expires_ms > now_ms).order_by(col(InvitationRow.expires_ms))
     invitations = records(connection, Invitation, unexpired)
     is_needed = ~col(DriverNoticeRow.subject).startswith("device:") | (DriverNoticeRow.at_ms > now_ms - DEVICE_S * 1000)
+    columns = (ContactRow.id, CardRow.driver_id, DriverNoticeRow.driver_id)
+    names = {name for column in columns for name in connection.scalars(select(column)) if name}
     return Loaded(
         {invitation.id: invitation for invitation in invitations if not invitation.is_over(now_ms)},
         list(map(_with_cards, records(connection, DriverNotice, select(DriverNoticeRow).where(is_needed)))),
-        {name for name in _all_names(connection, ()) if name != normal(name)},
+        {name for name in names if name != normal(name)},
     )
 
 
@@ -71,14 +76,10 @@ def known_names(connection: Connection, others: Collection[str]) -> set[str]:
 
 def sorted_names(connection: Connection, others: Collection[str]) -> list[tuple[str, str]]:
     """Return ``others`` and every name that ``look_up`` can find, as sorted pairs of the folded name and the name."""
-    return sorted((folded(name), name) for name in _all_names(connection, others))
-
-
-def _all_names(connection: Connection, others: Collection[str]) -> set[str]:
     names = known_names(connection, others)
     for column in (CardRow.driver_id, DriverNoticeRow.driver_id, InvitationRow.holder):
         names.update(filter(None, connection.scalars(select(column))))
-    return names
+    return sorted((folded(name), name) for name in names)
 
 
 class Stored(NamedTuple):

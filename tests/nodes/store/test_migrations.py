@@ -18,7 +18,10 @@ import pytest
 from alembic.operations import Operations
 from sqlalchemy import BigInteger, Column, make_url
 
+from nodes.domain.mail import Contact
 from nodes.errors import StoreError
+from nodes.features.drivers import queries as drivers
+from nodes.features.mail import queries as mail
 from nodes.node import LOADERS
 from nodes.store import database, migrations, schema_version
 from nodes.store.migrations._types import STRING
@@ -199,6 +202,18 @@ async def test_a_migration_adds_a_table_and_fills_it_once(place, monkeypatch: py
     after = all_rows(place)
     assert [tuple(row.values()) for row in after["total"]] == [("eva", 4_000), ("zoe", 2**40)]
     assert after["node"][0]["schema_version"] == SCHEMA_VERSION + 1
+
+
+async def test_a_name_that_is_not_normal_is_known_although_only_a_bill_has_it(place) -> None:
+    write_older(place, 32)
+    with connected(place) as connection:
+        connection.exec_driver_sql("update bill set driver_id = 'Otto Lenz ' where number = 1")
+    store = SqlStore(place, "server1", answer_retention_s=86_400)
+    loaded = store.open(NOW, LOADERS).loaded
+    await store.close()
+    assert loaded[drivers.load].stored_spellings == {"Otto Lenz "}
+    (contact,) = (contact for contact in loaded[mail.load].contacts if contact.id == "Otto Lenz ")
+    assert contact == Contact(id=contact.id, created_ms=contact.created_ms)
 
 
 async def test_a_migration_may_add_a_column_to_the_table_node(place, monkeypatch: pytest.MonkeyPatch) -> None:
