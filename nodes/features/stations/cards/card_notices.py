@@ -47,8 +47,6 @@ class CardNotices:
         self._gateway = gateway
         self._registry = gateway.registry
         self._blocks = blocks
-        self._only_added: set[str] = set()
-        """The cards that this process has only added. Their writer has seen no other copy, so every notice applies."""
         blocks.on_card_notice.add(self._follow)
 
     def needs_notice(self, card: Card, *, if_new: bool) -> bool:
@@ -65,32 +63,23 @@ class CardNotices:
         return latest is not None or card.status is not CardStatus.ACCEPTED or is_reduced
 
     def to_save(self, card: Card, *, if_new: bool) -> Card:
-        """Return the card to save for a client's request.
-
-        A card that is only added gets the block or the expiry of its latest notice, and follows a notice that comes late.
-        """
-        if not if_new:
-            self._only_added.discard(card.id_tag)
-        if not if_new or card.id_tag in self._registry.cards:
+        """Return the card to save for a request. A card that is only added gets its latest notice's block or expiry."""
+        if not if_new or card.id_tag in self._registry.cards or card.status is not CardStatus.ACCEPTED:
             return card
         latest = self._blocks.latest(card_subject(card.id_tag))
-        if latest is not None and latest.card is None:
-            return card  # the card was deleted, and is registered anew
-        self._only_added.add(card.id_tag)
-        if latest is None or card.status is not CardStatus.ACCEPTED:
+        if latest is None or latest.card is None:  # a deleted card is registered anew
             return card
-        assert latest.card is not None
         is_same_driver = latest.card.driver == state_of(card).driver
         return _as_announced(card, latest.card) if latest.is_blocked or is_same_driver else card
 
     def is_announced(self, card: Card) -> bool:
         """Whether a notice has brought this very change ahead of the client, which writes to all nodes at once."""
         latest = self._blocks.latest(card_subject(card.id_tag))
-        return latest is not None and latest.card == state_of(card) and self._older_copy(latest) is not None
+        return latest is not None and latest.card == state_of(card) and self._affected_copy(latest) is not None
 
     def _follow(self, notice: DriverNotice) -> None:
         """Change this node's copy of a card as a notice says. A card that is charging is blocked instead of deleted."""
-        if (copy := self._older_copy(notice)) is None:
+        if (copy := self._affected_copy(notice)) is None:
             return
         if notice.card is None and self._gateway.point_charging_with(copy) is None:
             self._registry.drop_card(copy, notice.at_ms)
@@ -105,12 +94,14 @@ class CardNotices:
     async def _forget(self, id_tag: str) -> None:
         self.just_deleted.pop(id_tag, None)
 
-    def _older_copy(self, notice: DriverNotice) -> Card | None:
-        """Return this node's copy of a notice's card, unless a client has changed the copy after the notice."""
+    def _affected_copy(self, notice: DriverNotice) -> Card | None:
+        """Return this node's copy of a notice's card, unless a client has written the copy after the notice.
+
+        A block also applies to a later copy. Had that copy's writer seen the block, a later notice would exist.
+        """
         copy = self._registry.cards.get(self._id_tags.get(notice.subject, ""))
-        if copy is None:
-            return None
-        return copy if copy.created_ms <= notice.at_ms or copy.id_tag in self._only_added else None
+        is_block = notice.card is not None and notice.card.status is CardStatus.BLOCKED
+        return copy if copy is not None and (is_block or copy.created_ms <= notice.at_ms) else None
 
     @cached_property
     def _id_tags(self) -> dict[str, str]:

@@ -79,17 +79,20 @@ async def test_a_notice_that_overtakes_the_client_fails_none_of_its_requests(tmp
         assert statuses == [200, 200, 404, 404]
 
 
-async def test_a_late_notice_does_not_undo_a_later_write(tmp_path):
+@pytest.mark.parametrize(("change", "status"), [({"expires_ms": 5}, "ACCEPTED"), (BLOCKED, "BLOCKED")])
+async def test_only_a_block_undoes_a_later_write_that_has_not_seen_it(tmp_path, change, status):
     async with companies(tmp_path) as net:
         await register(net)
         await net.stop("server2")
-        await put(net, **BLOCKED)
+        await put(net, **change)
         await net.stop("server1")
         await net.start("server2")
         await put(net, "server2")
         await net.start("server1")
         await until(lambda: net.nodes["server2"].drivers.latest(card_subject(TAG)) is not None)
-        assert (await copy_at(net, "server2"))["status"] == "ACCEPTED"
+        assert (await copy_at(net, "server2"))["status"] == status
+        await put(net, "server2")
+        assert [(await copy_at(net, node_id))["status"] for node_id in NODES] == ["ACCEPTED", "ACCEPTED"]
 
 
 async def test_an_import_at_another_node_does_not_unblock_a_card(tmp_path):
@@ -137,6 +140,8 @@ async def test_a_late_block_reaches_a_card_that_was_only_added_meanwhile(tmp_pat
         await net.stop("server1")
         await net.start("server2")
         await put(net, "server2", "?if_new=true")
+        await net.stop("server2")
+        await net.start("server2")
         await net.start("server1")
         await until(lambda: net.nodes["server2"].drivers.latest(card_subject(TAG)) is not None)
         assert (await copy_at(net, "server2"))["status"] == "BLOCKED"
