@@ -65,6 +65,8 @@ async def test_an_older_file_in_the_folder_is_one_restore(tmp_path, way):
         with copy.open("rb") as stream:
             restore(stream, file, datetime.now(UTC), discards_newer=True)
     else:
+        for path in folder.glob("server1.db*"):
+            path.unlink()
         shutil.copy(copy, file)
     for _ in range(2):
         assert await alerts_at_start(folder) == ["database_restored"]
