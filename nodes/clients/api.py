@@ -321,11 +321,17 @@ class Network:
         """Cancel the stops of a trip, as far as the terms allow.
 
         ``seen`` are the stops' reservations as the user saw them. They are cancelled first, because only a stop's owner
-        knows the stop's version. ``ReservationChanged`` leaves the changed stop and the remaining stops in force.
+        knows the stop's version. If one has changed, raises ``ReservationChanged`` before any is cancelled. A stop whose
+        owner is down is left to the coordinator.
 
         At the deadline, the trip's last known state is returned.
         """
-        for stop in (stop for stop in seen if stop.status == "RESERVED"):
+        reserved = {stop.id: stop for stop in seen if stop.status == "RESERVED"}
+        readable = (await look_up(self.reservation, reserved)).items
+        for present in readable:
+            if present.raw["witness"] != reserved[present.id].raw["witness"]:
+                raise ReservationChanged(present)
+        for stop in readable:
             try:
                 await self.cancel(stop, driver_id)
             except Refused as refusal:

@@ -3,6 +3,8 @@
 import re
 from collections.abc import Iterator
 from contextlib import ExitStack
+from functools import partial
+from pathlib import Path
 from typing import Any
 from uuid import uuid4
 
@@ -160,3 +162,42 @@ def test_an_operator_is_asked_again_for_a_new_time(url: str, user: BrowserUser) 
     press(page, "Save")
     page.get_by_text(re.compile(f"{CHANGED}Gate.*06:00")).wait_for()
     assert page.get_by_label("End", exact=True).input_value() == f"{date_in(13)}T07:00"
+
+
+def book_trip(url: str, driver: str, day: int, last_point: str) -> dict[str, Any]:
+    stops = [{"point_id": "server1.gate"} | window(day, 8), {"point_id": last_point} | window(day, 10)]
+    return change(url, "POST", "trips", {"driver_id": driver, "stops": stops})
+
+
+def test_no_stop_of_a_trip_is_cancelled_if_one_has_changed(url: str, user: BrowserUser) -> None:
+    trip = book_trip(url, "Tilda", 20, "server2.yard")
+    page = open_page(user, url, "mine", driver="Tilda")
+    page.locator(".card.trip", has_text="Yard").wait_for()
+    press(page, "Cancel trip")
+    change(url, "PATCH", f"reservations/{trip['stops'][1]['id']}", window(20, 12))
+    press(page, "Cancel trip")
+    page.get_by_text(re.compile(f"{CHANGED}Yard.*12:00")).wait_for()
+    assert len(held(url, "Tilda")) == 2
+    press(page, "Cancel trip")
+    wait_until(lambda: held(url, "Tilda") == [])
+
+
+def test_a_trip_is_cancelled_while_the_owner_of_a_stop_is_down(tmp_path: Path, user: BrowserUser) -> None:
+    with ExitStack() as stack:
+        near = node(tmp_path, "server1", {"gate": "Gate"})
+        stack.callback(near.stop)
+        start_far = partial(
+            node, tmp_path, "server2", {"yard": "Yard"}, "--peer", f"server1={near.url}", port=free_port()
+        )
+        far = start_far()
+        stack.callback(far.stop)
+        wait_until(lambda: ask(f"{near.url}/v1/points/server2.yard").status == 200)
+        trip = book_trip(near.url, "Tilda", 2, "server2.yard")
+        page = user.open(near.url, "/ui/#/mine", driver="Tilda", expects=lambda text: "503" in text)
+        page.locator(".card.trip", has_text="Yard").wait_for()
+        press(page, "Cancel trip")
+        far.stop()
+        with page.expect_response(re.compile("/v1/trips/")):
+            press(page, "Cancel trip")
+        stack.callback(start_far().stop)
+        wait_until(lambda: ask(f"{near.url}/v1/reservations/{trip['stops'][1]['id']}").json["status"] == "CANCELED")

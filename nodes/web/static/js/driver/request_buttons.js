@@ -4,7 +4,7 @@ import { confirm } from "../core/dialog.js";
 import { actionButton, errorText, outcomeArea, setChildren } from "../core/dom.js";
 import { t } from "../core/i18n.js";
 import { icon } from "../core/icons.js";
-import { isOutdated } from "../core/if_unchanged.js";
+import { inSafeOrder, isOutdated } from "../core/if_unchanged.js";
 import { submit } from "../core/outbox.js";
 import { askAgain } from "../core/present_booking.js";
 import { failureText, showProgress } from "../core/progress.js";
@@ -40,8 +40,10 @@ export function requestButton(label, request, onDone, { className = "", symbol =
     else if (isOutdated(entry.problem)) {
       await refreshBookings();
       await askAgain(entry.before, act);
-    } else
-      refuse(failureText(entry, () => send(requests.slice(requests.findIndex(({ path }) => path === entry.path)))));
+    } else {
+      const rest = requests.slice(requests.findIndex(({ path }) => path === entry.path));
+      refuse(failureText(entry, () => send(rest)));
+    }
   }
   const refuse = (why) => setChildren(outcome, errorText(why));
   return { button, outcome };
@@ -51,7 +53,7 @@ export function requestButton(label, request, onDone, { className = "", symbol =
 async function sendInOrder(requests, outcome) {
   const pressedMs = Date.now();
   let entry = null;
-  for (const prepared of requests) {
+  for (const prepared of requests.length > 1 ? await inSafeOrder(requests) : requests) {
     entry = submit({ ...prepared, pressedMs });
     await showProgress(outcome, entry);
     if (!["done", "refused"].includes(entry.state) || isOutdated(entry.problem)) break;
