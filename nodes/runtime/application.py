@@ -135,8 +135,7 @@ def create_app(
     app.add_middleware(JournalDeadline, node=node)
     app.add_middleware(RightPeerOnly, node=node)
     app.add_middleware(ReadRequests)
-    if node.drivers.stored_spellings:
-        app.add_middleware(StoredSpellings, names=node.drivers.stored_spellings)
+    app.add_middleware(StoredSpellings, names=node.drivers.spellings)
     errors.install(app)
     handler = RequestHandler(node, authenticator)
     app.router.routes.extend(api_routes(node, handler))

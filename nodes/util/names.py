@@ -13,7 +13,7 @@ _NAMED_MAX = 5
 
 
 stored_spellings: ContextVar[Container[str]] = ContextVar("stored_spellings", default=())
-"""The drivers' names that aren't normal, and that the node of the present request has from an earlier version."""
+"""The drivers' names that aren't normal, and that the present request's network has from an earlier version."""
 
 
 def normal(name: str) -> str:
@@ -22,8 +22,9 @@ def normal(name: str) -> str:
 
 
 def driver_name(given: str) -> str:
-    """Return the driver that a request's name stands for: the normal name, unless the node has stored the given one."""
-    return given if given in stored_spellings.get() else normal(given)
+    """Return the driver that a request's name stands for: the normal name, unless a node has stored the given one."""
+    name = normal(given)
+    return given if name == given or given in stored_spellings.get() else name
 
 
 def folded(name: str) -> str:

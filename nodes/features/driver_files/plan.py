@@ -88,7 +88,7 @@ def plan_import(table: DriverTable, known: KnownDrivers, *, allows_similar_names
         driver = PlannedDriver(driver_id, first.staff_number, is_new=driver_id not in known.names)
         similar_name = spellings.setdefault(simplified(driver_id), driver_id)
         if driver.is_new and similar_name != driver_id and not allows_similar_names:
-            message = f"there is a driver {similar_name}: use that name, or --new for another driver"
+            message = f'there is a driver "{similar_name}": use that name, or --new for another driver'
             table.refuse(first.line, "name", message)
         _add_rows(table, known, driver, rows)
         planned[driver_id] = driver

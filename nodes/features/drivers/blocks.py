@@ -34,7 +34,6 @@ from nodes.requests.actions import CallApi, PlanTrip, ReserveWeekly
 from nodes.requests.principal import Principal, Role
 from nodes.requests.request import Ask, Request
 from nodes.util.hooks import Hook, Observers
-from nodes.util.names import normal
 
 NOTICES_PATH = "/v1/driver-notices"
 _NOTICES_MAX = 50_000
@@ -118,11 +117,7 @@ class Blocks:
         last_change_ms = max((point.updated_ms for point in node_actor.points()), default=0)
         self._down_ms = last_change_ms - LEEWAY_MS, clock.now_ms() + LEEWAY_MS
         """The time span in which this node may have been down before this process started, with leeway for clocks."""
-        loaded = node_actor.recovered(queries.load)
-        members = {name for name in node_actor.tariffs.memberships if name != normal(name)}
-        self.stored_spellings = loaded.stored_spellings | members
-        """The drivers' names that earlier versions have stored, and that aren't normal. Requests keep these names."""
-        for notice in loaded.notices:
+        for notice in node_actor.recovered(queries.load).notices:
             self._index(notice)
 
     def is_blocked(self, driver_id: str) -> bool:
@@ -149,8 +144,7 @@ class Blocks:
         return erasure is not None and issued_ms <= erasure.at_ms
 
     def forget_name(self, driver_id: str | None, until_ms: int) -> None:
-        """Remove an erased driver's name from the notices dated before ``until_ms``, and from the stored spellings."""
-        self.stored_spellings.discard(driver_id or "")
+        """Remove an erased driver's name from the notices dated before ``until_ms``."""
         for notice in list(self.notices.values()):
             if driver_id is not None and notice.driver_id == driver_id and notice.at_ms < until_ms:
                 self._save(replace(notice, driver_id=None))

@@ -44,7 +44,7 @@ from nodes.requests.request import Request
 from nodes.responses.problem_types import PROBLEM_TYPES
 from nodes.responses.problems import problem
 from nodes.responses.response import Response
-from nodes.util.names import driver_name, folded
+from nodes.util.names import driver_name, folded, normal
 
 _DevicePath = Annotated[
     str,
@@ -243,9 +243,16 @@ def _add_blocking(
         """
 
         async def respond() -> Response:
-            name = await name_in_network(node, body.driver_id, caller_of(http))
-            notice = notices.write(driver_subject(name), authority_of(handler, http), is_blocked=body.blocked)
-            return ok({"pending": await blocks.deliver(replace(notice, driver_id=name))})
+            try:
+                spelling = await name_in_network(node, body.driver_id, caller_of(http))
+            except PeerUnreachable:
+                spelling = body.driver_id
+            pending: set[str] = set()
+            # The driver of a stored spelling must not get in under the normal name either.
+            for name in sorted({spelling, normal(spelling) or spelling}):
+                notice = notices.write(driver_subject(name), authority_of(handler, http), is_blocked=body.blocked)
+                pending.update(await blocks.deliver(replace(notice, driver_id=name)))
+            return ok({"pending": sorted(pending)})
 
         return await handler.respond_at(http, asked or handler.callers_node(http), respond, body.model_dump())
 
@@ -371,7 +378,7 @@ async def name_in_network(node: Core, given: str, caller: Caller | None) -> str:
 
     Raises ``PeerUnreachable`` if a node that may have stored the spelling doesn't respond.
     """
-    if (name := driver_name(given)) == given:
+    if (name := driver_name(given) or given) == given:
         return given
     page = await drivers_of_other_nodes(node, DriverQuery(_SIMILAR_MAX, like=given), caller)
     if any(driver["id"] == given for driver in page["items"]):

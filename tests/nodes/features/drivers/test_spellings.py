@@ -33,6 +33,7 @@ async def store_as_an_earlier_version(net: Companies) -> None:
         net.nodes["server2"].stations.registry.note_card(Card(id_tag=tag, driver_id=name, created_ms=1))
     await net.stop("server2")
     await net.start("server2")
+    await until(lambda: all(OTHER in node.drivers.spellings for node in net.nodes.values()))
     await until(lambda: all(peer.state == "ALIVE" for node in net.nodes.values() for peer in node.view.nodes.values()))
 
 
@@ -57,19 +58,36 @@ async def test_a_stored_spelling_is_found_blocked_and_erased_through_any_node(tm
         operator = net.operator(at=at)
         token = net.token(Role.DRIVER, OTHER)
         assert await cards(net, f"?driver_id={IN_URL}") == [("OLD", OTHER)]
-        assert (await net.caller(token, "server2").get("/v1/session")).body["sub"] == OTHER
+        assert (await net.caller(token, at).get("/v1/session")).body["sub"] == OTHER
         exported = (await operator.get(f"/v1/driver-data?driver_id={IN_URL}")).body
         assert [card["id"] for card in exported["nodes"]["server2"]["card"]] == ["OLD"]
 
         await net.block(OTHER, operator)
-        assert await drivers(net) == {OTHER: True, NORMAL: False}
+        assert await drivers(net) == {OTHER: True, NORMAL: True}
         assert await net.statuses(token) == [403, 403]
 
         assert (await operator.send("POST", "/v1/erasures", {"driver_id": OTHER})).status == 200
-        await until(lambda: not net.nodes["server2"].drivers.stored_spellings)
+        await until(lambda: all(OTHER not in node.drivers.spellings for node in net.nodes.values()))
         assert await cards(net) == [("NEW", NORMAL)]
         progress = (await operator.get(f"/v1/erasures?driver_id={IN_URL}")).body
         assert "not-asked" not in [node["state"] for node in progress["nodes"]]
+
+
+async def test_a_restarted_node_learns_a_spelling_again(tmp_path):
+    async with companies(tmp_path) as net:
+        await store_as_an_earlier_version(net)
+        await net.stop("server1")
+        await net.start("server1")
+        await until(lambda: OTHER in net.nodes["server1"].drivers.spellings)
+        page = await net.operator().get(f"/v1/cards?node=server2&driver_id={IN_URL}")
+        assert [card["id_tag"] for card in page.body["items"]] == ["OLD"]
+
+
+async def test_a_block_holds_for_a_spelling_that_a_missing_node_may_have(tmp_path):
+    async with companies(tmp_path) as net:
+        await net.stop("server2")
+        await net.block(OTHER)
+        assert await drivers(net) == {OTHER: True, NORMAL: True}
 
 
 async def test_nobody_is_erased_in_place_of_a_spelling_that_a_missing_node_may_have(tmp_path):
