@@ -152,7 +152,12 @@ def _stations(load: StationLoad) -> dict[str, Sequence[Row]]:
 
 def _promises(report: Report) -> list[Row]:
     return [
-        {"promise": name, "verdict": promise.verdict, "checked": promise.checked, "violations": promise.violation_count}
+        {
+            "promise": name,
+            "verdict": promise.shown_verdict,
+            "checked": promise.checked,
+            "violations": promise.violation_count,
+        }
         for name, promise in report.promises.items()
     ]
 

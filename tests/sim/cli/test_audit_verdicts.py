@@ -1,5 +1,6 @@
 """``recarga audit`` gives each promise the verdict that the report gives."""
 
+import csv
 import json
 import re
 
@@ -30,5 +31,8 @@ def test_a_promise_that_nothing_tested_is_no_pass(tmp_path, has_report):
 
     assert re.search(r"P1 .*not tested +no two drivers raced", text)
     assert re.search(r"P9 .*PASS", text)
+    with (folder / "tables/promises.csv").open(encoding="utf-8-sig", newline="") as table:
+        verdicts = {row["promise"]: row["verdict"] for row in csv.DictReader(table)}
+    assert (verdicts["P1"], verdicts["P9"]) == ("not tested", "PASS")
     for name, promise in reported.items():
         assert (audited[name]["verdict"], audited[name]["challenge"]) == (promise["verdict"], promise["challenge"])
