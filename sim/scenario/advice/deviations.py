@@ -90,6 +90,12 @@ def _unlisted_hosts(scenario: Scenario) -> Iterator[Finding]:
                 f"first group; if you mean that, add {listed(unlisted)} to that group"
             )
             if first:
-                one_way = f"kind: one_way, from: [{', '.join(first)}], to: [{', '.join(cut_off)}]"
-                message += f". To cut only the nodes apart, write {one_way}, and a second fault for the way back"
+                senders = [*first, *(host for host in NOT_NODES if host in named and not fault.group_of(host))]
+                receivers = [host for host in named if fault.group_of(host)]
+                one_way = f"kind: one_way, from: [{', '.join(senders)}], to: [{', '.join(receivers)}]"
+                message += (
+                    f". To spare the {' and the '.join(unlisted)}, write {one_way}, and a second fault for the way back"
+                )
+                if "broker" in unlisted:
+                    message += ". Gossip then still passes through the broker"
             yield ("faults", number, "groups"), message

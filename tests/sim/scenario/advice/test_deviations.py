@@ -28,6 +28,8 @@ def _warnings(folder: Path, text: str, mode: str = "virtual", *changes: str) -> 
         ("faults: [{kind: crash, node: server1, at_s: 1, during_commit: true}]", "virtual", None),
         ("faults: [{kind: crash, node: server1, at_s: 1, graceful: true}]", "local", "where the node is killed"),
         (PARTITION % "[[server1], [server2]]", "local", "cuts server2 off from the broker and the vehicles"),
+        (PARTITION % "[[server1], [server2]]", "local", "Gossip then still passes through the broker"),
+        (PARTITION % "[[server1, broker], [server2]]", "local", "broker], to: [server2], and a second"),
         (PARTITION % "[[server1], [server2]]", "model", None),
         (PARTITION % "[[vehicles, broker], [server2]]", "virtual", None),
         (PARTITION % "[[server1], [broker]]", "virtual", None),
