@@ -105,7 +105,7 @@ def _show_table(path: Path, kind: _Kind, changes: list[str], *, json: bool) -> N
     except DocumentError as error:
         if _is_timetable(path):
             raise BadOption(f"{path}: {_TIMETABLE_ADVICE}\n{error}") from None
-        if reads_as_series(path):
+        if not _has_places(path) and reads_as_series(path):
             show_series(path, changes, json=json)
             return
         first, *others = error.problems
@@ -128,6 +128,18 @@ def _lacks_columns(path: Path, kind: _Kind, problem: Problem) -> bool:
     if kind == "sessions":
         return not has_sessions(table, ReplayColumns())
     return problem == table.problem(table.header_line, None, problem.message)
+
+
+def _has_places(path: Path) -> bool:
+    """Whether a table has coordinates, so that its dates, as of installations, don't make it a series."""
+    from nodes.features.points_files.source import has_places
+    from nodes.util.documents import DocumentError
+    from nodes.util.documents.table_json import read_records
+
+    try:
+        return has_places(read_records(str(path)))
+    except DocumentError:
+        return False
 
 
 def _is_timetable(path: Path) -> bool:

@@ -189,3 +189,14 @@ def test_a_table_with_coordinates_and_without_arrivals_has_points(tmp_path):
     file = tmp_path / "places.csv"
     file.write_text("id,lat,lon,kW,plug,updated,Energy (kWh)\nquay,38.7,-9.1,22,Type 2,2026-03-01 08:00,5120\n")
     assert len(recarga("show", file, "--json").events[0]["points"]) == 1
+
+
+def test_a_mistake_in_points_with_dates_is_named(tmp_path: Path) -> None:
+    rows = [
+        f"bay-{n},57.{700 + n},{'about 12' if n == 3 else 11.96},150,CCS2,2026-03-{1 + n * 7 % 30:02}"
+        for n in range(60)
+    ]
+    path = tmp_path / "points.csv"
+    path.write_text("\n".join(["id,latitude,longitude,power_kw,connector,installed", *rows]))
+    said = recarga("show", path)
+    assert (said.code, "about 12" in said.err) == (2, True)
