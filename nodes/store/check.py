@@ -114,8 +114,13 @@ def check_database(place: Path | URL, node_id: str | None) -> Checked:
 def _of_file(path: Path) -> tuple[Medium, Engine]:
     if path.is_dir():
         raise ConfigError(f"cannot check {path}: it is a folder; name a file in it, or give --data and --id")
-    if not path.is_file() and not has_foreign_log(path):
-        raise ConfigError(f"cannot check {path}: there is no such file")
+    try:
+        path.stat()
+    except FileNotFoundError:
+        if not has_foreign_log(path):
+            raise ConfigError(f"cannot check {path}: there is no such file") from None
+    except OSError as error:
+        raise ConfigError(f"cannot check {path}: {error.strerror}") from None
 
     def connect() -> sqlite3.Connection:
         connection = sqlite3.connect(f"{path.resolve().as_uri()}?mode=ro", uri=True, isolation_level=None)

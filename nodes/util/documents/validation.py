@@ -215,7 +215,8 @@ def _finding(location: _Location, error: ErrorDetails, data: Plain) -> Finding:
     details = error.get("ctx", {})
     path = location.path
     known = location.known_keys
-    value = value_at(data, path)
+    outer = value_at(data, path[:-1])
+    value = outer if isinstance(outer, str) else value_at(data, path)  # text may stand for a mapping with one key
     if kind == "union_tag_invalid":
         path = (*path, str(details["discriminator"]).strip("'"))
         value = details["tag"]

@@ -108,6 +108,7 @@ def test_what_cannot_be_checked_has_an_exit_code_of_its_own(sound: Path, tmp_pat
     for arguments, words in {
         (): "--id",
         (tmp_path / "none.db",): "no such file",
+        (tmp_path / "empty.db/none.db",): "Not a directory",
         (tmp_path,): "it is a folder",
         (tmp_path / "empty.db",): "no database of a node",
         ("--id", "server2", "--data", tmp_path): "belongs to node server1",

@@ -109,6 +109,7 @@ def test_an_unreadable_file_is_reported_in_the_same_form(tmp_path: Path, name: s
         ("faults: [{at_s: 1, kind: partition, groups: [[server1], [broker, server1]]}]", "3:66: faults[0].groups[1][1]: server1 is in a group already"),
         ("faults: [{at_s: 1, kind: one_way, from: [server1], to: [server1]}]", "3:57: faults[0].to[0]: server1 is under 'from' already"),
         ("faults: [{at_s: 1, kind: one_way, from: [Server1], to: [broker]}]", "3:42: faults[0].from[0]: expected text that matches"),
+        (f"slo: [{'x' * 301}]", "3:7: slo[0].limit: expected at most 300 characters, found 'xxx"),
         ("faults: [{at_s: 1, kind: loss, share: 30}]", "3:39: faults[0].share: expected at most 1, found 30"),
         ("faults: [{at_s: 1, kind: loss, share: 0.1, hosts: [vehicle]}]", "3:52: faults[0].hosts[0]: there is no host vehicle; there are"),
         ("faults: [{at_s: 1, kind: delay, delay_ms: -5}]", "3:43: faults[0].delay_ms: expected numbers of 0 to 86400000, found -5"),

@@ -130,7 +130,7 @@ def build_report(name: str, command: str, bench: Bench, races: Sequence[Race], g
     bookings = sum(len(race.attempts) for race in contests)
     overlapping = sum(len(race.overlapping()) for race in contests)
     decided = [race for race in crowds if is_decided(race) and (race.winners or race.was_free)]
-    overlap = f" {overlapping:,} of {count(bookings, 'booking')} overlapped with another for the same point."
+    overlap = f" {overlapping:,} of {count(bookings, 'booking')} raced with another request for the same point."
     untested = [*_shortened(bench.untested), *_untested(bench)]
     left_out = _left_out(servers, len(crowds) - len(decided), len(untested))
     if violations:
