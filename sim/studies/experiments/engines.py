@@ -7,13 +7,14 @@ from collections.abc import Callable
 from concurrent.futures import BrokenExecutor, Executor, Future
 from contextlib import closing
 from queue import SimpleQueue
-from tempfile import TemporaryFile
+from tempfile import TemporaryDirectory, TemporaryFile
 from threading import Lock, Thread
 from typing import NoReturn, Protocol
 
 from nodes.util.infrequent_gc import GC_THRESHOLDS
 from sim.engine.processes.child import Child, exit_with_parent, last_output, serve
 from sim.engine.processes.dask import LOCAL, ClusterError, connect, engine_problem
+from sim.engine.processes.python import child_environment
 from sim.errors import BadSweep, ExperimentError, WorkerError
 from sim.studies.experiments.replication import Result, Task
 
@@ -47,8 +48,20 @@ class _Worker(Child):
     """A worker process, which runs one task at a time. The parent's ``sys.path`` is used: a notebook may extend it."""
 
     def __init__(self) -> None:
-        super().__init__(__name__, path=sys.path)
+        self._folder = TemporaryDirectory(prefix="recarga-", ignore_cleanup_errors=True)
+        super().__init__(__name__, path=sys.path, env=child_environment(sys.executable) | {"TMPDIR": self._folder.name})
         self.played = 0.0
+
+    def kill(self) -> None:
+        """Kill the process, and remove the folders of its runs, which a killed process can't do itself."""
+        self.process.kill()
+        self.process.wait()
+        self._folder.cleanup()
+
+    def close(self) -> None:
+        """Kill the process, and close its pipes and its channel."""
+        self.kill()
+        super().close()
 
 
 def run_worker() -> NoReturn:
@@ -99,9 +112,7 @@ class _Pool:
             self._is_closed = True
             self._tasks.put(None)
             for worker in self._busy:  # their threads close the files
-                worker.process.kill()
-            for worker in self._busy:
-                worker.process.wait()
+                worker.kill()
             while self._idle:
                 self._idle.pop().close()
 

@@ -94,8 +94,11 @@ def test_a_worker_that_is_killed_does_not_end_the_sweep(tmp_path: Path) -> None:
 
 @pytest.mark.long
 @pytest.mark.fresh_python
-def test_ctrl_c_ends_a_sweep_and_says_how_to_go_on(tmp_path: Path) -> None:
-    """At once, with all its workers, and without a traceback."""
+def test_ctrl_c_ends_a_sweep_and_says_how_to_go_on(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    """At once, with all its workers and their temporary folders, and without a traceback."""
+    scratch = tmp_path / "scratch"
+    scratch.mkdir()
+    monkeypatch.setenv("TMPDIR", str(scratch))
     path = scenario_file(tmp_path, BUSY)
     with (
         command(tmp_path, "sweep", path, "--replications", "50", "--json", "--out", "out") as sweeping,
@@ -110,6 +113,7 @@ def test_ctrl_c_ends_a_sweep_and_says_how_to_go_on(tmp_path: Path) -> None:
     assert "Traceback" not in said.err
     assert time.monotonic() - begun_s < PATIENCE_S / 4
     wait_until(lambda: not running(workers))
+    assert not list(scratch.iterdir())
 
 
 @pytest.mark.parametrize(
