@@ -13,8 +13,11 @@ STABLE_S = 0.5
 """Longer than any animation of the page."""
 TIMEOUT_MS = 120_000
 """Time limit of each wait; long, since tests share busy cores."""
-_IDENTITY_PATH = "/v1/session"
-"""Its 401 or 404 is expected without a user, and browsers log it to the console."""
+_PROBES = ("/v1/session", ".any?fresh=true")
+"""The ends of the addresses whose 401 or 404 is expected, and which browsers log to the console.
+
+A page asks who its user is, and whether a node that was slow to respond is back.
+"""
 
 
 @dataclass
@@ -59,9 +62,9 @@ class BrowserUser:
         here = urlsplit(url).netloc
 
         def on_console(message: Any) -> None:
-            is_identity = message.location.get("url", "").endswith(_IDENTITY_PATH)
-            if message.type in ("error", "warning") and not is_identity and not expects(message.text):
-                self.errors.append(f"{message.type}: {message.text}")
+            is_probe = message.location.get("url", "").endswith(_PROBES)
+            if message.type in ("error", "warning") and not is_probe and not expects(message.text):
+                self.errors.append(f"{message.type}: {message.text} ({message.location.get('url')})")
 
         page.on("console", on_console)
         page.on("pageerror", lambda error: self.errors.append(f"uncaught: {error}"))

@@ -8,6 +8,7 @@ import pytest
 from sim.worlds.process import free_port
 from tests.nodes.web.browser_user import BrowserUser
 from tests.nodes.web.network import Process, ask, point
+from tests.support.waiting import wait_until
 
 pytestmark = [pytest.mark.system, pytest.mark.timeout(900)]
 
@@ -36,6 +37,7 @@ def large(tmp_path_factory) -> Iterator[list[Process]]:
             started.append(Process("node", "--id", f"n{number}", "--port", "0", *options))
         depot = point("depot", "Depot", location={})
         assert ask(f"{started[-1].url}/v1/points", "POST", depot, Idempotency_Key="depot").status == 201
+        wait_until(lambda: ask(f"{started[1].url}/v1/points/n{NODES - 1}.depot").status == 200)
         started.append(Process("web", "--port", "0", "--node", started[1].url))
         yield started[1:]
     finally:

@@ -118,6 +118,12 @@ def test_a_node_that_refuses_the_token_is_named_and_signs_nobody_out(companies: 
 
 
 def test_nothing_is_concluded_about_a_driver_while_a_node_is_missing(companies: Companies, user: BrowserUser) -> None:
+    def book(point_id: str, day: int) -> None:
+        window = {"start_ms": time_ms(day, 8), "end_ms": time_ms(day, 9)}
+        companies.send("sol", "POST", "reservations", {"driver_id": "Olga", "point_id": point_id} | window)
+
+    book("server3.largo", 2)  # a list misses only the nodes at which its driver may have bookings
+    wait_until(lambda: companies.send("sol", "GET", "reservations?driver_id=Olga")["items"])
     with without_server3(companies, user, "stop") as page:
         dialog = page.get_by_role("dialog").last
         page.get_by_role("link", name="Drivers", exact=True).click()
@@ -128,12 +134,11 @@ def test_nothing_is_concluded_about_a_driver_while_a_node_is_missing(companies: 
 
         page.evaluate("location.hash = '#/operator/drivers/Olga'")
         page.get_by_text("server3 does not respond").locator("visible=true").first.wait_for()
-        page.wait_for_timeout(1_000)
+        page.get_by_role("button", name="Change contact").wait_for()
         assert not page.get_by_text("No server knows").is_visible()
 
-        (point, *_) = (item for item in companies.send("sol", "GET", "points")["items"] if item["node"] == "server1")
-        window = {"start_ms": time_ms(1, 8), "end_ms": time_ms(1, 9)}
-        companies.send("sol", "POST", "reservations", {"driver_id": "Olga", "point_id": point["id"]} | window)
+        book("server1.farol", 1)
         page.get_by_role("button", name="Cancel all bookings").click()
         dialog.get_by_role("button", name="Cancel all bookings").click()
-        page.get_by_text("server3 does not respond, so bookings of Olga may still stand there").wait_for()
+        # With an agreement, the partner's bookings are missing too.
+        page.get_by_text(re.compile("server3.* not respond, so bookings of Olga may still stand there")).wait_for()
