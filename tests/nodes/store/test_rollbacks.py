@@ -87,12 +87,12 @@ async def test_a_file_that_moves_away_and_back_and_a_new_database_are_no_restore
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("is_restarted", [False, True])
-async def test_a_failover_opens_no_alert_and_skips_numbers_only_if_it_looks_like_a_recovery(is_restarted):
+@pytest.mark.parametrize("doubt", [None, "restarted", "asynchronous"])
+async def test_a_failover_opens_no_alert_and_skips_numbers_only_if_it_may_have_lost_bills(doubt):
     async def restores_after_start(server):
         url = make_url(primary_url.replace(str(pair.servers[0].directory), str(server.directory)))
         url = url.update_query_dict({"port": str(server.port)}) if "port" in url.query else url.set(port=server.port)
-        async with running(Settings(NodeConfig("server1"), port=0, database=url)) as node:
+        async with running(Settings(NodeConfig("server1"), port=0, database=url, accepts_async_replica=True)) as node:
             assert list(node.alerts.open_alerts()) == []
             return node.actor.journal.restored_ms is not None
 
@@ -100,11 +100,15 @@ async def test_a_failover_opens_no_alert_and_skips_numbers_only_if_it_looks_like
         if isinstance(pair, Unavailable):
             pytest.skip(pair.reason)
         primary_url = pair.primary.new_database("failover")
+        if doubt == "asynchronous":
+            pair.primary.stop()
+            pair.primary.start(shared_buffers="32MB", synchronous_standby_names="")
         assert not await restores_after_start(pair.primary)
+        wait_until(lambda: pair.primary.sql("select state from pg_stat_replication") == "streaming")
         pair.primary.stop()
         pair.promote()
         wait_until(lambda: pair.primary.sql("select pg_is_in_recovery()") == "f")
-        if is_restarted:
+        if doubt == "restarted":
             pair.primary.stop()
             pair.primary.start(shared_buffers="32MB")
-        assert await restores_after_start(pair.primary) == is_restarted
+        assert await restores_after_start(pair.primary) == (doubt is not None)
