@@ -229,10 +229,12 @@ async def test_no_id_is_given_twice_and_the_epoch_stays_low(tmp_path: Path) -> N
         data = tmp_path / f"minute-{minute}"
         with copy.open("rb") as file:
             restore(file, data / "server1.db", datetime.now(UTC) + timedelta(minutes=minute))
+        execute(data, f"UPDATE node SET created_ms = {created_ms - minute * 60_000}")  # as if the minutes had passed
         return data
 
     async with running_node(tmp_path) as client:
         await client.create()
+        created_ms = client.node.clock.now_ms()
     first = backup(tmp_path)
     ids = await new_ids(tmp_path)
     ids += await new_ids(restored(first, 1))
