@@ -111,6 +111,8 @@ class Run:
     def promises(self) -> Any:
         """A data frame with a row per audited promise, P1 to P16: the verdict and the number of violations.
 
+        The verdict is ``not tested`` if nothing in the run could break the promise.
+
         ::
 
             run.promises.query("verdict == 'FAIL'")

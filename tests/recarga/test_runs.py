@@ -47,7 +47,7 @@ async def test_nodes_run_where_an_event_loop_is_running() -> None:
     """A notebook has one."""
     run = recarga.run(SATURDAY)
     assert run.verdict == "PASS"
-    assert set(run.promises["verdict"]) == {"PASS", "NO DATA"}
+    assert set(run.promises["verdict"]) == {"PASS", "not tested", "NO DATA"}
     assert run.requests["latency_ms"].max() > 0
 
 
