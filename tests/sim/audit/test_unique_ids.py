@@ -13,7 +13,7 @@ from sim.audit.verdicts import Findings
 from sim.report.files import read_report
 
 pytestmark = [pytest.mark.slow, pytest.mark.filterwarnings("ignore::UserWarning")]
-SEEDS = range(int(os.environ.get("RECARGA_ROLLBACK_SEEDS", "2")))
+SEEDS = range(int(os.environ.get("ROLLBACK_SEEDS", "2")))
 
 
 def ids_given_twice(folder, seed):
