@@ -1,11 +1,15 @@
 """A driver's name is normalised where it enters a node, and the names that earlier versions have stored keep working."""
 
+from dataclasses import replace
 from typing import Any
 from urllib.parse import quote
 
 import pytest
 
+from nodes.domain.cluster import NodeState
+from nodes.domain.drivers import DriverNotice
 from nodes.domain.stations.station import Card
+from nodes.features.drivers.blocks import driver_subject
 from nodes.requests.principal import Role
 from tests.nodes.features.drivers.companies import NODES, Companies, companies
 from tests.support.waiting import until
@@ -96,3 +100,27 @@ async def test_nobody_is_erased_in_place_of_a_spelling_that_a_missing_node_may_h
         refused = await net.operator().send("POST", "/v1/erasures", {"driver_id": OTHER})
         assert (refused.status, refused.body["node"]) == (503, "server2")
         assert not net.nodes["server1"].drivers.notices
+
+
+async def test_a_block_of_an_earlier_version_holds_for_its_spelling(tmp_path):
+    async with companies(tmp_path) as net:
+        blocks = net.nodes["server1"].drivers
+        assert OTHER not in blocks.spellings
+        blocks.note(
+            [DriverNotice(id="1", subject=driver_subject(OTHER), is_blocked=True, at_ms=1, nodes=(), text="{}")]
+        )
+        assert OTHER in blocks.spellings
+
+
+async def test_only_the_running_nodes_of_the_company_are_told_once(tmp_path, monkeypatch):
+    async with companies(tmp_path) as net:
+        await store_as_an_earlier_version(net)
+        node = net.nodes["server2"]
+        must_tell = node.drivers.spellings._must_tell
+        peer = node.view.nodes["server1"]
+        await until(lambda: not must_tell(peer))
+        restarted = replace(peer, epoch=peer.epoch + 1)
+        assert must_tell(restarted)
+        assert not must_tell(replace(restarted, state=NodeState.DEAD))
+        monkeypatch.setattr(node.membership, "is_foreign", lambda _node_id: True)
+        assert not must_tell(restarted)

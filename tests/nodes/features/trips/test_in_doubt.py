@@ -2,6 +2,7 @@
 
 import asyncio
 from collections.abc import Sequence
+from types import SimpleNamespace
 
 import orjson
 
@@ -238,3 +239,11 @@ async def test_removing_the_coordinator_ends_its_undecided_stop(world: TripWorld
     await asyncio.sleep(30)
     assert (stop.status, stop.reason) == (ReservationStatus.REJECTED, "coordinator-removed")
     assert body(await world.ask(Request(stop.point_id, ReadStop(stop.point_id, TRIP)), 0))["known"] == Known.NOTHING
+
+
+@played()
+async def test_a_clock_in_doubt_ends_no_undecided_stop(world: TripWorld) -> None:
+    stop = await stop_of_a_lost_coordinator(world)
+    in_doubt = world.hosts[0].node.trips.in_doubt
+    in_doubt._clock = SimpleNamespace(now_ms=lambda: stop.end_ms, is_in_doubt=lambda: True, monotonic_s=lambda: 0)
+    assert in_doubt._giving_up(stop) is None

@@ -154,3 +154,18 @@ async def test_a_deleted_card_can_be_added_again(tmp_path):
         for node_id in NODES:
             await put(net, node_id, "?if_new=true", driver_id="rui")
         assert [(await copy_at(net, node_id))["status"] for node_id in NODES] == ["ACCEPTED", "ACCEPTED"]
+
+
+async def test_a_deliberate_write_at_a_node_without_a_copy_unblocks_a_card(tmp_path):
+    async with companies(tmp_path) as net:
+        await put(net, **BLOCKED)
+        await put(net, "server2")
+        assert [(await copy_at(net, node_id))["status"] for node_id in NODES] == ["ACCEPTED", "ACCEPTED"]
+
+
+async def test_a_card_that_is_added_as_blocked_stays_blocked(tmp_path):
+    async with companies(tmp_path) as net:
+        await put(net, **BLOCKED)
+        await put(net)
+        await put(net, "server2", "?if_new=true", **BLOCKED)
+        assert (await copy_at(net, "server2"))["status"] == "BLOCKED"
