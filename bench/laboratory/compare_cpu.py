@@ -22,8 +22,8 @@ from bench.result import Options, Result, Row
 from bench.speed_probe import SpeedProbe, probing
 from nodes.domain.commands import Meter, PlugIn, Stop
 from sim.report.run_files import read_run_files
-from sim.runs.local_run import LocalRun
 from sim.runs.progress import Progress
+from sim.runs.real_time_run import RealTimeRun
 from sim.runs.run_folder import RunFolder
 from sim.runs.virtual_run import VirtualRun
 from sim.scenario.cpu import CpuProfile
@@ -188,7 +188,7 @@ async def _play_local(loaded: LoadedScenario, folder: RunFolder) -> tuple[float,
             driving.set()
 
     async with asyncio.TaskGroup() as tasks:
-        tasks.create_task(LocalRun(loaded, folder, "bench cpu", watch).play())
+        tasks.create_task(RealTimeRun(loaded, folder, "bench cpu", watch).play())
         await driving.wait()
         nodes = _node_pids()
         writers = [writer for pid in nodes for writer in child_pids(pid)]

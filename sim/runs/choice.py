@@ -45,9 +45,9 @@ def run_in_mode(
         from sim.runs.ocpp_run import OcppRun
 
         return OcppRun(loaded, folder, command, on_progress, **options)
-    from sim.runs.local_run import LocalRun
+    from sim.runs.real_time_run import RealTimeRun
 
-    return LocalRun(loaded, folder, command, on_progress, on_containers=mode == "compose", **options)
+    return RealTimeRun(loaded, folder, command, on_progress, on_containers=mode == "compose", **options)
 
 
 def play_to_end(run: Run) -> None:

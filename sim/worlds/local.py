@@ -19,6 +19,7 @@ from sim.city.site_power.power_setup import own_schedulers
 from sim.engine.processes.python import usable_cores
 from sim.records.archives import FOLDER
 from sim.scenario.faults import BrokerFault, Fault, OneWay, Partition
+from sim.scenario.quantities import BROKER
 from sim.worlds.credentials import Credentials
 from sim.worlds.namespaces import Namespaces
 from sim.worlds.process import (
@@ -53,6 +54,9 @@ class LocalWorld:
     ``folder`` gets each node's points file, database and log. With ``namespaces`` each process runs in the namespace
     with the process's name. The nodes get ``variables`` in their environment.
     """
+
+    is_own = True
+    """Whether the run starts and stops the nodes."""
 
     def __init__(
         self,
@@ -171,6 +175,15 @@ class LocalWorld:
     def resource_usage(self) -> dict[str, Any]:
         """Return CPU time and memory of the running processes, by name."""
         return {child.name: resource_usage(child.pid) for child in self._children()}
+
+    async def measure_usage(self) -> dict[str, Any]:
+        """Return ``resource_usage``, as the other worlds do."""
+        return self.resource_usage()
+
+    @property
+    def breakable(self) -> list[str]:
+        """The hosts on which this world can play faults."""
+        return [*self.urls, BROKER]
 
     def pids(self) -> dict[str, int | None]:
         """Return the process ids, by name."""

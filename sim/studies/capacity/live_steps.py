@@ -17,8 +17,8 @@ from sim.city.far_points import area_of
 from sim.city.generated_points import Place
 from sim.measure.recording import Recording
 from sim.runs.event_loop import run_loop
-from sim.runs.local_run import LocalRun
 from sim.runs.progress import OnProgress, Progress
+from sim.runs.real_time_run import RealTimeRun
 from sim.runs.remote_run import RemoteRun
 from sim.runs.run_folder import RunFolder
 from sim.scenario.advice.modes import check_local, check_nodes, check_remote, warnings_in_mode
@@ -123,7 +123,7 @@ class LivePlayer:
 
         changes = self._changes(rate)
         loaded = load_scenario(plan.scenario, changes)
-        run: LocalRun | RemoteRun
+        run: RealTimeRun | RemoteRun
         if plan.targets:
             run = RemoteRun(
                 loaded,
@@ -139,7 +139,7 @@ class LivePlayer:
                 live_nodes=True,  # the survey has checked the nodes
             )
         else:
-            run = LocalRun(loaded, folder, plan.command, watch, workers=plan.workers)
+            run = RealTimeRun(loaded, folder, plan.command, watch, workers=plan.workers)
             self._warn(run.warnings)
         self._busy = Busy()
         measuring = asyncio.create_task(self._measure(run, driving))
@@ -150,11 +150,11 @@ class LivePlayer:
             with suppress(asyncio.CancelledError):
                 await measuring
 
-    async def _measure(self, run: LocalRun | RemoteRun, driving: asyncio.Event) -> None:
+    async def _measure(self, run: RealTimeRun | RemoteRun, driving: asyncio.Event) -> None:
         """Read the CPU times of all processes at both ends of the measured time."""
         await driving.wait()
         await asyncio.sleep(WARM_UP_S / 2)  # the first progress comes a moment after the first vehicle
-        urls = run.urls if isinstance(run, LocalRun) else self._urls
+        urls = run.urls if isinstance(run, RealTimeRun) else self._urls
         timeout = aiohttp.ClientTimeout(total=_SCRAPE_TIMEOUT_S)
         async with direct_session(timeout=timeout, headers=self._plan.credentials.operator) as session:
             own = cpu_times()

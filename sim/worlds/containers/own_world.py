@@ -12,6 +12,7 @@ from sim.city.city import City
 from sim.engine.processes.interrupts import ignoring_interrupts
 from sim.scenario.faults import Fault
 from sim.scenario.network import Network
+from sim.scenario.quantities import BROKER
 from sim.worlds.containers.docker import (
     Container,
     DockerError,
@@ -47,6 +48,9 @@ class ComposeWorld:
     ``run_folder`` gets the project in ``compose/``, and each container's log and each node's database in ``nodes/``.
     """
 
+    is_own = True
+    """Whether the run starts and stops the nodes."""
+
     def __init__(
         self,
         city: City,
@@ -71,11 +75,12 @@ class ComposeWorld:
         self._ahead_ms = 0
         self._cleanup = AsyncExitStack()
 
-    async def start(self, *, civil_ms: int) -> None:
+    async def start(self, *, civil_ms: int, on_started: Callable[[int], None] | None = None) -> None:
         """Build the image if necessary, and start the containers with their civil time stopped at ``civil_ms``.
 
         Raises ``DockerError`` after removing everything again.
         """
+        del on_started  # Compose starts all nodes at once
         try:
             await self._start(civil_ms)
         except BaseException:
@@ -143,6 +148,15 @@ class ComposeWorld:
         """Begin a fault, wait for ``hold``, and end the fault."""
         assert self._faults is not None, "the world has started"
         await self._faults.inject(fault, hold)
+
+    @property
+    def breakable(self) -> list[str]:
+        """The hosts on which this world can play faults."""
+        return [*self.urls, BROKER]
+
+    def pids(self) -> dict[str, int | None]:
+        """Return nothing: the containers' processes may run on another machine."""
+        return {}
 
     async def measure_usage(self) -> dict[str, Any]:
         """Return CPU time and memory of each node's present process."""

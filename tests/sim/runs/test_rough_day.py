@@ -8,7 +8,7 @@ from bench.networks.compare_rough import SCENARIO
 from bench.networks.rough_phases import RoughHistory, read_rough_history
 from sim.audit import audit
 from sim.audit.verdicts import Verdict
-from sim.runs.local_run import LocalRun
+from sim.runs.real_time_run import RealTimeRun
 from sim.runs.run_folder import RunFolder
 from sim.scenario.load import load_scenario
 from sim.worlds.namespaces import why_no_namespaces
@@ -51,7 +51,7 @@ async def test_bookings_go_on_while_the_network_is_cut(tmp_path: Path) -> None:
 
 async def _play(folder: Path, faults: str, broker: BrokerKind) -> RoughHistory:
     loaded = load_scenario(SCENARIO, [*_SHORT, f"faults={faults}"])
-    await LocalRun(loaded, RunFolder(folder), "test", lambda _: None, broker).play()
+    await RealTimeRun(loaded, RunFolder(folder), "test", lambda _: None, broker).play()
     promises = audit(folder).promises
     found = {name: result.verdict for name, result in promises.items()}
     assert Verdict.FAIL not in found.values(), [each.message for one in promises.values() for each in one.violations]

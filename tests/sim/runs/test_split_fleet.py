@@ -14,7 +14,7 @@ from sim.fleet.fleet import Fleet
 from sim.records.history import select_history
 from sim.runs import workers as workers_module
 from sim.runs.fleet_part import Assignment
-from sim.runs.local_run import LocalRun
+from sim.runs.real_time_run import RealTimeRun
 from sim.runs.run_folder import RunFolder
 from sim.runs.split_fleet import SplitFleet
 from sim.runs.workers import Worker, preparation_s
@@ -54,7 +54,7 @@ async def test_a_clock_that_cannot_be_measured_well_causes_no_violation(tmp_path
     try:
         for worker in workers:
             worker.greet()
-        await LocalRun(loaded, folder, "", lambda _: None, workers=workers).play()
+        await RealTimeRun(loaded, folder, "", lambda _: None, workers=workers).play()
     finally:
         for worker in workers:
             worker.close()

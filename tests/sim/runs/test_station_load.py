@@ -26,8 +26,8 @@ from sim.fleet.fleet import Fleet
 from sim.report.audited import audit_and_report
 from sim.report.model import Report
 from sim.report.stations import storm_words
-from sim.runs.local_run import LocalRun
 from sim.runs.ocpp_run import OcppRun
+from sim.runs.real_time_run import RealTimeRun
 from sim.runs.remote_run import RemoteRun
 from sim.runs.run_folder import RunFolder
 from sim.runs.stations import own_stations
@@ -303,7 +303,7 @@ def test_a_sweep_may_vary_the_number_of_stations_without_vehicles() -> None:
 async def test_a_local_run_audits_the_bills_of_stations_whose_drivers_use_cards_and_apps(tmp_path: Path) -> None:
     changes = short("ocpp201_share=0.5", "cards_only=false", "storms=[{at_s: 700, for_s: 60}]", duration_s=1_200)
     changes += ["time.scale=200", "fleet.meter_every_s=120", "network.stations.energy_wh={constant: 1000}"]
-    await LocalRun(load_scenario(SCENARIO, changes), RunFolder(tmp_path / "run"), "test", lambda _: None).play()
+    await RealTimeRun(load_scenario(SCENARIO, changes), RunFolder(tmp_path / "run"), "test", lambda _: None).play()
     report = await asyncio.to_thread(audit_and_report, tmp_path / "run")
     assert (report.verdict, report.promises["P11"].verdict) == ("PASS", "PASS"), report.explanation
     assert report.stations is not None

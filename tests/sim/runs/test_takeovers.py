@@ -14,7 +14,7 @@ from tempfile import TemporaryDirectory
 import pytest
 
 from nodes.util.documents import DocumentError
-from sim.runs.local_run import LocalRun
+from sim.runs.real_time_run import RealTimeRun
 from sim.runs.run_folder import RunFolder
 from sim.scenario.advice.modes import check_local
 from sim.scenario.load import load_scenario
@@ -106,7 +106,7 @@ def test_a_missing_program_is_named_before_anything_starts(tmp_path: Path, monke
     monkeypatch.setattr("sim.worlds.standbys.find_postgres", lambda: tmp_path)
     monkeypatch.setattr("sim.worlds.standbys.find_server", lambda _: None)
     with pytest.raises(ChildError, match=r"apt install postgresql haproxy\); haproxy is not installed"):
-        LocalRun(load_scenario(LIVE, ["fleet.rate_per_h=60"]), RunFolder(tmp_path / "run"), "test", lambda _: None)
+        RealTimeRun(load_scenario(LIVE, ["fleet.rate_per_h=60"]), RunFolder(tmp_path / "run"), "test", lambda _: None)
 
 
 @pytest.mark.parametrize(

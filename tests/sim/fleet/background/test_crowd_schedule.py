@@ -12,7 +12,7 @@ from sim.records.history import read_history
 from sim.report.build import build_report
 from sim.report.html import render
 from sim.runs.event_loop import run_loop
-from sim.runs.local_run import LocalRun
+from sim.runs.real_time_run import RealTimeRun
 from sim.runs.run_folder import RunFolder
 from sim.runs.virtual_run import VirtualRun
 from sim.scenario.load import scenario_from_data
@@ -48,7 +48,7 @@ def play(folder, mode="virtual", **sections):
     }
     arguments = scenario_from_data(scenario | sections, "crowds"), RunFolder(folder), "test", lambda _: None
     if mode == "local":
-        run_loop(LocalRun(*arguments).play())
+        run_loop(RealTimeRun(*arguments).play())
     else:
         VirtualRun(*arguments).play()
     return build_report(folder, audit(folder).to_json())

@@ -8,7 +8,7 @@ import pytest
 from sim.audit import audit
 from sim.audit.verdicts import Verdict
 from sim.records.power_log import read_power_log
-from sim.runs.local_run import LocalRun
+from sim.runs.real_time_run import RealTimeRun
 from sim.runs.run_folder import RunFolder
 from sim.runs.virtual_run import VirtualRun
 from sim.scenario.load import load_scenario
@@ -60,5 +60,5 @@ def test_seeds_have_fixed_and_changing_limits() -> None:
 
 @pytest.mark.parametrize(("scale", "is_warned"), [(1, False), (30, True)])
 def test_a_fast_local_run_says_that_its_stations_get_too_little(tmp_path: Path, scale: int, is_warned: bool) -> None:
-    run = LocalRun(load_scenario(SCENARIO, [f"time.scale={scale}"]), RunFolder(tmp_path), "test", lambda _: None)
+    run = RealTimeRun(load_scenario(SCENARIO, [f"time.scale={scale}"]), RunFolder(tmp_path), "test", lambda _: None)
     assert any("sites deliver too little" in each for each in run.warnings) is is_warned

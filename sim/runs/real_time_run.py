@@ -41,7 +41,7 @@ from sim.runs.task_failures import check_no_task_failed
 from sim.runs.workers import Worker
 from sim.scenario.faults import Fault, OneWay, Partition, plain_fault
 from sim.scenario.load import LoadedScenario
-from sim.scenario.quantities import BROKER, NOT_NODES, VEHICLES
+from sim.scenario.quantities import NOT_NODES, VEHICLES
 from sim.util.wording import numeral
 from sim.worlds.containers.own_world import ComposeWorld
 from sim.worlds.http_client import LEAD_S_MAX
@@ -60,7 +60,7 @@ _QUICK_START_NODES = 8
 """Maximum size of a network that starts within seconds, and so reports no progress while starting."""
 
 
-class LocalRun:
+class RealTimeRun:
     """Plays a scenario and leaves its history and the nodes' databases in the run folder.
 
     Starts the nodes on this machine, as processes or ``on_containers``. Or uses the nodes of ``remote``, on which
@@ -187,13 +187,10 @@ class LocalRun:
     async def _play(self) -> None:
         self._folder.write_scenario(self._loaded.resolved)
         world = self._world
-        is_remote = isinstance(world, RemoteWorld)
-        self._show_phase("connecting to the nodes" if is_remote else "starting the network")
+        self._show_phase("starting the network" if world.is_own else "connecting to the nodes")
         start_ms = int(self._scenario.time.start.timestamp() * 1000)
-        if isinstance(world, LocalWorld) and len(self._fleet.city.node_ids) > _QUICK_START_NODES:
-            await world.start(civil_ms=start_ms, on_started=self._show_started)
-        else:
-            await world.start(civil_ms=start_ms)
+        starts_slowly = len(self._fleet.city.node_ids) > _QUICK_START_NODES
+        await world.start(civil_ms=start_ms, on_started=self._show_started if starts_slowly else None)
         target = HttpTarget(world.urls, self._connections_max, world.credentials)
         with ExitStack() as files:
             try:
@@ -211,7 +208,7 @@ class LocalRun:
                 await self._run_vehicles(target, file, power_log, start_ms)
             finally:
                 await target.close()
-                self._show_phase("exporting the nodes' data" if is_remote else "stopping the network")
+                self._show_phase("stopping the network" if world.is_own else "exporting the nodes' data")
                 await uninterrupted(world.stop())  # remote nodes' exports say what to give back
             log_scheduler_problems(self._folder.nodes, self._fleet.city, power_log)  # containers' logs exist only now
             check_no_task_failed(self._folder.nodes)
@@ -226,8 +223,7 @@ class LocalRun:
 
     def _watched_network(self) -> WatchedNetwork:
         world = self._world
-        breakable = world.breakable if isinstance(world, RemoteWorld) else [*world.urls, BROKER]
-        return WatchedNetwork(self._fleet.city.points, world.urls, world.credentials.operator, breakable)
+        return WatchedNetwork(self._fleet.city.points, world.urls, world.credentials.operator, world.breakable)
 
     def _save_faults(self, played: Sequence[Fault], record: RunRecord) -> None:
         """Write the faults as they happened into the run's ``scenario.yaml``, and record the command that plays the file."""
@@ -296,8 +292,7 @@ class LocalRun:
                 self._save_faults(nemesis.played, record)
             client.history.flush()
         generator = {"vehicles": resource_usage(os.getpid())} | self._vehicles.resource_usage()
-        world = self._world
-        network = await world.measure_usage() if isinstance(world, ComposeWorld) else world.resource_usage()
+        network = await self._world.measure_usage()
         shares = busy_shares.value if busy_shares.triggered else None  # a run can end before time.duration_s
         for name, share in (shares or {}).items():
             if network.get(name):
@@ -315,18 +310,16 @@ class LocalRun:
 
     def _busy_shares(self, client: FleetClient) -> Generator[Event, Any, dict[str, float]]:
         """Return the share of the load's time in which each process computed, unless the process was restarted."""
-        world = self._world
-        if not isinstance(world, LocalWorld):
+        if not (pids := self._world.pids()):
             return {}
-        pids = world.pids()
-        before = world.resource_usage()
+        before = {pid: resource_usage(pid) for pid in pids.values()}
         yield from client.pause(self._scenario.time.duration_s)
         load_s = client.bridge.elapsed_ns() / 1e9
-        after = world.resource_usage()
-        lasting = [
-            name for name, pid in world.pids().items() if pids.get(name) == pid and before.get(name) and after.get(name)
-        ]
-        return {name: (after[name]["cpu_s"] - before[name]["cpu_s"]) / load_s for name in lasting}
+        shares = {}
+        for name, pid in self._world.pids().items():
+            if (first := before.get(pid)) and (last := resource_usage(pid)):
+                shares[name] = (last["cpu_s"] - first["cpu_s"]) / load_s
+        return shares
 
     def _observe(self, limits: LimitWatch, line: Json) -> None:
         self._restart_watch.record(line)
@@ -338,8 +331,7 @@ class LocalRun:
         world = self._world
         if self._scenario.faults or len(world.urls) > 1:
             self._show_phase("waiting until the nodes' views agree")
-            are_own = not isinstance(world, RemoteWorld)
-            await read_final_views(client, record, world.urls, world.credentials.operator, are_own=are_own)
+            await read_final_views(client, record, world.urls, world.credentials.operator, are_own=world.is_own)
         await read_final_points(client, self._points())
         client.history.flush()
         for node_id, restart in self._restart_watch.restarts:

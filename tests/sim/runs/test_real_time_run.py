@@ -10,7 +10,7 @@ import pytest
 from sim.audit.reading.history import Pairing
 from sim.fleet.client.target import NoResponseError
 from sim.runs.final_reads import read_final_points
-from sim.runs.local_run import LocalRun
+from sim.runs.real_time_run import RealTimeRun
 from sim.runs.run_folder import RunFolder
 from sim.scenario.faults import Fault
 from sim.scenario.load import load_scenario
@@ -65,14 +65,14 @@ async def test_faults_end_before_the_processes_are_stopped_when_a_run_fails(tmp_
     loaded = load_scenario(SMOKE, ["time.scale=1", "fleet.crowds=[]", late, fault])
     world: Any = FailingWorld()
     with pytest.raises(ChildError, match="server2 ended"):
-        await LocalRun(loaded, RunFolder(tmp_path / "run"), "test", lambda _: None, remote=world).play()
+        await RealTimeRun(loaded, RunFolder(tmp_path / "run"), "test", lambda _: None, remote=world).play()
     assert world.active_at_stop == []
 
 
 async def test_the_audit_can_read_the_history_when_a_last_read_got_no_answer(tmp_path: Path) -> None:
     """A process that got no answer must not send another request, however many points are read."""
     loaded = load_scenario(SMOKE, ["network.points_per_node=40"])
-    run = LocalRun(loaded, RunFolder(tmp_path / "run"), "test", lambda _: None)
+    run = RealTimeRun(loaded, RunFolder(tmp_path / "run"), "test", lambda _: None)
     replies: list[Exception] = [NoResponseError("timeout")]
     city = ScriptedCity(lambda _, __: replies.pop() if replies else None)
     await read_final_points(city.client, run._points())
