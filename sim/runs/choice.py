@@ -1,13 +1,16 @@
 """The interface that all classes of runs share, and the choice of a class by mode."""
 
 from collections.abc import Coroutine, Sequence
-from typing import TYPE_CHECKING, Any, Protocol
+from typing import TYPE_CHECKING, Protocol
 
 from sim.runs.event_loop import run_loop
+from sim.worlds.process import BrokerKind
 
 if TYPE_CHECKING:  # ``recarga run --help`` imports this module
     from sim.runs.progress import OnProgress
     from sim.runs.run_folder import RunFolder
+    from sim.runs.spectator import Spectator
+    from sim.runs.workers import Worker
     from sim.scenario.load import LoadedScenario
 
 
@@ -23,31 +26,36 @@ class Run(Protocol):
 
 
 def run_in_mode(
-    mode: str, loaded: LoadedScenario, folder: RunFolder, command: str, on_progress: OnProgress, **options: Any
+    mode: str,
+    loaded: LoadedScenario,
+    folder: RunFolder,
+    command: str,
+    on_progress: OnProgress,
+    *,
+    planted: str | None = None,
+    broker: BrokerKind = BrokerKind.EMBEDDED,
+    workers: Sequence[Worker] | None = None,
+    spectator: Spectator | None = None,
 ) -> Run:
-    """Plan a run in the mode ``virtual``, ``model``, ``remote``, ``ocpp``, ``local`` or ``compose``.
+    """Plan a run on nodes of its own, in the mode ``virtual``, ``model``, ``local`` or ``compose``.
 
-    ``options`` go to the run's class. Only the chosen class is imported, because each class takes long to import.
+    For ``planted``, see ``VirtualRun``; for the other options, ``RealTimeRun``. Only the chosen class is imported, because
+    each class takes long to import.
     """
     if mode == "virtual":
         from sim.runs.virtual_run import VirtualRun
 
-        return VirtualRun(loaded, folder, command, on_progress, **options)
+        return VirtualRun(loaded, folder, command, on_progress, planted=planted)
     if mode == "model":
         from sim.runs.model_run import ModelRun
 
         return ModelRun(loaded, folder, command, on_progress)
-    if mode == "remote":
-        from sim.runs.remote_run import RemoteRun
-
-        return RemoteRun(loaded, folder, command, on_progress, **options)
-    if mode == "ocpp":
-        from sim.runs.ocpp_run import OcppRun
-
-        return OcppRun(loaded, folder, command, on_progress, **options)
     from sim.runs.real_time_run import RealTimeRun
 
-    return RealTimeRun(loaded, folder, command, on_progress, on_containers=mode == "compose", **options)
+    on_containers = mode == "compose"
+    return RealTimeRun(
+        loaded, folder, command, on_progress, broker, workers=workers, on_containers=on_containers, spectator=spectator
+    )
 
 
 def play_to_end(run: Run) -> None:

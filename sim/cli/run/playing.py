@@ -43,11 +43,12 @@ def play_stations(
     json: bool,
 ) -> None:
     """Play a scenario's stations at another central system."""
+    from sim.runs.ocpp_run import OcppRun
+
     password = os.environ.get("RECARGA_CHARGER_PASSWORD", "")
     with stopping_in_order(), ProgressDisplay(json=json, time_lapse=False) as display:
         try:
-            run = run_in_mode(
-                "ocpp",
+            run = OcppRun(
                 loaded,
                 folder,
                 command,
@@ -77,6 +78,7 @@ def play_remote(
     spectator: Spectator | None,
 ) -> None:
     """Play a scenario on nodes that already run: the targets, or those of a Compose project."""
+    from sim.runs.remote_run import RemoteRun
     from sim.worlds.remote import RemoteError
 
     credentials = remote.credentials()
@@ -85,8 +87,7 @@ def play_remote(
             if project is not None and remote.token_file is None and remote.auth_keys is None:
                 credentials = _credentials_of(project, cleanup) or credentials
             with spread.workers() as workers:
-                run = run_in_mode(
-                    Mode.REMOTE,
+                run = RemoteRun(
                     loaded,
                     folder,
                     command,
