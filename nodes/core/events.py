@@ -30,7 +30,21 @@ class NodeEvents:
 
     def __init__(self) -> None:
         self.durable: Observers[[Sequence[JournalEvent]]] = Observers()
-        """The journal has written events to disk. The argument is the events, in order."""
+        """The journal has written events to disk. The argument is the events, in order.
+
+        Nothing may tell of a change earlier, because a crash could still undo the change. These listen, in this order:
+
+        1. ``GossipPublisher`` tells the other nodes.
+        2. ``PointsSummary`` updates the hash by which other nodes notice missed gossip.
+        3. ``Replication`` notes what to hash again for a repair.
+        4. ``EventStream`` tells the clients of ``/v1/events``.
+        5. Three parts of ``CellsFeature`` pass changed points on to the nodes that hold their cells.
+        6. ``InDoubtStops`` watches the trips' stops that wait for a decision.
+        7. ``StationGateway`` instructs the stations.
+        8. ``PowerFeature`` wakes the controllers of the sites.
+        9. ``MailFeature`` finds the mails that are due, if the node has a mail server.
+        10. ``OcpiFeature`` and ``LoadTestsFeature`` listen only while they have a party to tell, or a test to record.
+        """
         self.time_passed: Observers[[str]] = Observers()
         """A timer has changed a point. The argument is the point's id."""
         self.store_failed: Observers[[StoreError]] = Observers()

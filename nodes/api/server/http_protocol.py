@@ -99,7 +99,7 @@ class LimitedHttpProtocol(HttpToolsProtocol):
 
     @override
     def connection_made(self, transport: asyncio.Transport) -> None:  # type: ignore[override] # as in uvicorn: a narrower type than BaseProtocol's
-        """Wrap the transport to join writes, and count the connection.
+        """Note whether a trusted proxy has connected, and count the connection.
 
         Over the limit, the connection gets a 503 and is closed, unless it may be a probe.
         """
