@@ -137,7 +137,7 @@ def next_rewrite(connection: Connection, person: Person, table: str, after: Key 
     deleted = []
     cached = []
     for row in rows:
-        new = _RULES.get(table, _booking)(person, row, table)
+        new = _RULES.get(table, _erase_from_booking)(person, row, table)
         if new is None:
             deleted.append(row[key])
         elif any(new[column] != row[column] for column in columns):
@@ -203,7 +203,7 @@ def _page(
     return rows, rows[-1][key.name] if len(rows) == limit else last
 
 
-def _booking(person: Person, row: Json, table: str) -> Json:
+def _erase_from_booking(person: Person, row: Json, table: str) -> Json:
     new: Json = person.without(row, row[_BEGINS[table]])
     if "folded_driver" in row and new["driver_id"] != row["driver_id"]:
         new["folded_driver"] = folded(new["driver_id"])
@@ -217,12 +217,12 @@ def _booking(person: Person, row: Json, table: str) -> Json:
     return new
 
 
-def _event(person: Person, row: Json, _table: str) -> Json:
+def _erase_from_event(person: Person, row: Json, _table: str) -> Json:
     is_of_their_trip = row["point_id"] in person.bookings
     return row | {"data": _json_without(person, row["data"], 0 if is_of_their_trip else row["at_ms"])}
 
 
-def _response(person: Person, row: Json, _table: str) -> Json:
+def _erase_from_response(person: Person, row: Json, _table: str) -> Json:
     """Remove a person from a cached response.
 
     The response's key stays in use, so that a late repetition of the request doesn't book under the name again.
@@ -241,7 +241,7 @@ def _is_request_of(name: str, row: Json) -> bool:
     return bool(row["key"].endswith(f"\ndriver {name}") or f'"driver_id":{json_text(name)}' in row["fingerprint"])
 
 
-def _group(person: Person, row: Json, _table: str) -> Json:
+def _erase_from_group(person: Person, row: Json, _table: str) -> Json:
     """Replace a person's name in a version of a group by the pseudonym.
 
     Old versions stay, because they show which tariff was due. The digest of the file's list is removed, because it
@@ -254,11 +254,13 @@ def _group(person: Person, row: Json, _table: str) -> Json:
     return row | {"drivers": json_text(renamed), "file_digest": None}
 
 
-def _invitation(person: Person, row: Json, _table: str) -> Json | None:
-    return None if row["role"] == "driver" and row["created_ms"] < person.until_ms else row
+def _erase_invitation(person: Person, row: Json, _table: str) -> Json | None:
+    """Return None for a driver's invitation from before the erasure, which deletes the invitation."""
+    is_persons = row["role"] == "driver" and row["created_ms"] < person.until_ms
+    return None if is_persons else row
 
 
-def _card(person: Person, row: Json, _table: str) -> Json | None:
+def _erase_from_card(person: Person, row: Json, _table: str) -> Json | None:
     if row["id"] in person.cards:
         return None
     deletions = row["deletions"] and json_text(
@@ -267,7 +269,7 @@ def _card(person: Person, row: Json, _table: str) -> Json | None:
     return row | {"parent": person.parent(row["parent"]), "deletions": deletions}
 
 
-def _station_event(person: Person, row: Json, _table: str) -> Json:
+def _erase_from_station_event(person: Person, row: Json, _table: str) -> Json:
     id_tag = None if row["id_tag"] in person.cards else row["id_tag"]
     return row | {"id_tag": id_tag, "detail": row["detail"] and person.text(row["detail"])}
 
@@ -279,12 +281,12 @@ def _json_without(person: Person, text: str, at_ms: int) -> str:
 
 
 _RULES: dict[str, Callable[[Person, Json, str], Json | None]] = {
-    "journal": _event,
-    "idempotency_key": _response,
-    "driver_group": _group,
-    "invitation": _invitation,
-    "card": _card,
-    "station_event": _station_event,
+    "journal": _erase_from_event,
+    "idempotency_key": _erase_from_response,
+    "driver_group": _erase_from_group,
+    "invitation": _erase_invitation,
+    "card": _erase_from_card,
+    "station_event": _erase_from_station_event,
 }
 """Functions, by table, that return a row without the person, or None if the row is to be deleted."""
 

@@ -15,14 +15,30 @@ def separate_ids(drafts: list[Draft], notes: Notes) -> None:
     with_ids = [draft for draft in drafts if isinstance(draft.fields.get("id"), str)]
     taken = {draft.fields["id"] for draft in with_ids}
     numbers: defaultdict[str, count[int]] = defaultdict(lambda: count(2))
+    """For each stem, the numbers that haven't been tried."""
     claims: defaultdict[str, dict[object, str]] = defaultdict(dict)
-    """For each wanted id, the id that each claimant has got."""
-    # The file's own ids go first. Where repeats are left out, nodes already know the first point by that id.
-    for draft in sorted(with_ids, key=lambda draft: draft.id_made_from is not None and not draft.is_public):
+    """For each wanted id, the id that each claimant has got. A claimant is what the id was made from; None: the file."""
+
+    def next_free_id(wanted: str) -> str:
+        stem = wanted[:_STEM_CHARS].rstrip("-")
+        numbered_ids = (f"{stem}-{number}" for number in numbers[stem])
+        return next(numbered for numbered in numbered_ids if numbered not in taken)
+
+    for draft in sorted(with_ids, key=_may_give_way):
         wanted = str(draft.fields["id"])
-        if claims[wanted] and draft.id_made_from not in claims[wanted]:
-            stem = wanted[:_STEM_CHARS].rstrip("-")
-            free = next(slug for number in numbers[stem] if (slug := f"{stem}-{number}") not in taken)
-            claims[wanted][draft.id_made_from] = free
-            notes.add("points whose id is taken get a further number", free)
-        draft.fields["id"] = claims[wanted].setdefault(draft.id_made_from, wanted)
+        claimant = draft.id_made_from
+        granted = claims[wanted]
+        if not granted:
+            granted[claimant] = wanted
+        elif claimant not in granted:
+            granted[claimant] = next_free_id(wanted)
+            notes.add("points whose id is taken get a further number", granted[claimant])
+        draft.fields["id"] = granted[claimant]
+
+
+def _may_give_way(draft: Draft) -> bool:
+    """Whether a point claims its id after the others, because the id is made up.
+
+    A public register's points keep their order, because nodes already know the first point by that id.
+    """
+    return draft.id_made_from is not None and not draft.is_public

@@ -160,53 +160,59 @@ class SiteController:
         if self._failed_pass.done():
             self._failed_pass = asyncio.Future()
         try:
-            may_pause = len(self.slots) > _POINTS_AT_ONCE
-            if may_pause:
-                await let_others_run()
-            while True:
-                now_ms = self.clock.now_ms()
-                for link in self.links.values():
-                    link.refresh(now_ms)
-                if not self.must_decide:
-                    break
-                self.must_decide = False
-                await self._decide(now_ms)
-                if may_pause:
-                    may_pause = False  # only once, or a stream of events would keep the site from sending
-                    await let_others_run()
-            counts = {name: self._in_use(slot) for name, slot in self.slots.items()}
-            for slot in self.slots.values():
-                allotment = slot.allotment
-                self.links[slot.id].send(counts, now_ms)
-                if slot.session is not None or slot.allotment is not allotment:
-                    counts[slot.id] = self._in_use(slot)
-                self._report(slot)
-                if (change := supply_change(slot, now_ms)) is not None:
-                    self.spawn(partial(self._tell_supply, slot, change), slot)
+            now_ms = await self._decide_until_current()
+            self._send_limits(now_ms)
             self._set_timer(now_ms)
         except Exception:
             self.must_decide = True  # for the restarted pass
             self._failed_pass.set_result(None)
             raise
 
-    async def _decide(self, now_ms: int) -> None:
-        adjustable = []
-        fixed = []
+    async def _decide_until_current(self) -> int:
+        """Decide as often as changes demand. Return the time at which the decision was found to be current."""
+        may_pause = len(self.slots) > _POINTS_AT_ONCE
+        if may_pause:
+            await let_others_run()
+        while True:
+            now_ms = self.clock.now_ms()
+            for link in self.links.values():
+                link.refresh(now_ms)
+            if not self.must_decide:
+                return now_ms
+            self.must_decide = False
+            await self._decide(now_ms)
+            if may_pause:
+                may_pause = False  # only once, or a stream of events would keep the site from sending
+                await let_others_run()
+
+    def _send_limits(self, now_ms: int) -> None:
+        """Let each point's link send what fits beside the other points, and report the point's new state."""
+        counts = {name: self._in_use(slot) for name, slot in self.slots.items()}
         for slot in self.slots.values():
-            if slot.is_adjustable:
-                adjustable.append(slot)
-                continue
-            if slot.session is None or not slot.is_online:
-                slot.wanted = None
-            elif not slot.is_managed:
-                slot.wanted = self._trial_share(slot, now_ms)
-            counted = self._counted(slot)
-            # What a failed call was to grant stays free for its repetition.
-            pending = slot.wanted if slot.wanted is not None and slot.has_station else Share.of(0)
-            lent = () if pending.until_ms is None else ((pending.until_ms + safety.margin_ms(), pending.power_w),)
-            fixed.append(
-                Count(slot.loads, max(counted.lasting_w, slot.reserved_w, pending.tail_w), counted.lent + lent)
-            )
+            allotment = slot.allotment
+            self.links[slot.id].send(counts, now_ms)
+            if slot.session is not None or slot.allotment is not allotment:
+                counts[slot.id] = self._in_use(slot)
+            self._report(slot)
+            if (change := supply_change(slot, now_ms)) is not None:
+                self.spawn(partial(self._tell_supply, slot, change), slot)
+
+    def _set_aside(self, slot: Slot, now_ms: int) -> Count:
+        """Settle what a point is to get whose power the scheduler can't adjust. Return the power to keep free for it."""
+        if slot.session is None or not slot.is_online:
+            slot.wanted = None
+        elif not slot.is_managed:
+            slot.wanted = self._trial_share(slot, now_ms)
+        counted = self._counted(slot)
+        # What a failed call was to grant stays free for its repetition.
+        pending = slot.wanted if slot.wanted is not None and slot.has_station else Share.of(0)
+        lent = () if pending.until_ms is None else ((pending.until_ms + safety.margin_ms(), pending.power_w),)
+        return Count(slot.loads, max(counted.lasting_w, slot.reserved_w, pending.tail_w), counted.lent + lent)
+
+    async def _decide(self, now_ms: int) -> None:
+        """Ask the scheduler to share the power that the other points leave among the adjustable points."""
+        adjustable = [slot for slot in self.slots.values() if slot.is_adjustable]
+        fixed = [self._set_aside(slot, now_ms) for slot in self.slots.values() if not slot.is_adjustable]
         if not adjustable:
             return
         limits = self.limits

@@ -1,6 +1,6 @@
 """Delta debugging: reduces a failing scenario to the smallest that still fails in the same way."""
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Sequence
 from hashlib import blake2b
 from itertools import pairwise
 
@@ -55,6 +55,9 @@ _SHORTEST_S = 1.0
 Oracle = Callable[[Sequence[Json]], int | None]
 """Test function: given scenarios, returns the index of the first scenario that still fails in the same way, or None."""
 
+Suspects = Callable[[], Sequence[Sequence[int]]]
+"""Returns groups of vehicles that may suffice to reproduce the last failure."""
+
 
 class OutOfTries(Exception):
     """The limit of tries or of time is reached. An ``Oracle`` may raise this exception too."""
@@ -72,58 +75,59 @@ class Shrinker:
         self._tries_max = tries_max
         self._seen = {_fingerprint(data)}
 
-    def shrink(self, suspects: Callable[[], Sequence[Sequence[int]]] = tuple) -> Json:
-        """Return the smallest scenario found.
-
-        ``suspects`` returns groups of vehicles that may suffice to reproduce the last failure, and is called again
-        after progress.
-        """
+    def shrink(self, suspects: Suspects = tuple) -> Json:
+        """Return the smallest scenario found. ``suspects`` is called again after progress."""
         try:
-            # 1. Large removals first, whose runs are cheap: few vehicles, no faults, the simplest world.
-            self._first_that_fails([simplify.with_vehicles(self.smallest, group) for group in self._fewer(suspects())])
-            self._first_that_fails(simplify.coarse_candidates(self.smallest))
-            self._try_suspects(suspects())
-            # 2. Reduce one dimension after the other with ddmin. Fewer vehicles may make a fault unnecessary, and vice
-            #    versa: repeat until a whole round changes nothing.
-            for before in self._until_nothing_changes():
-                self._minimise(simplify.faults_of(before), simplify.with_faults)
-                self._minimise(simplify.settings_of(before), simplify.with_settings)
-                self._try_suspects(suspects())
-                self._minimise(simplify.vehicles_of(self.smallest), simplify.with_vehicles)
-                self._end_earlier()
+            self._remove_large_parts(suspects)
+            # Fewer vehicles may make a fault unnecessary, and the other way round, so rounds repeat.
+            before_round = None
+            while self.smallest is not before_round:
+                before_round = self.smallest
+                self._reduce_each_dimension(suspects)
         except OutOfTries:
             self.is_cut_short = True
         return self.smallest
 
-    def _until_nothing_changes(self) -> Iterator[Json]:
-        """Yield the smallest scenario before each round, until a whole round brings no change."""
-        before: Json | None = None
-        while before is not self.smallest:
-            before = self.smallest
-            yield before
+    def _remove_large_parts(self, suspects: Suspects) -> None:
+        """Try the scenarios that are cheapest to run: few vehicles, no faults, the simplest world."""
+        self._adopt_first_failing(self._with_only(suspects(), self.smallest))
+        self._adopt_first_failing(simplify.coarse_candidates(self.smallest))
+        self._try_suspects(suspects())
 
-    def _fewer(self, groups: Sequence[Sequence[int]]) -> list[list[int]]:
-        return [sorted(group) for group in groups if len(group) < len(simplify.vehicles_of(self.smallest))]
+    def _reduce_each_dimension(self, suspects: Suspects) -> None:
+        """Reduce the faults, the settings, the vehicles and the time, one after the other."""
+        before = self.smallest
+        self._minimise(simplify.faults_of(before), simplify.with_faults)
+        self._minimise(simplify.settings_of(before), simplify.with_settings)
+        self._try_suspects(suspects())
+        self._minimise(simplify.vehicles_of(self.smallest), simplify.with_vehicles)
+        self._end_earlier()
+
+    def _with_only(self, groups: Sequence[Sequence[int]], *scenarios: Json) -> list[Json]:
+        """Return each scenario with only the vehicles of each group, for the groups that would make progress."""
+        vehicles = len(simplify.vehicles_of(self.smallest))
+        smaller = [sorted(group) for group in groups if len(group) < vehicles]
+        return [simplify.with_vehicles(scenario, group) for group in smaller for scenario in scenarios]
 
     def _try_suspects(self, groups: Sequence[Sequence[int]]) -> None:
-        """Try each group of vehicles alone; then again with provoked events raised, as few requests may meet none."""
-        fewer = self._fewer(groups)
-        if self._first_that_fails([simplify.with_vehicles(self.smallest, group) for group in fewer]) is None:
-            raised = simplify.provoked_more(self.smallest)
-            self._first_that_fails(
-                [simplify.with_vehicles(candidate, group) for group in fewer for candidate in raised]
-            )
+        """Try each group of vehicles alone.
+
+        A few vehicles may meet none of the random events that the failure needs. So if no group fails, the groups are
+        tried again with more frequent events.
+        """
+        if self._adopt_first_failing(self._with_only(groups, self.smallest)) is None:
+            self._adopt_first_failing(self._with_only(groups, *simplify.provoked_more(self.smallest)))
 
     def _minimise[T](self, items: list[T], with_items: Callable[[Json, list[T]], Json]) -> None:
         """Reduce ``items`` with ddmin. ``with_items`` returns the scenario with a subset of the items."""
         start = self.smallest
-        ddmin(items, lambda lists: self._first_that_fails([with_items(start, kept) for kept in lists]))
+        ddmin(items, lambda lists: self._adopt_first_failing([with_items(start, kept) for kept in lists]))
 
     def _end_earlier(self) -> None:
         """Let vehicles stop arriving earlier, then shorten the time to finish."""
         if simplify.can_end_earlier(self.smallest):
             self._shorten(lambda data: float(data["time"]["duration_s"]), simplify.with_end)
-        self._first_that_fails([simplify.with_drain(self.smallest, 0)])
+        self._adopt_first_failing([simplify.with_drain(self.smallest, 0)])
         self._shorten(lambda data: float(data["time"].get("drain_s", 3_600)), simplify.with_drain)
 
     def _shorten(self, time_of: Callable[[Json], float], with_time: Callable[[Json, float], Json]) -> None:
@@ -133,10 +137,10 @@ class Shrinker:
             shorter = [
                 with_time(self.smallest, time_s) for time_s in times_s if _SHORTEST_S <= time_s < now_s - _SHORTEST_S
             ]
-            if self._first_that_fails(shorter) is None:
+            if self._adopt_first_failing(shorter) is None:
                 return
 
-    def _first_that_fails(self, candidates: Sequence[Json]) -> int | None:
+    def _adopt_first_failing(self, candidates: Sequence[Json]) -> int | None:
         """Test the untried candidates. The first failing candidate becomes the smallest scenario; return its index."""
         # The lists above repeat themselves between rounds: a scenario that was tested is not run again.
         fresh = [

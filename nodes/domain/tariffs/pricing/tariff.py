@@ -17,6 +17,8 @@ KINDS = {"ENERGY": "energy", "TIME": "time", "PARKING_TIME": "idle", "FLAT": "st
 """Our words for OCPI's dimensions."""
 DAY_S = 86_400
 WEEKDAYS = ("MONDAY", "TUESDAY", "WEDNESDAY", "THURSDAY", "FRIDAY", "SATURDAY", "SUNDAY")
+_ALL_ELEMENTS = ~0
+"""The bit set in which every element's bit is set."""
 
 
 class Tax(NamedTuple):
@@ -200,7 +202,7 @@ class Tariff:
 
     def holding(self, moment: Moment) -> int:
         """Return the elements whose restrictions hold at a moment, as one bit for each."""
-        return self._index.holding(moment) if self.needs_curve else -1
+        return self._index.holding(moment) if self.needs_curve else _ALL_ELEMENTS
 
     def first(self, dimension: Dimension, holding: int, state: str) -> tuple[int, Component] | None:
         """Return the index and component of the first element that prices a dimension in a period with ``state``.
@@ -210,7 +212,8 @@ class Tariff:
         for reservation in _RESERVATIONS_BY_STATE.get(state, (None,)):
             elements, components = self._candidates.get((dimension, reservation), (0, {}))
             if found := elements & holding:
-                index = (found & -found).bit_length() - 1
+                lowest_bit = found & -found
+                index = lowest_bit.bit_length() - 1
                 return index, components[index]
         return None
 
