@@ -33,6 +33,8 @@ image: ## build the image if it is missing, or doesn't fit this checkout
 	if ! built=$$(docker image inspect --format '{{json .Config.Labels}}' $$image 2>/dev/null); then $(BUILD_IMAGE); \
 	elif echo "$$built" | grep -q '"$(SOURCES)"'; then :; \
 	elif [ -n "$(RECARGA_TAG)" ]; then echo "warning: $$image may not fit this checkout; 'make build' builds it anew" >&2; \
+	elif echo "$$built" | grep -q '"recarga.sources":"unknown"'; then \
+	  echo "$$image was built without make, so its sources are unknown, and it is built anew"; $(BUILD_IMAGE); \
 	else echo "$$image doesn't fit this checkout, so it is built anew"; $(BUILD_IMAGE); fi
 
 run-client: image ## open the terminal client; starts the servers if needed

@@ -179,6 +179,13 @@ def create_app(run: WatchedRun, secret: str, on_order: Callable[[Order], None]) 
             raise HTTPException(404, "the run has written no report")
         return FileResponse(run.folder.report_html)
 
+    @router.get("/tables/{name}")
+    async def table(name: str) -> FileResponse:
+        for path in run.folder.tables.glob("*"):
+            if path.name == name:
+                return FileResponse(path)
+        raise HTTPException(404, "the run has written no such table")
+
     @router.post("/faults", status_code=202)
     async def break_host(
         action: Annotated[Literal["kill", "pause"], Body()],
