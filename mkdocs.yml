@@ -91,7 +91,6 @@ nav:
           - reference/pricing_rules.md
       - Stations:
           - guides/connect_a_station.md
-          - guides/simulate_a_charger.md
           - reference/stations_and_cards.md
           - reference/meter_readings.md
           - reference/ocpp.md

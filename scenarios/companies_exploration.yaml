@@ -50,7 +50,7 @@ network:
     stay_s: {uniform: [200, 700]}
     reserve_share: 0.15
     offline_s: {exponential: 300}
-    quirks:  # docs/guides/simulate_a_charger.md
+    quirks:  # docs/guides/load_test_with_stations.md
       [samples-from-zero, id-counter, refused-without-id, stale-id, second-stop, hangs-up, no-stop, forgets-charge, rejects-stop,
       rejects-reservation]
 fleet:

@@ -33,7 +33,7 @@ network:
     idle_share: 0.1
     idle_s: {uniform: [300, 1800]}
     offline_s: {exponential: 600}
-    quirks:  # docs/guides/simulate_a_charger.md
+    quirks:  # docs/guides/load_test_with_stations.md
       [rejects-profiles, ignores-profiles, loses-profiles, ignores-after-pause, early-current, profile-times-out,
       stack-level-zero, only-amperes, only-watts, sleeping-cars, samples-from-zero, id-max, id-counter, stale-id, second-stop,
       hangs-up, no-stop, forgets-charge, rejects-stop, own-limit, only-relative, only-defaults, no-replacing, drops-grant,

@@ -22,7 +22,7 @@ network:
     pause_s: {exponential: 300}
     energy_wh: {triangular: [1000, 3000, 12000]}
     idle_share: 0.1
-    quirks:  # docs/guides/simulate_a_charger.md
+    quirks:  # docs/guides/load_test_with_stations.md
       [samples-from-zero, start-from-zero, id-max, id-minus-one, id-zero, id-counter, id-truncated, refused-without-id, stale-id,
       second-stop, hangs-up, no-stop, forgets-charge, rejects-stop, fails-stop, ignores-stop, stop-times-out,
       rejects-reservation, broken-json, rejects-profiles, ignores-profiles, loses-profiles, ignores-after-pause, early-current,

@@ -42,7 +42,7 @@ network:
     energy_wh: {triangular: [1000, 1200, 2000]}
     stay_s: {uniform: [400, 1200]}
     offline_s: {exponential: 300}
-    quirks:  # docs/guides/simulate_a_charger.md
+    quirks:  # docs/guides/load_test_with_stations.md
       [samples-from-zero, id-max, id-counter, stale-id, second-stop, hangs-up, no-stop, forgets-charge, rejects-stop,
       rejects-profiles, ignores-profiles, loses-profiles, early-current, profile-times-out, only-amperes, sleeping-cars]
 fleet:

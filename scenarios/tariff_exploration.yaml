@@ -56,7 +56,7 @@ network:
     idle_share: 0.7
     idle_s: {uniform: [120, 900]}
     offline_s: {exponential: 600}
-    quirks:  # docs/guides/simulate_a_charger.md
+    quirks:  # docs/guides/load_test_with_stations.md
       [samples-from-zero, start-from-zero, id-max, id-minus-one, id-zero, id-counter, id-truncated, refused-without-id, stale-id,
       second-stop, hangs-up, no-stop, forgets-charge, rejects-stop, fails-stop, ignores-stop, stop-times-out,
       rejects-reservation, broken-json, rejects-profiles, ignores-profiles, loses-profiles, ignores-after-pause, early-current,

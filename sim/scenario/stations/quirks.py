@@ -8,7 +8,7 @@ from enum import StrEnum
 
 
 class Quirk(StrEnum):
-    """A way in which a station's firmware deviates from OCPP (docs/guides/simulate_a_charger.md)."""
+    """A way in which a station's firmware deviates from OCPP (docs/guides/load_test_with_stations.md)."""
 
     SAMPLES_FROM_ZERO = "samples-from-zero"
     START_FROM_ZERO = "start-from-zero"
