@@ -36,7 +36,7 @@ class NodeEvents:
 
         1. ``GossipPublisher`` tells the other nodes.
         2. ``PointsSummary`` updates the hash by which other nodes notice missed gossip.
-        3. ``Replication`` notes what to hash again for a repair.
+        3. ``ReplicationEndpoint`` notes what to hash again for a repair.
         4. ``EventStream`` tells the clients of ``/v1/events``.
         5. Three parts of ``CellsFeature`` pass changed points on to the nodes that hold their cells.
         6. ``InDoubtStops`` watches the trips' stops that wait for a decision.
