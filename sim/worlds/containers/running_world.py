@@ -45,9 +45,9 @@ class RunningProjectWorld(RemoteWorld):
                             )
         return filled
 
-    async def start(self, *, civil_ms: int) -> None:
+    async def start(self, *, civil_ms: int, on_started: Callable[[int], None] | None = None) -> None:
         """Prepare for faults. Raises ``DockerError``."""
-        del civil_ms
+        del civil_ms, on_started
         ledger = await Ledger.new()
         self._faults = ContainerFaults(self._project.hosts(), self._project.urls(), ledger)
         self._cleanup.push_async_callback(ledger.undo)

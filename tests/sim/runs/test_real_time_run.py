@@ -24,6 +24,8 @@ SMOKE = Path("scenarios/smoke.yaml").absolute()
 class FailingWorld:
     """A world in which a process dies while a fault is active."""
 
+    is_own = False
+
     def __init__(self) -> None:
         self.urls: dict[str, str] = {}
         self.credentials = Credentials()
@@ -32,7 +34,10 @@ class FailingWorld:
         self._active: list[str] = []
         self._has_begun = asyncio.Event()
 
-    async def start(self, *, civil_ms: int) -> None: ...
+    async def start(self, **_) -> None: ...
+
+    def pids(self) -> dict[str, int]:
+        return {}
 
     async def wait_until_ready(self) -> None: ...
 
