@@ -90,7 +90,8 @@ def _locations(document: Document, problems: list[Problem]) -> Iterator[tuple[Pa
         if isinstance(location, dict):
             yield at, location
         else:
-            problems.append(document.problem(at, f"expected a Location, found {found(location)}"))
+            advice = "; if this is a table's row, save the table as CSV" if isinstance(location, list) else ""
+            problems.append(document.problem(at, f"expected a Location, found {found(location)}{advice}"))
 
 
 PHASES = {"AC_1_PHASE": 1, "AC_3_PHASE": 3, "DC": 1}

@@ -200,3 +200,10 @@ def test_a_mistake_in_points_with_dates_is_named(tmp_path: Path) -> None:
     path.write_text("\n".join(["id,latitude,longitude,power_kw,connector,installed", *rows]))
     said = recarga("show", path)
     assert (said.code, "about 12" in said.err) == (2, True)
+
+
+def test_json_with_rows_as_lists_gets_a_way_on(tmp_path: Path) -> None:
+    path = tmp_path / "points.json"
+    path.write_text(json.dumps({"columns": ["id", "lat", "lon"], "data": [["a", 1, 2]]}))
+    said = recarga("show", path)
+    assert (said.code, "save the table as CSV" in " ".join(said.err.split())) == (2, True)
