@@ -1,6 +1,6 @@
 """Middleware that exempts the drivers' names of earlier versions from normalisation."""
 
-from collections.abc import Container
+from collections.abc import Awaitable, Container
 
 from starlette.types import ASGIApp, Receive, Scope, Send
 
@@ -14,7 +14,7 @@ class StoredSpellings:
         self._app = app
         self._names = names
 
-    async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
-        """Serve a request."""
-        with stored_spellings.set(self._names):
-            await self._app(scope, receive, send)
+    def __call__(self, scope: Scope, receive: Receive, send: Send) -> Awaitable[None]:
+        """Serve a request. The variable isn't reset, because each request sets it anew."""
+        stored_spellings.set(self._names)
+        return self._app(scope, receive, send)
