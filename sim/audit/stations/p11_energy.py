@@ -143,10 +143,16 @@ def _has_two_claimants(audit_input: AuditInput, transaction: Transaction, row: S
     if row.driver_id != f"card:{row.id_tag}" or transaction.reason != "DeAuthorized":
         return False
     at_point = (session for session in audit_input.sessions.values() if session.point_id == row.point_id)
-    failed_starts = (start for start in at_point if start.station_id is None and start.energy_wh == 0)
+    failed_starts = (start for start in at_point if start.station_id is None and _stopped_wh(audit_input, start) == 0)
     began_ms = transaction.start_ms - transaction.clock_skew_ms  # the failed starts have the node's time
     claimants = {start.driver_id for start in failed_starts if 0 <= began_ms - start.started_ms <= _WAITS_FOR_CAR_MS}
     return len(claimants) > 1
+
+
+def _stopped_wh(audit_input: AuditInput, session: SessionRow) -> int:
+    """Return a session's energy at its stop. Its driver may report more afterwards, although no station has begun it."""
+    stops = (event for event in audit_input.events_of(session) if event.type == "session.stopped")
+    return next((int(stop.data["energy_wh"]) for stop in stops), session.energy_wh)
 
 
 def _follows_timeout(audit_input: AuditInput, transaction: Transaction, row: SessionRow) -> bool:

@@ -192,3 +192,22 @@ def test_what_was_under_way_at_the_upgrade_ends_right_and_nothing_new_starts(tmp
         assert box.last_tag() != old_tag("bia")
 
     play(tmp_path, story, START_MS + 260_000)
+
+
+@both_versions
+@pytest.mark.parametrize("reconnects", [False, True])
+def test_a_start_that_the_station_has_kept_does_not_pay_for_the_next_driver(tmp_path, version, reconnects):
+    async def story(place: VirtualSite) -> None:
+        box = await place.box(version)
+        called_off = await place.ask(PlugIn("bia"))
+        tag = box.last_tag()
+        await place.ask(Stop(called_off["id"]))
+        if reconnects:
+            await place.restart()
+            box = await place.box(version)
+        await sleep(20)
+        refused = await place.ask(PlugIn("rui"))
+        await place.ask(Stop(refused["id"]))
+        assert await is_useless(place, box, tag)
+
+    play(tmp_path, story)
