@@ -15,6 +15,9 @@ from sim.records.history import Json
 
 _BOOKED = ("reservation.reserved", "reservation.prepared", "session.recorded")
 
+type GroupDates = dict[tuple[str, int], float]
+"""A time for each name and version of a group."""
+
 
 def check_tariffs(audit_input: AuditInput, acts: dict[str, list[Json]], findings: Findings) -> None:
     """Check the tariff of every booking, and that the operator's versions in ``acts`` were in force once acknowledged."""
@@ -23,13 +26,25 @@ def check_tariffs(audit_input: AuditInput, acts: dict[str, list[Json]], findings
         logs = audit_input.logs_of(database)
         clocks = audit_input.clocks
         groups_error_ms = _groups_error_ms(clocks, database, acts.get("group", []))
+        made_by_ms = _made_by_ms(audit_input, database, acts.get("group", []))
         for log in logs if books.tariffs else ():
-            for event, message in _wrong_bookings(books, log, findings, clocks, groups_error_ms):
+            for event, message in _wrong_bookings(books, log, findings, clocks, groups_error_ms, made_by_ms):
                 asked = audit_input.askers(event.data["reservation_id"]) if "reservation_id" in event.data else ()
                 findings.violated("tariff-differs", log.point_id, message, operations=asked, events=[event])
         for line in acts.get("tariff", []):
             if database.owns(line["id"]):
                 _check_published(books, logs, line, findings)
+
+
+def _made_by_ms(audit_input: AuditInput, database: Database, changes: list[Json]) -> GroupDates:
+    """Return when each version of a group existed: at its date, or when it was acknowledged under a fast clock."""
+    dates_ms = {(row.name, row.version): float(row.created_ms) for row in database.books.groups}
+    start_ms = audit_input.metadata.civil_start_ms
+    for line in changes:
+        version = line["name"], line["version"]
+        if line["node"] == database.node.id and version in dates_ms and start_ms is not None:
+            dates_ms[version] = min(dates_ms[version], start_ms + line["at_s"] * 1000)
+    return dates_ms
 
 
 def _groups_error_ms(clocks: Clocks, database: Database, changes: list[Json]) -> int:
@@ -51,7 +66,7 @@ def _groups_error_ms(clocks: Clocks, database: Database, changes: list[Json]) ->
 
 
 def _wrong_bookings(
-    books: Books, log: PointLog, findings: Findings, clocks: Clocks, groups_error_ms: int
+    books: Books, log: PointLog, findings: Findings, clocks: Clocks, groups_error_ms: int, made_by_ms: GroupDates
 ) -> Iterator[tuple[Event, str]]:
     """Yield the events that have the wrong tariff or time zone, each with a message.
 
@@ -77,7 +92,7 @@ def _wrong_bookings(
             at_ms = event.at_ms if began_ms is None else began_ms
             booked[data["reservation_id"]] = event, spec, at_ms
             error_ms = groups_error_ms + clocks.event_error_ms(event, max(0, event.at_ms - at_ms))
-            due = _versions_for(books, spec.get("tariff_id"), data["driver_id"], at_ms, error_ms)
+            due = _versions_for(books, spec.get("tariff_id"), data["driver_id"], at_ms, error_ms, made_by_ms)
             if spec.get("tariff") not in (None, "none") and f".{spec['tariff']}.v" not in (spec.get("tariff_id") or ""):
                 due = [spec["tariff"]]
             if data.get("tariff_id") not in due:
@@ -96,20 +111,23 @@ def _wrong_bookings(
             due = [
                 version
                 for at in times_ms
-                for version in _versions_for(books, spec.get("tariff_id"), data["driver_id"], at, error_ms)
+                for version in _versions_for(books, spec.get("tariff_id"), data["driver_id"], at, error_ms, made_by_ms)
             ]
             if data["tariff_id"] not in due:
                 yield event, f"session {data['session_id']} gets the tariff {data['tariff_id']} instead of {due[0]}"
 
 
-def _versions_for(books: Books, tariff_id: str | None, driver_id: str, at_ms: int, error_ms: int) -> list[str | None]:
+def _versions_for(
+    books: Books, tariff_id: str | None, driver_id: str, at_ms: int, error_ms: int, made_by_ms: GroupDates
+) -> list[str | None]:
     """Return the version that a driver pays by, with and without the changes of groups in the last ``error_ms``."""
     if tariff_id is None:
         return [None]
     if (tariff := books.tariffs.get(tariff_id)) is None:
         return [f"{tariff_id}, which is in no table"]
     found: list[str | None] = []
-    changes = sorted((row for row in books.groups if row.created_ms <= at_ms), key=lambda row: row.created_ms)
+    made = (row for row in books.groups if made_by_ms[row.name, row.version] <= at_ms)
+    changes = sorted(made, key=lambda row: row.created_ms)
     certain = sum(row.created_ms < at_ms - error_ms for row in changes)
     for known in range(len(changes), certain - 1, -1):
         groups = {row.name: row for row in changes[:known]}

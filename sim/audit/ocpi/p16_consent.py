@@ -57,7 +57,10 @@ def _was_blocked(audit_input: AuditInput, connection: Connection, row: PassRow, 
     """Whether a pass was made well within a block that the node had confirmed, by dates that are beyond doubt."""
     has_jumped = audit_input.metadata.begun_ns("clock_jump", connection.node) <= used_ns
     unblocked_s = [line["at_s"] for line in connection.of("unblocked") if line["uid"] == row.uid]
-    for block in (line for line in connection.of("blocked") if line["uid"] == row.uid):
+    earlier_blocks = (
+        line for line in connection.of("blocked") if line["uid"] == row.uid and line["at_s"] * 1e9 <= used_ns
+    )
+    for block in earlier_blocks:  # a later block may have an earlier date, if the node's clock was set back
         lasted_s = min((at_s for at_s in unblocked_s if at_s >= block["at_s"]), default=inf) - block["at_s"]
         is_within = _DECISION_S < (row.created_ms - block["node_ms"]) / 1000 < lasted_s - _DECISION_S
         error_ms = audit_input.clocks.date_error_ms(
