@@ -147,12 +147,6 @@ class WatchedRun:
         self._record.gossip.add(elapsed_s, counters)
 
 
-def _written(path: Path) -> FileResponse:
-    if not path.is_file():
-        raise HTTPException(404, f"the run has written no {path.name}")
-    return FileResponse(path)
-
-
 def create_app(run: WatchedRun, secret: str, on_order: Callable[[Order], None]) -> FastAPI:
     """Return the application. All routes lie below the secret, which no other site and no other user knows."""
 
@@ -181,11 +175,9 @@ def create_app(run: WatchedRun, secret: str, on_order: Callable[[Order], None]) 
 
     @router.get("/report.html")
     async def report() -> FileResponse:
-        return _written(run.folder.report_html)
-
-    @router.get("/tables/{name}")
-    async def table(name: str) -> FileResponse:
-        return _written(run.folder.tables / name)
+        if not run.folder.report_html.exists():
+            raise HTTPException(404, "the run has written no report")
+        return FileResponse(run.folder.report_html)
 
     @router.post("/faults", status_code=202)
     async def break_host(

@@ -102,8 +102,6 @@ def test_faults_by_hand_are_answered_reported_and_played_again(page, tmp_path):
         page.get_by_role("link", name="Open the report").click()
     tab = opened.value
     tab.wait_for_load_state()
-    table = tab.locator("a[href^='tables/']").first.evaluate("link => link.href")
-    assert tab.request.get(table).body() == (tmp_path / "live/tables" / table.rpartition("/")[2]).read_bytes()
     tab.reload()
     reasons = words_of(tab.locator("aside.verdict .why").first)
     assert words_of(page.locator(".verdict")) == f"FAIL: {reasons}"
