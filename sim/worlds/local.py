@@ -177,7 +177,7 @@ class LocalWorld:
         return {child.name: resource_usage(child.pid) for child in self._children()}
 
     async def measure_usage(self) -> dict[str, Any]:
-        """Return ``resource_usage``, as the other worlds do."""
+        """Return the result of ``resource_usage``, in the awaitable form that all worlds offer."""
         return self.resource_usage()
 
     @property

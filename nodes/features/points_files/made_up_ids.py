@@ -15,9 +15,9 @@ def separate_ids(drafts: list[Draft], notes: Notes) -> None:
     with_ids = [draft for draft in drafts if isinstance(draft.fields.get("id"), str)]
     taken = {draft.fields["id"] for draft in with_ids}
     numbers: defaultdict[str, count[int]] = defaultdict(lambda: count(2))
-    """For each stem, the numbers that haven't been tried."""
+    """The numbers that haven't been tried as a suffix, by the id's stem."""
     claims: defaultdict[str, dict[object, str]] = defaultdict(dict)
-    """For each wanted id, the id that each claimant has got. A claimant is what the id was made from; None: the file."""
+    """The granted ids, by wanted id and claimant. A claimant is what an id was made from, or None for the file's own id."""
 
     def next_free_id(wanted: str) -> str:
         stem = wanted[:_STEM_CHARS].rstrip("-")

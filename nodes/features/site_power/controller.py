@@ -198,7 +198,7 @@ class SiteController:
                 self.spawn(partial(self._tell_supply, slot, change), slot)
 
     def _set_aside(self, slot: Slot, now_ms: int) -> Count:
-        """Settle what a point is to get whose power the scheduler can't adjust. Return the power to keep free for it."""
+        """Set the wanted share of a point that the scheduler can't adjust, and return the power to keep free for the point."""
         if slot.session is None or not slot.is_online:
             slot.wanted = None
         elif not slot.is_managed:

@@ -37,7 +37,7 @@ def check_tariffs(audit_input: AuditInput, acts: dict[str, list[Json]], findings
 
 
 def _made_by_ms(audit_input: AuditInput, database: Database, changes: list[Json]) -> GroupDates:
-    """Return when each version of a group existed: at its date, or when it was acknowledged under a fast clock."""
+    """Return the time by which each version of a group existed: the earlier of its stored date and its acknowledgement."""
     dates_ms = {(row.name, row.version): float(row.created_ms) for row in database.books.groups}
     start_ms = audit_input.metadata.civil_start_ms
     for line in changes:

@@ -150,7 +150,7 @@ def _has_two_claimants(audit_input: AuditInput, transaction: Transaction, row: S
 
 
 def _stopped_wh(audit_input: AuditInput, session: SessionRow) -> int:
-    """Return a session's energy at its stop. Its driver may report more afterwards, although no station has begun it."""
+    """Return a session's energy at its stop. The driver may report more later, although no station has charged."""
     stops = (event for event in audit_input.events_of(session) if event.type == "session.stopped")
     return next((int(stop.data["energy_wh"]) for stop in stops), session.energy_wh)
 
